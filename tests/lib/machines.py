@@ -11,15 +11,13 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
+from tests.lib.processes import run
+
 NETWORK = "10.77.0."
 
 
 def can_make_them() -> bool:
-    return os.geteuid() == 0 and subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False).returncode == 0
-
-
-def run(*command: str) -> None:
-    subprocess.run(command, check=True, capture_output=True)
+    return os.geteuid() == 0 and run("unshare", "--net", "true", check=False).returncode == 0
 
 
 CLONE_NEWNET = 0x40000000
@@ -52,7 +50,7 @@ class Machine:
             self.do("ip", "link", "set", "lo", "up")
             self.do("ip", "address", "add", self.address + "/24", "dev", "eth0")
             self.do("ip", "link", "set", "eth0", "up")
-        except subprocess.CalledProcessError:
+        except AssertionError:
             self.end()  # a holder that is left keeps the test's output open, and ctest waits for it
             raise
 
@@ -84,6 +82,6 @@ class Machine:
 
     def end(self) -> None:
         # The kernel destroys a namespace some time after its last process. Until then the address would still answer.
-        subprocess.run(["ip", "link", "delete", self.link], capture_output=True, check=False)
+        run("ip", "link", "delete", self.link, check=False)
         self.holder.kill()
         self.holder.wait()

@@ -1,21 +1,19 @@
 """Clients of the Kubernetes API on several machines that go on whatever happens there, and remember what they saw."""
 
 import contextlib
-import http.client
 import json
-import ssl
-import subprocess
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 
-from tests.e2e.harness import deploy
+from tests.lib import http1
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.machines import Machine
+from tests.lib.pki import issued_tls
+from tests.lib.processes import KUBECTL, run
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 RETRY_SECONDS = 5  # for clients that then try another member
-# For a request that is sent only once. The first token request generates an RSA key, which can take seconds on a busy machine.
-TIMEOUT_SECONDS = 60
 
 
 class Api:
@@ -25,24 +23,20 @@ class Api:
         self.machines = machines
         self.next = 0
 
-    def connect(self, machine: Machine) -> http.client.HTTPConnection:
+    def connect(self, machine: Machine, timeout: float) -> http1.Connection:
         raise NotImplementedError
 
     @contextlib.contextmanager
-    def open(self, method: str, path: str, body: object = None, timeout: float = TIMEOUT_SECONDS) -> Iterator[http.client.HTTPResponse]:
-        """The answer, to be read; OSError or HTTPException, and then the next one goes to another member."""
-        connection = self.connect(self.machines[self.next % len(self.machines)])
-        connection.timeout = timeout
+    def open(self, method: str, path: str, body: object = None, timeout: float = DEADLINE):
+        """The response, to be read; or one of http1.ERRORS, and then the next request goes to another member."""
         try:
-            connection.request(method, path, json.dumps(body) if body else None, {"Content-Type": "application/json"})
-            yield connection.getresponse()
-        except (OSError, http.client.HTTPException):
+            with self.connect(self.machines[self.next % len(self.machines)], timeout) as connection:
+                yield connection.open(method, path, body)
+        except http1.ERRORS:
             self.next += 1
             raise
-        finally:
-            connection.close()
 
-    def ask(self, method: str, path: str, body: object = None, timeout: float = TIMEOUT_SECONDS) -> tuple[int, dict]:
+    def ask(self, method: str, path: str, body: object = None, timeout: float = DEADLINE) -> tuple[int, dict]:
         with self.open(method, path, body, timeout) as answer:
             text = answer.read()
         if answer.status >= 500 or answer.status == 429:
@@ -55,28 +49,20 @@ class SecureApi(Api):
 
     def __init__(self, machines: list[Machine], stem: str) -> None:
         super().__init__(machines)
-        self.context = ssl.create_default_context(cafile=stem + "-ca.crt")
-        self.context.load_cert_chain(stem + ".crt", stem + ".key")
+        self.context = issued_tls(stem)
 
-    def connect(self, machine: Machine) -> http.client.HTTPConnection:
-        return http.client.HTTPSConnection(machine.address, 6443, context=self.context)
-
-
-class LocalConnection(http.client.HTTPConnection):
-    def __init__(self, machine: Machine) -> None:
-        super().__init__("127.0.0.1", 6443)
-        self.machine = machine
-
-    def connect(self) -> None:
-        with self.machine.entered():
-            super().connect()
+    def connect(self, machine: Machine, timeout: float) -> http1.Connection:
+        return http1.Connection(f"https://{machine.address}:6443", self.context, timeout=timeout)
 
 
 class LocalApi(Api):
     """As a program on the machine itself sees it: plain HTTP on loopback."""
 
-    def connect(self, machine: Machine) -> http.client.HTTPConnection:
-        return LocalConnection(machine)
+    def connect(self, machine: Machine, timeout: float) -> http1.Connection:
+        connection = http1.Connection("http://127.0.0.1:6443", timeout=timeout)
+        with machine.entered():
+            connection.raw.connect()
+        return connection
 
 
 class Writer(threading.Thread):
@@ -96,7 +82,8 @@ class Writer(threading.Thread):
             name = f"n{number}"
             try:
                 status, _ = self.api.ask("POST", MAPS, {"metadata": {"name": name, "labels": {"by": "writer"}}}, RETRY_SECONDS)
-            except (OSError, ValueError, http.client.HTTPException):
+            except (*http1.ERRORS, ValueError):
+                time.sleep(0.01)  # no member may be listening
                 continue
             if status in (201, 409):  # 409: an earlier attempt went through
                 self.made.append(name)
@@ -126,7 +113,8 @@ class Informer(threading.Thread):
                 with self.api.open("GET", f"{MAPS}?watch=1&allowWatchBookmarks=1&labelSelector=by%3Dwriter"
                                    f"&resourceVersion={self.version}", timeout=RETRY_SECONDS) as stream:
                     self.follow(stream)
-            except (OSError, ValueError, KeyError, http.client.HTTPException):
+            except (*http1.ERRORS, ValueError, KeyError):
+                time.sleep(0.01)
                 self.api.next += 1
 
     def follow(self, stream: Iterable[bytes]) -> None:
@@ -158,17 +146,16 @@ class Kubectl(threading.Thread):
         turn = 0
         while not self.stopped:
             machine = self.machines[turn % len(self.machines)]
-            done = subprocess.run(machine.inside(deploy.KUBECTL, "--server=http://127.0.0.1:6443", "--request-timeout=5s", "get",
-                                                 "namespaces"), capture_output=True, text=True, check=False)
+            done = run(*machine.inside(KUBECTL, "--server=http://127.0.0.1:6443", f"--request-timeout={RETRY_SECONDS}s", "get",
+                                       "namespaces"), check=False)
             self.answers += done.returncode == 0
             turn += 1
 
 
 def check_all_seen(writer: Writer, informer: Informer) -> str:
     """Waits for the informer and stops it. Nothing acknowledged is lost, and no event; a line about it."""
-    deadline = time.monotonic() + 30
-    while len(informer.seen) < len(writer.made) and not informer.stopped and time.monotonic() < deadline:
-        time.sleep(0.1)
+    last = writer.made[-1:]  # events come in order
+    wait_for(f"the informer to see {last}", lambda: informer.stopped or set(last) <= set(informer.seen))
     informer.stopped = True
     assert not informer.problems, informer.problems
     assert len(set(informer.seen)) == len(informer.seen), "an event came twice"

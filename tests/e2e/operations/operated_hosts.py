@@ -1,15 +1,15 @@
 """Members with keyrings, a wal-dir and etcd authentication, each in a network namespace, and the operator's commands on them."""
 
 import json
-import os
 import shutil
 import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
 from tests.lib import machines
-from tests.e2e.harness import deploy, wait_for
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import etcdctl
+from tests.lib.processes import BINARY, Process, pintle, temporary_directory
 
 ROOT_USER = "--user=root:secret"
 
@@ -26,13 +26,13 @@ class Host:
         self.config, self.keyring = self.directory / "pintle.yaml", self.directory / "keyring"
         self.config.write_text(f"# kept\nkeyring: {self.keyring}\ndata-dir: {self.directory}/data\n"
                                f"wal-dir: {self.directory}/wal\nbcrypt-cost: 4\n")
-        self.process = deploy.Process(self.name, str(test.directory),
-                                      self.machine.inside(deploy.BINARY, f"--config-file={self.config}"))
+        self.process = Process(self.name, str(test.directory), self.machine.inside(BINARY, f"--config-file={self.config}"))
         test.addCleanup(self.process.stop)
 
     def pintle(self, *arguments, status=0):
-        done = subprocess.run(self.machine.inside(deploy.BINARY, *arguments, f"--config-file={self.config}"), text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120, check=False)
+        done = subprocess.run(self.machine.inside(BINARY, *arguments, f"--config-file={self.config}"), text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEADLINE,
+                              check=False)
         if status is not None:
             self.test.assertEqual(done.returncode, status, done.stdout)
         return done.stdout
@@ -44,13 +44,12 @@ class Host:
         def settled():
             members = self.status()["members"]
             return tuple(each["state"] in ("leader", "follower") and each["name"] for each in members) == names
-        wait_for(f"the members {names}", settled, 90)
+        wait_for(f"the members {names}", settled)
 
-    def etcdctl(self, *arguments):
+    def etcdctl(self, *arguments, address=None, **options):
         stem = self.test.directory / "client"
-        return subprocess.run(["etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key",
-                               "--command-timeout=30s", f"--endpoints=https://{self.machine.address}:2379", *arguments],
-                              env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True).stdout
+        return etcdctl(f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key", *arguments,
+                       endpoints=f"https://{address or self.machine.address}:2379", **options).stdout
 
     def value(self):
         return self.etcdctl(ROOT_USER, "get", "key", "--print-value-only").strip()
@@ -65,13 +64,13 @@ class Host:
 @unittest.skipUnless(machines.can_make_them(), "needs root and network namespaces")
 class HostsTest(unittest.TestCase):
     def setUp(self):
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")))
+        self.directory = Path(temporary_directory(self.addCleanup))
 
     def start_cluster(self):
         hosts = [Host(self, number) for number in (1, 2, 3)]
         for arguments in ([f"{host.name}={host.machine.address},api.example.com" for host in hosts],
                           ["--keyring=m1.keyring", "--etcd-client=client"]):
-            subprocess.run([deploy.BINARY, "certs", *arguments], cwd=self.directory, check=True, capture_output=True)
+            pintle("certs", *arguments, cwd=self.directory)
         for host in hosts:
             shutil.move(self.directory / f"{host.name}.keyring", host.keyring)
             host.process.start()

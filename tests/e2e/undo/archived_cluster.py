@@ -6,7 +6,6 @@ import datetime
 import json
 import os
 import re
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -14,8 +13,13 @@ import time
 import unittest
 from pathlib import Path
 
-from tests.e2e import harness
-from tests.e2e.harness import Cluster, deploy
+from tests.lib.cluster import Cluster
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import wait_ready
+from tests.lib.processes import BINARY, KUBECTL, pintle, run, temporary_directory
+
+ALL_KEYS = {"key": encoded("\0"), "range_end": encoded("\0")}
 
 
 def new_key(folder, name="archive.key"):
@@ -26,44 +30,52 @@ def new_key(folder, name="archive.key"):
 
 def run_pintle(*arguments, status=0, environment=None):
     """Its output and errors."""
-    done = subprocess.run([deploy.BINARY, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, timeout=180, check=False)
+    done = subprocess.run([BINARY, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=DEADLINE, check=False)
     assert done.returncode == status, f"pintle {' '.join(arguments)}: exit {done.returncode}\n{done.stdout}"
     return done.stdout
 
 
-def pairs(cluster, *flags):
+def pairs(cluster, **options):
     """All keys with their values, revisions and leases."""
-    return json.loads(cluster.etcdctl("get", "", "--prefix", "-w", "json", *flags).stdout).get("kvs", [])
+    return cluster.gateway().must("kv/range", {**ALL_KEYS, **options}).get("kvs", [])
 
 
-def put(cluster, key, value="v", *flags):
+def put(cluster, key, value="v", **options):
     """Returns the revision."""
-    return json.loads(cluster.etcdctl("put", key, "-w", "json", *flags, stdin=value).stdout)["header"]["revision"]
+    return int(cluster.gateway().put(key, value, **options)["header"]["revision"])
+
+
+def compact(cluster, revision):
+    cluster.gateway().must("kv/compaction", {"revision": revision, "physical": True})
+
+
+def start_etcd(cluster, arguments):
+    """Runs a real etcd in the place of the cluster's only member."""
+    cluster.members[0].arguments = arguments
+    cluster.members[0].start()
+    wait_ready(cluster.members[0], cluster.client_url(0))
 
 
 class Archived:
     """For a TestCase with `folder` and `cluster`."""
-
-    eventually = harness.ClusterTest.eventually
 
     def pintle(self, *arguments, status=0, cluster=None, member=0):
         return run_pintle(*arguments, "--", *(cluster or self.cluster).members[member].arguments[1:], status=status)
 
     def status(self, cluster=None):
         flags = (cluster or self.cluster).members[0].arguments[1:]
-        return json.loads(subprocess.run([deploy.BINARY, "status", "--json", "--", *flags], capture_output=True,
-                                         text=True, timeout=60, check=False).stdout)
+        return json.loads(pintle("status", "--json", "--", *flags, check=False).stdout)
 
     def wait_archived(self, revision, cluster=None):
         def reached():
             archive = self.status(cluster)["archive"]
             return archive and archive["newest"] and archive["newest"]["revision"] >= revision and archive
-        return self.eventually(f"revision {revision} to be archived", reached, 90)
+        return wait_for(f"revision {revision} to be archived", reached)
 
     def wait_finding(self, topic, pattern, cluster=None):
-        self.eventually(f"the finding {pattern}", lambda: any(
-            each["topic"] == topic and re.search(pattern, each["message"]) for each in self.status(cluster)["findings"]), 90)
+        wait_for(f"the finding {pattern}", lambda: any(
+            each["topic"] == topic and re.search(pattern, each["message"]) for each in self.status(cluster)["findings"]))
 
     def new_cluster(self, members=1, extra=()):
         """Not yet started."""
@@ -74,16 +86,15 @@ class Archived:
     @contextlib.contextmanager
     def past(self, *arguments):
         """Yields a function that runs a shell command with the variables of `pintle archive serve`."""
-        with subprocess.Popen([deploy.BINARY, "archive", "serve", *arguments, "--", *self.cluster.members[0].arguments[1:]],
+        with subprocess.Popen([BINARY, "archive", "serve", *arguments, "--", *self.cluster.members[0].arguments[1:]],
                               stdout=subprocess.PIPE, text=True) as server:
             try:
                 variables = [server.stdout.readline() for _ in range(3)][-1].strip()
                 self.assertTrue(variables.startswith(". "), variables)
 
                 def shell(command):
-                    return subprocess.run(["sh", "-c", f"{variables}\n{command}".replace("kubectl", deploy.KUBECTL)], text=True,
-                                          env={**os.environ, "HOME": self.folder}, stdout=subprocess.PIPE,
-                                          stderr=subprocess.STDOUT, timeout=60, check=False).stdout
+                    return run("sh", "-c", f"exec 2>&1\n{variables}\n{command}".replace("kubectl", KUBECTL),
+                               env={**os.environ, "HOME": self.folder}, check=False).stdout
                 yield shell
             finally:
                 server.send_signal(signal.SIGINT)
@@ -102,16 +113,13 @@ def now():
 class ArchiveTest(Archived, unittest.TestCase):
     """Each test starts its own clusters, which share one archive."""
 
-    leader = harness.ClusterTest.leader
-
     def start(self, *extra, members=1):
         self.cluster = self.new_cluster(members, [f"--archive={self.archive}", *extra])
         self.cluster.start()
         return self.wait_archived(1)
 
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.folder = temporary_directory(self.addCleanup)
         self.archive = Path(self.folder, "archive")
 
     def restored(self, *flags, members=1, extra=()):
