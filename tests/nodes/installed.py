@@ -4,10 +4,9 @@ import functools
 import os
 from pathlib import Path
 
-from tests.nodes.support import NodesTest, conda, tools
-from cluster import BINARY, ROOT
 from nodes.commands import run
-
+from tests.lib.processes import BINARY, ROOT
+from tests.nodes.real_nodes import LONG_STEP_LIMIT, NodesTest, conda, tools
 from tests.package import guide
 
 
@@ -29,7 +28,7 @@ class InstalledTest(NodesTest):
                 os.environ["PATH"]]
         script = f"cd {self.folder}\n" + script.replace("/usr/share/pintle", f"{self.root}/usr/share/pintle")
         try:
-            return run(["bash", "-e", "-o", "pipefail", "-c", script], timeout=400, environment={
+            return run(["bash", "-e", "-o", "pipefail", "-c", script], timeout=LONG_STEP_LIMIT, environment={
                 "PATH": ":".join(path), "HOME": self.folder, "KUBECONFIG": self.cluster.kubeconfig()})
         except Exception as error:
             raise self.failureException(f"{error}\n{self.report()}") from None

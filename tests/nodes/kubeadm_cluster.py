@@ -10,17 +10,20 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from tests.nodes.support import blank_machine, conda, http_get, is_ready, program_image, temporary_directory, tools
-from cluster import BINARY, ROOT
 from nodes import images, load_balancer
 from nodes.commands import retry, run
 from nodes.network import GATEWAY, PODS, Network, node_address
 from nodes.node import KUBELET_IN_NAMESPACES
+from tests.lib.processes import BINARY, ROOT, temporary_directory
+from tests.nodes.real_nodes import LONG_STEP_LIMIT, PROBE_LIMIT, conda, is_ready, page, tools
+from tests.nodes.support import blank_machine, program_image
 from upstream_controllers import VERSION
 
 KUBEADM = "kubeadm.k8s.io/v1beta4"
 NUMBERS = 1, 2, 3
 CONTROL_PLANE = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
+# The load balancer may pick a machine that was stopped. The callers poll, or count such a request as failed.
+KUBECTL_LIMIT = 20
 
 
 @functools.cache
@@ -44,7 +47,7 @@ def configuration(etcd_image):
 
 class KubeadmTest(unittest.TestCase):
     def setUp(self):
-        directory = self.directory = Path(temporary_directory(type(self)))
+        directory = self.directory = Path(temporary_directory(self.addClassCleanup))
         self.network = Network(directory)
         self.addCleanup(self.network.stop)
         self.network.start(tools())
@@ -62,7 +65,7 @@ class KubeadmTest(unittest.TestCase):
     def kubectl(self, *arguments):
         machine = self.machines[2]
         return run([f"{conda('kubernetes-client')}/kubectl", f"--kubeconfig={machine.path('/etc/kubernetes/admin.conf')}",
-                    "--request-timeout=20s", *arguments], environment={"HOME": str(machine.directory)})
+                    f"--request-timeout={KUBECTL_LIMIT}s", *arguments], environment={"HOME": str(machine.directory)})
 
     def items(self, *arguments):
         return json.loads(self.kubectl("get", "-o", "json", *arguments))["items"]
@@ -79,18 +82,18 @@ class KubeadmTest(unittest.TestCase):
             "--", "sh", "-c", "hostname >/tmp/index.html; exec httpd -f -h /tmp")
         [pod] = retry(f"the pod {name}", lambda: [pod for pod in self.items("pods", "-l", f"app={name}") if is_ready(pod)])
         self.network.route(pod["status"]["podIP"], machine.address)
-        self.assertEqual(retry("its response", lambda: http_get(pod["status"]["podIP"])), f"{name}\n")
+        self.assertEqual(retry("its response", lambda: page(pod["status"]["podIP"], timeout=PROBE_LIMIT)), f"{name}\n")
 
     def api_server_of(self, machine):
-        page = self.kubectl(f"--server=https://{machine.address}:6443", "get", "--raw", "/metrics")
-        return "pintle" if "pintle_selector_index_bytes" in page else "kube-apiserver"
+        metrics = self.kubectl(f"--server=https://{machine.address}:6443", "get", "--raw", "/metrics")
+        return "pintle" if "pintle_selector_index_bytes" in metrics else "kube-apiserver"
 
     def pintle(self, machine, *arguments):
         if not machine.path("/root/pintle").exists():
             with tarfile.open(str(pintle_image()).replace("pintle-image_", "pintle_") + ".gz") as archive:
                 archive.extractall(machine.path("/root"))
                 machine.path("/root/" + archive.getnames()[0]).rename(machine.path("/root/pintle"))
-        return machine.run("/root/pintle/bin/pintle", *arguments, timeout=900)
+        return machine.run("/root/pintle/bin/pintle", *arguments, timeout=LONG_STEP_LIMIT)
 
     def pintle_everywhere(self, *arguments):
         """At the same time."""
@@ -100,14 +103,14 @@ class KubeadmTest(unittest.TestCase):
     def create_cluster(self, etcd_image):
         first, *others = self.machines
         first.write("/root/kubeadm.yaml", configuration(etcd_image))
-        printed = first.run("kubeadm", "init", "--config=/root/kubeadm.yaml", "--upload-certs", timeout=600)
+        printed = first.run("kubeadm", "init", "--config=/root/kubeadm.yaml", "--upload-certs", timeout=LONG_STEP_LIMIT)
         join = next(line for line in printed.replace("\\\n", "").splitlines() if "--certificate-key" in line)
         for machine in others:
-            machine.run(*shlex.split(join), timeout=600)
+            machine.run(*shlex.split(join), timeout=LONG_STEP_LIMIT)
         retry("three Ready nodes", lambda: sum(map(is_ready, self.items("nodes"))) == 3)
 
     def wait_for_etcd_pods(self, image):
         """Without a quorum, each of a kubelet's requests for a mirror pod delays its static pod by 34 s."""
         retry(f"three Ready pods of {image}", lambda: [image] * 3 == [
             pod["spec"]["containers"][0]["image"] for pod in self.items("pods", "-A", "-l", "component=etcd") if is_ready(pod)],
-            seconds=300)
+            seconds=LONG_STEP_LIMIT)

@@ -12,11 +12,13 @@ import sys
 import termios
 from pathlib import Path
 
-from tests.e2e.harness import ClusterError, deploy
+from cluster import ClusterError
 from nodes import requirements
-from tests.nodes.real_nodes import conda, http_get
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import KUBECTL
+from tests.nodes.real_nodes import conda, page
 
-PYTHON_CLIENT = """
+PYTHON_CLIENT = f"""
 from kubernetes import client, config, stream
 config.load_kube_config()
 api = client.CoreV1Api()
@@ -24,7 +26,7 @@ print(api.read_namespaced_pod_log("files", "default").splitlines()[0])
 session = stream.stream(api.connect_get_namespaced_pod_exec, "files", "default", stdin=True, stdout=True, stderr=True,
                         command=["sh", "-c", "read word; echo got $word; exit 5"], _preload_content=False)
 session.write_stdin("this\\n")
-session.run_forever(timeout=50)
+session.run_forever(timeout={DEADLINE})
 print(session.read_stdout().strip(), session.returncode)
 tunnel = stream.portforward(api.connect_get_namespaced_pod_portforward, "files", "default", ports="8080").socket(8080)
 tunnel.sendall(b"GET /secret/password HTTP/1.0\\r\\n\\r\\n")
@@ -45,7 +47,7 @@ def with_each_kubectl(test):
     @functools.wraps(test)
     def run(self):
         self.ready_pod("files")
-        for version, program in (("1.34", new_kubectl()), ("1.20", deploy.KUBECTL)):
+        for version, program in (("1.34", new_kubectl()), ("1.20", KUBECTL)):
             with self.subTest(kubectl=version):
                 test(self, program)
     return run
@@ -54,7 +56,7 @@ def with_each_kubectl(test):
 class StreamCases:
     def call(self, *command, stdin=b"", status=0, **environment):
         done = subprocess.run(command, input=stdin, env={**self.cluster.environment(), **environment}, capture_output=True,
-                              timeout=90)
+                              timeout=DEADLINE)
         self.assertEqual(done.returncode, status, done.stderr)
         return done
 
@@ -77,7 +79,7 @@ class StreamCases:
                 return match
             process.stdin.write(repeat)
             raise ClusterError(f"its output is {output()!r}")
-        return self.eventually(f"{pattern!r} from {process.args}", found, 60)
+        return self.eventually(f"{pattern!r} from {process.args}", found)
 
     @with_each_kubectl
     def test_3_logs(self, kubectl):
@@ -105,7 +107,8 @@ class StreamCases:
         termios.tcsetwinsize(terminal, (31, 97))
         done = subprocess.run([kubectl, "exec", "-it", "files", "--", "sh", "-c",
                                'until [ "$(stty size)" = "31 97" ]; do sleep 0.1; done; exit 9'],
-                              env=self.cluster.environment(), stdin=terminal, stdout=terminal, stderr=subprocess.PIPE, timeout=60)
+                              env=self.cluster.environment(), stdin=terminal, stdout=terminal, stderr=subprocess.PIPE,
+                              timeout=DEADLINE)
         self.assertEqual(done.returncode, 9, done.stderr)
 
     @with_each_kubectl
@@ -127,7 +130,7 @@ class StreamCases:
     @with_each_kubectl
     def test_3_port_forward(self, kubectl):
         port = int(self.expect(*self.start(kubectl, "port-forward", "files", ":8080"), r"127\.0\.0\.1:(\d+) ->")[1])
-        self.assertEqual(http_get("127.0.0.1", "/secret/password", port), "sesame")
+        self.assertEqual(page("127.0.0.1", "/secret/password", port), "sesame")
 
     @with_each_kubectl
     def test_3_proxies(self, kubectl):

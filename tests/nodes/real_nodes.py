@@ -1,23 +1,31 @@
 """The base of tests on real nodes: deploy/up --nodes, in a temporary directory and a network namespace of the test's own."""
 
 import functools
-import http.client
 import json
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 
-from tests.lib import machines
-from tests.e2e.harness import ROOT, ClusterError, ClusterTest
+from cluster import ClusterError
 from nodes import requirements
 from nodes.commands import retry
 from nodes.node_cluster import NodeCluster
+from tests.lib import http1, machines, member
+from tests.lib.api import has_condition
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import Gateway
+from tests.lib.processes import ROOT, temporary_directory
 from upstream_controllers import PACKAGE, VERSION
 
 CONDA = {"kubernetes-helm": "4.2.0", PACKAGE: VERSION, "kubernetes-client": VERSION, "coredns": requirements.COREDNS_VERSION}
+# deploy/up, kubeadm, helm and pintle migrate start machines and containers in many steps, and wait for each.
+LONG_STEP_LIMIT = 900
+# For a request in a poll: packets to a pod that is gone, or not yet routed, are dropped, and the next attempt may succeed.
+PROBE_LIMIT = 2
+# A report is also wanted when the API hangs.
+REPORT_LIMIT = 10
 
 
 @functools.cache
@@ -51,42 +59,22 @@ def main(before=None, **packages):
     unittest.main(verbosity=2, failfast=True)  # the tests share a cluster, and each failure would take minutes
 
 
-def http_get(address, path="/", port=80, headers=None, timeout=10):
-    connection = http.client.HTTPConnection(address, port, timeout=timeout)
-    try:
-        connection.request("GET", path, headers=headers or {})
-        response = connection.getresponse()
-        body = response.read().decode()
-    except (OSError, http.client.HTTPException) as error:
-        raise ClusterError(f"GET {address}:{port}{path}: {error!r}") from None
-    finally:
-        connection.close()
+def page(address, path="/", port=80, **options):
+    """The text of a response with status 200. Any other raises a ClusterError, on which a poll continues."""
+    response = http1.get(f"http://{address}:{port}{path}", **options)
     if response.status != 200:
-        raise ClusterError(f"GET {address}:{port}{path}: {response.status} {body}")
-    return body
+        raise ClusterError(f"GET {address}:{port}{path}: {response.status} {response.text}")
+    return response.text
 
 
 def is_ready(item):
-    conditions = item["status"].get("conditions", [])
-    return "deletionTimestamp" not in item["metadata"] and any(
-        each["type"] == "Ready" and each["status"] == "True" for each in conditions)
-
-
-def temporary_directory(test_class):
-    directory = tempfile.mkdtemp(prefix="pintle-e2e-")
-    if os.environ.get("PINTLE_KEEP"):
-        print("kept:", directory)
-    else:
-        test_class.addClassCleanup(shutil.rmtree, directory, ignore_errors=True)
-    return directory
+    return "deletionTimestamp" not in item["metadata"] and has_condition(item, "Ready")
 
 
 class NodesTest(unittest.TestCase):
-    leader = ClusterTest.leader
-
     @classmethod
     def setUpClass(cls):
-        cls.folder = temporary_directory(cls)
+        cls.folder = temporary_directory(cls.addClassCleanup)
         cls.addClassCleanup(cls.deploy, "down")
 
     @classmethod
@@ -94,7 +82,7 @@ class NodesTest(unittest.TestCase):
         """Runs a command of deploy/ and returns its output. up.py is deploy/up without the build."""
         done = subprocess.run([sys.executable, "-B", f"{ROOT}/deploy/{script}", *arguments], stdin=subprocess.DEVNULL,
                               env={**os.environ, "PINTLE_CLUSTER": cls.folder}, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=400)
+                              stderr=subprocess.STDOUT, text=True, timeout=LONG_STEP_LIMIT)
         assert done.returncode == status, f"deploy/{script} {' '.join(arguments)}: exit status {done.returncode}\n{done.stdout}"
         return done.stdout
 
@@ -108,7 +96,16 @@ class NodesTest(unittest.TestCase):
 
     @classmethod
     def kubectl(cls, *arguments, stdin=None):
-        return cls.cluster.kubectl(*arguments, stdin=stdin, timeout=150).stdout
+        return cls.cluster.kubectl(*arguments, stdin=stdin, timeout=LONG_STEP_LIMIT).stdout
+
+    def leader(self):
+        return wait_for("a leader", lambda: [i for i, url in enumerate(self.cluster.client_urls())
+                                             if Gateway(url, self.cluster.tls()).is_leader()])[0]
+
+    def start_member(self, i):
+        cluster = self.cluster
+        cluster.start_member(i)
+        member.wait_ready(cluster.members[i], cluster.client_url(i), cluster.api_url(i), cluster.tls(), cluster.data_dir(i))
 
     def get(self, name, group="api/v1", namespace="default"):
         return self.nodes.get(f"/{group}/namespaces/{namespace}/{name}")
@@ -131,15 +128,16 @@ class NodesTest(unittest.TestCase):
     def apply(self, item):
         self.kubectl("apply", "-f", "-", stdin=item if isinstance(item, str) else json.dumps(item))
 
-    def eventually(self, what, attempt, seconds=120):
+    def eventually(self, what, attempt):
         try:
-            return retry(what, attempt, seconds=seconds)
+            return retry(what, attempt, seconds=DEADLINE)
         except ClusterError as error:
             raise self.failureException(f"{error}\n{self.report()}") from None
 
     def report(self):
         """What a reader of a failed CI run needs."""
-        parts = [self.cluster.kubectl(*arguments, "--request-timeout=10s", check=False).stdout[-6000:] for arguments in (
+        limit = f"--request-timeout={REPORT_LIMIT}s"
+        parts = [self.cluster.kubectl(*arguments, limit, check=False).stdout[-6000:] for arguments in (
             ("get", "nodes,pods", "-A", "-o", "wide"), ("get", "events", "-A", "--field-selector=type=Warning"))]
         parts += [f"--- {process.name}\n{process.log_tail(10)}" for process in self.nodes.controllers.processes]
         parts += [f"--- haproxy\n{self.nodes.network.gateway.log_tail('haproxy', 10)}"]

@@ -6,12 +6,12 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from tests.nodes.real_nodes import NodesTest, conda, http_get, is_ready, main, temporary_directory, tools  # noqa:  F401
-from cluster import BINARY
 from nodes import images, load_balancer
 from nodes.commands import run
 from nodes.network import PODS
 from nodes.node import KUBELET_IN_NAMESPACES, PROXY_KUBECONFIG, Node
+from tests.lib.processes import BINARY
+from tests.nodes.real_nodes import LONG_STEP_LIMIT, tools
 
 
 def program_image(directory, name, program):
@@ -39,7 +39,7 @@ def join_machine(test, number):
                 f"--pod-cidr={PODS}"])
     machine = blank_machine(test, test.nodes.directory, number, test.nodes.network)
     machine.write("/root/patches/kubeletconfiguration+merge.json", json.dumps(KUBELET_IN_NAMESPACES))
-    machine.run(*shlex.split(line), "--patches=/root/patches", timeout=300)
+    machine.run(*shlex.split(line), "--patches=/root/patches", timeout=LONG_STEP_LIMIT)
     machine.write(PROXY_KUBECONFIG, test.cluster.issue_kubeconfig("--user=system:kube-proxy"))
     machine.start_proxy()
     test.nodes.route_pods(machine)

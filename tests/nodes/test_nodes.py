@@ -8,22 +8,25 @@ import http.server
 import os
 import re
 import signal
-import subprocess
 import threading
 from pathlib import Path
 
-from tests.lib import machines
-from tests.e2e.harness import ROOT, ClusterError
+from cluster import ClusterError
 from nodes import images, load_balancer, network
+from tests.lib import machines
+from tests.lib.processes import ROOT, run
 from tests.nodes.nodes_stream_cases import StreamCases, python_client
-from tests.nodes.real_nodes import NodesTest, http_get, is_ready, main, tools
+from tests.nodes.real_nodes import PROBE_LIMIT, NodesTest, is_ready, main, page, tools
 
 HOST_SETTINGS = ("vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/hostname",
                  "kernel/keys/root_maxkeys", "net/netfilter/nf_conntrack_max", "net/ipv4/ip_forward")
+REQUEST_INTERVAL = 0.05
+# A request to a pod that has gone gets no response, and must be counted before the rollout ends.
+DROPPED_AFTER = 10
 
 
 def output(*command):
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    return run(*command).stdout
 
 
 def host_state():
@@ -53,9 +56,9 @@ class Requests(threading.Thread):
         self.start()
 
     def run(self):
-        while not self.done.wait(0.05):
+        while not self.done.wait(REQUEST_INTERVAL):
             try:
-                self.pods.add(http_get(self.address).split()[-1])
+                self.pods.add(page(self.address, timeout=DROPPED_AFTER).split()[-1])
             except ClusterError as error:
                 self.errors.append(str(error))
 
@@ -90,7 +93,7 @@ class Nodes(StreamCases, NodesTest):
                 (("node", "import", f"{self.folder}/layout.json"), 1, "node1 cannot import")):
             self.assertIn(message, self.deploy(*arguments, status=status))
         # In a new user namespace we are not root.
-        done = subprocess.run(["unshare", "--user", f"{ROOT}/deploy/up", "--nodes", "2"], capture_output=True, text=True)
+        done = run("unshare", "--user", f"{ROOT}/deploy/up", "--nodes", "2", check=False)
         self.assertEqual((done.returncode, "need root" in done.stderr), (1, True), done.stderr)
         with self.assertRaisesRegex(ClusterError, "routes 10.* to pintle0: run deploy/down"):
             network.check_host_routes()
@@ -114,13 +117,13 @@ class Nodes(StreamCases, NodesTest):
 
     def test_2_configmaps_and_secrets_are_mounted(self):
         address = self.ready_pod("files")["status"]["podIP"]
-        self.assertEqual(http_get(address, "/settings/color", 8080), "green")
-        self.assertEqual(http_get(address, "/secret/password", 8080), "sesame")
+        self.assertEqual(page(address, "/settings/color", 8080), "green")
+        self.assertEqual(page(address, "/secret/password", 8080), "sesame")
         self.kubectl("patch", "configmap", "settings", "-p", '{"data": {"color": "blue"}}')
 
         def updated():
             self.kubectl("annotate", "--overwrite", "pod", "files", f"sync={os.urandom(4).hex()}")  # or it takes a minute
-            return http_get(address, "/settings/color", 8080) == "blue"
+            return page(address, "/settings/color", 8080) == "blue"
         self.eventually("the new value in the volume", updated)
 
     def test_2_crashed_container_restarts(self):
@@ -141,7 +144,7 @@ class Nodes(StreamCases, NodesTest):
         self.kubectl("delete", "pod", "db-1")
         new = self.ready_pod("db-1")
         self.assertNotEqual(new["metadata"]["uid"], old["metadata"]["uid"])
-        self.assertEqual(http_get(new["status"]["podIP"], "/starts", 8080), "db-1\ndb-1\n")
+        self.assertEqual(page(new["status"]["podIP"], "/starts", 8080), "db-1\ndb-1\n")
         lookup = ("busybox", "nslookup", "-type=a", "db-1.db.default.svc.cluster.local", network.DNS)
         self.eventually("DNS to name the new pod", lambda: f"{new['status']['podIP']}\n" in self.nodes.nodes[0].run(*lookup))
 
@@ -164,8 +167,7 @@ class Nodes(StreamCases, NodesTest):
                                       and pod["metadata"]["name"] in requests.pods for pod in pods)
 
     def restart_member(self, i):
-        self.cluster.start_member(i)
-        self.cluster.wait_healthy(i, 60)
+        self.start_member(i)
         self.eventually("haproxy to use the member again", lambda: re.findall(
             rf"/m{i + 1} is (UP|DOWN)", self.nodes.network.gateway.log_tail("haproxy", 1000))[-1:] != ["DOWN"])
 
@@ -226,7 +228,7 @@ class Nodes(StreamCases, NodesTest):
     def test_6_pods_of_a_dead_node_move_and_the_node_returns(self):
         def served_from(node):
             pods = [pod for pod in self.pods("mover") if is_ready(pod) and pod["spec"]["nodeName"] == node]
-            return pods and http_get(self.service_address("mover"), timeout=1).strip() == pods[0]["metadata"]["name"]
+            return pods and page(self.service_address("mover"), timeout=PROBE_LIMIT).strip() == pods[0]["metadata"]["name"]
         self.eventually("node2 to be schedulable", lambda: not self.nodes.get("/api/v1/nodes/node2")["spec"].get("taints"))
         self.kubectl("scale", "deployment/mover", "--replicas=1")
         self.eventually("a response from node2", lambda: served_from("node2"))

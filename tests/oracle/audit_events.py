@@ -8,15 +8,13 @@ import contextlib
 import json
 import os
 import re
-import time
 import urllib.parse
 from dataclasses import dataclass
 
-import protobuf
-import servers
-from comparison import Difference
+from tests.lib.deadline import wait_for
+from tests.oracle import protobuf, servers
+from tests.oracle.comparison import Difference
 
-wait_for = servers.deploy.wait_for
 # A namespace for each way to log, and one with webhooks and an admission policy.
 FULL, MANAGED, REQUEST, METADATA, ADMITTED = SPACES = (
     "audit-full", "audit-managed", "audit-request", "audit-metadata", "audit-admitted")
@@ -304,10 +302,8 @@ def fixtures(hooks):
 
 def has_fixtures(server):
     def warns(plural):
-        server.connection.request("POST", path_of(plural, ADMITTED) + "?dryRun=All", json.dumps(named("probe")), {
-            "Authorization": "Bearer " + servers.TOKEN, "Content-Type": servers.JSON})
-        with server.connection.getresponse() as response:
-            return response.read() and response.getheader("Warning")
+        return server.connection.request("POST", path_of(plural, ADMITTED) + "?dryRun=All", named("probe"),
+                                         {"Authorization": "Bearer " + servers.TOKEN}).headers["Warning"]
     return warns("configmaps") and warns("secrets") and server.request("GET", "/apis/audit.example/v1/boxes").ok
 
 
@@ -348,9 +344,8 @@ class Recording:
         for group in (writes, failures, reads, levels, workloads, custom_resources, headers_and_paths, admission):
             group(self.send)
         identities(self.send, token)
-        deadline = time.monotonic() + 5  # an event may follow its response
-        while not all(self.has_ended(*each) for each in read_events(log, start).items()) and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_for("the events that follow their responses", lambda: all(
+            self.has_ended(*each) for each in read_events(log, start).items()))
         self.events = read_events(log, start)
         self.counted = {name: count - before.get(name, 0) for name, count in self.counters().items()}
 
@@ -359,8 +354,8 @@ class Recording:
         agent, connection = f"oracle/{len(self.sent)}{agent}", self.server.connection
         response = servers.Response(0, b"")
         if method == "WATCH":
-            connection.request("GET", path, headers={"Authorization": "Bearer " + servers.TOKEN, "User-Agent": agent})
-            with connection.getresponse() as started:
+            headers = {"Authorization": "Bearer " + servers.TOKEN, "User-Agent": agent}
+            with connection.open("GET", path, headers=headers) as started:
                 response = servers.Response(started.status, b"", started.getheader("Audit-Id"))
         else:
             with contextlib.suppress(*[OSError] if status == 413 else []):  # a server need not read the rest

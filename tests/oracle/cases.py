@@ -7,10 +7,10 @@ import random
 import time
 from dataclasses import dataclass
 
-import protobuf
-from guards import NAMESPACES, ROLES
-from kinds import CSR, KINDS, METADATA_EDITS, NAME, Kind
-from servers import JSON
+from tests.oracle import protobuf
+from tests.oracle.guards import NAMESPACES, ROLES
+from tests.oracle.kinds import CSR, KINDS, METADATA_EDITS, NAME, Kind
+from tests.oracle.servers import JSON
 
 PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "application/strategic-merge-patch+json",
                "json": "application/json-patch+json", "apply": "application/apply-patch+yaml"}

@@ -6,9 +6,11 @@ import os
 import random
 import subprocess
 
-import comparison
-from kube_apiserver import ROOT, TOKEN
-from sequences import owners
+from kube_apiserver import TOKEN
+from tests.lib import processes
+from tests.lib.processes import ROOT
+from tests.oracle import comparison
+from tests.oracle.sequences import owners
 
 NAMESPACE = "commands"
 CHART = os.path.join(ROOT, "deploy", "examples", "chart")
@@ -38,7 +40,7 @@ def fetch_program(package, version, name):
 def client_environment(server, directory):
     home = os.path.join(directory, f"home-{server.name}")
     os.makedirs(home)
-    cluster = {"server": f"https://127.0.0.1:{server.connection.port}", "insecure-skip-tls-verify": True}
+    cluster = {"server": f"https://127.0.0.1:{server.port}", "insecure-skip-tls-verify": True}
     with open(os.open(os.path.join(home, "config"), os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
         json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c", "clusters": [{"name": "c", "cluster": cluster}],
                    "users": [{"name": "c", "user": {"token": TOKEN}}],
@@ -68,8 +70,7 @@ def run(pair, seed, directory):
     commands, succeeded = FIRST + random.Random(seed).sample(THEN, len(THEN)), 0
     for number, command in enumerate(commands):
         program, *arguments = command.split()
-        theirs, ours = (subprocess.run([programs[program], *arguments], env=each, capture_output=True, text=True, timeout=120,
-                                       check=False) for each in environments)
+        theirs, ours = (processes.run(programs[program], *arguments, env=each, check=False) for each in environments)
         assert command not in FIRST or theirs.returncode == 0, theirs.stderr
         succeeded += theirs.returncode == 0
         found = compare_namespace(pair) if theirs.returncode == ours.returncode else [

@@ -7,8 +7,8 @@ import json
 import os
 import re
 
-from sequences import DEFINITIONS
-from servers import deploy
+from tests.lib.deadline import wait_for
+from tests.oracle.sequences import DEFINITIONS
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 BATCH = 400
@@ -52,30 +52,31 @@ def outcomes(server, name, texts):
             found.setdefault(live[int(place[1])], "costly" if "exceeds budget" in cause["message"] else "invalid")
     live, response = define("")
     if not response.ok:
-        raise deploy.ClusterError(f"{server.name}: {response.raw[:2000]}")
+        raise AssertionError(f"{server.name}: {response.raw[:2000]}")
     things = f"/apis/{group}/v1/things"
-    deploy.wait_for(f"the CRD on {server.name}", lambda: server.request("GET", things).ok, 120)
+    wait_for(f"the CRD on {server.name}", lambda: server.request("GET", things).ok)
     response = server.request("POST", things + "?dryRun=All", {
         "apiVersion": group + "/v1", "kind": "Thing", "metadata": {"name": "x"}, "spec": subject["value"]})
     for cause in causes(response):
         failed = re.search(r'^Invalid value: "object": (.*)#(\d+)#(.*)', cause["message"], re.S)
         if failed is None:
-            raise deploy.ClusterError(f"{server.name}: {cause}")
+            raise AssertionError(f"{server.name}: {cause}")
         found[int(failed[2])] = "error" if failed[1] else "false" + failed[3]
     server.request("DELETE", f"{DEFINITIONS}/things.{group}")
     return [found.get(i, "true") for i in range(len(texts))]
 
 
-def run(path, pair):
-    """Prints the differences and returns their number."""
-    lines, failures, compiled = list(read(path)), 0, 0
+def run(path, pair, select):
+    """Compares select(batch) of each batch. Prints the differences and returns their number."""
+    lines, failures, compiled, sent = list(read(path)), 0, 0, 0
     for start in range(0, len(lines), BATCH):
-        batch = lines[start:start + BATCH]
+        batch = list(select(lines[start:start + BATCH]))
+        sent += len(batch)
         results = [outcomes(server, f"cel{start}", [text for text, _ in batch]) for server in pair]
         for (text, expected), theirs, ours in zip(batch, *results):
             compiled += theirs not in ("invalid", "costly")
             if theirs != ours or theirs.split()[0] != (expected or theirs.split()[0]):
                 failures += 1
                 print(f"DIFFERENT {text}\n    upstream {theirs!r}, Pintle {ours!r}, the file {expected!r}", flush=True)
-    print(f"{len(lines)} expressions, of which upstream compiles {compiled}; {failures} different")
+    print(f"{sent} expressions, of which upstream compiles {compiled}; {failures} different")
     return failures

@@ -1,6 +1,6 @@
 """What both servers are set up with before the first case: namespaces, roles, quotas, policies, webhooks and a CRD."""
 
-from servers import deploy
+from tests.lib.deadline import wait_for
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1/"
 RBAC = "/apis/rbac.authorization.k8s.io/v1/"
@@ -101,7 +101,7 @@ def install(server, webhooks):
     def must(method, path, body=None, **options):
         response = server.request(method, path, body, **options)
         if not response.ok:
-            raise deploy.ClusterError(f"{server.name}: {method} {path}: {response.raw.decode()}")
+            raise AssertionError(f"{server.name}: {method} {path}: {response.raw.decode()}")
 
     for path, body in configuration(webhooks):
         must("POST", path, body)
@@ -116,4 +116,4 @@ def install(server, webhooks):
         widget = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w", "labels": labels},
                   "spec": {"color": color}}
         return b"denied" in server.request("POST", "/apis/example.com/v1/namespaces/hooked/widgets?dryRun=All", widget).raw
-    deploy.wait_for(f"the guards of {server.name}", lambda: rejects({"hook": "deny"}, "") and rejects({}, "forbidden"), 120)
+    wait_for(f"the guards of {server.name}", lambda: rejects({"hook": "deny"}, "") and rejects({}, "forbidden"))

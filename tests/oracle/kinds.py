@@ -5,7 +5,7 @@ also that of the case's node."""
 
 from dataclasses import dataclass
 
-from webhooks import BEHAVIOURS
+from tests.oracle.webhooks import BEHAVIOURS
 
 NAME = "$name"
 CSR = "$csr"

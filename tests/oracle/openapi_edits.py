@@ -2,7 +2,6 @@
 
 import functools
 
-import servers  # noqa: F401 (puts deploy/ on the path)
 from field_history import dropped_by
 
 SCALARS = {"boolean": [True, False, False], "integer": [0, 0, 1, 2], "number": [0, 1], "string": ["", "x", "y"]}

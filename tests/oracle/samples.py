@@ -1,6 +1,6 @@
 """A small valid value of each built-in type, for the sweep. Types that are not listed get their required fields."""
 
-from kinds import KINDS, NAME, RULE, TEMPLATE, Kind, condition, cpu_metric
+from tests.oracle.kinds import KINDS, NAME, RULE, TEMPLATE, Kind, condition, cpu_metric
 
 TIME = "2030-01-01T00:00:00Z"
 SECRET = {"name": "s", "namespace": "n"}

@@ -5,12 +5,12 @@ import json
 import random
 from dataclasses import dataclass
 
-import comparison
-import schemas
-from cases import PATCH_TYPES, edited, merge_patch
-from kinds import CSR, KINDS, NAME
-from openapi_edits import Drawer
-from servers import JSON, deploy
+from tests.lib.deadline import wait_for
+from tests.oracle import comparison, schemas
+from tests.oracle.cases import PATCH_TYPES, edited, merge_patch
+from tests.oracle.kinds import CSR, KINDS, NAME
+from tests.oracle.openapi_edits import Drawer
+from tests.oracle.servers import JSON
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MANAGERS = ("one", "two", "three")
@@ -121,8 +121,8 @@ class Definition:
                 for version, schema in self.schemas.items()]}}, PATCH_TYPES["apply"])
         table = [("Accept", "application/json;as=Table;g=meta.k8s.io;v=v1")]
         if response.ok:
-            deploy.wait_for(f"the CRD on {server.name}", lambda: f'"R{self.release}"'.encode() in server.request(
-                "GET", self.collection("v1"), headers=table).raw, 120)
+            wait_for(f"the CRD on {server.name}", lambda: f'"R{self.release}"'.encode() in server.request(
+                "GET", self.collection("v1"), headers=table).raw)
         return response
 
     def writes(self, chance, name, count):

@@ -6,13 +6,13 @@ import os
 import signal
 import ssl
 
-import audit_events
-import servers
-from tests.lib.https_server import HttpsServer
 from kube_apiserver import write_token_file
 from tests.e2e.security.oidc_provider import Provider
-from servers import deploy
-from tests.e2e.tls_cluster import Authority
+from tests.lib.deadline import wait_for
+from tests.lib.https_server import HttpsServer
+from tests.lib.pki import Authority
+from tests.lib.processes import BINARY, Process, free_ports
+from tests.oracle import audit_events, servers
 
 CIPHER = "ECDHE-ECDSA-AES128-GCM-SHA256"
 PLUGINS = ("NodeRestriction,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit,ImagePolicyWebhook,PodNodeSelector,"
@@ -47,7 +47,7 @@ class SharedStore:
     def __init__(self, stack, program, directory):
         self.directory = directory
         self.users, self.proxy = Authority(directory, "users"), Authority(directory, "proxy")
-        *self.ports, client, peer, hooks, provider = deploy.free_ports(6)
+        *self.ports, client, peer, hooks, provider = free_ports(6)
         with open(self.users.ca, encoding="ascii") as file:
             self.hooks = HttpsServer(directory, hooks, file.read(), keep_alive=True)
         self.hooks.server.socket.context.verify_mode = ssl.CERT_OPTIONAL  # admission webhooks get no certificate
@@ -62,11 +62,11 @@ class SharedStore:
                          f"--audit-log-path={self.audit_log(name)}"]
                         for number, (name, port) in enumerate(zip(("upstream", "pintle"), self.ports), 1))
         manifest = self.write("manifest", {"kind": "Pod", "spec": {"containers": [{"command": ["kube-apiserver", *ours]}]}})
-        self.member = deploy.Process("pintle", directory, [
-            deploy.BINARY, f"--data-dir={directory}/data", "--unsafe-no-fsync", f"--listen-client-urls={self.etcd_url}",
+        self.member = Process("pintle", directory, [
+            BINARY, f"--data-dir={directory}/data", "--unsafe-no-fsync", f"--listen-client-urls={self.etcd_url}",
             f"--advertise-client-urls={self.etcd_url}", f"--listen-peer-urls=http://127.0.0.1:{peer}",
             f"--api-flags-from={manifest}"])
-        upstream = deploy.Process("kube-apiserver", directory, [program, *theirs])
+        upstream = Process("kube-apiserver", directory, [program, *theirs])
         for process in (self.member, upstream):
             stack.callback(process.stop, signal.SIGKILL)
             process.start()
@@ -74,7 +74,7 @@ class SharedStore:
             def ready(process=process, server=server):
                 assert process.pid() and self.member.pid(), process.log_tail() + self.member.log_tail()
                 return server.is_ready()
-            deploy.wait_for(process.name, ready, 240)
+            wait_for(process.name, ready)
 
     def clients(self, certificate=None):
         return [servers.Server(name, port, etcd_url=self.etcd_url, certificate=certificate)

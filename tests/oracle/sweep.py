@@ -5,10 +5,10 @@ import collections
 import json
 from dataclasses import dataclass
 
-import comparison
-from kinds import CSR, NAME
-from openapi_edits import Drawer
-from samples import BESIDE, SAMPLES, UNIONS, swept_kinds
+from tests.oracle import comparison
+from tests.oracle.kinds import CSR, NAME
+from tests.oracle.openapi_edits import Drawer
+from tests.oracle.samples import BESIDE, SAMPLES, UNIONS, swept_kinds
 
 NAMESPACE = "sweep"
 BAD = "/../Not valid!"
@@ -106,8 +106,8 @@ def compare(pair, method, path, body):
     return responses[0], found
 
 
-def sweep_kind(pair, kind, csr, seen):
-    """Yields each probe with upstream's response and the differences."""
+def sweep_kind(pair, kind, csr, seen, select):
+    """Yields each selected probe with upstream's response and the differences."""
     def named(body, number):
         whole = {"metadata": {"name": f"swept-{number}"}, **body, "apiVersion": kind.api_version, "kind": kind.kind}
         if kind.kind == "Pod":  # the token's volume differs between distributions
@@ -122,7 +122,7 @@ def sweep_kind(pair, kind, csr, seen):
     def update_of(body):
         return lambda server: {**named(body, 1), "metadata": server.request("GET", stored).json["metadata"]}
     prober = Prober(pair[0], kind, seen)
-    for probe in prober.probes(kind.kind, prober.root, kind.body, (), lambda body: body):
+    for probe in select(prober.probes(kind.kind, prober.root, kind.body, (), lambda body: body)):
         body, probe.body = probe.body, named(probe.body, 2)
         if probe.path[0] != "status":
             response, found = compare(pair, "POST", collection, lambda _, probe=probe: probe.body)
@@ -138,7 +138,7 @@ def sweep_kind(pair, kind, csr, seen):
         server.request("DELETE", stored + "?propagationPolicy=Background&gracePeriodSeconds=0")
 
 
-def run(pair, csr, reason_for, only=()):
+def run(pair, csr, reason_for, only, select):
     """Prints the differences for which reason_for(probe, difference) has no reason, and returns their number."""
     for server in pair:
         server.request("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
@@ -148,7 +148,7 @@ def run(pair, csr, reason_for, only=()):
         if only and kind.kind not in only or kind.plural not in [each["name"] for each in pair[0].request(
                 "GET", kind.collection("").partition("/namespaces/")[0].removesuffix("/" + kind.plural)).json["resources"]]:
             continue
-        for probe, response, found in sweep_kind(pair, kind, csr, seen):
+        for probe, response, found in sweep_kind(pair, kind, csr, seen, select):
             statuses[response.status] += 1
             reasons = [reason_for(probe, each) for each in found]
             known.update({reason for reason in reasons if reason})

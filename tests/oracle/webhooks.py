@@ -4,8 +4,8 @@ import base64
 import copy
 import json
 
-from servers import deploy
 from tests.lib.https_server import HttpsServer
+from tests.lib.processes import free_ports
 
 SIDECAR = {"name": "sidecar", "image": "sidecar"}
 BEHAVIOURS = ("deny", "annotate", "sidecar", "privileged-sidecar", "resize", "move", "invalid", "broken-patch")
@@ -57,7 +57,7 @@ def converted(widget, api_version):
 
 class Webhooks(HttpsServer):
     def __init__(self, directory):
-        super().__init__(directory, deploy.free_ports(1)[0], keep_alive=True)
+        super().__init__(directory, free_ports(1)[0], keep_alive=True)
         self.calls = []  # (path, request)
         self.pages.update({"/mutate": self.mutating(patch_for), "/versioned": self.mutating(patch_in_own_version),
                            "/validate": self.validate, "/convert": self.convert})
