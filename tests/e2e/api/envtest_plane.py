@@ -1,22 +1,19 @@
 """Starts etcd and kube-apiserver from a KUBEBUILDER_ASSETS directory with the commands, files, probes and signals of
 controller-runtime 0.24's envtest. Used by test_envtest.py and bench/envtest."""
 
-import http.client
-import json
 import os
 import re
 import shutil
 import signal
-import ssl
-import subprocess
 import tempfile
 import time
 
-from tests.e2e.harness import deploy
 from kube_apiserver import required_flags
-from tests.e2e.tls_cluster import Authority
-
-TIMEOUT = 60
+from tests.lib import http1
+from tests.lib.api import CORE, Api
+from tests.lib.deadline import DEADLINE
+from tests.lib.pki import Authority, client_tls
+from tests.lib.processes import Process, free_ports, run
 
 
 class ControlPlane:
@@ -24,50 +21,30 @@ class ControlPlane:
         self.assets, self.folder = assets, tempfile.mkdtemp(dir=folder)
         self.environment = {name: value for name, value in os.environ.items() if name != "PINTLE_ENVTEST_CONTROLLERS"}
         self.environment.update(environment or {})
-        self.client_port, self.peer_port, self.port = deploy.free_ports(3)
+        self.client_port, self.peer_port, self.port = free_ports(3)
         self.etcd_url = f"http://127.0.0.1:{self.client_port}"
+        self.url = f"https://127.0.0.1:{self.port}"
         self.processes = {}
         self.serving_ca, self.client_ca, self.signer = (Authority(self.folder, name) for name in ("serving", "clients", "signer"))
         self.serving_pair = self.serving_ca.sign("apiserver", "localhost", "DNS:localhost,IP:127.0.0.1")
-        self.anonymous = ssl.create_default_context(cafile=self.serving_ca.ca)
+        self.anonymous = Api(self.url, client_tls(ca=self.serving_ca.ca))
         self.admin = self.add_user("admin/O=system:masters")
         self.cert_dir = None
 
     def add_user(self, subject):
-        context = ssl.create_default_context(cafile=self.serving_ca.ca)
-        context.load_cert_chain(*self.client_ca.sign(subject.partition("/")[0], subject))
-        return context
+        return Api(self.url, client_tls(self.client_ca.sign(subject.partition("/")[0], subject), self.serving_ca.ca))
 
     def has_flag(self, program, flag):
-        text = subprocess.run(
-            [os.path.join(self.assets, program), "--help"],
-            env=self.environment,
-            check=True,
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=TIMEOUT,
-        ).stdout
-        return re.search(rf"(?m)^\s*--{flag}\b", text) is not None
-
-    def log(self, program):
-        with open(os.path.join(self.folder, program + ".log"), encoding="utf-8") as file:
-            return file.read()
+        done = run(os.path.join(self.assets, program), "--help", env=self.environment)
+        return re.search(rf"(?m)^\s*--{flag}\b", done.stdout + done.stderr) is not None
 
     def start(self, program, arguments, healthy):
-        with open(os.path.join(self.folder, program + ".log"), "w", encoding="utf-8") as log:
-            process = subprocess.Popen(
-                [os.path.join(self.assets, program), *arguments],
-                env=self.environment,
-                stdout=log,
-                stderr=log,
-                start_new_session=True,
-            )
-        self.processes[program] = process
-        deadline = time.monotonic() + TIMEOUT
+        """Polls more often than wait_for(), because bench/envtest times it."""
+        process = self.processes[program] = Process(program, self.folder, [os.path.join(self.assets, program), *arguments])
+        process.start(self.environment)
+        deadline = time.monotonic() + DEADLINE
         while not healthy():
-            if process.poll() is not None or time.monotonic() > deadline:
-                raise deploy.ClusterError(f"{program} did not start:\n{self.log(program)}")
+            assert process.pid() and time.monotonic() < deadline, f"{program} did not start:\n{process.log()}"
             time.sleep(0.002)
 
     def start_etcd(self):
@@ -79,7 +56,7 @@ class ControlPlane:
         ]
         if self.has_flag("etcd", "unsafe-no-fsync"):
             arguments.append("--unsafe-no-fsync=true")
-        self.start("etcd", arguments, lambda: self.etcd_request("GET", "/health")[0] == 200)
+        self.start("etcd", arguments, lambda: http1.get(self.etcd_url + "/health").status == 200)
 
     def apiserver_arguments(self):
         """envtest makes a new directory at each start, and removes the old one."""
@@ -107,20 +84,13 @@ class ControlPlane:
         arguments = [*self.apiserver_arguments(), *extra]
         if self.has_flag("kube-apiserver", "insecure-port"):
             arguments.append("--insecure-port=0")
-        self.start(
-            "kube-apiserver",
-            arguments,
-            lambda: (
-                self.request("GET", "/healthz", user=self.anonymous)[0] == 200
-                and self.request("GET", "/api/v1/namespaces/default")[0] == 200
-            ),
-        )
+        self.start("kube-apiserver", arguments, lambda: self.anonymous.status("/healthz") == self.admin.status(CORE) == 200)
 
     def stop(self, program, number=signal.SIGTERM):
         process = self.processes.pop(program, None)
-        if process is not None and process.poll() is None:
-            os.killpg(process.pid, number)
-            process.wait(TIMEOUT)
+        if process is not None and process.pid():
+            os.killpg(process.child.pid, number)
+            process.child.wait(DEADLINE)
         if program == "kube-apiserver" and self.cert_dir is not None:
             shutil.rmtree(self.cert_dir)
             self.cert_dir = None
@@ -131,7 +101,7 @@ class ControlPlane:
 
     def pids(self):
         """The two programs and their children."""
-        parents = {process.pid for process in self.processes.values()}
+        parents = {process.child.pid for process in self.processes.values()}
         found = set(parents)
         for pid in filter(str.isdigit, os.listdir("/proc")):
             try:
@@ -142,23 +112,7 @@ class ControlPlane:
                 continue  # it has exited
         return found
 
-    def request(self, method, path, body=None, user=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=user or self.admin, timeout=TIMEOUT)
-        return exchange(connection, method, path, body)
-
-    def etcd_request(self, method, path, body=None):
-        return exchange(http.client.HTTPConnection("127.0.0.1", self.client_port, timeout=TIMEOUT), method, path, body)
-
-
-def exchange(connection, method, path, body):
-    """The status code (0 without a response) and the body."""
-    content_type = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
-    try:
-        connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": content_type})
-        response = connection.getresponse()
-        data = response.read()
-        return response.status, json.loads(data) if data.startswith(b"{") else data
-    except (OSError, http.client.HTTPException):
-        return 0, None
-    finally:
-        connection.close()
+    def request(self, method, path, body=None):
+        """As the administrator. A PATCH is a strategic merge patch."""
+        headers = {"Content-Type": "application/strategic-merge-patch+json"} if method == "PATCH" else None
+        return self.admin.request(method, path, body, headers)

@@ -1,29 +1,23 @@
 """`pintle envtest`: its two programs, started as controller-runtime's envtest starts them, and the simulated pods."""
 
-import base64
 import os
 import shutil
 import signal
-import subprocess
 import tempfile
 import unittest
 
-from tests.e2e.api.envtest_plane import TIMEOUT, ControlPlane
-from tests.e2e.harness import deploy, main, wait_for
+from tests.e2e.api.envtest_plane import ControlPlane
+from tests.lib.api import CORE
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import Gateway, encoded
+from tests.lib.processes import main, pintle, run, temporary_directory
 
-CORE = "/api/v1/namespaces/default"
 CONTAINERS = [{"name": "main", "image": "app:1"}]
+POD = {"metadata": {"name": "p"}, "spec": {"containers": CONTAINERS}}
 
 
 def envtest(*arguments, **environment):
-    return subprocess.run(
-        [deploy.BINARY, "envtest", *arguments],
-        env={**os.environ, **environment},
-        capture_output=True,
-        text=True,
-        timeout=TIMEOUT,
-        check=False,
-    )
+    return pintle("envtest", *arguments, env={**os.environ, **environment}, check=False)
 
 
 def named(name, **metadata):
@@ -37,33 +31,15 @@ def condition(pod, kind):
 class EnvtestCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.mkdtemp(prefix="pintle-envtest-")
-        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.folder = temporary_directory(cls.addClassCleanup)
         cls.assets = envtest(XDG_CACHE_HOME=cls.folder).stdout.strip()
 
     def start(self, *flags, **environment):
         self.plane = ControlPlane(self.assets, self.folder, environment)
         self.addCleanup(self.plane.close)
+        self.api = self.plane.admin
         self.plane.start_etcd()
         self.plane.start_apiserver(*flags)
-
-    def create(self, path, body):
-        status, created = self.plane.request("POST", path, body)
-        self.assertEqual(status, 201, created)
-        return created
-
-    def status_of(self, path, user=None):
-        return self.plane.request("GET", path, user=user)[0]
-
-    def wait_until(self, path, check):
-        def ask():
-            status, found = self.plane.request("GET", path)
-            return found if status == 200 and check(found) else None
-
-        return wait_for(path, ask, TIMEOUT)
-
-    def wait_until_gone(self, path):
-        wait_for(f"the deletion of {path}", lambda: self.status_of(path) == 404, TIMEOUT)
 
 
 class AssetsTest(EnvtestCase):
@@ -89,55 +65,49 @@ class AssetsTest(EnvtestCase):
 
 class ProgramsTest(EnvtestCase):
     def stored_keys(self, key):
-        status, response = self.plane.etcd_request("POST", "/v3/kv/range", {"key": base64.b64encode(key.encode()).decode()})
+        status, response = Gateway(self.plane.etcd_url).request("kv/range", {"key": encoded(key)})
         return len(response.get("kvs", [])) if status == 200 else None
 
     def assert_rejected(self, flags, text, **environment):
-        done = subprocess.run(
-            [self.assets + "/kube-apiserver", *self.plane.apiserver_arguments(), *flags],
-            capture_output=True,
-            env={**self.plane.environment, **environment},
-            text=True,
-            timeout=TIMEOUT,
-            check=False,
-        )
+        done = run(self.assets + "/kube-apiserver", *self.plane.apiserver_arguments(), *flags,
+                   env={**self.plane.environment, **environment}, check=False)
         self.assertIn(done.returncode, (1, 2), done.stderr)
         self.assertIn(text, done.stderr)
 
     def test_defaults_are_upstreams(self):
         self.start()
         self.assertTrue(self.plane.has_flag("etcd", "unsafe-no-fsync"))
-        self.assertEqual(self.status_of(CORE + "/pods", self.plane.add_user("nobody")), 403)
-        self.assertEqual(self.status_of(CORE + "/pods", self.plane.anonymous), 403)
-        self.assertEqual(self.plane.request("GET", CORE + "/services/kubernetes")[1]["spec"]["clusterIP"], "10.0.0.1")
-        self.assertEqual(self.create("/api/v1/nodes", named("n"))["spec"]["taints"][0]["key"], "node.kubernetes.io/not-ready")
+        self.assertEqual(self.plane.add_user("nobody").status(CORE + "/pods"), 403)
+        self.assertEqual(self.plane.anonymous.status(CORE + "/pods"), 403)
+        self.assertEqual(self.api.get(CORE + "/services/kubernetes")["spec"]["clusterIP"], "10.0.0.1")
+        self.assertEqual(self.api.create("/api/v1/nodes", named("n"))["spec"]["taints"][0]["key"], "node.kubernetes.io/not-ready")
         claim = {**named("c"), "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
         self.assertEqual(
-            self.create(CORE + "/persistentvolumeclaims", claim)["metadata"]["finalizers"], ["kubernetes.io/pvc-protection"]
+            self.api.create(CORE + "/persistentvolumeclaims", claim)["metadata"]["finalizers"], ["kubernetes.io/pvc-protection"]
         )
-        self.assertNotIn("volumes", self.create(CORE + "/pods", {**named("p"), "spec": {"containers": CONTAINERS}})["spec"])
-        self.create(CORE + "/serviceaccounts", named("robot"))
-        self.assertTrue(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["status"]["token"])
+        self.assertNotIn("volumes", self.api.create(CORE + "/pods", POD)["spec"])
+        self.api.create(CORE + "/serviceaccounts", named("robot"))
+        self.assertTrue(self.api.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["status"]["token"])
         self.assertEqual(len(self.plane.pids()), 2, "no controllers, and one member")
 
     def test_data_is_etcds_and_survives_restarts(self):
         self.start()
-        uid = self.create(CORE + "/configmaps", named("kept"))["metadata"]["uid"]
+        uid = self.api.create(CORE + "/configmaps", named("kept"))["metadata"]["uid"]
         key = "/registry/configmaps/default/kept"
         self.assertEqual(self.stored_keys(key), 1)
         for number in (signal.SIGTERM, signal.SIGKILL):
             self.plane.stop("kube-apiserver", number)
-            wait_for("etcd to serve the object by itself", lambda: self.stored_keys(key) == 1, TIMEOUT)
+            wait_for("etcd to serve the object by itself", lambda: self.stored_keys(key) == 1)
             self.plane.start_apiserver()
-            self.assertEqual(self.plane.request("GET", CORE + "/configmaps/kept")[1]["metadata"]["uid"], uid)
+            self.assertEqual(self.api.get(CORE + "/configmaps/kept")["metadata"]["uid"], uid)
         self.plane.stop("kube-apiserver")
         self.plane.start_apiserver()
-        self.assertEqual(self.status_of(CORE + "/configmaps/kept"), 200)
+        self.assertEqual(self.api.status(CORE + "/configmaps/kept"), 200)
 
     def test_apiserver_exits_with_etcd(self):
         self.start()
         self.plane.stop("etcd")
-        self.assertEqual(self.plane.processes["kube-apiserver"].wait(TIMEOUT), -signal.SIGTERM)
+        self.assertEqual(self.plane.processes["kube-apiserver"].child.wait(DEADLINE), -signal.SIGTERM)
 
     def test_flags_of_a_suite_take_effect_or_warn(self):
         self.start(
@@ -152,22 +122,22 @@ class ProgramsTest(EnvtestCase):
             "--runtime-config=api/all=true",
             "--audit-policy-file=/no/such/file",
         )
-        self.assertNotIn("taints", self.create("/api/v1/nodes", named("n")).get("spec", {}))
-        self.assertNotIn("volumes", self.create(CORE + "/pods", {**named("p"), "spec": {"containers": CONTAINERS}})["spec"])
-        self.create(CORE + "/serviceaccounts", named("robot"))
-        self.assertEqual(self.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["spec"]["audiences"], ["suite"])
-        self.assertEqual(self.status_of("/apis/batch/v1beta1"), 200)
+        self.assertNotIn("taints", self.api.create("/api/v1/nodes", named("n")).get("spec", {}))
+        self.assertNotIn("volumes", self.api.create(CORE + "/pods", POD)["spec"])
+        self.api.create(CORE + "/serviceaccounts", named("robot"))
+        self.assertEqual(self.api.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["spec"]["audiences"], ["suite"])
+        self.assertEqual(self.api.status("/apis/batch/v1beta1"), 200)
         for warning in (
             "runtime-config api/all=true: Pintle does not serve",
             "--feature-gates=A=true,B=false has no effect",
             "--v=4 has no effect",
         ):
-            self.assertIn(warning, self.plane.log("kube-apiserver"))
+            self.assertIn(warning, self.plane.processes["kube-apiserver"].log())
 
     def test_unsupported_setups_are_rejected(self):
         self.start()
         self.assert_rejected([], "in use by another kube-apiserver")
-        self.assertEqual(self.status_of(CORE), 200)
+        self.assertEqual(self.api.status(CORE), 200)
         self.plane.stop("kube-apiserver")
         for flag, text in {
             "--no-such-flag=1": "--no-such-flag is unknown",
@@ -188,43 +158,44 @@ class ProgramsTest(EnvtestCase):
 
 class ControllersTest(EnvtestCase):
     def create_pod(self, name, annotations=None, **spec):
-        self.create(CORE + "/pods", {**named(name, annotations=annotations or {}), "spec": {"containers": CONTAINERS, **spec}})
+        pod = {**named(name, annotations=annotations or {}), "spec": {"containers": CONTAINERS, **spec}}
+        self.api.create(CORE + "/pods", pod)
         return f"{CORE}/pods/{name}"
 
     def test_deployments_garbage_and_namespaces(self):
         self.start(PINTLE_ENVTEST_CONTROLLERS="true")
-        self.create("/api/v1/namespaces", named("app"))
+        self.api.create("/api/v1/namespaces", named("app"))
         deployments = "/apis/apps/v1/namespaces/app/deployments"
         template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": CONTAINERS}}
-        self.create(
+        self.api.create(
             deployments,
             {**named("web"), "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": template}},
         )
-        self.wait_until(deployments + "/web", lambda found: found["status"].get("availableReplicas") == 2)
+        self.api.wait_for(deployments + "/web", lambda found: found["status"].get("availableReplicas") == 2)
         self.plane.stop("kube-apiserver")
         self.plane.start_apiserver()
-        self.plane.request("DELETE", deployments + "/web")
-        self.wait_until("/api/v1/namespaces/app/pods", lambda found: not found["items"])
-        self.create(
+        self.api.delete(deployments + "/web")
+        self.api.wait_for("/api/v1/namespaces/app/pods", lambda found: not found["items"])
+        self.api.create(
             "/api/v1/namespaces/app/persistentvolumeclaims",
             {**named("c"), "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}},
         )
-        self.plane.request("DELETE", "/api/v1/namespaces/app")
-        self.wait_until_gone("/api/v1/namespaces/app")
-        children = self.plane.pids() - {process.pid for process in self.plane.processes.values()}
+        self.api.delete("/api/v1/namespaces/app")
+        self.api.wait_gone("/api/v1/namespaces/app")
+        children = self.plane.pids() - {process.child.pid for process in self.plane.processes.values()}
         self.plane.close()
         self.assertEqual([os.path.exists(f"/proc/{pid}") for pid in children], [False])
 
     def test_a_list_runs_only_those_controllers(self):
         self.start(PINTLE_ENVTEST_CONTROLLERS="garbagecollector")
-        uid = self.create(CORE + "/configmaps", named("owner"))["metadata"]["uid"]
-        self.create(
+        uid = self.api.create(CORE + "/configmaps", named("owner"))["metadata"]["uid"]
+        self.api.create(
             CORE + "/secrets",
             named("owned", ownerReferences=[{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid}]),
         )
-        self.plane.request("DELETE", CORE + "/configmaps/owner")
-        self.wait_until_gone(CORE + "/secrets/owned")
-        self.assertEqual(self.plane.request("GET", "/api/v1/nodes")[1]["items"], [])
+        self.api.delete(CORE + "/configmaps/owner")
+        self.api.wait_gone(CORE + "/secrets/owned")
+        self.assertEqual(self.api.get("/api/v1/nodes")["items"], [])
 
     def test_readiness_gates_and_sidecars(self):
         self.start(PINTLE_ENVTEST_CONTROLLERS="true")
@@ -236,7 +207,7 @@ class ControllersTest(EnvtestCase):
                 {"name": "proxy", "image": "proxy:1", "restartPolicy": "Always"},
             ],
         )
-        pod = self.wait_until(path, lambda found: found["status"]["phase"] == "Running")
+        pod = self.api.wait_for(path, lambda found: found["status"]["phase"] == "Running")
         self.assertEqual([list(each["state"]) for each in pod["status"]["initContainerStatuses"]], [["terminated"], ["running"]])
         self.assertEqual(condition(pod, "ContainersReady")["status"], "True")
         self.assertEqual(
@@ -246,10 +217,10 @@ class ControllersTest(EnvtestCase):
             self.plane.request(
                 "PATCH", path + "/status", {"status": {"conditions": [{"type": "example.com/gate", "status": value}]}}
             )
-            pod = self.wait_until(path, lambda found, value=value: condition(found, "Ready")["status"] == value)
+            pod = self.api.wait_for(path, lambda found, value=value: condition(found, "Ready")["status"] == value)
             self.assertEqual(condition(pod, "Ready").get("reason"), reason)
         self.plane.request("PATCH", path, {"spec": {"initContainers": [{"name": "proxy", "image": "proxy:2"}]}})
-        self.wait_until(path, lambda found: any(each["restartCount"] == 1 for each in found["status"]["initContainerStatuses"]))
+        self.api.wait_for(path, lambda found: 1 in (each["restartCount"] for each in found["status"]["initContainerStatuses"]))
 
     def test_pods_run_to_completion(self):
         self.start(PINTLE_ENVTEST_CONTROLLERS="true")
@@ -269,18 +240,18 @@ class ControllersTest(EnvtestCase):
             restartPolicy="Never",
             initContainers=[{"name": "proxy", "image": "proxy:1", "restartPolicy": "Always"}],
         )
-        status = self.wait_until(fails, lambda found: found["status"]["phase"] == "Failed")["status"]
+        status = self.api.wait_for(fails, lambda found: found["status"]["phase"] == "Failed")["status"]
         self.assertEqual(status["containerStatuses"][0]["state"]["terminated"]["exitCode"], 3)
         self.assertEqual(status["initContainerStatuses"][0]["state"]["terminated"]["exitCode"], 0)
-        self.wait_until(hook, lambda found: found["status"]["phase"] == "Succeeded")
-        self.wait_until(
+        self.api.wait_for(hook, lambda found: found["status"]["phase"] == "Succeeded")
+        self.api.wait_for(
             CORE + "/events?fieldSelector=reason=IgnoredAnnotation",
             lambda found: {event["involvedObject"]["name"] for event in found["items"]} == set(ignored),
         )
         for path in (endless, *(f"{CORE}/pods/{name}" for name in ignored)):
-            self.wait_until(path, lambda found: found["status"]["phase"] == "Running")
+            self.api.wait_for(path, lambda found: found["status"]["phase"] == "Running")
         self.plane.request("PATCH", endless, {"metadata": {"annotations": {"pintle.dev/run-for": "0s"}}})
-        self.wait_until(endless, lambda found: found["status"]["phase"] == "Succeeded")
+        self.api.wait_for(endless, lambda found: found["status"]["phase"] == "Succeeded")
 
 
 if __name__ == "__main__":
