@@ -6,6 +6,6 @@ import cluster as deploy
 DEADLINE = 120
 
 
-def wait_for(what, check):
-    """The first true result of check(). After DEADLINE, raises a ClusterError that names `what`."""
-    return deploy.wait_for(what, check, DEADLINE)
+def wait_for(what, check, limit=DEADLINE):
+    """The first true result of check(). After `limit`, raises a ClusterError that names `what`."""
+    return deploy.wait_for(what, check, limit)
