@@ -5,7 +5,6 @@ A restart lasts from the start of the process to the first linearizable read tha
 
 import http.client
 import json
-import os
 import signal
 import statistics
 import subprocess

@@ -8,15 +8,13 @@ import os
 import shutil
 from collections.abc import Callable, Iterator
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import cluster as deploy
-
-os.environ.setdefault("PINTLE_FLEET", os.path.join(os.path.dirname(deploy.BINARY), "pintle-fleet"))
-from callgrind import Profile
-from cluster_cost import CALLGRIND, PATIENT, control
+import generator as fleet
+from cluster import ClusterError, clean_up_on_signals
 from control_plane import ControlPlane, sandbox
-from generator import start_generator
-from json_writes import JsonClient
+from tests.cost.callgrind import Profile
+from tests.cost.cluster_cost import CALLGRIND, PATIENT, control
+from tests.cost.json_writes import JsonClient
+from tests.lib.processes import BUILD
 
 NODES = 16  # so few that the generator sends one request at a time, and no two share a Raft round
 FLEET = [f"--nodes={NODES}", "--pods-per-node=30", "--informers=1"]
@@ -44,7 +42,7 @@ class Meter:
         profile = Profile()
         profile.read(f"{self.output}.{self.dumps}")
         if not profile.instructions or not profile.allocations:
-            raise deploy.ClusterError("callgrind has counted nothing")
+            raise ClusterError("callgrind has counted nothing")
         self.counts[operation] = {"instructions": round(profile.instructions.total() / requests),
                                   "allocations": round(profile.allocations.total() / requests)}
         if self.keep is not None:
@@ -57,12 +55,13 @@ class Meter:
 
 
 def measure(keep: str | None = None) -> dict[str, dict[str, float]]:
+    fleet.PROGRAM = os.environ.get("PINTLE_FLEET", os.path.join(BUILD, "pintle-fleet"))
     with sandbox() as directory:
         plane = ControlPlane(directory, 1, PATIENT)
         meter = Meter(plane, os.path.join(directory, "callgrind"), keep)
         member, = plane.processes
         member.arguments = [*CALLGRIND, *WITHOUT_TASKS, f"--callgrind-out-file={meter.output}", *member.arguments]
-        with plane.running(), start_generator(plane, FLEET) as generator:
+        with plane.running(), fleet.start_generator(plane, FLEET) as generator:
             generator.load()
             client = JsonClient(plane)
             client.prepare()
@@ -76,12 +75,12 @@ def measure(keep: str | None = None) -> dict[str, dict[str, float]]:
                 generator.run_cleanly(f"burst {operation} 60 {NODES}")  # what only a node's first request does
                 with meter.counting(operation, REQUESTS):
                     if generator.run_cleanly(f"burst {operation} 60 {REQUESTS}").operation(operation)["count"] != REQUESTS:
-                        raise deploy.ClusterError(f"{operation}: the requests took too long")
+                        raise ClusterError(f"{operation}: the requests took too long")
     return meter.counts
 
 
 def main() -> None:
-    deploy.clean_up_on_signals()
+    clean_up_on_signals()
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--keep", metavar="DIRECTORY", help="for callgrind's files, which callgrind_annotate reads")
     arguments = parser.parse_args()

@@ -5,17 +5,18 @@ import argparse
 import glob
 import json
 import os
-import re
 import shutil
 import subprocess
 import tempfile
 from typing import NamedTuple
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import cluster as deploy
-from callgrind import Profile
+from cluster import ClusterError, clean_up_on_signals
+from tests.cost.callgrind import Profile
+from tests.lib.cluster import Cluster
+from tests.lib.processes import BUILD, run
 
-BENCH = os.path.join(os.path.dirname(deploy.BINARY), "pintle-bench")
+BENCH = os.path.join(BUILD, "pintle-bench")
 # A member writes its index file once the writes pause. Whether that falls into the count is a matter of timing.
 WITHOUT_INDEX_FILE = ["--toggle-collect=pintle::server::replica::IndexKeeper::Step*", "--collect-atstart=yes"]
 CALLGRIND = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no", "--fair-sched=yes",
@@ -49,35 +50,34 @@ class Cost(NamedTuple):
                          for stage, count in instructions.items())
 
 
-def wal_bytes(servers: deploy.Cluster) -> float:
-    pages = [str(deploy.http_get(url + "/metrics", timeout=60)[1]) for url in servers.client_urls()]
-    return sum(float(re.findall(r"^etcd_disk_wal_write_bytes_total (\S+)", page, re.MULTILINE)[0]) for page in pages)
+def wal_bytes(servers: Cluster) -> float:
+    return sum(servers.metrics(i)["etcd_disk_wal_write_bytes_total"] for i in range(servers.size))
 
 
 def control(servers: deploy.Cluster, *command: str) -> None:
     for member in servers.members:
-        subprocess.run(["vgdb", f"--pid={member.pid()}", *command], check=True, capture_output=True, timeout=120)
+        run("vgdb", f"--pid={member.pid()}", *command)
 
 
-def run_workload(servers: deploy.Cluster, workload: list[str]) -> tuple[int, float]:
+def run_workload(servers: Cluster, workload: list[str]) -> tuple[int, float]:
     """Returns the number of operations, and the bytes that they added to the WALs."""
     command = [BENCH, *workload, "--wait", "--json", "--endpoints=" + ",".join(servers.client_urls())]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as bench:
         if bench.stdout is None or bench.stdout.readline() != "ready\n":
-            raise deploy.ClusterError("pintle-bench failed to fill the store")
+            raise ClusterError("pintle-bench failed to fill the store")
         before = wal_bytes(servers)
         control(servers, "instrumentation", "on")
         result = json.loads(bench.communicate("\n")[0])
     control(servers, "dump")
     if result["errors"]:
-        raise deploy.ClusterError(f"pintle-bench {' '.join(workload)}: requests failed")
+        raise ClusterError(f"pintle-bench {' '.join(workload)}: requests failed")
     control(servers, "instrumentation", "off")
     return result["operations"], wal_bytes(servers) - before
 
 
 def measure(name: str, keep: str | None = None) -> Cost:
     with tempfile.TemporaryDirectory() as directory:
-        servers = deploy.Cluster(os.path.join(directory, "cluster"), 3, extra=PATIENT)
+        servers = Cluster(os.path.join(directory, "cluster"), 3, extra=PATIENT)
         for member in servers.members:
             member.arguments = [*CALLGRIND, f"--callgrind-out-file={directory}/{name}.{member.name}", *member.arguments]
         try:
@@ -91,12 +91,12 @@ def measure(name: str, keep: str | None = None) -> Cost:
             if keep is not None:
                 shutil.copy(path, keep)
     if not profile.instructions or not profile.allocations:
-        raise deploy.ClusterError("callgrind has counted nothing")
+        raise ClusterError("callgrind has counted nothing")
     return Cost(profile, operations, written)
 
 
 def main() -> None:
-    deploy.clean_up_on_signals()
+    clean_up_on_signals()
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("workloads", nargs="+", choices=list(WORKLOADS))
     parser.add_argument("--keep", metavar="DIRECTORY", help="for callgrind's files, which callgrind_annotate reads")

@@ -13,14 +13,12 @@ import subprocess
 import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-import api_cost
-import cluster as deploy
-import cluster_cost
+from cluster import clean_up_on_signals
+from tests.cost import api_cost, cluster_cost
+from tests.lib.cluster import Cluster
+from tests.lib.processes import BUILD, ROOT
 
-EXPECTED = os.path.join(HERE, "expected.json")
-BUILD = os.path.dirname(os.environ.get("PINTLE_BINARY", os.path.join(ROOT, "build", "release", "pintle")))
+EXPECTED = os.path.join(ROOT, "tests", "cost", "expected.json")
 MOST_GROWTH = 1.1
 MOST_GROWTH_UNDER_LOAD = 1.25  # the size of a batch depends on timing
 
@@ -55,7 +53,7 @@ def api_request(operation: str) -> Counts:
 def lone_put() -> Counts:
     """Over three members, with a client that waits for each answer."""
     with tempfile.TemporaryDirectory() as folder:
-        servers = deploy.Cluster(os.path.join(folder, "cluster"), 3)
+        servers = Cluster(os.path.join(folder, "cluster"), 3)
         try:
             servers.start()
             pids = ",".join(str(one.pid()) for one in servers.members)
@@ -68,7 +66,7 @@ def lone_put() -> Counts:
 
 
 def main(words: list[str]) -> int:
-    deploy.clean_up_on_signals()
+    clean_up_on_signals()
     found: dict[str, Counts] = {}
     if words != ["--only-store"]:
         for operation in ("create", "list-node", "list-label", "status"):

@@ -9,9 +9,8 @@ pintle_program(pintle-differential
 
 foreach(series 3.4 3.5)
   string(REPLACE . _ name differential_${series})
-  pintle_process_test(${name} LABELS etcd TIMEOUT 1800
+  pintle_process_test(${name} LABELS etcd NEEDS pintle pintle-differential TIMEOUT 1800
     COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run --release ${series} --requests 50000)
 endforeach()
-set_property(TEST differential_3_4 APPEND PROPERTY LABELS extended)
-pintle_process_test(differential_stopped LABELS etcd TIMEOUT 180
+pintle_process_test(differential_stopped LABELS etcd NEEDS pintle pintle-differential
   COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/stopped_test.py)

@@ -7,13 +7,15 @@ import signal
 import subprocess
 import unittest
 
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import BINARY, BUILD
+
 FOLDER = os.path.dirname(os.path.abspath(__file__))
-import cluster as deploy
 
 
 def is_built_here(pid):
     try:
-        return os.path.samefile(os.path.dirname(os.readlink(f"/proc/{pid}/exe")), os.path.dirname(deploy.BINARY))
+        return os.path.samefile(os.path.dirname(os.readlink(f"/proc/{pid}/exe")), BUILD)
     except OSError:
         return False
 
@@ -36,7 +38,7 @@ def runs(pid):
 class StoppedTest(unittest.TestCase):
     # So many programs run at once.
     def stop_when(self, count, what):
-        run = subprocess.Popen([os.path.join(FOLDER, "run"), "--release=3.5", f"--etcd={deploy.BINARY}",
+        run = subprocess.Popen([os.path.join(FOLDER, "run"), "--release=3.5", f"--etcd={BINARY}",
                                 "--requests=1000000000"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         started = set()
 
@@ -45,9 +47,9 @@ class StoppedTest(unittest.TestCase):
             return those
 
         try:
-            deploy.wait_for(what, lambda: len(note(children(run.pid))) >= count or run.poll() is not None)
+            wait_for(what, lambda: len(note(children(run.pid))) >= count or run.poll() is not None)
             run.terminate()
-            said, _ = run.communicate(timeout=60)
+            said, _ = run.communicate(timeout=DEADLINE)
             self.assertEqual(run.returncode, 1, said)
             self.assertEqual([pid for pid in started if runs(pid)], [])
         finally:

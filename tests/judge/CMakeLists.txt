@@ -1,5 +1,11 @@
-# Validation compared with a real kube-apiserver: README.md. Real processes, so not in the sanitizer presets.
+# Upstream's programs and libraries on Pintle's API: README.md. Real processes, so not in the sanitizer presets.
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_process_test(judge_answers LABELS apiserver COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/answers)
+foreach(name answers encryption)
+  pintle_process_test(judge_${name} LABELS kubernetes NEEDS pintle COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name})
+endforeach()
+foreach(name clients controllers owners scheduler)
+  pintle_process_test(judge_${name} LABELS clients NEEDS pintle TIMEOUT 1800 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name})
+endforeach()
+set_property(TEST judge_clients judge_owners PROPERTY RESOURCE_LOCK fetch_go)

@@ -3,10 +3,10 @@
 import os
 import subprocess
 
-from upstream import deploy
+from tests.lib.processes import ROOT
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-BUILT = os.path.join(deploy.ROOT, "build", "judge")
+BUILT = os.path.join(ROOT, "build", "judge")
 
 
 def build(name):

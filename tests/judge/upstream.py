@@ -2,15 +2,15 @@
 nodes, and nobody else's controllers. What they complain about is read from their logs."""
 
 import collections
+import contextlib
 import json
 import os
 import re
 import shutil
 import subprocess
-import tempfile
 
-import cluster as deploy
-from cluster import Cluster, Process, wait_for  # noqa: F401
+from tests.lib.cluster import Cluster
+from tests.lib.processes import BINARY, Process, temporary_directory
 
 PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 # klog: severity, month and day, time, thread, source] text
@@ -35,12 +35,13 @@ class Upstream:
     """The cluster and the two programs; `with` starts and ends them."""
 
     def __init__(self, programs, members, nodes):
-        self.folder = tempfile.mkdtemp(prefix="pintle-judge-")
+        self.cleanups = contextlib.ExitStack()
+        self.folder = temporary_directory(self.cleanups.callback)
         self.nodes = nodes
         self.cluster = Cluster(self.folder, members)
         server = "--server=" + ",".join(self.cluster.api_urls())
         self.kubelets = Process("nodes", self.folder, [
-            deploy.BINARY, "controllers", server, "--controllers=", f"--simulated-nodes={nodes}"])
+            BINARY, "controllers", server, "--controllers=", f"--simulated-nodes={nodes}"])
         # No ports, and no folder made on this machine. All else is as its makers chose it, protobuf included.
         flags = {name: [f"--kubeconfig={self.cluster.kubeconfig()}", "--secure-port=0", *insecure_port(path)]
                  for path, name in zip(programs, PROGRAMS)}
@@ -62,10 +63,7 @@ class Upstream:
         for process in [*self.judges, self.kubelets]:
             process.stop()
         self.cluster.stop()
-        if os.environ.get("PINTLE_KEEP"):
-            print("kept:", self.folder)
-        else:
-            shutil.rmtree(self.folder, ignore_errors=True)
+        self.cleanups.close()
 
     def kubectl(self, *arguments, **keywords):
         return self.cluster.kubectl(*arguments, **keywords).stdout
@@ -76,8 +74,8 @@ class Upstream:
 
     def get(self, path):
         """The object or list at a path of the API; None when there is none."""
-        status, body = deploy.http_get(self.cluster.api_url(0) + path, timeout=30)
-        return json.loads(body) if status == 200 else None
+        status, value = self.cluster.api().request("GET", path)
+        return value if status == 200 else None
 
     def ended(self):
         """Names of the programs that are no longer there."""

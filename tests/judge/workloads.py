@@ -1,9 +1,12 @@
 """What upstream's controllers are asked to do: each check makes its objects and waits, with a limit, for what is promised."""
 
-from upstream import wait_for
+from tests.lib.api import has_condition
+from tests.lib.deadline import DEADLINE, wait_for
 
 NODES = 5
 REPLICAS = 200
+# With their default flags, the controllers limit their own request rate.
+ROLLOUT_LIMIT = 3 * DEADLINE
 APPS = "/apis/apps/v1/namespaces/default/"
 BATCH = "/apis/batch/v1/namespaces/default/"
 CORE = "/api/v1/namespaces/default/"
@@ -41,15 +44,15 @@ def start(upstream):
         lease = upstream.get(f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}")
         return lease and lease["spec"].get("holderIdentity")
 
-    wait_for("both programs to be elected", lambda: leads("kube-controller-manager") and leads("kube-scheduler"), 60)
-    wait_for("every node", lambda: len(upstream.get("/api/v1/nodes")["items"]) == NODES, 30)
+    wait_for("both programs to be elected", lambda: leads("kube-controller-manager") and leads("kube-scheduler"))
+    wait_for("every node", lambda: len(upstream.get("/api/v1/nodes")["items"]) == NODES)
 
 
 def make_deployment(upstream):
     if not upstream.get(APPS + "deployments/many"):
         upstream.apply(workload("Deployment", "many", replicas=REPLICAS))
     complete = {"replicas": REPLICAS, "updatedReplicas": REPLICAS, "availableReplicas": REPLICAS}
-    wait_for(f"{REPLICAS} available pods", lambda: status_of(upstream, APPS + "deployments/many", **complete), 180)
+    wait_for(f"{REPLICAS} available pods", lambda: status_of(upstream, APPS + "deployments/many", **complete), ROLLOUT_LIMIT)
 
 
 def rollout(upstream):
@@ -79,30 +82,30 @@ def service(upstream):
                               "?labelSelector=kubernetes.io%2Fservice-name%3Dmany")["items"]
         return {a for one in slices for endpoint in one["endpoints"] or [] for a in endpoint["addresses"]}
 
-    wait_for("the Endpoints", lambda: len(addresses()) == REPLICAS, 60)
-    wait_for("the EndpointSlices", lambda: sliced() == addresses(), 60)
+    wait_for("the Endpoints", lambda: len(addresses()) == REPLICAS)
+    wait_for("the EndpointSlices", lambda: sliced() == addresses())
 
 
 def stateful_set(upstream):
     """Pods with names of their own; the last goes first."""
     upstream.apply(workload("StatefulSet", "web", replicas=3, serviceName="web"))
-    wait_for("three ready pods", lambda: status_of(upstream, APPS + "statefulsets/web", readyReplicas=3), 60)
+    wait_for("three ready pods", lambda: status_of(upstream, APPS + "statefulsets/web", readyReplicas=3))
     names = {pod["metadata"]["name"] for pod in pods(upstream, "web")}
     assert names == {"web-0", "web-1", "web-2"}, names
     upstream.kubectl("scale", "statefulset", "web", "--replicas=1")
-    wait_for("web-0 to be alone", lambda: [p["metadata"]["name"] for p in pods(upstream, "web")] == ["web-0"], 60)
+    wait_for("web-0 to be alone", lambda: [p["metadata"]["name"] for p in pods(upstream, "web")] == ["web-0"])
 
 
 def daemon_set(upstream):
     upstream.apply(workload("DaemonSet", "agent"))
     wait_for("a pod for each node", lambda: status_of(
-        upstream, APPS + "daemonsets/agent", desiredNumberScheduled=NODES, numberReady=NODES), 60)
+        upstream, APPS + "daemonsets/agent", desiredNumberScheduled=NODES, numberReady=NODES))
     nodes = {pod["spec"]["nodeName"] for pod in pods(upstream, "agent")}
     assert len(nodes) == NODES, nodes
 
 
 def is_complete(job):
-    return any(c["type"] == "Complete" and c["status"] == "True" for c in job.get("status", {}).get("conditions", []))
+    return has_condition(job, "Complete")
 
 
 def job_spec(name, **spec):
@@ -112,7 +115,7 @@ def job_spec(name, **spec):
 def job(upstream):
     upstream.apply({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "sums"},
                     "spec": job_spec("sums", completions=5, parallelism=2)})
-    wait_for("the Job to be complete", lambda: is_complete(upstream.get(BATCH + "jobs/sums")), 60)
+    wait_for("the Job to be complete", lambda: is_complete(upstream.get(BATCH + "jobs/sums")))
     status = upstream.get(BATCH + "jobs/sums")["status"]
     assert status["succeeded"] == 5 and status["completionTime"], status
 
@@ -126,8 +129,8 @@ def cron_job(upstream):
         return [j for j in upstream.get(BATCH + "jobs")["items"]
                 if j["metadata"].get("ownerReferences", [{}])[0].get("name") == "tick"]
 
-    wait_for("a Job of the CronJob", jobs, 90)
-    wait_for("it to be complete", lambda: any(map(is_complete, jobs())), 60)
+    wait_for("a Job of the CronJob", jobs)
+    wait_for("it to be complete", lambda: any(map(is_complete, jobs())))
     assert upstream.get(BATCH + "cronjobs/tick")["status"]["lastScheduleTime"]
 
 
@@ -136,15 +139,15 @@ def garbage(upstream):
     make_deployment(upstream)
     upstream.kubectl("delete", "deployment", "many", "--wait=false")
     wait_for("ReplicaSets and pods to be collected", lambda: gone(
-        upstream, APPS + "replicasets?labelSelector=app%3Dmany", CORE + "pods?labelSelector=app%3Dmany"), 120)
+        upstream, APPS + "replicasets?labelSelector=app%3Dmany", CORE + "pods?labelSelector=app%3Dmany"))
 
 
 def orphans(upstream):
     """A ReplicaSet whose Deployment went without it stays, and names no owner."""
     upstream.apply(workload("Deployment", "left", replicas=1))
-    wait_for("a pod", lambda: status_of(upstream, APPS + "deployments/left", availableReplicas=1), 60)
+    wait_for("a pod", lambda: status_of(upstream, APPS + "deployments/left", availableReplicas=1))
     upstream.kubectl("delete", "deployment", "left", "--cascade=orphan", "--wait=false")
-    wait_for("the Deployment to go", lambda: gone(upstream, APPS + "deployments/left"), 60)
+    wait_for("the Deployment to go", lambda: gone(upstream, APPS + "deployments/left"))
     left = upstream.get(APPS + "replicasets?labelSelector=app%3Dleft")["items"]
     assert len(left) == 1 and not left[0]["metadata"].get("ownerReferences"), left
 
@@ -152,9 +155,9 @@ def orphans(upstream):
 def foreground(upstream):
     """The owner is the last to go."""
     upstream.apply(workload("Deployment", "last", replicas=3))
-    wait_for("pods", lambda: status_of(upstream, APPS + "deployments/last", availableReplicas=3), 60)
+    wait_for("pods", lambda: status_of(upstream, APPS + "deployments/last", availableReplicas=3))
     upstream.kubectl("delete", "deployment", "last", "--cascade=foreground", "--wait=false")
-    wait_for("the Deployment to go", lambda: gone(upstream, APPS + "deployments/last"), 60)
+    wait_for("the Deployment to go", lambda: gone(upstream, APPS + "deployments/last"))
     assert not pods(upstream, "last")
 
 
@@ -163,7 +166,7 @@ def namespace(upstream):
     upstream.kubectl("-n", "brief", "create", "deployment", "app", "--image=registry.example/app:1")
     upstream.kubectl("-n", "brief", "create", "configmap", "settings", "--from-literal=a=b")
     upstream.kubectl("delete", "namespace", "brief", "--wait=false")
-    wait_for("the namespace to go", lambda: gone(upstream, "/api/v1/namespaces/brief"), 90)
+    wait_for("the namespace to go", lambda: gone(upstream, "/api/v1/namespaces/brief"))
 
 
 CHECKS = {"deployment": make_deployment, "rollout": rollout, "service": service, "statefulset": stateful_set,

@@ -5,7 +5,7 @@ import re
 import subprocess
 import tempfile
 
-from tests.package.machine import ROOT
+from tests.lib.processes import ROOT
 
 
 def read(page: str) -> str:

@@ -1,6 +1,5 @@
 """The network between the machines of machine.py."""
 
-import os
 import subprocess
 
 from nodes.commands import run

@@ -12,12 +12,15 @@ import shutil
 import subprocess
 import tempfile
 
-from cluster import ROOT, ClusterError, wait_for
+from cluster import ClusterError
+from tests.lib.deadline import wait_for
+from tests.lib.processes import ROOT
 
 SUITES = {12: "bookworm", 13: "trixie"}
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
                "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
 APT = 'APT::Get::Assume-Yes "true";\n'  # what a person would answer
+SCRIPT_LIMIT = 900  # a script may download and install packages
 # In memory, where a sync for each package costs nothing.
 MAKE_BASE = """
 . deploy/suite_apt.bash
@@ -86,7 +89,7 @@ class Machine:
              "--net", "--cgroup", "--propagation", "private", "--fork", "--kill-child", "bash", "-ec", BOOT, self.place, archive],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         try:
-            wait_for("systemd", lambda: self.process.poll() is not None or self.up(), 60)
+            wait_for("systemd", lambda: self.process.poll() is not None or self.up())
             if self.process.poll() is not None:
                 raise ClusterError(f"the machine did not start: {self.process.communicate()[1]}")
         except BaseException:
@@ -117,7 +120,7 @@ class Machine:
         done = subprocess.run(["nsenter", "--target", self.init(), "--mount", "--pid", "--ipc", "--uts", "--cgroup",
                                *([] if network else ["--net"]), "--wdns=/root", "bash", "-ec", script],
                               env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=300, check=False)
+                              text=True, timeout=SCRIPT_LIMIT, check=False)
         if check and done.returncode != 0:
             raise AssertionError(f"{script}\nended with {done.returncode}:\n{done.stdout}")
         return done.stdout

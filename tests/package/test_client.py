@@ -2,78 +2,75 @@
 """The installed C++ client library: deploy/examples/site-controller is built outside the checkout, and survives the kill of
 its leader."""
 
-import functools
 import glob
 import json
 import os
 import re
 import shutil
 import signal
-import subprocess
 
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main
+from cluster import CONTROLLER_MANAGER
+from tests.lib.api import CORE, CRDS, has_condition
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import ROOT, Process, main, run
 
-BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
+INSTALLED_BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "site-controller")
-
-
-def run(*command):
-    done = subprocess.run(command, capture_output=True, text=True)
-    assert done.returncode == 0, f"{command}:\n{done.stdout}{done.stderr}"
+SITE = "/apis/example.com/v1/namespaces/default/sites/blog"
+DEPLOYMENT = "/apis/apps/v1/namespaces/default/deployments/blog"
+LEASE = "/apis/coordination.k8s.io/v1/namespaces/default/leases/site-controller"
+COMPILE_LIMIT = 900  # the compiler shares its cores with the other tests
 
 
 class InstalledClient(ClusterTest):
     members = 1
     controllers = True
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
+    secure = True
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.prefix, source, build = (f"{cls.folder}/{name}" for name in ("prefix", "source", "build"))
-        run("cmake", "--install", BUILD, "--component", "client", "--prefix", cls.prefix + "-before-a-move")
+        run("cmake", "--install", INSTALLED_BUILD, "--component", "client", "--prefix", cls.prefix + "-before-a-move")
         os.rename(cls.prefix + "-before-a-move", cls.prefix)
         shutil.copytree(EXAMPLE, source)
         with open(f"{source}/CMakeLists.txt", "a") as file:
             file.write("find_package(Pintle 0.1 REQUIRED)\n")  # what projects from before 1.0 ask for
         run("cmake", "-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={cls.prefix}",
             "-DCMAKE_CXX_FLAGS=-Wall -Werror")
-        run("cmake", "--build", build)
+        run("cmake", "--build", build, timeout=COMPILE_LIMIT)
         cls.program = f"{build}/site-controller"
 
     def start_controller(self, name, kubeconfig):
-        process = deploy.Process(name, self.folder, [self.program])
+        process = Process(name, self.folder, [self.program])
         self.addCleanup(process.stop)
         process.start({"KUBECONFIG": kubeconfig})
         return process
 
     def service_account_kubeconfig(self):
         request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
-        response = self.cluster.kubectl("create", "--raw=/api/v1/namespaces/default/serviceaccounts/site-controller/token",
-                                        "-f", "-", stdin=json.dumps(request))
+        response = self.cluster.api().create(CORE + "/serviceaccounts/site-controller/token", request)
         with open(f"{self.folder}/token", "w") as file:
-            file.write(json.loads(response.stdout)["status"]["token"])
+            file.write(response["status"]["token"])
         cluster = {"server": self.cluster.api_url(0), "tls-server-name": "kubernetes.default.svc",
-                   "certificate-authority": f"certs/{deploy.CONTROLLER_MANAGER}-ca.crt"}
+                   "certificate-authority": f"certs/{CONTROLLER_MANAGER}-ca.crt"}
         with open(f"{self.folder}/service-account.kubeconfig", "w") as file:
             json.dump({"current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "b", "user": "c"}}],
                        "clusters": [{"name": "b", "cluster": cluster}], "users": [{"name": "c", "user": {"tokenFile": "token"}}]},
                       file)
         return file.name
 
-    def field(self, resource, path):
-        return self.cluster.kubectl("get", resource, f"--output=jsonpath={{{path}}}", check=False).stdout
-
     def holder(self):
-        return self.field("lease/site-controller", ".spec.holderIdentity")
+        return self.cluster.api().get(LEASE)["spec"]["holderIdentity"]
 
     def wait_ready(self, replicas):
-        self.eventually(f"{replicas} ready replicas",
-                        lambda: self.field("site/blog", ".status.readyReplicas") == str(replicas), 90)
+        self.cluster.api().wait_for(SITE, lambda site: site.get("status", {}).get("readyReplicas") == replicas)
 
     def test_a_standby_continues_after_the_leader_is_killed(self):
+        api = self.cluster.api()
         self.cluster.kubectl("apply", "-f", f"{EXAMPLE}/manifests.yaml")
-        self.cluster.kubectl("wait", "--for=condition=Established", "crd/sites.example.com")
+        api.wait_for(CRDS + "/sites.example.com", lambda crd: has_condition(crd, "Established"))
         leader = self.start_controller("with-certificate", self.cluster.kubeconfig())
         self.cluster.kubectl("apply", "-f", f"{EXAMPLE}/site.yaml")
         self.wait_ready(2)
@@ -81,21 +78,21 @@ class InstalledClient(ClusterTest):
 
         standby = self.start_controller("with-token", self.service_account_kubeconfig())
         leader.stop(signal.SIGKILL)
-        self.cluster.kubectl("patch", "site/blog", "--type=merge", "--patch", '{"spec": {"replicas": 3}}')
+        api.patch(SITE, {"spec": {"replicas": 3}})
         self.wait_ready(3)
         self.assertIn(f"_{standby.pid()}_", self.holder())
         self.assertRegex(standby.log_tail(1000),
                          r"(?s)\A(?:(?!reconciling).)*acquired the leader lease as.*reconciling default/blog")
 
-        uid = self.field("deployment/blog", ".metadata.uid")
-        self.cluster.kubectl("delete", "deployment/blog", "--wait=false")
-        self.eventually("a new Deployment", lambda: self.field("deployment/blog", ".metadata.uid") not in ("", uid), 90)
+        uid = api.get(DEPLOYMENT)["metadata"]["uid"]
+        api.delete(DEPLOYMENT)
+        api.wait_for(DEPLOYMENT, lambda deployment: deployment["metadata"]["uid"] != uid)
 
         standby.send(signal.SIGTERM)
-        self.assertEqual(standby.child.wait(60), 0)
+        self.assertEqual(standby.child.wait(DEADLINE), 0)
 
     def test_a_missing_kubeconfig_is_an_error(self):
-        done = subprocess.run([self.program], env={"KUBECONFIG": f"{self.folder}/missing"}, capture_output=True, text=True)
+        done = run(self.program, env={"KUBECONFIG": f"{self.folder}/missing"}, check=False)
         self.assertEqual(done.returncode, 1)
         self.assertEqual(done.stderr, f"site-controller: KUBECONFIG: no such file: {self.folder}/missing\n")
 

@@ -3,15 +3,11 @@
 
 import os
 import re
-import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 from deploy.install import manual
-from cluster import BINARY
+from tests.lib.processes import BINARY, ROOT, pintle, run, temporary_directory
 
 COMPLETE = """
 source "$0"
@@ -24,17 +20,14 @@ printf '%s\\n' "${COMPREPLY[@]}"
 
 class ManualTest(unittest.TestCase):
     def setUp(self) -> None:
-        self.folder = tempfile.mkdtemp(prefix="pintle-manual-")
-        self.addCleanup(shutil.rmtree, self.folder)
-        subprocess.run([sys.executable, manual.__file__, BINARY, self.folder], check=True)
+        self.folder = temporary_directory(self.addCleanup)
+        run(sys.executable, manual.__file__, BINARY, self.folder)
 
     def help_of(self, *words: str) -> str:
-        return subprocess.run([BINARY, *words, "--help"], check=True, capture_output=True, text=True).stdout
+        return pintle(*words, "--help").stdout
 
     def complete(self, *words: str) -> list[str]:
-        done = subprocess.run(["bash", "-c", COMPLETE, self.folder + "/bash/pintle", "pintle", *words], check=True,
-                              capture_output=True, text=True)
-        return done.stdout.split()
+        return run("bash", "-c", COMPLETE, self.folder + "/bash/pintle", "pintle", *words).stdout.split()
 
     def test_pages_have_every_flag_and_render(self) -> None:
         pages: dict[str, list[list[str]]] = {
@@ -46,8 +39,7 @@ class ManualTest(unittest.TestCase):
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
         for page, commands in pages.items():
-            done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-rLL=300n", "-P-cbou", f"{self.folder}/man1/{page}.1"],
-                                  check=True, capture_output=True, text=True)
+            done = run("groff", "-man", "-Tutf8", "-ww", "-rLL=300n", "-P-cbou", f"{self.folder}/man1/{page}.1")
             self.assertEqual(done.stderr, "")
             text = re.sub("[‐−]", "-", done.stdout)
             for command in commands:

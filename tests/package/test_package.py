@@ -15,11 +15,14 @@ import sys
 import tempfile
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+from cluster import ClusterError
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.pki import Authority
+from tests.lib.processes import ROOT, temporary_directory
 from tests.package import guide
-from tests.package.machine import ROOT, ClusterError, Machine, base, host_release, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.package.machine import Machine, base, host_release
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 BUILD = os.environ.get("PINTLE_BUILD", os.path.join(ROOT, "build", "release"))
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 ZSH = r"""
@@ -41,8 +44,7 @@ class PackageTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.machine = Machine(host_release())
         cls.addClassCleanup(cls.machine.stop)
-        folder = tempfile.mkdtemp(prefix="pintle-package-")
-        cls.addClassCleanup(shutil.rmtree, folder)
+        folder = temporary_directory(cls.addClassCleanup)
         os.environ["DPKG_DEB_COMPRESSOR_LEVEL"] = "0"  # xz's default level takes longer than the rest of the packaging
         for file in guide.build_package(BUILD, folder, "--image"):
             shutil.copy(file, cls.machine.root + "/root")
@@ -132,7 +134,7 @@ class PackageTest(unittest.TestCase):
         self.assertIn("--listen-client-urls", self.machine.run("MANWIDTH=200 man pintle"))
         self.assertIn("pintle snapshot restore", self.machine.run("man pintle-snapshot"))
         self.assertIn("status\t", self.machine.run("fish -c 'complete -C \"pintle snapshot sta\"'"))
-        self.assertIn("pintle snapshot status", self.machine.run(f"timeout 20 zsh -c {shlex.quote(ZSH)}"))
+        self.assertIn("pintle snapshot status", self.machine.run(f"timeout {DEADLINE} zsh -c {shlex.quote(ZSH)}"))
 
     def test_05_three_members(self) -> None:
         first, = guide.blocks("install.md", "Three members", "yaml")

@@ -4,25 +4,24 @@
 import os
 import select
 import socket
-import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
-DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
+from tests.lib.processes import ROOT, run, temporary_directory
+
+DEPLOY = Path(ROOT, "deploy")
 
 
 class UpTest(unittest.TestCase):
     def setUp(self) -> None:
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-up-")))
+        self.directory = Path(temporary_directory(self.addCleanup))
 
     def packages(self, *flags: str) -> set[str]:
         """What deploy/setup would install on a machine that has nothing."""
         (self.directory / "dpkg-query").write_text("#!/bin/sh\nexit 1\n")
         (self.directory / "dpkg-query").chmod(0o755)
-        done = subprocess.run([DEPLOY / "setup", "--check", *flags], capture_output=True, text=True,
-                              env={"PATH": f"{self.directory}:{os.environ['PATH']}"})
+        done = run(DEPLOY / "setup", "--check", *flags, env={"PATH": f"{self.directory}:{os.environ['PATH']}"}, check=False)
         self.assertEqual(done.returncode, 1)
         return set(done.stdout.splitlines()[0].removeprefix("[setup] missing packages: ").split())
 
@@ -40,9 +39,8 @@ class UpTest(unittest.TestCase):
         url = f"http://127.0.0.1:{proxy.getsockname()[1]}"
         environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         environment |= {"HTTPS_PROXY": url, "http_proxy": url, "PINTLE_CLUSTER": str(self.directory / "cluster")}
-        self.addCleanup(subprocess.run, [sys.executable, DEPLOY / "down"], env=environment, check=True, capture_output=True)
-        done = subprocess.run([sys.executable, DEPLOY / "up.py", "--members", "1", "--no-example"], env=environment,
-                              capture_output=True, text=True)
+        self.addCleanup(run, sys.executable, DEPLOY / "down", env=environment)
+        done = run(sys.executable, DEPLOY / "up.py", "--members", "1", "--no-example", env=environment, check=False)
         self.assertEqual(select.select([proxy], [], [], 0)[0], [], "the proxy received a connection")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

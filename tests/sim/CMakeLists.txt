@@ -17,31 +17,31 @@ pintle_test(sim_test
   DEPS pintle_sim_disk)
 
 # The fixed seeds 1 to 400, in parts that can use several cores; one in twenty is run twice, and must give the same history.
-foreach(from 1 101 201 301)
-  add_test(NAME sim_seeds_from_${from} COMMAND pintle-sim --seeds 100 --from ${from})
-  set_tests_properties(sim_seeds_from_${from} PROPERTIES TIMEOUT 900 COST 55 LABELS "sim;extended")
+pintle_process_test(sim_seeds_from_1 LABELS short NEEDS pintle-sim COMMAND pintle-sim --seeds 100 --from 1)
+foreach(from 101 201 301)
+  pintle_process_test(sim_seeds_from_${from} LABELS sim NEEDS pintle-sim COMMAND pintle-sim --seeds 100 --from ${from})
 endforeach()
-set_property(TEST sim_seeds_from_1 PROPERTY LABELS sim short)
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
 # The same seed in two processes.
-add_test(NAME sim_same_seed_same_hash
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
-set_tests_properties(sim_same_seed_same_hash PROPERTIES TIMEOUT 300 LABELS "sim;short")
-# The command that runs fresh ones, on a program that breaks in every way.
-add_test(NAME sim_soak_command COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/soak_test.py)
-set_tests_properties(sim_soak_command PROPERTIES TIMEOUT 120 LABELS sim)
-# The bugs that show that all this can fail still fit into the sources (tests/canaries.md).
-add_test(NAME sim_canary_patches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/canary_patches.py)
-add_test(NAME sim_canary_patches_can_fail COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/canary_patches_test.py)
-set_tests_properties(sim_canary_patches sim_canary_patches_can_fail PROPERTIES TIMEOUT 60 LABELS sim)
+pintle_process_test(sim_same_seed_same_hash LABELS short NEEDS pintle-sim
+  COMMAND ${here}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
+pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
+
+# Fresh seeds, and the command that runs them on a program that breaks in every way.
+pintle_process_test(sim_soak LABELS soak NEEDS pintle-sim TIMEOUT 3600 ALONE COMMAND ${here}/../soak --no-build 30)
+pintle_process_test(sim_soak_command LABELS e2e COMMAND ${here}/soak_test.py)
+
+# The bugs that show that all this can fail (tests/canaries.md), and that they still fit into the sources.
+pintle_process_test(sim_canaries LABELS canaries TIMEOUT 14400 ALONE COMMAND ${here}/run_canaries)
+pintle_process_test(sim_canary_patches LABELS lint COMMAND ${here}/canary_patches.py)
+pintle_process_test(sim_canary_patches_can_fail LABELS lint COMMAND ${here}/canary_patches_test.py)
+
 # A crash at every named point, and at every write and sync of a short run.
-add_test(NAME sim_crash_points
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crash_points $<TARGET_FILE:pintle-sim>)
-set_tests_properties(sim_crash_points PROPERTIES TIMEOUT 2400 COST 390 LABELS "sim;extended")
-add_test(NAME sim_crash_at_every_operation
+pintle_process_test(sim_crash_points LABELS sim NEEDS pintle-sim TIMEOUT 2400
+  COMMAND ${here}/crash_points $<TARGET_FILE:pintle-sim>)
+pintle_process_test(sim_crash_at_every_operation LABELS e2e NEEDS pintle-sim
   COMMAND pintle-sim --seeds 1 --members 3 --seconds 1 --crash-at-every-op)
-set_tests_properties(sim_crash_at_every_operation PROPERTIES TIMEOUT 600 LABELS sim)
 # The points that the sweep does not reach, by the tests that do.
-add_test(NAME sim_points_elsewhere
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/points_elsewhere $<TARGET_FILE:raft_test> $<TARGET_FILE:replica_test> $<TARGET_FILE:takeover_test>
-  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(sim_points_elsewhere PROPERTIES TIMEOUT 300 LABELS sim)
+pintle_process_test(sim_points_elsewhere LABELS sim NEEDS raft_test replica_test takeover_test
+  COMMAND ${here}/points_elsewhere $<TARGET_FILE:raft_test> $<TARGET_FILE:replica_test> $<TARGET_FILE:takeover_test>)
+set_tests_properties(sim_points_elsewhere PROPERTIES WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

@@ -2,12 +2,10 @@
 """Shows that canary_patches.py can fail, on a tree of its own with one source and two bugs side by side."""
 
 import os
-import subprocess
-import tempfile
 import unittest
 
-from tests.sim import canaries
-from tests.sim import canary_patches
+from tests.lib.processes import run, temporary_directory
+from tests.sim import canaries, canary_patches
 
 SOURCE = "bool MayVote() {\n  Begin();\n  if (voted()) return false;\n  if (behind()) return false;\n  return true;\n}\n"
 BUGS = {"votes_twice": "  if (voted()) return false;\n", "votes_for_all": "  if (behind()) return false;\n"}
@@ -15,9 +13,7 @@ BUGS = {"votes_twice": "  if (voted()) return false;\n", "votes_for_all": "  if 
 
 class PatchesTest(unittest.TestCase):
     def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.root = folder.name
+        self.root = temporary_directory(self.addCleanup)
         self.source = os.path.join(self.root, "raft", "vote.cc")
         os.makedirs(os.path.join(self.root, canaries.PATCHES))
         os.makedirs(os.path.dirname(self.source))
@@ -42,7 +38,7 @@ class PatchesTest(unittest.TestCase):
         self.assertIn("canary_patches.py --renew votes_for_all", complaint)
         self.assertIn("<<<<<<<", canary_patches.renew(self.root, "votes_for_all"))
         copy = os.path.join(self.root, "build", "canary_patches", "votes_for_all", "b", "raft", "vote.cc")
-        subprocess.run(["sed", "-i", "/^<<<<<<</,/^=======/d; /^>>>>>>>/d; s/behind()/IsBehind()/", copy], check=True)
+        run("sed", "-i", "/^<<<<<<</,/^=======/d; /^>>>>>>>/d; s/behind()/IsBehind()/", copy)
         self.assertEqual(canary_patches.renew(self.root, "votes_for_all"), "")
         self.assertEqual(canary_patches.complaints(self.root), [])
 

@@ -16,6 +16,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 # Of CPU time and address space, for one process. Few seeds take a second, and none a tenth of that space.
 MOST_SECONDS = 120
 MOST_BYTES = 4 << 30
+SIGNAL_POLL_SECONDS = 0.2
+SAMPLE_SECONDS = 1  # between looks at a process's state
 # Reports end in SIGABRT, like broken invariants.
 SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1", "UBSAN_OPTIONS": "abort_on_error=1:print_stacktrace=1",
               "TSAN_OPTIONS": "halt_on_error=1:abort_on_error=1"}
@@ -88,7 +90,7 @@ class Simulator:
             workers = [pool.submit(work) for _ in range(cores)]
             told = time.monotonic()
             while not all(worker.done() for worker in workers):
-                concurrent.futures.wait(workers, timeout=0.2, return_when=concurrent.futures.FIRST_EXCEPTION)
+                concurrent.futures.wait(workers, timeout=SIGNAL_POLL_SECONDS, return_when=concurrent.futures.FIRST_EXCEPTION)
                 if self.stopped_by or any(worker.done() and worker.exception() for worker in workers):
                     self._stop()
                 if time.monotonic() - told >= 10:
@@ -104,10 +106,10 @@ def output_of(process: subprocess.Popen[str]) -> tuple[str, bool]:
     asleep = 0
     while True:
         try:
-            return process.communicate(timeout=1)[0], False
+            return process.communicate(timeout=SAMPLE_SECONDS)[0], False
         except subprocess.TimeoutExpired:
             state, used = state_of(process.pid)
-            asleep = asleep + 1 if state == "S" else 0
+            asleep = asleep + SAMPLE_SECONDS if state == "S" else 0
         if max(asleep, used) >= MOST_SECONDS:
             process.kill()
             return process.communicate()[0], True

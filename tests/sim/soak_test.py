@@ -9,21 +9,19 @@ import itertools
 import os
 import re
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
 from unittest import mock
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-from tests.sim import findings
-from tests.sim import shrink
-from tests.sim import simulator
+from tests.lib import processes
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import ROOT, temporary_directory
+from tests.sim import findings, shrink, simulator
 
-SOAK = os.path.join(os.path.dirname(HERE), "soak")
+SOAK = os.path.join(ROOT, "tests", "soak")
 
-# By the last digit of the seed.
-PROGRAM = r"""#!/usr/bin/env python3
+# By the last digit of the seed. A wrapper such as pyenv's would sleep while it starts Python, which counts as a hang.
+PROGRAM = f"#!{sys.executable}" + r"""
 import os, signal, sys, time
 def flag(name):
     return int(sys.argv[sys.argv.index(name) + 1])
@@ -71,9 +69,7 @@ def load_soak():
 class SoakTest(unittest.TestCase):
     def setUp(self):
         self.soak = load_soak()
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.program = os.path.join(folder.name, "pintle-sim")
+        self.program = os.path.join(temporary_directory(self.addCleanup), "pintle-sim")
         with open(self.program, "w", encoding="utf-8") as file:
             file.write(PROGRAM)
         os.chmod(self.program, 0o755)
@@ -128,7 +124,7 @@ class SoakTest(unittest.TestCase):
         self.assertLess(int(re.search(r"BROKEN: (\d+) seeds", output)[1]), 20)
 
     def test_stopped_by_a_signal(self):
-        simulator.MOST_SECONDS = 60
+        simulator.MOST_SECONDS = DEADLINE
         status, output = self.run_soak("1", "--from", "8")
         self.assertEqual(128 + signal.SIGTERM, status)
         self.assertRegex(output.splitlines()[-1], r"^(OK|BROKEN): \d+ seeds")
@@ -143,7 +139,7 @@ class SoakTest(unittest.TestCase):
 
     def test_wrong_flags(self):
         for words in ([], ["0"], ["nan"], ["--seeds", "-1"], ["1", "--members", "4"], ["1", "--from", "x"]):
-            done = subprocess.run([SOAK, "--no-build", *words], capture_output=True, text=True, check=False)
+            done = processes.run(SOAK, "--no-build", *words, check=False)
             self.assertEqual((2, ""), (done.returncode, done.stdout), words)
             self.assertIn("error: ", done.stderr)
 

@@ -4,8 +4,8 @@ if(NOT PINTLE_BENCH OR NOT TARGET pintle)
 endif()
 foreach(series 3.4 3.5)
   string(REPLACE . _ name surface_${series})
-  pintle_process_test(${name} LABELS etcd COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run --release ${series})
+  pintle_process_test(${name} LABELS etcd NEEDS pintle
+    COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run --release ${series})
 endforeach()
-set_property(TEST surface_3_4 APPEND PROPERTY LABELS extended)
 # Some of the command lines that they try have a fixed port.
 set_property(TEST surface_3_4 surface_3_5 APPEND PROPERTY RESOURCE_LOCK surface_port)

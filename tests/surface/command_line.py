@@ -13,7 +13,7 @@ import socket
 import subprocess
 import tempfile
 
-from pair import deploy
+from tests.lib.processes import BINARY, free_ports
 
 END = "--election-timeout=1"
 STARTED = 20.0  # whoever has not ended by then serves
@@ -108,7 +108,7 @@ class Runner:
     """Runs both on the same arguments, two at a time, in a folder of their own."""
 
     def __init__(self, etcd_binary):
-        self.programs = (deploy.BINARY, etcd_binary)
+        self.programs = (BINARY, etcd_binary)
         self.folder = tempfile.mkdtemp(prefix="pintle-surface-")
         self.clean = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
 
@@ -216,7 +216,7 @@ def compare_files(comparison, runner, defaults):
 
 def compare_refused_starts(comparison, runner):
     """One after the other: both want the same ports."""
-    client, peer = (f"http://127.0.0.1:{port}" for port in deploy.free_ports(2))
+    client, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
     with socket.create_server(("127.0.0.1", 0)) as taken:
         places = {"used": f"http://127.0.0.1:{taken.getsockname()[1]}", "peer": peer}
         good = {"data-dir": "data", "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": peer,

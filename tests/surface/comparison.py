@@ -3,7 +3,7 @@
 import json
 import re
 
-import differences
+from tests.surface import differences
 
 # What each cluster makes for itself, or counts by itself.
 OWN = {"cluster_id", "member_id", "raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "leader",

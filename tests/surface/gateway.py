@@ -3,8 +3,9 @@ numbers and enums in both spellings; the shape of errors; tokens; the first line
 
 import json
 
-from comparison import read
-from pair import ask, first_lines
+from tests.lib.deadline import DEADLINE
+from tests.surface.comparison import read
+from tests.surface.pair import ask, first_lines
 
 A, B = "Z3cvYQ==", "Z3cvYg=="
 # In order: what is good, by path. Both stores have the same history afterwards.
@@ -79,6 +80,10 @@ NOT_MISTYPED = {"lease/grant", "cluster/member/add", "lock/lock", "election/camp
 NOT_ASKED = {("maintenance/alarm", "action"), ("kv/range", "sort_target")}
 HEADERS = ("content-type", "grpc-metadata-content-type", "www-authenticate")
 METHODS = ("GET", "HEAD", "PUT", "DELETE", "PATCH")
+# etcd may drop a membership change and never respond to it: tests/differential/README.md
+DROPPED_CHANGE_LIMIT = 10
+# For a stream on which nothing is to come.
+SILENCE_LIMIT = 2
 
 
 def headers_of(headers):
@@ -86,11 +91,14 @@ def headers_of(headers):
 
 
 def compare_post(comparison, pair, path, body, note="", headers=lambda _: None):
-    def post(side):
-        return ask(side.client, "POST", "/v3/" + path, body, headers(side))
-    answers = pair.of_both(post)
-    if path.startswith("cluster/") and answers[1].body == "TimeoutError":
-        answers[1] = post(pair.sides[1])  # etcd may drop a membership change: tests/differential/README.md
+    def post(side, timeout=DEADLINE):
+        return ask(side.client, "POST", "/v3/" + path, body, headers(side), timeout)
+    pintle, etcd = pair.sides
+    may_be_dropped = path.startswith("cluster/")
+    answers = [post(pintle), post(etcd, DROPPED_CHANGE_LIMIT if may_be_dropped else DEADLINE)]
+    if may_be_dropped and answers[1].body == "TimeoutError":
+        print(f"etcd has not responded to {path} {body}: sending it once more", flush=True)
+        answers[1] = post(etcd)
     comparison.same_answers(f"gateway {path} {body!r}{note}", answers, headers_of)
 
 
@@ -124,7 +132,7 @@ def compare_mistyped(comparison, pair):
 def compare_streams(comparison, pair):
     for path, fields, count in STREAMS:
         answers = pair.of_both(lambda side, path=path, fields=fields, count=count: first_lines(
-            side.client, "/v3/" + path, json.dumps(fields), count, timeout=2))
+            side.client, "/v3/" + path, json.dumps(fields), count, DEADLINE if count else SILENCE_LIMIT))
         comparison.same(f"gateway stream {path} {json.dumps(fields)}",
                         *((status, kind, [read(line) for line in lines]) for status, kind, lines in answers))
     snapshots = pair.of_both(lambda side: first_lines(side.client, "/v3/maintenance/snapshot", "{}", 1))

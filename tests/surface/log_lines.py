@@ -3,7 +3,7 @@
 import json
 import re
 
-from pair import deploy
+from tests.lib.deadline import wait_for
 
 # The lines by their messages; numbers in them are left out.
 AWAITED = (
@@ -21,7 +21,7 @@ def read(side):
 
 def compare(comparison, pair, _):
     for side in pair.sides:
-        deploy.wait_for(f"{side.process.name} to say that it serves", lambda side=side: any(
+        wait_for(f"{side.process.name} to say that it serves", lambda side=side: any(
             line["msg"].startswith("serving client traffic") for line in read(side)))
     ends = pair.of_both(lambda side: side.stop())
     comparison.same("log end by SIGTERM", *ends)

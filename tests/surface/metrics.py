@@ -3,7 +3,8 @@ same work; and what can be counted was counted alike."""
 
 import re
 
-from pair import ask, deploy, first_lines
+from tests.lib.deadline import wait_for
+from tests.surface.pair import ask, first_lines
 
 SAMPLE = re.compile(r"^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)$")
 LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
@@ -100,7 +101,7 @@ def work(side):
         ask(side.client, "POST", path, body)
     first_lines(side.client, "/v3/watch", '{"create_request":{"key":"eA=="}}', 1)
     ask(side.client, "POST", "/v3/maintenance/snapshot", "{}")
-    deploy.wait_for("the watch to end", lambda: watch_has_ended(page(side)))
+    wait_for("the watch to end", lambda: watch_has_ended(page(side)))
 
 
 def changed(before, after, name):

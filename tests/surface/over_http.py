@@ -3,8 +3,9 @@ an alarm; and a member that has no leader."""
 
 import json
 
-from comparison import read
-from pair import Pair, Side, ask, deploy, raw
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.surface.comparison import read
+from tests.surface.pair import Pair, Side, ask, raw
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS")
 PATHS = (
@@ -24,6 +25,8 @@ PEER_PATHS = ("/", "/version", "/members", "/health", "/metrics", "/nothing", "/
 # What a connection is like, not what was asked.
 NOT_COMPARED = {"date", "content-length", "transfer-encoding"}
 OWN = {"x-etcd-cluster-id"}
+# etcd does not answer clients before it has had a leader.
+NO_ANSWER_LIMIT = 2
 RAW = {
     "no Host": "GET /version HTTP/1.1\r\n\r\n",
     "HTTP/1.0": "GET /nothing HTTP/1.0\r\n\r\n",
@@ -51,8 +54,9 @@ def headers_of(headers):
     return {name: "(own)" if name in OWN else value for name, value in headers.items() if name not in NOT_COMPARED}
 
 
-def compare_request(comparison, pair, where, method, path, note="", **more):
-    answers = pair.of_both(lambda side: ask(getattr(side, where), method, path, **more))
+def compare_request(comparison, pair, where, method, path, note="", etcd_limit=DEADLINE, **more):
+    answers = [ask(getattr(side, where), method, path, timeout=limit, **more)
+               for side, limit in zip(pair.sides, (DEADLINE, etcd_limit))]
     comparison.same_answers(f"http {where} {method} {path}{note}", answers, headers_of, lambda body: shape(path, body))
 
 
@@ -108,7 +112,7 @@ def compare_secure(comparison, etcd_binary):
         (our_line, _), (their_line, _) = pair.of_both(lambda side: raw(side.client, RAW["HTTP/1.0"]))
         comparison.same("http raw without TLS status", our_line, their_line)
         for side in pair.sides:
-            deploy.wait_for(f"{side.process.name} to say that it serves by TLS", lambda side=side: any(
+            wait_for(f"{side.process.name} to say that it serves by TLS", lambda side=side: any(
                 '"msg":"serving client traffic securely"' in line for line in side.log()))
 
 
@@ -120,7 +124,7 @@ def compare_without_leader(comparison, etcd_binary):
         for path in ("/health", "/health?serializable=true", "/livez", "/livez?verbose", "/readyz/serializable_read",
                      "/readyz/non_learner", "/readyz/data_corruption"):
             compare_request(comparison, pair, "metrics", "GET", path, " without leader")
-        compare_request(comparison, pair, "client", "GET", "/health", " without leader", timeout=2)
+        compare_request(comparison, pair, "client", "GET", "/health", " without leader", etcd_limit=NO_ANSWER_LIMIT)
 
 
 def compare(comparison, pair, etcd_binary):

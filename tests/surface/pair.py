@@ -1,20 +1,19 @@
 """Pintle and a real etcd side by side: started alike on free ports of loopback, asked alike."""
 
 import contextlib
-import http.client
 import os
 import shutil
 import signal
 import socket
-import ssl
-import subprocess
 import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-import cluster as deploy
+from cluster import ClusterError
+from tests.lib import http1
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.member import is_ready, member_flags
+from tests.lib.processes import BINARY, Process, free_ports, run
 
 MEMORY = "/dev/shm"
-TIMEOUT = 10.0  # nothing that is asked takes its time
 
 
 class Answer:
@@ -26,10 +25,9 @@ class Answer:
         self.body = body
 
 
-def ask(port, method, path, body=None, headers=None, timeout=TIMEOUT, tls=False):
+def ask(port, method, path, body=None, headers=None, timeout=DEADLINE, tls=False):
     """The path goes as it is: also what no client would send. `tls`: to whoever answers, unverified."""
-    connection = (http.client.HTTPSConnection("127.0.0.1", port, timeout=timeout, context=ssl._create_unverified_context())
-                  if tls else http.client.HTTPConnection("127.0.0.1", port, timeout=timeout))
+    connection = http1.Connection(f"{'https' if tls else 'http'}://127.0.0.1:{port}", timeout=timeout).raw  # adds no header
     try:
         connection.putrequest(method, path, skip_host="Host" in (headers or {}), skip_accept_encoding=True)
         for name, value in (headers or {}).items():
@@ -39,29 +37,29 @@ def ask(port, method, path, body=None, headers=None, timeout=TIMEOUT, tls=False)
         connection.endheaders(body.encode() if body is not None else None)
         answer = connection.getresponse()
         return Answer(answer.status, answer.getheaders(), answer.read().decode(errors="replace"))
-    except (OSError, http.client.HTTPException) as error:
+    except http1.ERRORS as error:
         return Answer(0, [], type(error).__name__)
     finally:
         connection.close()
 
 
-def first_lines(port, path, body, count, timeout=TIMEOUT):
+def first_lines(port, path, body, count, timeout=DEADLINE):
     """(status, content type, lines) of an answer that may have no end."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
+    connection = http1.Connection(f"http://127.0.0.1:{port}", timeout=timeout).raw
     try:
         connection.request("POST", path, body)
         answer = connection.getresponse()
         lines = [answer.readline().decode(errors="replace").strip() for _ in range(count)]
         return answer.status, answer.headers.get("Content-Type"), lines
-    except (OSError, http.client.HTTPException) as error:
+    except http1.ERRORS as error:
         return 0, None, [type(error).__name__]
     finally:
         connection.close()
 
 
-def raw(port, text, timeout=TIMEOUT):
+def raw(port, text):
     """Sends bytes; the first line of what comes back, and the lines of the body."""
-    with socket.create_connection(("127.0.0.1", port), timeout=timeout) as connection:
+    with socket.create_connection(("127.0.0.1", port), timeout=DEADLINE) as connection:
         connection.sendall(text.encode())
         got = b""
         with contextlib.suppress(OSError):
@@ -76,30 +74,26 @@ class Side:
 
     def __init__(self, name, binary, folder, others, arguments, scheme):
         self.folder = os.path.join(folder, name)
-        self.client, self.peer, self.metrics = deploy.free_ports(3)
+        self.client, self.peer, self.metrics = free_ports(3)
         here, clients = f"http://127.0.0.1:{self.peer}", f"{scheme}://127.0.0.1:{self.client}"
         self.tls = scheme == "https"
         cluster = ",".join([f"m1={here}", *(f"{other}=http://127.0.0.1:{9 + i}" for i, other in enumerate(others))])
-        self.process = deploy.Process(name, folder, [
-            binary, "--name=m1", f"--data-dir={self.folder}", f"--listen-client-urls={clients}",
-            f"--advertise-client-urls={clients}", f"--listen-peer-urls={here}",
-            f"--initial-advertise-peer-urls={here}", f"--initial-cluster={cluster}",
+        self.process = Process(name, folder, [
+            binary, *member_flags("m1", self.folder, clients, here, cluster),
             f"--listen-metrics-urls=http://127.0.0.1:{self.metrics}", "--logger=zap", "--log-outputs=stderr",
             "--bcrypt-cost=4", *arguments])
         self.process.start()
 
     def knows_its_version(self):
         """The last thing that happens at a start."""
-        version = ask(self.client, "GET", "/version", timeout=3, tls=self.tls)
+        version = ask(self.client, "GET", "/version", tls=self.tls)
         return version.status == 200 and "not_decided" not in version.body
 
     def serves(self):
-        listed = ask(self.client, "POST", "/v3/cluster/member/list", "{}", timeout=3)
-        return "clientURLs" in listed.body and self.knows_its_version()
+        return is_ready(f"http://127.0.0.1:{self.client}") and self.knows_its_version()
 
     def log(self):
-        with open(self.process.log_file, encoding="utf-8") as f:
-            return f.read().splitlines()
+        return self.process.log().splitlines()
 
     def stop(self):
         """How the process ended."""
@@ -114,12 +108,12 @@ class Pair:
         self.folder = tempfile.mkdtemp(prefix="pintle-surface-", dir=MEMORY if os.path.isdir(MEMORY) else None)
         self.sides = []
         try:
-            for name, binary in (("pintle", deploy.BINARY), ("etcd", etcd_binary)):
+            for name, binary in (("pintle", BINARY), ("etcd", etcd_binary)):
                 own = [f"--report-version={version_of(etcd_binary)}"] if name == "pintle" else []
                 side = Side(name, binary, self.folder, others, [*arguments, *own], scheme)
                 self.sides.append(side)
-                deploy.wait_for(f"{name} to serve", lambda side=side: ready(side))
-        except (deploy.ClusterError, SystemExit):
+                wait_for(f"{name} to serve", lambda side=side: ready(side))
+        except (ClusterError, SystemExit):
             for side in self.sides:
                 print(f"{side.process.name}:\n{side.process.log_tail(20)}")
             self.stop()
@@ -143,5 +137,4 @@ class Pair:
 
 def version_of(binary):
     """ "3.5.30" """
-    done = subprocess.run([binary, "--version"], check=True, capture_output=True, text=True)
-    return done.stdout.split()[2]
+    return run(binary, "--version").stdout.split()[2]

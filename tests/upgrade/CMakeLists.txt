@@ -2,4 +2,8 @@
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
 endif()
-pintle_process_test(upgrade_data LABELS e2e COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_data.py)
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/test_data.py)
+# The first run of these builds the earlier releases.
+pintle_process_test(upgrade_rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE COMMAND ${here}/run)
+pintle_process_test(upgrade_machines LABELS upgrade NEEDS pintle TIMEOUT 3600 ALONE COMMAND ${here}/machines_run)

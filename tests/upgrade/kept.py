@@ -5,13 +5,16 @@ import base64
 import hashlib
 import json
 import os
-import urllib.error
-import urllib.request
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-import cluster as deploy
-from cluster import Cluster, ClusterError, wait_for
+from tests.lib import http1
+from tests.lib.api import Api
+from tests.lib.cluster import Cluster
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import Gateway
+from tests.lib.member import wait_ready
+from tests.lib.processes import BINARY
 
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
 ROOT_USER = ("root", "the root")  # of all that make_data writes
@@ -42,7 +45,18 @@ API_TOKEN = "kept"
 EVERYTHING = {"key": encoded("\0"), "range_end": encoded("\0")}
 
 
-class KeptCluster(Cluster):
+class MixedCluster(Cluster):
+    """Its members may run a release, or have no API."""
+
+    def wait_ready(self, i: int) -> None:
+        arguments = self.members[i].arguments
+        is_current = os.path.abspath(BINARY) in arguments  # a release may lack /readyz and the file of peers
+        has_api = any(each.startswith("--api-listen-url") for each in arguments)
+        wait_ready(self.members[i], self.client_url(i), self.api_url(i) if is_current and has_api else None,
+                   data_dir=self.data_dir(i) if is_current else None, api_token=API_TOKEN)
+
+
+class KeptCluster(MixedCluster):
     """Members find each other by sockets whose names are relative to the folder in which they run, and what they say of
     their clients' addresses is made up. So their files hold neither port nor path: the addresses in them are right wherever
     a copy lies, and beside every other copy."""
@@ -73,49 +87,34 @@ class Member:
 
     def __init__(self, url: str, api_url: str, user: tuple[str, str] | None = None) -> None:
         self.url = url
-        self.api_url = api_url
-        self.headers: dict[str, str] = {}
+        self.api = Api(api_url, token=API_TOKEN)
+        self.gateway = Gateway(url)
         if user:
-            token = self.ask("auth/authenticate", name=user[0], password=user[1])["token"]
-            self.headers["Authorization"] = token
-
-    def post(self, path: str, body: dict[str, Any]) -> Any:
-        request = urllib.request.Request(f"{self.url}/v3/{path}", json.dumps(body).encode(), self.headers)
-        try:
-            return urllib.request.urlopen(request, timeout=60)
-        except urllib.error.HTTPError as error:
-            raise ClusterError(f"{path} {str(body)[:200]}: {error.read().decode()}") from error
+            self.gateway = Gateway(url, token=self.ask("auth/authenticate", name=user[0], password=user[1])["token"])
 
     def ask(self, path: str, **body: Any) -> dict[str, Any]:
-        with self.post(path, body) as answer:
-            return json.load(answer)
+        return self.gateway.must(path, body)
 
     def insist(self, path: str, **body: Any) -> dict[str, Any]:
         """For what is refused until every member has said that it is there."""
         def accepted() -> dict[str, Any] | None:
-            try:
-                return self.ask(path, **body)
-            except ClusterError:
-                return None
-        return wait_for(f"{path} to be accepted", accepted, 60)
+            status, value = self.gateway.request(path, body)
+            assert status != 0, f"{path}: {value}"
+            return value if status == 200 else None
+        return wait_for(f"{path} to be accepted", accepted)
 
     def put(self, key: str, value: str = "", **more: str) -> int:
         """The revision."""
         return int(self.ask("kv/put", key=encoded(key), value=encoded(value), **more)["header"]["revision"])
 
     def object_text(self, path: str) -> str:
-        request = urllib.request.Request(self.api_url + path, headers={"Authorization": "Bearer " + API_TOKEN})
-        with urllib.request.urlopen(request, timeout=60) as answer:
-            return answer.read().decode()
+        response = self.api.response("GET", path)
+        assert response.status == 200, f"GET {path}: {response.status} {response.text}"
+        return response.text
 
     def create(self, path: str, body: dict[str, Any]) -> int:
         """The HTTP status."""
-        request = urllib.request.Request(self.api_url + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
-        try:
-            with urllib.request.urlopen(request, timeout=60) as answer:
-                return int(answer.status)
-        except urllib.error.HTTPError as error:
-            return error.code
+        return self.api.response("POST", path, body).status
 
     def sample(self, revision: int) -> dict[str, Any]:
         """For the cluster `indexed`, which is too large to record whole: the key count, and a digest of both ends."""
@@ -143,14 +142,16 @@ class Member:
     def events(self, first: int, last: int) -> list[str]:
         """What a watch from `first` on tells. Whether values are right is history()'s to say."""
         told: list[str] = []
-        with self.post("watch", {"create_request": {**EVERYTHING, "start_revision": str(first)}}) as stream:
+        request = {"create_request": {**EVERYTHING, "start_revision": str(first)}}
+        with http1.stream("POST", self.url + "/v3/watch", request, self.gateway.credentials) as stream:
+            assert stream.status == 200, stream.read()
             for line in stream:
                 events = json.loads(line)["result"].get("events", [])
                 told += [f"{e.get('type', 'PUT')} {e['kv']['mod_revision']} {decoded(e['kv']['key'])}" for e in events
                          if int(e["kv"]["mod_revision"]) <= last]
                 if events and int(events[-1]["kv"]["mod_revision"]) >= last:
                     return told
-        raise ClusterError(f"the watch ended after {told[-1:]}, before revision {last}")
+        raise AssertionError(f"the watch ended after {told[-1:]}, before revision {last}")
 
     def leases(self) -> dict[str, Any]:
         """Those of clients: each start of a member takes one itself, for its address among the API servers'."""

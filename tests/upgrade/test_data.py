@@ -16,16 +16,19 @@ import unittest
 from collections.abc import Callable, Iterator
 from typing import Any
 
-import kept
-import released
-from kept import ROOT_USER, KeptCluster, encoded, first_difference, member
-
-from tests.e2e import harness
-from tests.e2e.harness import ClusterError, deploy
+from tests.lib.processes import (
+    BINARY,
+    main,
+    pintle,
+    run,
+    temporary_directory,
+)
+from tests.upgrade import kept, released
+from tests.upgrade.kept import ROOT_USER, KeptCluster, encoded, first_difference, member
 
 
 def downgrade(data_dir: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([deploy.BINARY, "downgrade", "--data-dir", data_dir], capture_output=True, text=True, check=False)
+    return pintle("downgrade", "--data-dir", data_dir, check=False)
 
 
 def format_of(data_dir: str) -> str:
@@ -36,8 +39,7 @@ def format_of(data_dir: str) -> str:
 class DataTest(unittest.TestCase):
     def unpack(self, commit: str, name: str) -> tuple[str, dict[str, Any]]:
         """The folder with its files, and what was answered."""
-        folder = tempfile.mkdtemp(prefix="pintle-upgrade-")
-        self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
+        folder = temporary_directory(self.addCleanup)
         path = os.path.join(kept.DATA, commit, name)
         shutil.unpack_archive(path + ".tar.xz", folder)
         with lzma.open(path + ".json.xz", "rt", encoding="utf-8") as file:
@@ -45,7 +47,8 @@ class DataTest(unittest.TestCase):
         # These follow the running members' ports or gain the rules of a newer Kubernetes, and a GET is always current.
         # The lists cover them at the old revision.
         objects = told.get("content", {}).get("objects", {})
-        reconciled = re.compile("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:|/role(binding)?s/system::leader-locking-")
+        reconciled = re.compile("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:|"
+                                "/role(binding)?s/system::leader-locking-")
         for path in list(filter(reconciled.search, objects)):
             del objects[path]
         return folder, told
@@ -81,9 +84,9 @@ class DataTest(unittest.TestCase):
         ann = member(cluster, 0, ("ann", "ann's own"))
         ann.put("leased/new", "by ann")
         ann.ask("kv/range", key=encoded("old/1"))
-        with self.assertRaisesRegex(ClusterError, "permission denied"):
+        with self.assertRaisesRegex(AssertionError, "permission denied"):
             ann.put("old/1", "by ann")
-        with self.assertRaisesRegex(ClusterError, "invalid user ID or password"):
+        with self.assertRaisesRegex(AssertionError, "invalid user ID or password"):
             member(cluster, 0, ("ann", "pass word"))
 
     def check_data_dirs(self, commit: str, name: str) -> None:
@@ -94,7 +97,7 @@ class DataTest(unittest.TestCase):
             cluster.start()
             self.compare_members(cluster, told, user)
             for process in cluster.members:
-                self.assertTrue(process.stop(seconds=60), process.log_tail())
+                self.assertTrue(process.stop(), process.log_tail())
         cluster.start()
         one = member(cluster, 0, user)
         self.assertGreater(one.put("new", "write", lease=kept.CHECKPOINTED_LEASE), told["content"]["revision"])
@@ -107,9 +110,8 @@ class DataTest(unittest.TestCase):
         for i in range(3):
             shutil.rmtree(os.path.join(folder, f"m{i + 1}.etcd"))
         cluster = self.cluster(folder, 1)
-        subprocess.run([deploy.BINARY, "snapshot", "restore", os.path.join(folder, kept.BACKUP), "--data-dir=" + cluster.data_dir(0),
-                        *(a for a in cluster.member_arguments(0) if a.startswith(("--name", "--initial")))], check=True,
-                       capture_output=True)
+        pintle("snapshot", "restore", os.path.join(folder, kept.BACKUP), "--data-dir=" + cluster.data_dir(0),
+               *(a for a in cluster.member_arguments(0) if a.startswith(("--name", "--initial"))))
         cluster.start()
         now = member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"])
         its_own = {key: now[key] for key in ("cluster", "members")}
@@ -185,7 +187,7 @@ class DataTest(unittest.TestCase):
         cluster = self.cluster(folder, 1)
         data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
         arguments = cluster.members[0].arguments
-        arguments[:] = [word for each in arguments for word in ([each, "member", "run"] if each == deploy.BINARY else [each])]
+        arguments[:] = [word for each in arguments for word in ([each, "member", "run"] if each == BINARY else [each])]
         cluster.start()
         self.assertTrue(os.path.exists(data_dir + "/format-3"))
         self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
@@ -195,14 +197,14 @@ class DataTest(unittest.TestCase):
         cluster.members[0].stop(signal.SIGKILL)
         self.assertEqual(format_of(own), "format 3")
         owner = 12345 if os.getuid() == 0 else os.getuid()
-        subprocess.run(["chown", "-R", str(owner), data_dir], check=True)
+        run("chown", "-R", owner, data_dir)
         for _ in range(2):
             self.assertEqual(downgrade(data_dir).returncode, 0)
             self.assertEqual((format_of(own), len(glob.glob(own + "/member/store-*/CURRENT"))), ("format 2", 1))
             self.assertFalse(os.path.exists(data_dir + "/format-3"))
         self.assertEqual({os.stat(path).st_uid for path in glob.glob(own + "/**", recursive=True)}, {owner})
         for command in (["inspect", "store", own], ["rollback", "--dry-run", "--data-dir", data_dir]):
-            subprocess.run([deploy.BINARY, *command], check=True, capture_output=True)
+            pintle(*command)
         self.assertEqual(format_of(own), "format 2")
         cluster.start()
         self.assertEqual(member(cluster, 0).content(told["content"]["revision"], [])["history"], told["content"]["history"])
@@ -224,8 +226,7 @@ class DataTest(unittest.TestCase):
             with open(data_dir + "/format-3", "w", encoding="ascii") as guard:
                 fcntl.flock(guard, fcntl.LOCK_EX)  # as `pintle member run` does
                 self.assertIn("a member is running", downgrade(data_dir).stderr)
-                started = subprocess.run([deploy.BINARY, "member", "run", f"--data-dir={data_dir}"], capture_output=True, text=True,
-                                         timeout=30, check=False)
+                started = pintle("member", "run", f"--data-dir={data_dir}", check=False)
                 self.assertIn("format-3 is locked", started.stderr)
             for _ in range(2):
                 self.assertEqual(downgrade(data_dir).returncode, 0)
@@ -244,11 +245,11 @@ class DataTest(unittest.TestCase):
         cluster = self.cluster(self.unpack("ecc4a477", "indexed")[0], 1)
         self.corrupt_store(cluster.data_dir(0))
         before = sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*"))
-        with self.assertRaisesRegex(ClusterError, "the store in .* is corrupt"):
+        with self.assertRaisesRegex(AssertionError, "the store in .* is corrupt"):
             cluster.start()
         self.assertEqual(sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*")), before)
         self.assertEqual(format_of(cluster.data_dir(0)), "format 2")
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()
