@@ -40,10 +40,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN)
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")
-  set(sanitizers address,undefined)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # one build for the unit tests and the fuzz targets
-    set(PINTLE_FUZZ ON)
-    string(APPEND sanitizers ,fuzzer-no-link)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    add_compile_options(-fsanitize-address-outline-instrumentation)  # a call for each check compiles faster than inline code
     # ccache hashes the file only with this spelling of the flag, and shares results between clones only with a relative path.
     file(RELATIVE_PATH ignorelist ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_LIST_DIR}/ubsan_ignorelist.txt)
     if(CMAKE_GENERATOR STREQUAL "Ninja")  # Make runs the compiler in other directories
@@ -53,11 +51,9 @@ if(PINTLE_SANITIZER STREQUAL "address")
       add_compile_options(-fsanitize-address-use-after-return=never)
     endif()
   endif()
-  add_compile_options(-fsanitize=${sanitizers} -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
-  if(PINTLE_FUZZ)
-    # Each check is a call instead of inline code, and there is no coverage data for libFuzzer's reports and value profiles.
-    # That saves a quarter of the compile time.
-    add_compile_options(-fsanitize-address-outline-instrumentation -fno-sanitize-coverage=pc-table,indirect-calls)
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
+  if(PINTLE_FUZZ)  # without the coverage data for libFuzzer's reports and value profiles, which is slow to compile
+    add_compile_options(-fsanitize=fuzzer-no-link -fno-sanitize-coverage=pc-table,indirect-calls)
   endif()
   add_link_options(-fsanitize=address,undefined)
 elseif(PINTLE_SANITIZER STREQUAL "thread")
