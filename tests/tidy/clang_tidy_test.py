@@ -19,7 +19,7 @@ class ChecksFire(unittest.TestCase):
             with open(path, "w", encoding="utf-8") as f:
                 f.write(text)
             done = subprocess.run(
-                ["clang-tidy", "--quiet", "--config-file=" + os.path.join(ROOT, ".clang-tidy"), path, "--",
+                ["clang-tidy-22", "--quiet", "--config-file=" + os.path.join(ROOT, ".clang-tidy"), path, "--",
                  "-std=c++20"], capture_output=True, text=True, check=False)
         return done.returncode, done.stdout
 

@@ -3,6 +3,8 @@ that each of them can fail."""
 
 import re
 
+from python_rules import check_python
+
 CODE = (".h", ".cc")
 CORE = ("raft", "kv", "watch")
 FILE_LIMIT = 800
@@ -342,4 +344,4 @@ def check_links(path, text, exists):
 
 
 RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams]
+         check_kube_seams, check_python]

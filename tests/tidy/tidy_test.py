@@ -87,6 +87,17 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_words, "kv/x.cc", "x" * 130)
         self.passes(rules.check_words, "kv/x.cc", "int x;\n")
 
+    def test_python(self):
+        for text in ("sys.path.insert(0, here)", "http.client.HTTPSConnection(host)", "urlopen(url)", "ssl.create_default_context()",
+                     "class Local(http.client.HTTPConnection): pass", "run(command, timeout=10)", "child.wait(5)",
+                     "def ask(path, seconds=0.5): pass", "def ask(*, timeout=5): pass", "end = time.monotonic() + 30",
+                     "etcdctl('--command-timeout=3s')", "from tests.e2e.api.test_kubectl import Helper"):
+            self.fails(rules.check_python, "tests/e2e/api/test_x.py", text)
+        self.fails(rules.check_python, "bench/x", "#!/usr/bin/env python3\nsys.path[:0] = [here]")
+        self.fails(rules.check_python, "tests/lib/x.py", "child.wait(5)")
+        self.passes(rules.check_python, "tests/lib/x.py", "http.client.HTTPSConnection(host, timeout=DEADLINE)")
+        self.passes(rules.check_python, "tests/e2e/api/test_x.py", "select.select([a], [], [], 0); ', '.join(names)")
+
     def test_links(self):
         self.assertTrue(rules.check_links("docs/a.md", "[x](../nowhere.md)", lambda p: False))
         self.assertEqual(rules.check_links("docs/a.md", "[x](../README.md#top)", lambda p: p == "README.md"), [])
