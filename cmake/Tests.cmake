@@ -1,17 +1,24 @@
 # The kinds of test targets.
 
-# What tests/run builds: for its short run, and for its rounds under sanitizers.
-add_custom_target(unit_tests)
-add_custom_target(threaded_tests)
+include(${CMAKE_SOURCE_DIR}/tests/durations.cmake)
+
+# pintle_describe_test(<ctest entry> <labels> <target>…): tests/run builds `for_<entry>` for each entry that it runs, and
+# nothing else.
+function(pintle_describe_test name labels)
+  add_custom_target(for_${name})
+  if(ARGN)
+    add_dependencies(for_${name} ${ARGN})
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}")
+  if(";${pintle_test_seconds}" MATCHES ";${name}=([0-9]+)")
+    set_tests_properties(${name} PROPERTIES COST ${CMAKE_MATCH_1})
+  endif()
+endfunction()
 
 # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
 set(PINTLE_TEST_FLAGS -O0)
 if(NOT PINTLE_SANITIZER STREQUAL "")
   list(APPEND PINTLE_TEST_FLAGS -DPINTLE_SANITIZED)  # tests/base/rounds.h
-endif()
-if(PINTLE_FUZZ)
-  # Only fuzz targets need the coverage counters.
-  list(APPEND PINTLE_TEST_FLAGS -fno-sanitize=fuzzer-no-link)
 endif()
 
 # pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as
@@ -36,12 +43,12 @@ if(PINTLE_SANITIZER STREQUAL "")
   pintle_compile_as_test(unlisted_threads)
 endif()
 
-# pintle_test(<name> SOURCES … DEPS … [ARGS …] [TIMEOUT <seconds>] [THREADED …]): one GoogleTest program and its ctest
-# entry, labelled unit and short. THREADED lists further sources, whose tests run several threads. Only those are
+# pintle_test(<name> SOURCES … DEPS … [LABELS …] [ARGS …] [TIMEOUT <seconds>] [THREADED …]): one GoogleTest program and
+# its ctest entry, labelled `unit`. THREADED lists further sources, whose tests run several threads. Only those are
 # built for the ThreadSanitizer round, since it can find nothing in the others; SUPPORT sources are always built. A test
-# of SOURCES that starts a thread fails.
+# of SOURCES that starts a thread fails. LABELS: `short` for the plain tests/run, `store` for CI's ThreadSanitizer round.
 function(pintle_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;THREADED;SUPPORT;DEPS;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;THREADED;SUPPORT;DEPS;LABELS;ARGS" ${ARGN})
   if(ARG_THREADED AND PINTLE_SANITIZER STREQUAL "thread")
     set(ARG_SOURCES "")
   endif()
@@ -59,22 +66,23 @@ function(pintle_test name)
     target_link_libraries(${name} PRIVATE unlisted_threads)
   endif()
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set(labels unit short)
-  add_dependencies(unit_tests ${name})
+  list(APPEND ARG_LABELS unit)
   if(ARG_THREADED)
-    list(APPEND labels threaded)
-    add_dependencies(threaded_tests ${name})
+    list(APPEND ARG_LABELS threaded)
   endif()
+  pintle_describe_test(${name} "${ARG_LABELS}" ${name})
   list(TRANSFORM ARG_THREADED PREPEND /)
   list(JOIN ARG_THREADED , threaded)
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${labels}"
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT}
     ENVIRONMENT "PINTLE_THREADED=,${threaded};TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
 endfunction()
 
-# pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program.
+# pintle_microbench(<name> SOURCES … DEPS …): a google-benchmark program. Its ctest entry keeps it compiling.
 function(pintle_microbench name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   pintle_compile_as_ours(${name})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} benchmark::benchmark_main)
+  add_test(NAME ${name} COMMAND ${name} --benchmark_list_tests)
+  pintle_describe_test(${name} cost ${name})
 endfunction()

@@ -1,10 +1,8 @@
 # Real processes, Debian's etcdctl and kubectl. Each file is one ctest entry and a cluster of its own.
-if(PINTLE_SANITIZER STREQUAL "thread")
-  add_dependencies(threaded_tests pintle)
-  pintle_process_test(mixed_traffic LABELS threaded COMMAND ${PINTLE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_traffic.py)
-  set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
-  set_tests_properties(mixed_traffic PROPERTIES PROCESSORS 2)
-endif()
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+pintle_process_test(mixed_traffic LABELS threaded NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/mixed_traffic.py)
+set_property(TEST mixed_traffic APPEND PROPERTY ENVIRONMENT TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
+set_tests_properties(mixed_traffic PROPERTIES PROCESSORS 2)
 # The others are not in the sanitizer presets, which do not build pintle-bench.
 if(NOT PINTLE_BENCH OR NOT TARGET pintle)
   return()
@@ -18,31 +16,30 @@ add_library(e2e_step_counter MODULE step_counter.cc)
 pintle_compile_as_ours(e2e_step_counter)
 set_target_properties(e2e_step_counter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-# The README's three uses: etcd for an existing cluster, a whole control plane, and envtest.
+# The README's three uses: etcd for an existing cluster, a whole control plane, and envtest. And undo.
 set(short
   apiserver auth backup etcd_guard etcdctl failures take_over tls
   api_access conversion custom_resources deployment encryption kubectl kubectl_files manual_examples server_side_apply
   taken_for_granted webhooks
-  envtest)
+  envtest undo_deletion)
 
-file(GLOB files CONFIGURE_DEPENDS */test_*.py ../nodes/test_*.py)
+set(needs pintle pintle-bench e2e_writer)
+set(more_needs pintle-fleet e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter check_history)
+file(GLOB files CONFIGURE_DEPENDS */test_*.py)
 foreach(file ${files})
   string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
-  if(name MATCHES "^(faults_.*|disk_space|divergence|failover|watch_history)$")
-    set(labels faults)
-  elseif(name MATCHES "^(nodes|upstream_controllers)$")
-    set(labels nodes)
-  elseif(name MATCHES "^search_")
-    set(labels e2e extended)
-  elseif(name STREQUAL page)
-    set(labels browser)
-  else()
-    set(labels e2e)
-  endif()
   if(name IN_LIST short)
-    list(APPEND labels short)
+    set(options LABELS short NEEDS ${needs})
+  elseif(name MATCHES "^search_")
+    set(options LABELS cost NEEDS ${needs} e2e_step_counter)
+  elseif(name STREQUAL page)
+    set(options LABELS browser NEEDS ${needs})
+  else()
+    set(options LABELS e2e NEEDS ${needs} ${more_needs})
   endif()
-  pintle_process_test(e2e_${name} LABELS ${labels} COMMAND ${PINTLE_PYTHON} ${file})
+  pintle_process_test(e2e_${name} ${options} COMMAND ${PINTLE_PYTHON} ${file})
 endforeach()
-# Kubelets and their containers keep more than a core busy.
-set_tests_properties(e2e_nodes PROPERTIES PROCESSORS 2 TIMEOUT 900)
+
+pintle_process_test(watch_history_rounds LABELS watch NEEDS ${needs} ${more_needs} TIMEOUT 1800
+  COMMAND env PINTLE_ROUNDS=5 ${PINTLE_PYTHON} ${here}/faults/test_watch_history.py)
+pintle_process_test(churn LABELS soak NEEDS pintle TIMEOUT 1800 ALONE COMMAND ${here}/../churn)

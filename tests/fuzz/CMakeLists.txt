@@ -1,9 +1,9 @@
 # Fuzz targets: a function per parser of foreign bytes. Everywhere a program that reads the kept corpus again, as a
-# test; in the preset `asan` (clang) also one that looks for more, driven by tests/fuzz/run.
+# test; in the preset `fuzz` also one that looks for more, driven by tests/fuzz/run.
 #
 #   pintle_fuzzer(<name> SOURCES … DEPS …): tests/fuzz/corpus/<name> is its corpus.
 add_custom_target(fuzzers)
-add_custom_target(fuzz_replays)
+pintle_process_test(fuzz LABELS fuzz TIMEOUT 7200 ALONE COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 30)
 pintle_library(fuzz_replay_main COLD replay_main.cc)
 function(pintle_fuzzer name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
@@ -24,8 +24,8 @@ function(pintle_fuzzer name)
   target_link_libraries(fuzz_replay_${name} PRIVATE fuzz_replay_main ${ARG_DEPS})
   add_test(NAME fuzz_replay_${name} COMMAND fuzz_replay_${name} tests/fuzz/corpus/${name}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(fuzz_replay_${name} PROPERTIES TIMEOUT 120 LABELS fuzz)
-  add_dependencies(fuzz_replays fuzz_replay_${name})
+  set_tests_properties(fuzz_replay_${name} PROPERTIES TIMEOUT 300)
+  pintle_describe_test(fuzz_replay_${name} corpus fuzz_replay_${name})
 endfunction()
 
 pintle_fuzzer(grpc_frame SOURCES grpc_frame.cc DEPS pintle_net pintle_base)

@@ -20,4 +20,5 @@ pintle_test(kv_test
     store_model_test.cc
     validate_test.cc
   THREADED concurrency_test.cc record/value_cache_test.cc
-  DEPS pintle_member Threads::Threads)
+  DEPS pintle_member Threads::Threads
+  LABELS short store)

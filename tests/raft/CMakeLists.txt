@@ -20,4 +20,5 @@ pintle_test(raft_test
     script_test.cc
     soak_test.cc
     ../base/fault_point_counts.cc
-  DEPS pintle_raft pintle_raft_test_support)
+  DEPS pintle_raft pintle_raft_test_support
+  LABELS short)

@@ -7,4 +7,5 @@ pintle_test(replica_test
     leases_test.cc lifecycle_test.cc peer_transport_test.cc replica_node_test.cc snapshot_transfer_test.cc store_repair_test.cc
     succession_test.cc
   SUPPORT virtual_cluster.cc virtual_member.cc ../base/fault_point_counts.cc
-  DEPS pintle_member pintle_asio absl::strings)
+  DEPS pintle_member pintle_asio absl::strings
+  LABELS store)

@@ -1,0 +1,15 @@
+# Real kubelets and kubeadm: README.md. Real processes, so not in the sanitizer presets.
+if(NOT PINTLE_BENCH OR NOT TARGET pintle)
+  return()
+endif()
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+# Kubelets and their containers keep more than a core busy.
+set(on_nodes NEEDS pintle pintle-bench TIMEOUT 3600 ALONE)
+pintle_process_test(e2e_nodes LABELS nodes ${on_nodes} COMMAND ${PINTLE_PYTHON} ${here}/test_nodes.py)
+foreach(name ingress join kubeadm migration rotation)
+  pintle_process_test(nodes_${name} LABELS nodes ${on_nodes} COMMAND ${here}/${name})
+endforeach()
+foreach(name addons chart)
+  pintle_process_test(nodes_${name} LABELS chart ${on_nodes} COMMAND ${here}/${name})
+endforeach()
+pintle_process_test(nodes_undo LABELS undo ${on_nodes} COMMAND ${here}/undo)

@@ -1,0 +1,130 @@
+"""Every test is run by .ci/run or by a part of .ci/full, and .ci/full chooses and reports its parts correctly."""
+
+import json
+import os
+import re
+import shutil
+import tomllib
+import unittest
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from tests.lib.processes import BUILD, ROOT, main, run, temporary_directory
+
+TABLE = tomllib.loads(Path(ROOT, ".ci/parts.toml").read_text())
+FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
+         if os.path.exists(f"{ROOT}/{path}")]
+# Commands under tests/ that are not tests.
+TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/judge/fetch-go", "tests/nodes/systemctl",
+         "tests/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
+
+
+class EveryTestIsListed(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        # In a copy, because ctest overwrites the log of the run that this test is part of.
+        directory = temporary_directory(cls.addClassCleanup)
+        Path(directory, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")\n')
+        cls.entries = json.loads(run("ctest", "--show-only=json-v1", cwd=directory).stdout)["tests"]
+        cls.labels = {entry["name"]: {label for each in entry["properties"] if each["name"] == "LABELS" for label in each["value"]}
+                      for entry in cls.entries}
+        steps = re.findall(r"^step tests/run .*-L '?([\w|]+)'?$", Path(ROOT, ".ci/run").read_text(), re.M)
+        cls.listed = {label for step in steps for label in step.split("|")} | set(TABLE["parts"])
+
+    def test_every_entry_is_in_a_list(self):
+        self.assertEqual([name for name, labels in self.labels.items() if not labels & self.listed], [])
+
+    def test_the_lists_name_exactly_the_labels_that_exist(self):
+        self.assertEqual(set().union(*self.labels.values()), self.listed)
+
+    def test_every_script_is_an_entry(self):
+        commands = {os.path.normpath(word) for entry in self.entries for word in entry.get("command", [])}
+        scripts = {path for path in FILES if path.startswith("tests/") and (
+            os.access(f"{ROOT}/{path}", os.X_OK) or re.search(r"/test_\w+\.py$|_test\.py$", path)
+            or path.endswith(".py") and re.search(r"^if __name__ ==", Path(ROOT, path).read_text(), re.M))}
+        self.assertEqual({path for path in scripts if f"{ROOT}/{path}" not in commands}, TOOLS)
+
+    def test_every_unit_test_is_compiled(self):
+        compiled = Path(BUILD, "units.txt").read_text().split()
+        tests = [path for path in FILES if path.endswith(".cc") and re.search(r"^TEST(_F|_P)?\(", Path(ROOT, path).read_text(), re.M)]
+        self.assertGreater(len(tests), 100)
+        self.assertEqual([path for path in tests if path not in compiled], [])
+
+    def test_every_corpus_is_replayed(self):
+        self.assertEqual({f"fuzz_replay_{name}" for name in os.listdir(f"{ROOT}/tests/fuzz/corpus")},
+                         {name for name, labels in self.labels.items() if "corpus" in labels})
+
+    def test_every_pattern_of_a_part_matches_a_file(self):
+        patterns = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values() for pattern in part["paths"])}
+        self.assertEqual([each for each in patterns if not any(fnmatchcase(path, each) for path in FILES)], [])
+
+
+class FullCheck(unittest.TestCase):
+    """.ci/full in a repository of its own, whose tests/run writes the report that `outcomes` has for the label."""
+
+    def setUp(self):
+        self.root = Path(temporary_directory(self.addCleanup))
+        shutil.copytree(f"{ROOT}/.ci", self.root / ".ci")
+        self.write(".gitignore", "build\noutcomes\n")
+        self.write("tests/run", '#!/bin/sh\ncd "${0%/*}/.."; mkdir -p build/$2\n'
+                                'cp outcomes/$4 build/$2/tests-$4.xml && ! grep -q fail outcomes/$4\n').chmod(0o755)
+        self.write("deploy/chart/values.yaml", "old")
+        self.git("init")
+        self.git("add", ".")
+        self.git("commit", "-m", "first")
+
+    def git(self, *arguments):
+        run("git", "-c", "user.name=test", "-c", "user.email=test@example.com", *arguments, cwd=self.root)
+
+    def write(self, name, text=""):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def report(self, part, *statuses):
+        cases = "".join(f'<testcase name="{part}_{i}" status="{status}"/>' for i, status in enumerate(statuses))
+        self.write(f"outcomes/{part}", f"<testsuite>{cases}</testsuite>")
+
+    def full(self, *arguments):
+        return run(self.root / ".ci/full", *arguments, check=False)
+
+    def chosen(self, commit="HEAD"):
+        return [line.split()[0] for line in self.full("--list", "--since", commit).stdout.splitlines()]
+
+    def test_changes_choose_the_parts(self):
+        self.write("server/page/README.md")
+        self.assertEqual(self.chosen(), [])
+        self.write("docs/backup.md")
+        self.assertEqual(self.chosen(), ["guides"])
+        self.git("mv", "deploy/chart/values.yaml", "LICENSE")
+        self.git("commit", "-m", "second")
+        self.assertEqual(self.chosen("HEAD~"), ["guides", "chart"])
+
+    def test_an_unknown_file_calls_for_every_part(self):
+        self.write("something/new.cc")
+        self.assertEqual(self.chosen(), list(TABLE["parts"]))
+
+    def test_bad_arguments_run_nothing(self):
+        for arguments in (["nothing"], ["--since", "nothing"], ["--since", ""], ["--since", "HEAD", "sim"]):
+            self.assertEqual(self.full(*arguments).returncode, 2, arguments)
+        self.assertFalse((self.root / "build").exists())
+
+    def test_one_part_passes(self):
+        self.report("threaded", "run", "run")
+        done = self.full("threaded")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (0, "2 passed, 0 failed"))
+
+    def test_a_failure_a_skip_and_a_broken_build_fail_their_parts_and_stop_no_other(self):
+        self.report("unit", "run", "fail")
+        self.report("etcd", "notrun")
+        self.write("build/release/tests-sim.xml", '<testsuite><testcase name="of an earlier run" status="run"/></testsuite>')
+        self.report("fuzz", "run")
+        done = self.full("unit", "etcd", "sim", "fuzz")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"unit .*FAILED: unit_1 \(failed\)\n.*etcd .*FAILED: etcd_0 \(not run\)\n"
+                                      r".*sim .*FAILED: tests/run ended with status 1.*\n.*fuzz .*ok\n2 passed, 3 failed\n$")
+
+
+if __name__ == "__main__":
+    main()
