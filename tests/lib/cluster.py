@@ -72,6 +72,13 @@ class Cluster(deploy.Cluster):
         return self.api().items(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}")
 
 
+class EtcdCluster(Cluster):
+    """Used only as etcd. Its store stays empty: the first request to the API, even for /readyz, starts the API's writes."""
+
+    def wait_ready(self, i):
+        member.wait_ready(self.members[i], self.client_url(i), None, self.tls(), self.data_dir(i))
+
+
 class ClusterTest(unittest.TestCase):
     """One cluster for all tests of a class. The attributes say what it is made of."""
 
@@ -89,3 +96,7 @@ class ClusterTest(unittest.TestCase):
         cls.cluster.start()
         if cls.controllers:
             cls.cluster.start_controllers()
+
+
+class EtcdTest(ClusterTest):
+    cluster_type = EtcdCluster

@@ -55,8 +55,8 @@ def message(body):
 class Connection:
     """A socket that has said hello. `tls`: an SSLContext."""
 
-    def __init__(self, port, hello=True, tls=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=DEADLINE)
+    def __init__(self, port, hello=True, tls=None, timeout=DEADLINE):
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout)
         if tls is not None:
             tls.set_alpn_protocols(["h2"])
             self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")

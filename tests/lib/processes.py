@@ -26,6 +26,10 @@ class Process(deploy.Process):
             self.send(signal.SIGCONT)  # a paused process would not handle the signal
         return super().stop(number, DEADLINE)
 
+    def pause(self):
+        """Returns once all threads have stopped, which on a busy machine is some time after SIGSTOP."""
+        os.waitid(os.P_PID, self.send(signal.SIGSTOP), os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
     def log(self):
         with open(self.log_file, encoding="utf-8", errors="replace") as file:
             return file.read()
