@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from tests.e2e.faults.fault_proxy import FaultProxy
-from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.cluster import EtcdCluster, EtcdTest
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.processes import BUILD, ROOT, free_ports, run, temporary_directory
 
@@ -15,7 +15,18 @@ LOAD = os.path.join(BUILD, "e2e_load")
 CHECK = os.path.join(BUILD, "check_history")
 
 
-class ProxiedCluster(Cluster):
+def write_and_cut_logs(cluster, members, mib):
+    """Afterwards, a member that was away needs a snapshot of that size."""
+    endpoints = ",".join(cluster.client_url(i) for i in members)
+    for i in members:
+        cluster.wait_ready(i)
+    run(os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + endpoints, "--clients=16", f"--total={64 * mib}",
+        "--keys=500", "--value-bytes=16384")
+    for i in members:
+        cluster.gateway(i).must("maintenance/defragment")  # flushes the store, and trims the log
+
+
+class ProxiedCluster(EtcdCluster):
     """Members know each other by fault proxies: set((i, j), mode) is about what member i sends to member j."""
 
     def __init__(self, folder, members=3, **options):
@@ -103,7 +114,7 @@ class Load:
         return done.stdout
 
 
-class FaultTest(ClusterTest):
+class FaultTest(EtcdTest):
     """A fresh cluster of three for each test."""
 
     proxied = False
