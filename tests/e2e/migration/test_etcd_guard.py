@@ -5,52 +5,31 @@ import os
 import shutil
 import signal
 
-from tests.e2e import harness
-from tests.e2e.harness import deploy, wait_for
-from tests.e2e.operations.test_backup import ServerTest, fill, run
-from tests.e2e.migration.test_take_over import SERIES, files_in, start_all, tools_of
-
-QUICK = ("--heartbeat-interval=50", "--election-timeout=250", "--bcrypt-cost=4")
-# etcd prints its settings, which also contain the word "proxy".
-PROXY_GUARD = r"[Bb]oth member and proxy directories exist|proxy/\.touch: not a directory|v2 http proxy has already been"
-
-
-def value(server, *flags):
-    return server.ctl(*flags, "get", "key", "--print-value-only").stdout.strip()
+from tests.e2e.migration.migrated_members import PROXY_GUARD, roll_back, value
+from tests.lib.etcd_servers import QUICK, ServerTest, files_in, fill, places, start_all, tools_of
+from tests.lib.processes import BINARY, free_ports, main, run
 
 
 def put_and_stop(server, text, end=signal.SIGTERM):
-    server.start().ctl("put", "key", text)
-    # A new cluster takes writes a moment before it records its members, which a rollback needs.
-    wait_for("the member list", lambda: "clientURLs" in server.json("member", "list")["members"][0], 60)
-    server.process.stop(end, seconds=60)
-
-
-def roll_back(server, *more, check=True):
-    flags = [flag for flag in server.process.arguments if flag.startswith(("--data-dir", "--wal-dir"))]
-    return run(deploy.BINARY, "rollback", *flags, *more, check=check)
+    server.start().put("key", text)
+    server.process.stop(end)
 
 
 class GuardTest(ServerTest):
     def pair(self, tools, name="m", wal_dir=None, flags=QUICK, **options):
         """etcd and Pintle with the same command line. `wal_dir` is appended to the data directory's path."""
         path = self.path(f"{name}-{tools.series}")
-        options = {"ports": deploy.free_ports(2), "extra": [*flags, *([f"--wal-dir={path}{wal_dir}"] if wal_dir else [])],
+        options = {"ports": free_ports(2), "extra": [*flags, *([f"--wal-dir={path}{wal_dir}"] if wal_dir else [])],
                    **options}
-        return [self.server(name, binary, path, tools.etcdctl, **options) for binary in (tools.etcd, deploy.BINARY)]
+        return [self.server(name, binary, path, tools.etcdctl, **options) for binary in (tools.etcd, BINARY)]
 
     def fails(self, server, pattern):
         """The start fails and changes nothing."""
         before = files_in(server.data_dir)
-        done = run(*server.process.arguments, check=False, timeout=30)
+        done = run(*server.process.arguments, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertRegex(done.stderr, pattern)
         self.assertEqual(files_in(server.data_dir), before)
-
-    def each_series(self, check):
-        for series in SERIES:
-            with self.subTest(series):
-                check(tools_of(series))
 
     def migrated(self, tools):
         etcd, pintle = self.pair(tools, wal_dir="-wal")
@@ -59,16 +38,16 @@ class GuardTest(ServerTest):
         put_and_stop(pintle, "new", signal.SIGKILL)
         original["member/snap/db.outdated"] = original.pop("member/snap/db")
         self.assertLessEqual(original.items(), files_in(etcd.data_dir).items())
-        restore = run(deploy.BINARY, "snapshot", "restore", etcd.data_dir + "/member/snap/db", "--skip-hash-check",
+        restore = run(BINARY, "snapshot", "restore", etcd.data_dir + "/member/snap/db", "--skip-hash-check",
                       "--data-dir=" + self.path("stale"), check=False)
         self.assertIn("lacks every write since", restore.stderr)
         self.fails(etcd, PROXY_GUARD)
         shutil.rmtree(etcd.data_dir + "/member")
         self.fails(etcd, PROXY_GUARD)
-        self.assertIn("use the --wal-dir", run(deploy.BINARY, "rollback", "--data-dir", etcd.data_dir, check=False).stderr)
+        self.assertIn("use the --wal-dir", run(BINARY, "rollback", "--data-dir", etcd.data_dir, check=False).stderr)
         roll_back(pintle)
         self.assertEqual(value(etcd.start()), "new")
-        etcd.ctl("put", "key", "newer")
+        etcd.put("key", "newer")
         etcd.stop()
         self.assertEqual(value(pintle.start()), "newer")
 
@@ -78,10 +57,10 @@ class GuardTest(ServerTest):
     def native(self, tools):
         etcd, pintle = self.pair(tools)
         fill(pintle.start())
-        content, members = pintle.content(), pintle.json("member", "list")["members"]
+        content, members = pintle.content(), pintle.members()
         self.assertIn("in use by another process", roll_back(pintle, check=False).stderr)
         pintle.ctl("auth", "enable")
-        pintle.process.stop(signal.SIGKILL)
+        pintle.kill()
         self.assertIn("leaves no room under its quota", roll_back(pintle, "--dry-run", "--quota-backend-bytes=9999").stderr)
         self.fails(etcd, "not a directory")
 
@@ -90,41 +69,39 @@ class GuardTest(ServerTest):
         pintle.start().ctl(root, "lease", "grant", "9999")
         for denied in (("put", "key", "denied"), ("compaction", str(content["revision"]))):
             self.assertIn("permission denied", pintle.ctl("--user=alice:secret", *denied, check=False).stderr)
-        pintle.process.stop(signal.SIGKILL)
+        pintle.kill()
         roll_back(pintle)
         etcd.start().ctl(root, "auth", "disable")
         now = etcd.content()
         self.assertEqual([lease for key, lease in now["leases"].items() if key not in content["leases"]], [(9999, [])])
         self.assertEqual({**now, "leases": {key: now["leases"][key] for key in content["leases"]}}, content)
-        self.assertEqual(etcd.json("member", "list")["members"], members)
+        self.assertEqual(etcd.members(), members)
 
     def test_directory_that_pintle_created(self):
         self.each_series(self.native)
 
     def three_members(self, tools):
-        ports = deploy.free_ports(6)
-        peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(3))
-        etcds, pintles = zip(*(self.pair(tools, f"m{i}", flags=(), peers=peers, ports=ports[2 * i:2 * i + 2]) for i in range(3)))
+        etcds, pintles = zip(*(self.pair(tools, f"m{i}", flags=(), **place) for i, place in enumerate(places(3))))
         start_all(etcds)
         for etcd in etcds:
-            etcd.ctl("put", "key", "old")
+            etcd.put("key", "old")
         for etcd in etcds:
-            etcd.process.stop(signal.SIGKILL)
+            etcd.kill()
         start_all(pintles)
         self.assertEqual([value(pintle) for pintle in pintles], ["old"] * 3)
         self.assertFalse(any(os.path.exists(etcd.data_dir + "/proxy") for etcd in etcds))
         pintles[0].stop()
-        revision = pintles[1].json("put", "key", "new")["header"]["revision"]
-        pintles[2].process.stop(signal.SIGKILL)
+        revision = pintles[1].put("key", "new")
+        pintles[2].kill()
         pintles[1].stop()
         for etcd in etcds[1:]:
             self.fails(etcd, PROXY_GUARD)
         for pintle in pintles:
             roll_back(pintle)
         start_all(etcds)
-        self.assertEqual([etcd.json("get", "key")["kvs"][0]["mod_revision"] for etcd in etcds], [revision] * 3)
+        self.assertEqual([int(etcd.everything()[1][0]["mod_revision"]) for etcd in etcds], [revision] * 3)
         for etcd in etcds:
-            etcd.process.stop(signal.SIGKILL)
+            etcd.kill()
 
     def test_rollback_of_members_that_stopped_at_different_entries(self):
         self.each_series(self.three_members)
@@ -154,14 +131,14 @@ class GuardTest(ServerTest):
         etcd, pintle = self.pair(tools)
         pintle.start()
         for name in ("first", "second"):
-            pintle.ctl("put", "key", name)
+            pintle.put("key", name)
             pintle.ctl("snapshot", "save", self.path(name))
         pintle.stop()
-        self.restore_member(deploy.BINARY, self.path("first"), pintle)
+        self.restore_member(BINARY, self.path("first"), pintle)
         self.fails(etcd, "not a directory")
         self.restore_member(tools.offline, self.path("first"), pintle)
         put_and_stop(pintle, "third")
-        for program, backup in ((deploy.BINARY, "second"), (tools.offline, "first"), (tools.offline, "second")):
+        for program, backup in ((BINARY, "second"), (tools.offline, "first"), (tools.offline, "second")):
             self.restore_member(program, self.path(backup), pintle)
             self.fails(pintle, r"move \S+/pintle out .* move \S+/member out")
         for name, expected in (("member", "third"), ("pintle", "second")):
@@ -200,15 +177,15 @@ class GuardTest(ServerTest):
         _, pintle = self.pair(tools, flags=(*QUICK, "--max-learners=2"), ports=etcd.ports)
         pintle.start()
         added = [pintle.ctl("member", "add", "l", "--learner", f"--peer-urls=http://127.0.0.1:{port}", check=False)
-                 for port in deploy.free_ports(3)]
+                 for port in free_ports(3)]
         self.assertEqual([done.returncode for done in added], [0, 0, 1], added)
         self.assertIn("too many learner members", added[2].stderr)
         pintle.stop()
         roll_back(pintle)
         for server in (etcd, pintle):
-            self.assertEqual(sum(m.get("isLearner", 0) for m in server.start().json("member", "list")["members"]), 2)
+            self.assertEqual(sum(m.get("isLearner", 0) for m in server.start().members()), 2)
             server.stop()
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

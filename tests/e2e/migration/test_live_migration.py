@@ -6,75 +6,23 @@ import os
 import shutil
 import signal
 import subprocess
-import threading
 import time
 import types
 
-from tests.e2e import harness
 from tests.e2e.faults.fault_cluster import Load
-from tests.e2e.harness import deploy, wait_for
-from tests.e2e.operations.test_backup import ServerTest, fill, run
-from tests.e2e.migration.test_etcd_guard import PROXY_GUARD, roll_back, value
-from tests.e2e.migration.test_take_over import SERIES, start_all, tools_of
+from tests.e2e.migration.migrated_members import PROXY_GUARD, Machine, roll_back, value
+from tests.lib.deadline import wait_for
+from tests.lib.etcd_servers import SERIES, ServerTest, fill, places, start_all, tools_of
+from tests.lib.pki import openssl
+from tests.lib.processes import main, run
 
-
-class Machine:
-    """One member: its etcd, its Pintle, and the operator's command."""
-
-    def __init__(self, test, tools, name, **options):
-        self.test, self.data_dir = test, test.path(f"{name}-{tools.series}")
-        self.etcd, self.pintle = (test.server(name, binary, self.data_dir, tools.etcdctl, **options)
-                                  for binary in (tools.etcd, deploy.BINARY))
-        arguments = self.pintle.process.arguments
-        self.pintle.process = deploy.Process(f"{name}-{tools.series}-pintle", test.folder, arguments)
-        self.command = None
-
-    def arguments(self, *more):
-        return [deploy.BINARY, "migrate", *more, "--data-dir=" + self.data_dir, "--no-service"]
-
-    def post(self, path, body, token=""):
-        return json.loads(run("curl", "-s", "-H", "Authorization: " + token, self.etcd.url + "/v3/" + path,
-                              "-d", json.dumps(body)).stdout)
-
-    def migrate(self, *more):
-        self.command = subprocess.Popen(self.arguments(*more), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        self.test.addCleanup(self.kill_command, self.command)
-        return self
-
-    @staticmethod
-    def kill_command(command):
-        command.kill()
-        command.communicate()
-
-    def until(self, words):
-        """Reads the command's output, and starts Pintle when it says so."""
-        said = ""
-        watchdog = threading.Timer(120, self.command.kill)
-        watchdog.start()
-        try:
-            for line in self.command.stdout:
-                said += line
-                if "start Pintle now" in line and self.pintle.process.pid() is None:
-                    self.pintle.process.start()
-                if words in line:
-                    return said
-        finally:
-            watchdog.cancel()
-        raise AssertionError(f"never said {words!r}:\n{said}\n{self.pintle.process.log_tail()}")
-
-    def finish(self):
-        self.until("this member runs Pintle")
-        self.test.assertEqual(self.command.wait(), 0)
-        self.test.assertIsNone(self.etcd.process.pid())
-        self.test.assertEqual(sorted(os.listdir(self.data_dir)), ["member", "pintle", "proxy"])
+TOKEN_TTL = 15
 
 
 class LiveMigrationTest(ServerTest):
     def cluster(self, series="3.5", size=3, extra=(), own=lambda member: ()):
-        ports = deploy.free_ports(2 * size)
-        peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(size))
-        machines = [Machine(self, tools_of(series), f"m{i}", peers=peers, ports=ports[2 * i:2 * i + 2],
-                            extra=["--snapshot-count=500", "--bcrypt-cost=4", *extra, *own(i)]) for i in range(size)]
+        machines = [Machine(self, tools_of(series), f"m{i}", extra=["--snapshot-count=500", "--bcrypt-cost=4", *extra, *own(i)],
+                            **place) for i, place in enumerate(places(size))]
         start_all([machine.etcd for machine in machines])
         return machines
 
@@ -90,9 +38,9 @@ class LiveMigrationTest(ServerTest):
         load.finish()
 
         def hashes():
-            return {machine.pintle.json("endpoint", "hashkv")[0]["HashKV"]["hash"] for machine in machines}
-        wait_for("equal hashes", lambda: len(hashes()) == 1, 30)
-        self.assertEqual(machines[0].pintle.ctl("alarm", "list").stdout, "")
+            return {machine.pintle.gateway.must("maintenance/hashkv")["hash"] for machine in machines}
+        wait_for("equal hashes", lambda: len(hashes()) == 1)
+        self.assertFalse(machines[0].pintle.gateway.must("maintenance/alarm").get("alarms"))
 
     def migrate_all(self, machines, *more):
         for machine in machines:
@@ -104,20 +52,20 @@ class LiveMigrationTest(ServerTest):
         for series in SERIES:
             with self.subTest(series):
                 machines = self.cluster(series)
-                members = machines[0].etcd.json("member", "list")["members"]
+                members = machines[0].etcd.members()
                 load = self.load(machines)
                 self.migrate_all(machines)
                 self.check(machines, load)
-                self.assertEqual(machines[1].pintle.json("member", "list")["members"], members)
+                self.assertEqual(machines[1].pintle.members(), members)
                 self.assertRegex(run(*machines[0].etcd.process.arguments, check=False).stderr, PROXY_GUARD)
-                machines[0].pintle.ctl("put", "key", "written by Pintle")
+                machines[0].pintle.put("key", "written by Pintle")
                 for machine in machines:
-                    machine.pintle.process.stop(signal.SIGKILL)
+                    machine.pintle.kill()
                     roll_back(machine.pintle)
                 start_all([machine.etcd for machine in machines])
                 self.assertEqual(value(machines[2].etcd), "written by Pintle")
                 for machine in machines:
-                    machine.etcd.process.stop(signal.SIGKILL)
+                    machine.etcd.kill()
 
     def test_a_short_lease_gets_the_same_ttl_on_every_member(self):
         """From the snapshot or from the WAL, and although each etcd raises it to a minimum of its own."""
@@ -133,11 +81,11 @@ class LiveMigrationTest(ServerTest):
 
         def content_hashes():
             return {machine.post("maintenance/hash", {}).get("hash") for machine in machines}
-        wait_for("equal content", lambda: len(hashes := content_hashes()) == 1 and None not in hashes, 30)
+        wait_for("equal content", lambda: len(hashes := content_hashes()) == 1 and None not in hashes)
         self.assertIn(first.post("lease/timetolive", {"ID": 7})["grantedTTL"], ("6", "8", "9"))
-        first.pintle.ctl("put", "key", "value")
+        first.pintle.put("key", "value")
         for machine in machines:
-            self.assertNotIn("rebuilding the store", machine.pintle.process.log_tail(100000))
+            self.assertNotIn("rebuilding the store", machine.pintle.process.log())
 
     def test_the_command_is_killed_at_each_step_and_resumes(self):
         machines = *others, last = self.cluster()
@@ -162,13 +110,13 @@ class LiveMigrationTest(ServerTest):
         machines = self.cluster()
         last, load = machines[-1], self.load(machines)
         last.migrate().until("waiting for")
-        last.pintle.process.stop(signal.SIGKILL)
+        last.pintle.kill()
         last.until("etcd is unchanged")
         self.assertEqual(os.listdir(last.data_dir), ["member"])
         for machine in machines:
             machine.migrate().until("comparing hashes")
         last.until("switching")
-        last.pintle.process.stop(signal.SIGKILL)
+        last.pintle.kill()
         wait_for("etcd's end", lambda: last.etcd.process.pid() is None)
         last.pintle.process.start()
         for machine in machines:
@@ -177,14 +125,14 @@ class LiveMigrationTest(ServerTest):
 
     def test_an_interruption_or_a_change_of_members_leaves_etcd_as_it_was(self):
         first, second, _ = self.cluster()
-        first.etcd.ctl("put", "key", "old")
-        revision = first.etcd.json("get", "key")["header"]["revision"]
+        first.etcd.put("key", "old")
+        revision = first.etcd.everything()[0]
         for machine in (first, second):
             machine.migrate().until("waiting for")
         first.command.send_signal(signal.SIGINT)
         first.until("interrupted. etcd is unchanged")
-        second.etcd.ctl("member", "update", format(second.etcd.json("member", "list")["header"]["member_id"], "x"),
-                        "--peer-urls=" + second.etcd.peer_url)
+        own = next(member for member in second.etcd.members() if member["name"] == second.etcd.name)
+        second.etcd.gateway.must("cluster/member/update", {"ID": own["ID"], "peerURLs": own["peerURLs"]})
         second.until("changed during the migration. etcd is unchanged")
         wait_for("Pintle's end", lambda: first.pintle.process.pid() is None)
         first.migrate().until("waiting for")
@@ -192,7 +140,7 @@ class LiveMigrationTest(ServerTest):
         run(*first.arguments("abort"))
         for machine in (first, second):
             self.assertEqual(os.listdir(machine.data_dir), ["member"])
-            self.assertEqual(machine.etcd.json("get", "key")["header"]["revision"], revision)
+            self.assertEqual(machine.etcd.everything()[0], revision)
 
     def test_a_standby_that_fails_with_a_request_in_flight_has_its_cause_reported(self):
         machine, _, _ = self.cluster()
@@ -201,7 +149,7 @@ class LiveMigrationTest(ServerTest):
         time.sleep(1)  # for the command's next request
         with open(machine.data_dir + "/pintle.migration/error", "w") as error:
             error.write("the cause")
-        machine.pintle.process.stop(signal.SIGKILL)
+        machine.pintle.kill()
         machine.until("the cause. etcd is unchanged")
 
     def test_a_standby_that_is_killed_during_the_preparation_is_not_waited_for(self):
@@ -209,14 +157,14 @@ class LiveMigrationTest(ServerTest):
         machine.migrate().until("converting it")
         os.kill(machine.etcd.process.pid(), signal.SIGSTOP)  # holds the command at the hashes
         machine.until("comparing hashes")
-        machine.pintle.process.stop(signal.SIGKILL)
+        machine.pintle.kill()
         os.kill(machine.etcd.process.pid(), signal.SIGCONT)
         machine.until("etcd is unchanged")
 
     def test_a_fenced_etcd_that_defragments_is_not_taken_for_dead_and_can_switch_late(self):
         machines = self.cluster()
         late = machines[0]
-        late.etcd.ctl("put", "key", "old")
+        late.etcd.put("key", "old")
         late.migrate().until("waiting for")
         late.command.kill()
         open(late.data_dir + "/proxy", "w").close()
@@ -225,22 +173,22 @@ class LiveMigrationTest(ServerTest):
         os.rename(database, self.path("db"))
         shutil.copy(self.path("db"), database)
         time.sleep(1)
-        self.assertNotIn("taking its place", late.pintle.process.log_tail(100000))
+        self.assertNotIn("taking its place", late.pintle.process.log())
         os.rename(self.path("db"), database)
         run(*late.arguments("abort"))
         wait_for("Pintle's end", lambda: late.pintle.process.pid() is None)
         for machine in machines[1:]:
-            machine.etcd.process.stop(signal.SIGKILL)
+            machine.etcd.kill()
         start_all([machine.pintle for machine in machines[1:]])
-        machines[1].pintle.ctl("put", "key", "new")
+        machines[1].pintle.put("key", "new")
         late.migrate("--now").finish()
-        wait_for("the late member", late.pintle.healthy, 60)
+        late.pintle.wait_ready()
         self.assertEqual(value(late.pintle), "new")
 
     def test_one_member_with_authentication_and_a_wal_directory(self):
         key, public = self.path("key"), self.path("public")
-        run("openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key)
-        run("openssl", "ec", "-in", key, "-pubout", "-out", public)
+        openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key)
+        openssl("ec", "-in", key, "-pubout", "-out", public)
         [machine] = self.cluster(size=1, extra=["--wal-dir=" + self.path("wal"), "--discovery-srv-name=unused",
                                                 f"--auth-token=jwt,pub-key={public},priv-key={key},sign-method=ES256,ttl=1h"])
         fill(machine.etcd)
@@ -254,13 +202,13 @@ class LiveMigrationTest(ServerTest):
         self.assertRegex(run(*machine.arguments("check", "--user=root:the root")).stdout, r"(?s)disk .* free.*\ngo\n$")
         self.assertEqual(os.listdir(machine.data_dir), ["member"])
         machine.migrate("--user=root:the root").finish()
-        wait_for("the migration's last entry", lambda: "finished the migration" in machine.pintle.process.log_tail(100000))
+        machine.pintle.process.wait_for_log("finished the migration")
         self.assertEqual(int(post("kv/put", {"key": "aw=="}, token)["header"]["revision"]), int(before["revision"]) + 1)
-        machine.pintle.process.stop(signal.SIGKILL)
+        machine.pintle.kill()
         self.assertEqual(machine.pintle.start().ctl("--user=root:the root", "get", "k", "--keys-only").stdout.split(), ["k"])
 
     def test_simple_tokens_stay_valid_and_withdrawn_ones_stay_invalid(self):
-        machines = machine, *_ = self.cluster(extra=["--auth-token-ttl=15"])
+        machines = machine, *_ = self.cluster(extra=[f"--auth-token-ttl={TOKEN_TTL}"])
         for user in ("root", "changed"):
             machine.etcd.ctl("user", "add", f"{user}:old")
             machine.etcd.ctl("user", "grant-role", user, "root")
@@ -273,7 +221,7 @@ class LiveMigrationTest(ServerTest):
             return "header" in machine.post("kv/range", {"key": "aw=="}, token)
         tokens = {"used": log_in("root"), "expired": log_in("root"), "withdrawn": log_in("changed")}
         machine.etcd.ctl("--user=root:old", "user", "passwd", "changed", "--interactive=false", stdin="new\n")
-        for _ in range(17):
+        for _ in range(TOKEN_TTL + 2):
             time.sleep(1)
             self.assertTrue(works(tokens["used"]))
         machine.migrate("--user=root:old").until("waiting for")
@@ -286,4 +234,4 @@ class LiveMigrationTest(ServerTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

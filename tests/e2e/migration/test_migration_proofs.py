@@ -1,33 +1,27 @@
 """What `pintle migrate` must notice before it kills etcd, and what must still hold afterwards, on clusters that are set up
 in unusual ways. test_live_migration.py has the interruptions and the load."""
 
-import base64
 import concurrent.futures
 import contextlib
-import http.client
 import json
 import os
 import shutil
-import signal
-import subprocess
 import sys
 import threading
 from pathlib import Path
 
-from tests.e2e import harness
-from tests.e2e.harness import deploy, wait_for
-from tests.e2e.operations.test_backup import ServerTest, run
-from tests.e2e.security.test_certificate_usages import issue
-from tests.e2e.migration.test_etcd_guard import roll_back, value
-from tests.e2e.migration.test_live_migration import Machine
-from tests.e2e.migration.test_take_over import named, start_all, tools_of
-from tests.e2e.tls_cluster import Authority
+from tests.e2e.migration.migrated_members import Machine, roll_back, value
+from tests.lib import http1
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded, etcdctl
+from tests.lib.etcd_servers import ServerTest, places, start_all, tools_of
+from tests.lib.member import is_ready, wait_ready
+from tests.lib.pki import Authority, client_tls, issue
+from tests.lib.processes import BINARY, free_ports, main, run
 
 NAMESPACES = ["unshare", "--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"]
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
+POLL_SECONDS = 5  # a poller gives up on a member that is switching, and asks again
+PAUSE_SECONDS = 0.005  # between a poller's requests
 
 
 def rewrite(machine, old, new):
@@ -49,19 +43,17 @@ def member_lists(machines):
     """Yields the set of different lists that the members return, each as sorted (name, client URLs)."""
     seen, stop = set(), threading.Event()
 
-    def poll(port):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=5)) as connection:
-            while not stop.wait(0.005):
+    def poll(url):
+        with http1.Connection(url, timeout=POLL_SECONDS) as connection:
+            while not stop.wait(PAUSE_SECONDS):
                 try:
-                    connection.request("POST", "/v3/cluster/member/list", '{"linearizable": true}')
-                    members = json.load(connection.getresponse()).get("members")
-                except (OSError, ValueError, http.client.HTTPException):
-                    connection.close()
+                    members = connection.request("POST", "/v3/cluster/member/list", {"linearizable": True}).json.get("members")
+                except (*http1.ERRORS, ValueError):
                     continue
                 if members:
                     seen.add(tuple(sorted((each.get("name", ""), *each.get("clientURLs", ())) for each in members)))
     with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
-        pollers = [pool.submit(poll, machine.etcd.ports[0]) for machine in machines]
+        pollers = [pool.submit(poll, machine.etcd.url) for machine in machines]
         try:
             yield seen
         finally:
@@ -72,41 +64,36 @@ def member_lists(machines):
 
 class MigrationProofsTest(ServerTest):
     def one(self, *extra):
-        return Machine(self, tools_of("3.5"), "m", ports=deploy.free_ports(2), extra=extra)
+        return Machine(self, tools_of("3.5"), "m", ports=free_ports(2), extra=extra)
 
     def three(self, *extra, series="3.5", peer_scheme="http"):
-        ports = deploy.free_ports(6)
-        peers = ",".join(f"m{i}=http://127.0.0.1:{ports[2 * i + 1]}" for i in range(3))
-        machines = [Machine(self, tools_of(series), f"m{i}", peers=peers, ports=ports[2 * i:2 * i + 2], extra=extra)
-                    for i in range(3)]
+        machines = [Machine(self, tools_of(series), f"m{i}", extra=extra, **place) for i, place in enumerate(places(3))]
         for machine in machines:
             for peer in machines:
                 rewrite(machine, peer.etcd.peer_url, peer.etcd.peer_url.replace("http", peer_scheme))
         start_all([machine.etcd for machine in machines])
-        for machine in machines:
-            named(machine.etcd)
         return machines
 
     def test_v2_keys_count_as_the_wal_has_them_and_a_dry_run_changes_nothing(self):
         machine = self.one("--enable-v2")
         url = machine.etcd.start().url + "/v2/keys/service/leader"
-        run("curl", "--fail", "-X", "PUT", url, "-d", "value=a")
+        self.assertEqual(http1.request("PUT", url, "value=a", {"Content-Type": "application/x-www-form-urlencoded"}).status, 201)
         self.assertEqual(list(Path(machine.data_dir).glob("member/snap/*.snap")), [])
         self.assertIn("/service/leader", obstacles(machine)["v2"])
         self.assertRegex(run(*machine.arguments(), check=False).stderr, "v2 keys.*Nothing was changed")
-        run("curl", "--fail", "-X", "DELETE", url)
+        self.assertEqual(http1.request("DELETE", url).status, 200)
         self.assertEqual(obstacles(machine), {})
         self.assertIn("kill etcd", run(*machine.arguments("--dry-run")).stdout)
         self.assertEqual(os.listdir(machine.data_dir), ["member"])
-        self.assertTrue(machine.etcd.healthy())
+        self.assertTrue(is_ready(machine.etcd.url))
 
     def test_a_standby_on_another_port_does_not_replace_etcd(self):
         machine = self.one()
         url = machine.etcd.start().url
-        other = f"http://127.0.0.1:{deploy.free_ports(1)[0]}"
+        other = f"http://127.0.0.1:{free_ports(1)[0]}"
         machine.pintle.process.arguments = [word.replace(url, other) for word in machine.pintle.process.arguments]
         machine.migrate().until("give it etcd's settings")
-        self.assertTrue(machine.etcd.healthy())
+        self.assertTrue(is_ready(machine.etcd.url))
 
     def test_a_member_keeps_its_data_when_it_advertises_another_cluster_with_the_same_ids(self):
         tools, machine = tools_of("3.5"), self.one()
@@ -114,7 +101,7 @@ class MigrationProofsTest(ServerTest):
                            extra=["--initial-advertise-peer-urls=" + machine.etcd.peer_url])
         rewrite(machine, "--advertise-client-urls=" + machine.etcd.url, "--advertise-client-urls=" + twin.url)
         start_all([twin, machine.etcd])
-        headers = [server.json("put", "key", text)["header"] for server, text in ((twin, "theirs"), (machine.etcd, "own"))]
+        headers = [server.gateway.put("key", text)["header"] for server, text in ((twin, "theirs"), (machine.etcd, "own"))]
         self.assertEqual(*((header["cluster_id"], header["member_id"]) for header in headers))
         machine.migrate().finish()
         self.assertEqual((value(machine.pintle), value(twin)), ("own", "theirs"))
@@ -122,16 +109,16 @@ class MigrationProofsTest(ServerTest):
     def test_an_etcd_that_was_restored_with_a_raised_revision(self):
         machine = self.one()
         etcd = machine.etcd.start()
-        etcd.ctl("put", "key", "saved")
+        etcd.put("key", "saved")
         etcd.ctl("snapshot", "save", self.path("backup"))
         etcd.stop()
         shutil.rmtree(machine.data_dir)
         run(tools_of("3.5").offline, "snapshot", "restore", self.path("backup"), "--bump-revision=5000", "--mark-compacted",
             *(flag for flag in etcd.process.arguments if flag.startswith(("--name", "--data-dir", "--initial"))))
-        revision = etcd.start().json("put", "key", "restored")["header"]["revision"]
+        revision = etcd.start().put("key", "restored")
         self.assertGreater(revision, 5000)
         machine.migrate().finish()
-        self.assertEqual(value(machine.pintle, f"--rev={revision}"), "restored")
+        self.assertEqual(value(machine.pintle, revision=revision), "restored")
 
     def test_a_login_with_a_certificate_of_no_user_and_a_setting_that_only_pintle_reads(self):
         authority, machine = Authority(self.folder, "ca"), self.one()
@@ -148,12 +135,13 @@ class MigrationProofsTest(ServerTest):
                 "client-transport-security": {"cert-file": certificate, "key-file": key, "client-cert-auth": True,
                                               "trusted-ca-file": authority.ca, **more}}))
 
-        def ctl(*arguments, **options):
-            return run(machine.etcd.etcdctl_path, "--endpoints=" + url, "--cacert=" + authority.ca, "--cert=" + certificate,
-                       "--key=" + key, *arguments, **options)
+        def ctl(*arguments):
+            return etcdctl("--cacert=" + authority.ca, "--cert=" + certificate, "--key=" + key, *arguments, endpoints=url,
+                           program=machine.etcd.etcdctl_path)
         configure(**{"ca-file": authority.ca})
         machine.etcd.process.start()
-        wait_for("etcd", lambda: ctl("put", "key", "old", check=False).returncode == 0, 60)
+        wait_ready(machine.etcd.process, url, tls=client_tls((certificate, key), authority.ca))
+        ctl("put", "key", "old")
         for command in ("user add root:secret", "user grant-role root root", "auth enable"):
             ctl(*command.split())
         login = "--user=root:secret"
@@ -187,8 +175,8 @@ class MigrationProofsTest(ServerTest):
         last.migrate(login).until("comparing hashes")
         for machine in machines:
             machine.finish()
-        self.assertEqual([value(machine.pintle, login) for machine in machines], ["acknowledged"] * 3)
         for machine in machines:
+            self.assertEqual(machine.pintle.ctl(login, "get", "key", "--print-value-only").stdout, "acknowledged\n")
             self.assertIn("[z, b)", machine.pintle.ctl(login, "role", "get", "writer").stdout)
         token = last.post("auth/authenticate", {"name": "writer", "password": "secret"})["token"]
         self.assertIn("permission denied", last.post("kv/txn", txn, token)["message"])
@@ -206,8 +194,8 @@ class MigrationProofsTest(ServerTest):
                 wait_for("etcd's end", lambda machine=machine: machine.etcd.process.pid() is None)
                 machine.command.kill()
             for machine in machines:
-                wait_for("Pintle", machine.pintle.healthy, 60)
-            first.pintle.ctl("put", "key", "new")
+                machine.pintle.wait_ready()
+            first.pintle.put("key", "new")
             for machine in machines:
                 wait_for("the last entry", lambda machine=machine: value(machine.pintle) == "new")
         self.assertEqual(seen, {tuple((machine.etcd.name, machine.etcd.url) for machine in machines)})
@@ -217,7 +205,7 @@ class MigrationProofsTest(ServerTest):
             roll_back(machine.pintle)
             shutil.rmtree(machine.data_dir + "/pintle.migration", ignore_errors=True)
         start_all([machine.etcd for machine in machines])
-        self.assertTrue(first.etcd.json("lease", "list")["leases"], "the first attempt has left nothing")
+        self.assertTrue(first.etcd.gateway.must("lease/leases").get("leases"), "the first attempt has left nothing")
         first.migrate().until("waiting for m1, m2")
         self.assertEqual(value(first.etcd), "new")
         self.assertNotIn("proxy", os.listdir(first.data_dir))
@@ -228,25 +216,25 @@ class MigrationProofsTest(ServerTest):
             tools_of("3.5")
             if run(*NAMESPACES, "true", check=False).returncode != 0:
                 self.skipTest("needs user namespaces")
-            run(*NAMESPACES, sys.executable, __file__, self.id().split(".", 1)[1], timeout=120)
+            run(*NAMESPACES, sys.executable, __file__, self.id().split(".", 1)[1])
             return
         Path(self.path("etc/pintle")).mkdir(parents=True)
         Path(self.path("etc/pintle/pintle.yaml")).write_text(f"name: default\ndata-dir: {self.path('packaged')}\n")
         machines = survivor, *lost = self.three()
         for machine in machines:
-            machine.etcd.process.stop(signal.SIGKILL)
+            machine.etcd.kill()
         start_all([machine.pintle for machine in machines])
-        survivor.pintle.ctl("put", "key", "new")
+        survivor.pintle.put("key", "new")
         for machine in lost:
-            machine.pintle.process.stop(signal.SIGKILL)
+            machine.pintle.kill()
         mounts = f"mount -t overlay overlay -o lowerdir={self.path('etc')}:/etc /etc && mount -t tmpfs tmpfs /run"
 
         def pintle(*arguments):
-            return subprocess.run(["unshare", "--mount", "sh", "-c", mounts + ' && exec "$@"', "sh", deploy.BINARY, *arguments],
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False).stdout
-        wait_for("advice to recover", lambda: "pintle member recover" in pintle("status"), 60)
+            return run("unshare", "--mount", "sh", "-c", mounts + ' && exec "$@" 2>&1', "sh", BINARY, *arguments,
+                       check=False).stdout
+        wait_for("advice to recover", lambda: "pintle member recover" in pintle("status"))
         self.assertIn("ask the member to drop all others", pintle("member", "recover", "--dry-run"))
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

@@ -1,7 +1,6 @@
 """A keyring of several members is rejected on an unrelated single member's data, and accepted on a cluster of one that is
 intended. Runs in a network namespace, because a keyring implies the default ports."""
 
-import glob
 import json
 import os
 import re
@@ -9,13 +8,16 @@ import signal
 import time
 import unittest
 
-from tests.e2e import harness
-from tests.e2e.harness import deploy, wait_for
+from tests.lib.etcd import Gateway
+from tests.lib.etcd_servers import ServerTest, files_in, tools_of
 from tests.lib.machines import can_make_them, enter
-from tests.e2e.operations.test_backup import ServerTest, run
-from tests.e2e.migration.test_take_over import files_in, tools_of
+from tests.lib.member import wait_ready
+from tests.lib.metrics import scrape
+from tests.lib.pki import NEW_KEY, openssl
+from tests.lib.processes import BINARY, Process, main, pintle, run
 
 PEER = "https://127.0.0.1:2380"
+METRICS = "http://127.0.0.1:2381"
 
 
 @unittest.skipUnless(can_make_them(), "needs root and network namespaces")
@@ -27,43 +29,41 @@ class KeyringDataTest(ServerTest):
 
     def setUp(self):
         super().setUp()
-        run(deploy.BINARY, "certs", "--out", self.folder, "m1=127.0.0.1", "m2=127.0.0.2", "m3=127.0.0.3")
+        pintle("certs", "--out", self.folder, "m1=127.0.0.1", "m2=127.0.0.2", "m3=127.0.0.3")
         self.keyring = "--keyring=" + self.path("m1.keyring")
 
-    def start(self, data, *flags, binary=deploy.BINARY):
+    def start(self, data, *flags, binary=BINARY):
         """Returns once it has a quorum by itself."""
-        process = deploy.Process(data, self.folder, [binary, "--data-dir=" + self.path(data), "--election-timeout=500",
-                                                     "--listen-metrics-urls=http://127.0.0.1:2381", *flags])
+        process = Process(data, self.folder, [binary, "--data-dir=" + self.path(data), "--election-timeout=500",
+                                              "--listen-metrics-urls=" + METRICS, *flags])
         process.start()
         self.addCleanup(process.stop)
-        wait_for("a leader", lambda: process.pid() is None or deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
-        self.assertIsNotNone(process.pid(), process.log_tail())
-        if binary == deploy.BINARY:
-            wait_for("the member list", lambda: glob.glob(self.path(data) + "/**/peers", recursive=True), 60)
+        wait_ready(process, METRICS, data_dir=self.path(data) if binary == BINARY else None)
         return process
 
     def rejected(self, data):
         before = files_in(self.path(data))
-        done = run(deploy.BINARY, "--data-dir=" + self.path(data), self.keyring, check=False, timeout=30)
+        done = pintle("--data-dir=" + self.path(data), self.keyring, check=False)
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
         self.assertEqual(files_in(self.path(data)), before)
         return done.stderr
 
     def test_members_that_listen_on_one_address_form_one_cluster(self):
-        for n in (1, 2, 3):
-            process = deploy.Process(f"m{n}", self.folder, [
-                deploy.BINARY, "--data-dir=" + self.path(f"m{n}"), "--keyring=" + self.path(f"m{n}.keyring"),
+        for n in (3, 2, 1):
+            process = Process(f"m{n}", self.folder, [
+                BINARY, "--data-dir=" + self.path(f"m{n}"), "--keyring=" + self.path(f"m{n}.keyring"),
                 f"--listen-peer-urls=https://127.0.0.{n}:2380", f"--listen-metrics-urls=http://127.0.0.{n}:2381",
                 f"--listen-client-urls=https://127.0.0.{n}:2379", f"--advertise-client-urls=https://127.0.0.{n}:2379",
                 f"--api-listen-url=https://127.0.0.{n}:6443"])
             process.start()
             self.addCleanup(process.stop)
-        wait_for("a leader", lambda: deploy.http_get("http://127.0.0.1:2381/health")[0] == 200, 60)
-        metrics = deploy.http_get("http://127.0.0.1:2381/metrics")[1]
-        self.assertEqual(metrics.count("\netcd_network_known_peers{"), 3)
-        expiries = re.findall(r'(?m)^pintle_certificate_expiration_timestamp_seconds{certificate="(.*)"} (\S+)$', metrics)
-        self.assertEqual({name: round((float(at) - time.time()) / (365 * 86400)) for name, at in expiries},
+        wait_ready(process, METRICS, data_dir=self.path("m1"))
+        metrics = scrape(METRICS)
+        self.assertEqual(sum(series.startswith("etcd_network_known_peers{") for series in metrics), 3)
+        expiries = [(series.split('"')[1], at) for series, at in metrics.items()
+                    if series.startswith("pintle_certificate_expiration_timestamp_seconds{")]
+        self.assertEqual({name: round((at - time.time()) / (365 * 86400)) for name, at in expiries},
                          {"etcd CA": 10, "Kubernetes CA": 10, "client port certificate": 1, "peer port certificate": 1,
                           "API port certificate": 1})
 
@@ -71,19 +71,18 @@ class KeyringDataTest(ServerTest):
         for data, flags in (("port", ["--listen-peer-urls=https://127.0.0.1:12380"]),
                             ("name", ["--listen-peer-urls=" + PEER, "--name=a"])):
             process = self.start(data, self.keyring, *flags)
-            self.assertIn("the keyring's member list is ignored", process.log_tail(1000))
+            self.assertIn("the keyring's member list is ignored", process.log())
             process.stop()
 
     def log_of(self, *flags):
         process = self.start("data", "--name=m1", *flags)
         process.stop()
-        log = process.log_tail(1000)
+        log = process.log()
         os.remove(process.log_file)
         return log
 
     def own_certificate(self):
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=own",
-            "-out", self.path("own.crt"), "-keyout", self.path("own.key"))
+        openssl("req", "-x509", *NEW_KEY, "-subj", "/CN=own", "-out", self.path("own.crt"), "-keyout", self.path("own.key"))
         return self.path("own.crt"), self.path("own.key")
 
     def test_a_port_that_loses_the_keyrings_ca_is_warned_about(self):
@@ -105,7 +104,7 @@ class KeyringDataTest(ServerTest):
     def test_an_address_that_is_not_advertised_is_warned_about(self):
         with open(self.path("pintle.yaml"), "w", encoding="utf-8") as file:
             json.dump({"keyring": self.path("m1.keyring"), "data-dir": self.path("data"), "initial-cluster": "m1=" + PEER,
-                       "initial-advertise-peer-urls": PEER, "listen-metrics-urls": "http://127.0.0.1:2381",
+                       "initial-advertise-peer-urls": PEER, "listen-metrics-urls": METRICS,
                        "listen-client-urls": "https://127.0.0.1:2379"}, file)
         self.assertIn("set advertise-client-urls", self.log_of("--config-file=" + file.name))
 
@@ -113,13 +112,14 @@ class KeyringDataTest(ServerTest):
         self.start("data").stop(signal.SIGKILL)
         self.rejected("data")
         single = self.start("data")
-        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
-        added = run(self.tools.etcdctl, "member", "add", "l", "--learner", "--peer-urls=http://127.0.0.1:2390")
-        run(self.tools.etcdctl, "member", "remove", added.stdout.split()[1])
+        pintle("snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        gateway = Gateway("http://127.0.0.1:2379")
+        added = gateway.must("cluster/member/add", {"peerURLs": ["http://127.0.0.1:2390"], "isLearner": True})
+        gateway.must("cluster/member/remove", {"ID": added["member"]["ID"]})
         single.stop()
         self.rejected("data")
         self.start("data", self.keyring, "--initial-cluster=m1=" + PEER).stop()
-        for program in (deploy.BINARY, self.tools.offline):
+        for program in (BINARY, self.tools.offline):
             restored = os.path.basename(program)
             run(program, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path(restored), "--name=m1",
                 "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER)
@@ -128,24 +128,24 @@ class KeyringDataTest(ServerTest):
 
     def test_restore_without_cluster_flags_is_rejected_and_the_advice_names_them(self):
         single = self.start("data")
-        run(deploy.BINARY, "snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
+        pintle("snapshot", "save", self.path("backup"), "--endpoints=127.0.0.1:2379")
         single.stop()
-        run(deploy.BINARY, "snapshot", "restore", self.path("backup"), "--data-dir=" + self.path("bare"))
+        pintle("snapshot", "restore", self.path("backup"), "--data-dir=" + self.path("bare"))
         flags = re.search("`pintle snapshot restore FILE --data-dir=NEW ([^`]*)`", self.rejected("bare"))[1].split()
         self.assertEqual(flags, ["--name=m1", f"--initial-cluster=m1={PEER},m2=https://127.0.0.2:2380,m3=https://127.0.0.3:2380",
                                  "--initial-advertise-peer-urls=" + PEER])
 
     def test_single_etcd_is_rejected_before_and_after_its_migration(self):
-        for binary in (self.tools.etcd, deploy.BINARY):
+        for binary in (self.tools.etcd, BINARY):
             self.start("data", binary=binary).stop()
             self.rejected("data")
 
     def test_single_member_may_grow_its_own_keyring_but_not_take_another(self):
         own = "--keyring=" + self.path("own/m1.keyring")
-        run(deploy.BINARY, "certs", "--out", self.path("own"), "m1=127.0.0.1")
+        pintle("certs", "--out", self.path("own"), "m1=127.0.0.1")
         self.start("data", own).stop()
         self.rejected("data")
-        run(deploy.BINARY, "certs", own, "--out", self.path("grown"), "m1=127.0.0.1", "m2=127.0.0.2")
+        pintle("certs", own, "--out", self.path("grown"), "m1=127.0.0.1", "m2=127.0.0.2")
         self.start("data", "--keyring=" + self.path("grown/m1.keyring"))
 
     def test_shrunken_cluster_starts(self):
@@ -154,4 +154,4 @@ class KeyringDataTest(ServerTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()
