@@ -15,11 +15,9 @@ from pathlib import Path
 
 from tests.lib.cluster import Cluster
 from tests.lib.deadline import DEADLINE, wait_for
-from tests.lib.etcd import encoded
+from tests.lib.etcd_servers import ALL_KEYS
 from tests.lib.member import wait_ready
 from tests.lib.processes import BINARY, KUBECTL, pintle, run, temporary_directory
-
-ALL_KEYS = {"key": encoded("\0"), "range_end": encoded("\0")}
 
 
 def new_key(folder, name="archive.key"):

@@ -8,8 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.e2e.harness import ROOT, deploy, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib.deadline import wait_for
+from tests.lib.pki import Authority
+from tests.lib.processes import ROOT, Process, run
 
 KEY_ID, SECRET = "pintle", "s3cr/et+with=signs"
 
@@ -31,7 +32,7 @@ class S3Server:
         Path(folder, "s3.json").write_text(json.dumps({"identities": [{
             "name": "pintle", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}]}))
         os.mkdir(f"{folder}/weed")
-        self.process = deploy.Process("weed", folder, [
+        self.process = Process("weed", folder, [
             find_weed(), "server", f"-dir={folder}/weed", f"-ip={address}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
             "-s3",
             f"-s3.config={folder}/s3.json", "-s3.port.https=8334", f"-s3.cert.file={certificate}", f"-s3.key.file={key}",
@@ -39,11 +40,10 @@ class S3Server:
         add_cleanup(self.process.stop, signal.SIGKILL)
         self.process.start()
         for path in ("backups", "backups/ready"):
-            wait_for("SeaweedFS", lambda path=path: self.put(path), 120)
+            wait_for("SeaweedFS", lambda path=path: self.put(path))
 
     def put(self, *paths):
         """Empty files, or a bucket. A path may have curl's ranges."""
-        return subprocess.run(["curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3",
-                               "--user", f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
-                               *(f"http://{self.address}:8333/{path}" for path in paths)],
-                              capture_output=True, check=False).returncode == 0
+        return run("curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                   "--user", f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                   *(f"http://{self.address}:8333/{path}" for path in paths), check=False).returncode == 0

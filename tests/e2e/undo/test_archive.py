@@ -1,15 +1,15 @@
 """--archive with a directory: what it keeps, what it restores, and what it says when files or the location fail."""
 
-import json
 import os
 import signal
-import subprocess
 import time
 from pathlib import Path
 
-from tests.e2e import harness
-from tests.e2e.undo.archived_cluster import ArchiveTest, new_key, now, pairs, put, run_pintle
-from tests.e2e.harness import deploy
+from tests.e2e.undo.archived_cluster import ArchiveTest, compact, new_key, now, pairs, put, run_pintle, start_etcd
+from tests.lib import http1
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.processes import fetch_etcd, main, run
 
 
 class ThreeMembers(ArchiveTest):
@@ -17,20 +17,19 @@ class ThreeMembers(ArchiveTest):
         key = f"--archive-key-file={new_key(self.folder)}"
         self.start(key, members=3)
         lease = self.cluster.etcdctl("lease", "grant", "600").stdout.split()[1]
-        put(self.cluster, "leased", "top-secret-" * 20, f"--lease={lease}")
+        put(self.cluster, "leased", "top-secret-" * 20, lease=int(lease, 16))
         self.cluster.etcdctl("role", "add", "reader")
         early = put(self.cluster, "a", "1")
         at_early = pairs(self.cluster)
-        leader = self.leader()
-        self.cluster.members[leader].stop(signal.SIGKILL)
-        self.cluster.members[leader].start()
-        self.cluster.wait_healthy(leader)
-        self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "a", "2")))
+        leader = self.cluster.leader()
+        self.cluster.kill(leader)
+        self.cluster.start()
+        compact(self.cluster, put(self.cluster, "a", "2"))
         self.wait_archived(early + 1)
         last = put(self.cluster, "b", "1")
         moment, expected = now(), pairs(self.cluster)
         self.cluster.etcdctl("del", "", "--prefix")
-        self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "c", "1")))
+        compact(self.cluster, put(self.cluster, "c", "1"))
         self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
         self.assertEqual(self.status()["archive"]["gaps"], [])
         self.assertFalse([path for path in self.archive.rglob("*") if path.is_file() and b"top-secret" in path.read_bytes()])
@@ -60,16 +59,14 @@ class ThreeMembers(ArchiveTest):
         self.cluster = self.new_cluster(3, [f"--archive={self.archive}"])
         self.pintle("snapshot", "restore", str(self.archive))
         self.cluster.members[0].start()
-        status = self.eventually("its report", lambda: (found := self.status())["archive"] and found)
+        status = wait_for("its report", lambda: (found := self.status())["archive"] and found)
         self.assertNotIn("Secrets leave", str(status["findings"]))
 
     def read_with_etcd(self, backup):
-        tools, cluster = deploy.fetch_etcd("3.5"), self.new_cluster()
-        subprocess.run([f"{tools}/etcdutl", "snapshot", "restore", backup, f"--data-dir={cluster.data_dir(0)}"], check=True,
-                       capture_output=True)
-        cluster.members[0].arguments = [f"{tools}/etcd", f"--data-dir={cluster.data_dir(0)}", *(
-            flag for flag in cluster.members[0].arguments if "client-urls" in flag or "listen-peer" in flag)]
-        cluster.start()
+        tools, cluster = fetch_etcd("3.5"), self.new_cluster()
+        run(f"{tools}/etcdutl", "snapshot", "restore", backup, f"--data-dir={cluster.data_dir(0)}")
+        start_etcd(cluster, [f"{tools}/etcd", f"--data-dir={cluster.data_dir(0)}", *(
+            flag for flag in cluster.members[0].arguments if "client-urls" in flag or "listen-peer" in flag)])
         return pairs(cluster)
 
 
@@ -95,7 +92,7 @@ class OneMember(ArchiveTest):
         self.assertIn(f"revision {last - 2}", self.export(f"--at={last - 2}"))
         # The store still has the revision, so the member writes it again.
         self.cluster.start()
-        self.eventually("the repair", lambda: "later writes" not in self.pintle("archive", "list"))
+        wait_for("the repair", lambda: "later writes" not in self.pintle("archive", "list"))
         self.assertIn("equal those of the running cluster", self.pintle("archive", "verify"))
         piece, = self.archive.glob("*/base/*.pieces/*")
         piece.unlink()
@@ -111,13 +108,13 @@ class OneMember(ArchiveTest):
         with self.outage():
             self.cluster.etcdctl("del", "key")
             for i in range(36):  # more compactions than a member holds stores for
-                self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "other", str(i))))
+                compact(self.cluster, put(self.cluster, "other", str(i)))
             self.wait_finding("archive", "m1 cannot update the archive")
         gap, = self.wait_archived(put(self.cluster, "key", "after"))["gaps"]
         self.assertEqual(gap["from"]["revision"], before)
         self.wait_finding("archive", "has a gap")
-        self.assertIn("with 1 gap", json.loads(deploy.http_get(self.cluster.client_url(0) + "/page/overview")[1])["archive"])
-        self.assertRegex(str(deploy.http_get(self.cluster.client_url(0) + "/metrics")[1]), r"pintle_archive_gaps 1\b")
+        self.assertIn("with 1 gap", http1.get(self.cluster.client_url(0) + "/page/overview").json["archive"])
+        self.assertEqual(self.cluster.metrics()["pintle_archive_gaps"], 1)
         self.assertIn("(gap)", self.pintle("archive", "list"))
         self.assertIn("has a gap between", self.export(f"--at={before + 5}", status=1))
         self.assertEqual(pairs(self.restored()), pairs(self.cluster))
@@ -129,7 +126,7 @@ class OneMember(ArchiveTest):
         def moved():
             put(self.cluster, "key", str(time.time()))
             return (archive := self.status()["archive"])["oldest"] not in (oldest, None) and archive
-        archive = self.eventually("the first base to go", moved, 90)
+        archive = wait_for("the first base to go", moved)
         self.assertLess(archive["oldest"]["unixMilliseconds"], (time.time() - 2) * 1000)
         self.cluster.stop()
         self.assertFalse(list(self.archive.glob(f"*/base/*-{oldest['revision']:014d}-*")))
@@ -143,8 +140,7 @@ class OneMember(ArchiveTest):
         for cluster in (plain, declined):
             cluster.start()
         self.wait_finding("offsite", "there is no archive", plain)
-        # A new member is healthy a moment before it has recorded the member list that status asks for.
-        self.eventually("a status without findings", lambda: self.status(declined)["findings"] == [])
+        wait_for("a status without findings", lambda: self.status(declined)["findings"] == [])
 
     def test_a_wrong_setting_stops_the_start(self):
         flags = self.new_cluster().members[0].arguments[1:]
@@ -163,23 +159,24 @@ class OneMember(ArchiveTest):
         for name in ("revoked", "wanted"):
             put(self.cluster, f"/app/{name}")
         self.cluster.etcdctl("del", "/app/revoked")
-        time.sleep(2.5)
+        time.sleep(2.5)  # deletions within two seconds count as one
         self.cluster.etcdctl("del", "/app/wanted")
         self.cluster.stop()
         keys.write_text(Path(new_key(self.folder, "next.key")).read_text() + keys.read_text())
         self.cluster.start()
-        self.eventually("a base with the new key", lambda: sum(path.is_file() for path in self.archive.glob("*/base/[!.]*")) > 1)
+        wait_for("a base with the new key", lambda: sum(path.is_file() for path in self.archive.glob("*/base/[!.]*")) > 1)
         self.pintle("undo", "--prefix=/app/")
         self.assertEqual(self.cluster.etcdctl("get", "--prefix", "/app/", "--keys-only").stdout.split(), ["/app/wanted"])
 
     def test_a_thousand_deletions_do_not_hide_the_one_before(self):
         self.start()
-        self.cluster.kubectl("create", "namespace", "shop")
-        self.cluster.kubectl("-n", "shop", "create", "configmap", "precious")
+        api, config_maps = self.cluster.api(), "/api/v1/namespaces/shop/configmaps"
+        api.create("/api/v1/namespaces", {"metadata": {"name": "shop"}})
+        api.create(config_maps, {"metadata": {"name": "precious"}})
         for batch in range(11):
-            self.cluster.etcdctl("txn", stdin="\n" + "".join(
-                f"put /registry/example.com/crumbs/shop/{batch}-{i} x\n" for i in range(100)) + "\n\n")
-        self.cluster.kubectl("-n", "shop", "delete", "configmap", "precious")
+            self.cluster.gateway().must("kv/txn", {"success": [{"request_put": {
+                "key": encoded(f"/registry/example.com/crumbs/shop/{batch}-{i}"), "value": encoded("x")}} for i in range(100)]})
+        api.delete(config_maps + "/precious")
         self.cluster.etcdctl("del", "--prefix", "/registry/example.com/")
         self.assertIn("ConfigMap/precious had been deleted", self.pintle("undo", "namespace/shop", "--at=latest"))
 
@@ -195,4 +192,4 @@ class OneMember(ArchiveTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

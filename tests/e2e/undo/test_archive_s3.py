@@ -2,26 +2,24 @@
 
 import http.server
 import os
-import shutil
 import signal
 import sys
-import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from tests.e2e import harness
-from tests.lib import machines
-from tests.e2e.undo.archived_cluster import Archived, new_key, pairs, put, run_pintle
+from tests.e2e.undo.archived_cluster import Archived, compact, new_key, pairs, put, run_pintle
 from tests.e2e.undo.s3_server import SECRET, S3Server, find_weed
+from tests.lib import machines
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, temporary_directory
 
 
 class S3(Archived, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
+        cls.folder = temporary_directory(cls.addClassCleanup)
         cls.server = S3Server(cls.folder, cls.addClassCleanup)
 
     def credentials(self, secret):
@@ -42,7 +40,7 @@ class S3(Archived, unittest.TestCase):
         self.server.process.send(signal.SIGSTOP)
         try:
             for value in "234":
-                self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "key", value)))
+                compact(self.cluster, put(self.cluster, "key", value))
                 time.sleep(0.5)
         finally:
             self.server.process.send(signal.SIGCONT)
@@ -69,7 +67,7 @@ class S3(Archived, unittest.TestCase):
                                             "--archive-retention=2s", self.credentials(SECRET)])
         self.cluster.start()
         oldest = self.wait_archived(put(self.cluster, "key"))["oldest"]
-        self.eventually("the first base to go", lambda: self.status()["archive"]["oldest"] != oldest, 90)
+        wait_for("the first base to go", lambda: self.status()["archive"]["oldest"] != oldest)
         self.cluster.stop()
         self.assertIn("equal those of the archive's files", self.pintle("archive", "verify", "--offline"))
 
@@ -99,4 +97,4 @@ if __name__ == "__main__":
     if not machines.can_make_them():
         sys.exit(77)
     machines.enter()
-    harness.main()
+    main()

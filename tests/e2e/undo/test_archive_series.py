@@ -4,8 +4,9 @@ import os
 import shutil
 import time
 
-from tests.e2e import harness
-from tests.e2e.undo.archived_cluster import ArchiveTest, new_key, now, pairs, put
+from tests.e2e.undo.archived_cluster import ArchiveTest, compact, new_key, now, pairs, put
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 
 class Series(ArchiveTest):
@@ -21,8 +22,8 @@ class Series(ArchiveTest):
     def outlast_retention(self):
         for _ in range(2):
             oldest = self.wait_archived(1)["oldest"]
-            self.eventually("retention", lambda oldest=oldest: put(self.cluster, "key", str(time.time()))
-                            and self.status()["archive"]["oldest"] not in (oldest, None), 90)
+            wait_for("retention", lambda oldest=oldest: put(self.cluster, "key", str(time.time()))
+                     and self.status()["archive"]["oldest"] not in (oldest, None))
 
     def restore_in_place(self, moment):
         self.cluster.stop()
@@ -63,7 +64,7 @@ class Series(ArchiveTest):
         with self.outage():
             self.cluster.start()
             put(self.cluster, "another", "1")
-            self.cluster.etcdctl("compact", "--physical", str(put(self.cluster, "another", "2")))
+            compact(self.cluster, put(self.cluster, "another", "2"))
         series = self.wait_archived(put(self.cluster, "last"))["series"]
         self.assertEqual(pairs(self.restored(f"--series={series}")), pairs(self.cluster))
 
@@ -103,4 +104,4 @@ class Series(ArchiveTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

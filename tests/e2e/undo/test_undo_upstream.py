@@ -2,24 +2,25 @@
 
 import contextlib
 import json
-import subprocess
 from pathlib import Path
 
-from tests.e2e import harness
 import kube_apiserver
 from tests.e2e.undo.archived_cluster import Archived, put, run_pintle
-from tests.e2e.harness import Cluster, deploy
+from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.processes import KUBECTL, main, run
 
 
-def store_alone(folder, members, extra):
-    cluster = Cluster(folder, members, extra=[f"--archive={folder}/archive", *extra])
-    member = cluster.members[0]
-    member.arguments = [flag for flag in member.arguments if not flag.startswith("--api-listen-url")]
-    return cluster
+class StoreAlone(Cluster):
+    def api_url(self, i):
+        return ""
+
+    def member_arguments(self, i):
+        return [*(flag for flag in super().member_arguments(i) if not flag.startswith("--api-listen-url")),
+                f"--archive={self.archive()}"]
 
 
-class UnderKubeApiserver(Archived, harness.ClusterTest):
-    cluster_type = staticmethod(store_alone)
+class UnderKubeApiserver(Archived, ClusterTest):
+    cluster_type = StoreAlone
     members = 1
     program = ""
 
@@ -37,9 +38,8 @@ class UnderKubeApiserver(Archived, harness.ClusterTest):
             "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}]}))
 
     def kubectl(self, *arguments, stdin=None):
-        return subprocess.run([deploy.KUBECTL, f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder}/cache", "-n",
-                               "shop",
-                               *arguments], input=stdin, check=True, stdout=subprocess.PIPE, text=True, timeout=60).stdout
+        return run(KUBECTL, f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder}/cache", "-n", "shop", *arguments,
+                   stdin=stdin).stdout
 
     def objects(self):
         items = json.loads(self.kubectl("get", "deployments,services,secrets,jobs", "-o", "json"))["items"]
@@ -85,4 +85,4 @@ class UnderKubeApiserver(Archived, harness.ClusterTest):
 
 if __name__ == "__main__":
     UnderKubeApiserver.program = kube_apiserver.find_program()
-    harness.main()
+    main()

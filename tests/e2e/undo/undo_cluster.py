@@ -1,0 +1,85 @@
+"""What the tests of `pintle undo` share: a member with its controllers, an archive and encrypted Secrets."""
+
+import base64
+import json
+from pathlib import Path
+
+from tests.e2e.undo.archived_cluster import Archived, compact, put
+from tests.lib.api import has_condition
+from tests.lib.cluster import Cluster, ClusterTest
+
+ENCRYPTION = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
+    "resources": ["secrets"],
+    "providers": [{"aesgcm": {"keys": [{"name": "a", "secret": base64.b64encode(b"k" * 32).decode()}]}}]}]}
+POD = {"containers": [{"name": "main", "image": "nginx"}]}
+VERSION = {"name": "v1", "served": True, "storage": True,
+           "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
+# Every other kind is a custom one of example.com/v1.
+API_VERSIONS = {
+    **dict.fromkeys(("ConfigMap", "Namespace", "PersistentVolumeClaim", "Pod", "Secret", "Service", "ServiceAccount"), "v1"),
+    "ClusterRole": "rbac.authorization.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
+    "Deployment": "apps/v1", "Job": "batch/v1", "ValidatingWebhookConfiguration": "admissionregistration.k8s.io/v1"}
+
+
+def api_version(kind):
+    return API_VERSIONS.get(kind, "example.com/v1")
+
+
+def path_of(namespace, name):
+    """`name` is Kind/name, or Kind for the collection. `namespace` is None for a cluster-scoped kind."""
+    kind, slash, own = name.partition("/")
+    prefix = "/api/v1" if api_version(kind) == "v1" else "/apis/" + api_version(kind)
+    return prefix + (f"/namespaces/{namespace}" if namespace else "") + f"/{kind.lower()}s{slash}{own}"
+
+
+def item(kind, name, owner=None, **fields):
+    owners = [{"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": owner["metadata"]["name"],
+               "uid": owner["metadata"]["uid"], "controller": True}] if owner else []
+    return {"apiVersion": api_version(kind), "kind": kind, "metadata": {"name": name, "ownerReferences": owners}, **fields}
+
+
+def encrypting_cluster(folder, members, extra, secure):
+    Path(folder, "encryption").write_text(json.dumps(ENCRYPTION))
+    return Cluster(folder, members, secure=secure, extra=[
+        f"--archive={folder}/archive", f"--api-encryption-provider-config={folder}/encryption", *extra])
+
+
+class UndoTest(Archived, ClusterTest):
+    cluster_type = staticmethod(encrypting_cluster)
+    members = 1
+    controllers = True
+    secure = True
+
+    def setUp(self):
+        self.api = self.cluster.api()
+
+    def create(self, namespace, content):
+        return self.api.create(path_of(namespace, content["kind"]) + "?fieldManager=tests", content)
+
+    def get(self, namespace, name):
+        return self.api.get(path_of(namespace, name))
+
+    def delete(self, namespace, name, **options):
+        """Waits until it is gone."""
+        self.api.must("DELETE", path_of(namespace, name), options or None)
+        self.api.wait_gone(path_of(namespace, name))
+
+    def define(self, kind, owner=None):
+        """Returns the name of the new CRD, once its objects are served."""
+        name = f"{kind.lower()}s.example.com"
+        self.create(None, item("CustomResourceDefinition", name, owner, spec={
+            "group": "example.com", "scope": "Namespaced", "names": {"plural": f"{kind.lower()}s", "kind": kind},
+            "versions": [VERSION]}))
+        self.api.wait_for(path_of(None, f"CustomResourceDefinition/{name}"), lambda crd: has_condition(crd, "Established"))
+        self.api.wait_for(path_of("default", kind))
+        return name
+
+    def archive_now(self):
+        """A compaction makes the member write a segment at once, instead of within five seconds."""
+        revision = put(self.cluster, "tick")
+        compact(self.cluster, revision)
+        return revision
+
+    def undo(self, *arguments, status=0):
+        self.archive_now()
+        return self.pintle("undo", *arguments, status=status)
