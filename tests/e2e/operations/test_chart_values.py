@@ -1,23 +1,21 @@
 """What the Helm chart renders for its values, and which it rejects. Exit status 77: no conda."""
 
 import json
-import subprocess
 import unittest
 
-from tests.e2e import harness
-from tests.e2e.harness import ROOT
+from tests.lib.processes import ROOT, main, run
 from tests.nodes.real_nodes import conda
 
 
 def render(values):
-    return subprocess.run([f"{conda('kubernetes-helm')}/helm", "template", "store", f"{ROOT}/deploy/chart", "--values", "-"],
-                          input=json.dumps(values), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    return run(f"{conda('kubernetes-helm')}/helm", "template", "store", f"{ROOT}/deploy/chart", "--values", "-",
+               stdin=json.dumps(values), check=False)
 
 
 class ChartValues(unittest.TestCase):
     def text(self, **values):
         done = render(values)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
     def test_the_defaults_have_three_members_and_nothing_optional(self):
@@ -56,9 +54,9 @@ class ChartValues(unittest.TestCase):
                              ({"storage": {"storageClass": "fast"}}, "storageClass")):
             done = render(values)
             self.assertNotEqual(done.returncode, 0)
-            self.assertIn(name, done.stdout)
+            self.assertIn(name, done.stderr)
 
 
 if __name__ == "__main__":
     conda("kubernetes-helm")
-    harness.main()
+    main()

@@ -1,14 +1,15 @@
 """Configuration files as editors save them, and errors that name the file and the line."""
 
 import base64
-import json
-import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from tests.e2e.harness import deploy, main, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib.api import CORE, Api
+from tests.lib.cluster import Cluster
+from tests.lib.member import Member, wait_ready
+from tests.lib.pki import Authority, client_tls
+from tests.lib.processes import main, run, temporary_directory
 
 LINE_ENDS = ("\n", "\r\n", "\r")
 TOKENS = '# token,user,uid,groups\nfirst,ann,1,dev\n\nsecond,bob,2,"system:masters,ops"\n'
@@ -29,7 +30,7 @@ resources:
 
 class ConfigFiles(unittest.TestCase):
     def setUp(self):
-        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        self.folder = temporary_directory(self.addCleanup)
 
     def write(self, name, text, line_end, encoding="utf-8"):
         path = Path(self.folder, name)
@@ -38,12 +39,12 @@ class ConfigFiles(unittest.TestCase):
 
     def check_member(self, line_end, encoding):
         """Starts a member whose files all have these line ends, and uses each of them."""
-        cluster = deploy.Cluster(tempfile.mkdtemp(dir=self.folder), 1)
-        authority = Authority(cluster.folder, "ca")
+        member = Member(tempfile.mkdtemp(dir=self.folder))
+        authority = Authority(member.directory, "ca")
         certificate, key = authority.sign("api", "api", "IP:127.0.0.1")
-        user_certificate, user_key = authority.sign("user", "carol")
-        url = cluster.api_url(0).replace("http", "https")
-        flags = dict(argument[2:].split("=", 1) for argument in cluster.member_arguments(0)[1:]) | {
+        carol = authority.sign("user", "carol")
+        url = f"https://127.0.0.1:{member.api_port}"
+        flags = dict(argument[2:].split("=", 1) for argument in member.command()[1:]) | {
             "api-listen-url": url,
             "api-token-auth-file": self.write("tokens.csv", TOKENS, line_end, encoding),
             "api-encryption-provider-config": self.write("encryption.yaml", ENCRYPTION, line_end, encoding)}
@@ -51,25 +52,22 @@ class ConfigFiles(unittest.TestCase):
                            ("api-client-ca-file", authority.ca), ("api-service-account-signing-key-file", key)):
             flags[flag] = self.write(flag, Path(path).read_text(encoding="ascii"), line_end)
         text = "# member\n" + "".join(f"{flag}: {value}\n" for flag, value in flags.items())
-        cluster.members[0].arguments[1:] = ["--config-file=" + self.write("member.yaml", text, line_end, encoding)]
-        self.addCleanup(cluster.stop)
-        cluster.start()
-        wait_for("the API", lambda: "serving the Kubernetes API" in cluster.members[0].log_tail(100))
+        member.process.arguments = [member.program, "--config-file=" + self.write("member.yaml", text, line_end, encoding)]
+        self.addCleanup(member.stop)
+        member.process.start()
+        wait_ready(member.process, member.client_url, url, data_dir=member.data_dir, api_token="second")
 
-        def post(path, body, *credentials):
-            return json.loads(subprocess.run(
-                ["curl", "-sS", "--cacert", authority.ca, "-H", "Content-Type: application/json", "-d", json.dumps(body),
-                 *credentials, url + path], check=True, capture_output=True).stdout)
+        def api(token=None, certificate=None):
+            return Api(url, client_tls(certificate, authority.ca), token)
 
-        def user(*credentials):
-            return post("/apis/authentication.k8s.io/v1/selfsubjectreviews", {}, *credentials)["status"]["userInfo"]
-        self.assertEqual(user("--oauth2-bearer", "first")["groups"], ["dev", "system:authenticated"])
-        self.assertEqual(user("--oauth2-bearer", "second")["username"], "bob")
-        self.assertEqual(user("--cert", user_certificate, "--key", user_key)["username"], "carol")
-        post("/api/v1/namespaces/default/secrets", {"metadata": {"name": "s"}}, "--oauth2-bearer", "second")
-        stored = json.loads(cluster.etcdctl("get", "/registry/secrets/default/s", "-w", "json").stdout)["kvs"][0]["value"]
-        self.assertTrue(base64.b64decode(stored).startswith(b"k8s:enc:aescbc:v1:one:"))
-        cluster.stop()
+        def user(**credential):
+            return api(**credential).create("/apis/authentication.k8s.io/v1/selfsubjectreviews", {})["status"]["userInfo"]
+        self.assertEqual(user(token="first")["groups"], ["dev", "system:authenticated"])
+        self.assertEqual(user(token="second")["username"], "bob")
+        self.assertEqual(user(certificate=carol)["username"], "carol")
+        api("second").create(CORE + "/secrets", {"metadata": {"name": "s"}})
+        self.assertTrue(member.gateway.get("/registry/secrets/default/s").startswith(b"k8s:enc:aescbc:v1:one:"))
+        member.stop()
 
     def test_line_ends_and_encodings_do_not_change_the_meaning(self):
         for line_end, encoding in (("\r", "utf-8"), ("\r\n", "utf-8-sig"), ("\r\n", "utf-16")):
@@ -89,13 +87,12 @@ class ConfigFiles(unittest.TestCase):
                  ("config-file", "peer-transport-security:\n  cert-file: a\n  auto-tls: perhaps\n", "line 3: "),
                  ("config-file", "name: a\ndata-dir:\n  a: b\n", "line 2: data-dir: expected a value"),
                  ("config-file", "name: a\na: b: c\n", "line 2: "))
-        cluster = deploy.Cluster(self.folder, 1, secure=True)
+        cluster = Cluster(self.folder, 1, secure=True)
         for flag, text, says in cases:
             for line_end in LINE_ENDS:
                 with self.subTest(says, line_end=line_end):
                     path = self.write("wrong", text, line_end)
-                    done = subprocess.run([*cluster.member_arguments(0), f"--{flag}={path}"], cwd=self.folder,
-                                          capture_output=True, text=True, timeout=60, check=False)
+                    done = run(*cluster.member_arguments(0), f"--{flag}={path}", cwd=self.folder, check=False)
                     self.assertNotEqual(done.returncode, 0)
                     self.assertIn(f"{path}: {says}", done.stderr)
 

@@ -4,14 +4,13 @@ import base64
 import json
 import os
 import re
-import subprocess
-import time
-import urllib.error
-import urllib.request
 from pathlib import Path
 
-from tests.e2e import harness
-from tests.e2e.harness import deploy
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, pintle
 
 ENCRYPTION = """apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
@@ -22,16 +21,14 @@ resources:
 """
 
 
-class Diagnosis(harness.ClusterTest):
-    def pintle(self, *arguments, member=0):
-        return subprocess.run([deploy.BINARY, *arguments, "--", *self.cluster.members[member].arguments[1:]], text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False).stdout
+class Diagnosis(ClusterTest):
+    def pintle(self, *arguments):
+        done = pintle(*arguments, "--", *self.cluster.members[0].arguments[1:], check=False)
+        return done.stdout + done.stderr
 
     def restart(self, i, *extra):
-        self.cluster.members[i].stop()
         self.cluster.members[i].arguments = [*self.cluster.member_arguments(i), *extra]
-        self.cluster.members[i].start()
-        self.cluster.wait_healthy(i)
+        self.cluster.restart(i)
 
     def encryption_flag(self, name):
         path = Path(self.folder, name)
@@ -39,49 +36,38 @@ class Diagnosis(harness.ClusterTest):
         return f"--api-encryption-provider-config={path}"
 
     def create(self, i, plural, name):
-        request = urllib.request.Request(f"{self.cluster.api_url(i)}/api/v1/namespaces/default/{plural}",
-                                         json.dumps({"metadata": {"name": name}}).encode(), {"Content-Type": "application/json"})
-        try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as response:
-                return response.status, ""
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-
-    def page(self, path):
-        body = deploy.http_get(self.cluster.client_url(0) + path)[1]
-        return body if isinstance(body, str) else body.decode()
+        response = self.cluster.api(i).response("POST", f"{CORE}/{plural}", {"metadata": {"name": name}})
+        return response.status, response.text
 
     def all_report(self, severity, topic, pattern):
         def says(findings):
             return any((each["severity"], each["topic"]) == (severity, topic) and re.search(pattern, each["message"])
                        for each in findings)
-        self.eventually("pintle status", lambda: says(json.loads(self.pintle("status", "--json"))["findings"]))
+        wait_for("pintle status", lambda: says(json.loads(self.pintle("status", "--json"))["findings"]))
         self.assertNotIn("healthy", self.pintle("status"))
-        self.eventually("the web UI", lambda: says(json.loads(self.page("/page/overview"))["findings"]))
-        series = rf'pintle_health_findings\{{severity="{severity}",topic="{topic}"\}} [1-9]'
-        self.eventually("the metric", lambda: re.search(series, self.page("/metrics")))
+        wait_for("the web UI", lambda: says(http1.get(self.cluster.client_url(0) + "/page/overview").json["findings"]))
+        wait_for("the metric", lambda: self.cluster.metrics().total("pintle_health_findings", severity=severity, topic=topic))
 
     def wait_until_healthy(self):
-        self.eventually("health", lambda: "The cluster is healthy." in self.pintle("status"))
+        wait_for("health", lambda: "The cluster is healthy." in self.pintle("status"))
 
     def test_1_a_backup_has_an_origin_and_an_age(self):
         self.wait_until_healthy()
         backup = os.path.join(self.folder, "backup.db")
         self.assertNotIn("warning", self.pintle("snapshot", "save", backup))
         cluster = json.loads(self.pintle("status", "--json"))["clusterID"]
-        shown = subprocess.run([deploy.BINARY, "snapshot", "status", backup], capture_output=True, text=True, check=True)
+        shown = pintle("snapshot", "status", backup)
         self.assertRegex(shown.stderr, rf"^The backup was taken at 20.* UTC from member m1 of cluster {cluster}")
         self.assertNotIn("warning", shown.stderr)
         self.assertEqual(len(shown.stdout.splitlines()), 1)
 
         self.restart(0, "--backup-max-age=1s")
-        time.sleep(2)
         self.all_report("warning", "backup", "the last backup is .* old")
 
         for member in self.cluster.members[1:]:
             member.stop()
         self.assertIn("may lack acknowledged writes", self.pintle("snapshot", "save", backup))
-        shown = subprocess.run([deploy.BINARY, "snapshot", "status", backup], capture_output=True, text=True, check=True)
+        shown = pintle("snapshot", "status", backup)
         self.assertIn("had no leader", shown.stderr)
         self.cluster.start()
         self.restart(0)
@@ -102,7 +88,7 @@ class Diagnosis(harness.ClusterTest):
         status, message = self.create(2, "secrets", "second")
         self.assertEqual(status, 500)
         self.assertIn("does not store plaintext", message)
-        self.assertEqual(self.cluster.etcdctl("get", "/registry/secrets/default/second").stdout, "")
+        self.assertIsNone(self.cluster.gateway().get("/registry/secrets/default/second"))
         self.assertEqual(self.create(2, "configmaps", "not-encrypted")[0], 201)
 
         self.restart(2, self.encryption_flag("same-name-other-key.yaml"))
@@ -113,4 +99,4 @@ class Diagnosis(harness.ClusterTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

@@ -13,7 +13,9 @@ import subprocess
 import tempfile
 import threading
 
-from tests.e2e.harness import ClusterTest, deploy, main
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import BINARY, main, pintle, temporary_directory
 
 PAGE = 4096
 META, LEAF, BRANCH = 4, 2, 1
@@ -22,13 +24,13 @@ HUGE = (0xffffffff, 0x7fffffff, 0x80000000, 0x100000)
 
 
 def run_limited(*arguments):
-    """(exit status, standard error, most memory in KB): at most 2 GB of addresses, half a minute of work and one to wait."""
+    """(exit status, standard error, most memory in KB): at most 2 GB of addresses and half a minute of CPU time."""
     def limit():
         resource.setrlimit(resource.RLIMIT_AS, (2 << 30, 2 << 30))
         resource.setrlimit(resource.RLIMIT_CPU, (30, 30))
     with tempfile.TemporaryFile() as err:
         child = subprocess.Popen(arguments, stdout=subprocess.DEVNULL, stderr=err, preexec_fn=limit)
-        alarm = threading.Timer(60, child.kill)
+        alarm = threading.Timer(DEADLINE, child.kill)
         alarm.start()
         _, status, used = os.wait4(child.pid, 0)
         alarm.cancel()
@@ -44,19 +46,17 @@ class SnapshotFiles(ClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         for i in range(20):
-            cls.cluster.etcdctl("put", f"key{i}", "v" * 2000)
+            cls.cluster.gateway().put(f"key{i}", "v" * 2000)
         path = os.path.join(cls.folder, "good")
-        subprocess.run([deploy.BINARY, "snapshot", "save", path, "--endpoints=" + cls.cluster.client_url(0)], check=True,
-                       capture_output=True)
+        pintle("snapshot", "save", path, "--endpoints=" + cls.cluster.client_url(0))
         with open(path, "rb") as f:
             cls.good = f.read()
 
     def setUp(self):
-        self.own = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.own)
+        self.own = temporary_directory(self.addCleanup)
 
     def tearDown(self):
-        self.assertEqual(self.cluster.etcdctl("put", "alive", "yes").stdout, "OK\n")
+        self.cluster.gateway().put("alive", "yes")
 
     def path(self, name, content=None):
         path = os.path.join(self.own, name)
@@ -67,7 +67,7 @@ class SnapshotFiles(ClusterTest):
 
     def restore(self, file, *more):
         target = self.path("restored")
-        status, err, used = run_limited(deploy.BINARY, "snapshot", "restore", file, "--data-dir=" + target, *more)
+        status, err, used = run_limited(BINARY, "snapshot", "restore", file, "--data-dir=" + target, *more)
         self.assertIn(status, (0, 1), err)
         self.assertLess(used, MOST_KB)
         self.assertEqual(os.path.exists(target), status == 0)
@@ -82,7 +82,7 @@ class SnapshotFiles(ClusterTest):
         status, err = self.restore(file)
         self.assertEqual(status, 1)
         self.assertIn(why, err)
-        status, _, used = run_limited(deploy.BINARY, "snapshot", "status", file)
+        status, _, used = run_limited(BINARY, "snapshot", "status", file)
         self.assertIn(status, (0, 1))  # it does not ask for the hash
         self.assertLess(used, MOST_KB)
 
@@ -131,7 +131,7 @@ class SnapshotFiles(ClusterTest):
         os.mkdir(full)
         self.path("full/mine", b"x")
         os.symlink(full, self.path("restored"))
-        status, err, _ = run_limited(deploy.BINARY, "snapshot", "restore", self.path("f", self.good),
+        status, err, _ = run_limited(BINARY, "snapshot", "restore", self.path("f", self.good),
                                      "--data-dir=" + self.path("restored"))
         self.assertEqual(status, 1, err)
         self.assertEqual(os.listdir(full), ["mine"])

@@ -1,17 +1,17 @@
 """The procedure of docs/certificates.md, while clients write and watch: afterwards a lost machine's keyring opens nothing."""
 
 import base64
-import http.client
 import json
 import re
 import shutil
-import ssl
-import subprocess
 
-from tests.e2e.harness import deploy, main
 from tests.e2e.operations.keyring_machines import KeyringMachines
 from tests.e2e.operations.machine_clients import Informer, SecureApi, Writer, check_all_seen
+from tests.lib.api import Api
+from tests.lib.deadline import DEADLINE
 from tests.lib.machines import can_make_them, enter
+from tests.lib.pki import client_tls
+from tests.lib.processes import main, pintle
 
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
 EXTENSION_CAS = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
@@ -28,18 +28,11 @@ class KeyRotation(KeyringMachines):
 
     def status(self, machine, port, path, stem=None, token=None):
         """Whatever CA the server has, so that only the server's own check decides. 0: the TLS handshake failed."""
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        if stem:
-            context.load_cert_chain(stem + ".crt", stem + ".key")
-        connection = http.client.HTTPSConnection(machine.address, port, context=context, timeout=20)
-        try:
-            connection.request("GET", path, headers={"Authorization": "Bearer " + token} if token else {})
-            return connection.getresponse().status
-        except (ssl.SSLError, ConnectionResetError, BrokenPipeError):
-            return 0
-        finally:
-            connection.close()
+        tls = client_tls(stem and (stem + ".crt", stem + ".key"))
+        response = Api(f"https://{machine.address}:{port}", tls, token).response("GET", path)
+        if response.status == 0:
+            self.assertRegex(response.text, "^(SSL|ConnectionReset|RemoteDisconnected|BrokenPipe)")
+        return response.status
 
     def statuses(self, port, path, **credential):
         return {self.status(machine, port, path, **credential) for machine in self.machines}
@@ -78,7 +71,7 @@ class KeyRotation(KeyringMachines):
                (2380, "/version", {"stem": lost_peer})]
 
         self.roll_out("start", *(f"m{m.number}={m.address}" for m in self.machines))
-        ids = [re.findall(r'"rotation-id":"(\w+)"', read(self.members[m.number].log_file)) for m in self.machines]
+        ids = [re.findall(r'"rotation-id":"(\w+)"', self.members[m.number].log()) for m in self.machines]
         self.assertEqual((len(ids[0]), ids), (1, [ids[0]] * 3))
         self.etcd = self.issue("m1", "--etcd-client", "new-operator")
         self.access = self.issue("m1", "--user", "new-client")
@@ -100,13 +93,12 @@ class KeyRotation(KeyringMachines):
         self.assertEqual((published["client-ca-file"], published["requestheader-client-ca-file"]), (new_ca, new_ca))
 
         self.writer.stopped = True
-        self.writer.join(30)
+        self.writer.join(DEADLINE)
         print(check_all_seen(self.writer, informer))
 
     def test_mistakes_are_reported(self):
         def certs(*arguments):
-            return subprocess.run([deploy.BINARY, "certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/out",
-                                   *arguments], capture_output=True, text=True, check=False)
+            return pintle("certs", f"--keyring={self.folder}/m1.keyring", f"--out={self.folder}/out", *arguments, check=False)
         done = certs("--rotate=finish")
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("--rotate=start", done.stderr)

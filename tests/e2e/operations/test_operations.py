@@ -6,13 +6,14 @@ import os
 import shlex
 import shutil
 import signal
-import subprocess
 from pathlib import Path
 from unittest import mock
 
-from tests.lib import machines
-from tests.e2e.harness import deploy, main, wait_for
 from tests.e2e.operations.operated_hosts import ROOT_USER, Host, HostsTest
+from tests.lib import machines
+from tests.lib.cluster import Cluster
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, pintle, run
 
 LATER_IDENTITY = "pintle data directory\nformat 99\ncrc32c ef974037\n"
 
@@ -21,7 +22,7 @@ class Operations(HostsTest):
     def test_replace_and_remove(self):
         m1, m2, m3 = self.start_cluster()
         self.assertIn("The cluster is healthy.", m1.pintle("status"))
-        release = subprocess.check_output([deploy.BINARY, "version"], text=True).split("pintle-")[-1].split("+")[0]
+        release = pintle("version").stdout.split("pintle-")[-1].split("+")[0]
         self.assertEqual([each["release"] for each in m1.status()["members"]], [release] * 3)
         self.assertIn("etcd CA", [each["name"] for each in m1.status()["certificates"]])
 
@@ -143,36 +144,33 @@ class Operations(HostsTest):
             self.assertEqual(m1.value(), str(expired))
 
     def test_member_run_replaces_lost_data(self):
-        cluster = deploy.Cluster(str(self.directory), 3)
+        cluster = Cluster(str(self.directory), 3)
         self.addCleanup(cluster.stop)
         for member in cluster.members:
             member.arguments[1:1] = ["member", "run"]
         cluster.start()
-        cluster.etcdctl("put", "key", "kept")
+        cluster.gateway().put("key", "kept")
 
         def ids():
-            return {line.split(",")[0] for line in cluster.etcdctl("member", "list").stdout.splitlines()}
+            return {each["ID"] for each in cluster.gateway().must("cluster/member/list", {"linearizable": True})["members"]}
         for lose_data in (False, True, True):
-            wait_for("all to have started", lambda: "unstarted" not in cluster.etcdctl(
-                "member", "list", endpoints=cluster.client_url(1)).stdout)
             before = ids()
             cluster.members[1].stop()
             if lose_data:
                 shutil.rmtree(cluster.data_dir(1))
-            cluster.start_member(1)
-            cluster.wait_healthy(1, 60)
-            self.assertIn("kept", cluster.etcdctl("get", "key", endpoints=cluster.client_url(1)).stdout)
+            cluster.restart(1)
+            self.assertEqual(cluster.gateway(1).get("key"), b"kept")
             self.assertEqual((len(ids()), len(ids() - before)), (3, lose_data))
 
         backup, flags = str(self.directory / "backup.db"), cluster.members[0].arguments[3:]
-        subprocess.run([deploy.BINARY, "snapshot", "save", backup, "--", *flags], check=True, capture_output=True)
+        pintle("snapshot", "save", backup, "--", *flags)
         cluster.members[0].stop()
-        subprocess.run([deploy.BINARY, "snapshot", "restore", backup, "--", *flags], check=True, capture_output=True)
-        refused = subprocess.run(cluster.members[0].arguments, capture_output=True, text=True, timeout=60, check=False)
+        pintle("snapshot", "restore", backup, "--", *flags)
+        refused = run(*cluster.members[0].arguments, check=False)
         self.assertIn("restored from a backup", refused.stderr)
 
     def test_a_later_format_is_not_taken_for_lost_data(self):
-        cluster = deploy.Cluster(str(self.directory), 3)
+        cluster = Cluster(str(self.directory), 3)
         self.addCleanup(cluster.stop)
         cluster.start()
         cluster.members[1].stop()
@@ -182,7 +180,7 @@ class Operations(HostsTest):
         before = sorted(data_dir.rglob("*"))
         binary, *flags = cluster.members[1].arguments
         for command in ([binary, "member", "run", *flags], [binary, *flags, "--initial-cluster-state=existing"]):
-            refused = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+            refused = run(*command, check=False)
             self.assertIn("unsupported data directory format", refused.stderr)
             self.assertEqual(sorted(data_dir.rglob("*")), before)
 
@@ -193,8 +191,7 @@ class Operations(HostsTest):
                                         ("snapshot restore no.db --data-dir ''", 2, "must not be empty"),
                                         ("help cert", 1, "did you mean 'certs'"),
                                         ("certs m1=10.0.0.1:2380", 2, "without a scheme or port")):
-            done = subprocess.run([deploy.BINARY, *shlex.split(arguments)], cwd=self.directory, capture_output=True, text=True,
-                                  check=False)
+            done = pintle(*shlex.split(arguments), cwd=self.directory, check=False)
             self.assertEqual(done.returncode, status, arguments)
             self.assertIn(text, done.stdout + done.stderr)
 

@@ -1,14 +1,16 @@
 """Two members with keyrings and a small third without one, as in docs/two-machines.md."""
 
-import json
 import shutil
 import signal
-import subprocess
 from pathlib import Path
 
-from tests.e2e.harness import deploy, main, wait_for
 from tests.e2e.operations.keyring_machines import KeyringMachines
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import Gateway
 from tests.lib.machines import can_make_them, enter
+from tests.lib.member import wait_ready
+from tests.lib.pki import issued_tls
+from tests.lib.processes import BINARY, Process, main, run
 
 
 class SmallMemberTest(KeyringMachines):
@@ -26,46 +28,37 @@ class SmallMemberTest(KeyringMachines):
         text = self.config.read_text().replace("/etc/pintle", f"{self.folder}/m3")
         text = text.replace("/var/lib/pintle", f"{self.folder}/m3.etcd")
         self.config.write_text(text + f"memory-limit-bytes: {128 << 20}\n")
-        process = deploy.Process("m3", self.folder, machine.inside(deploy.BINARY, f"--config-file={self.config}"))
+        process = Process("m3", self.folder, machine.inside(BINARY, f"--config-file={self.config}"))
         self.addCleanup(process.stop)
         return process
 
-    def ask(self, number, *arguments):
-        return subprocess.run(["etcdctl", f"--cacert={self.etcd}-ca.crt", f"--cert={self.etcd}.crt", f"--key={self.etcd}.key",
-                               f"--endpoints=https://{self.machines[number - 1].address}:2379", "--dial-timeout=1s", *arguments],
-                              capture_output=True, text=True, check=False)
-
-    def status(self, number):
-        done = self.ask(number, "endpoint", "status", "-w", "json")
-        return json.loads(done.stdout)[0]["Status"] if done.returncode == 0 else {}
-
-    def leads(self, number):
-        status = self.status(number)
-        return bool(status) and status.get("leader") == status["header"]["member_id"]
+    def gateway(self, number):
+        return Gateway(f"https://{self.machines[number - 1].address}:2379", issued_tls(self.etcd))
 
     def large_leader(self, among=(1, 2)):
-        return wait_for("a large member to lead", lambda: next(filter(self.leads, among), None))
+        return wait_for("a large member to lead", lambda: [number for number in among if self.gateway(number).is_leader()])[0]
 
     def on_the_small_one(self, *arguments):
-        return subprocess.run(self.machines[2].inside(deploy.BINARY, *arguments, f"--config-file={self.config}"),
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
+        done = run(*self.machines[2].inside(BINARY, *arguments, f"--config-file={self.config}"), check=False)
+        return done.stdout + done.stderr
 
     def test_each_machine_can_be_lost(self):
         self.etcd = self.certs("--etcd-client", "operator")
         wait_for("a healthy cluster", lambda: "The cluster is healthy" in self.on_the_small_one("status"))
         self.assertNotIn("warning", self.on_the_small_one("snapshot", "save", f"{self.folder}/fresh.db"))
 
-        moved = self.ask(self.large_leader(), "move-leader", f"{self.status(3)['header']['member_id']:x}")
-        self.assertEqual(moved.returncode, 0, moved.stderr)
+        small = self.gateway(3).must("maintenance/status")["header"]["member_id"]
+        self.gateway(self.large_leader()).must("maintenance/transfer-leadership", {"targetID": small})
+        self.members[3].wait_for_log("because of --avoid-leadership")
         self.large_leader()
-        self.assertIn("because of --avoid-leadership", self.members[3].log_tail(100))
 
         for lost in (1, 2, 3):
             self.members[lost].stop(signal.SIGKILL)
             leader = self.large_leader([number for number in (1, 2) if number != lost])
-            self.assertEqual(self.ask(leader, "put", f"without-{lost}", "x").returncode, 0)
+            self.gateway(leader).put(f"without-{lost}", "x")
             self.members[lost].start()
-            wait_for("the member to catch up", lambda lost=lost: "x" in self.ask(lost, "get", f"without-{lost}").stdout)
+            wait_ready(self.members[lost], self.gateway(lost).url, tls=issued_tls(self.etcd))
+            self.assertEqual(self.gateway(lost).get(f"without-{lost}"), b"x")
 
         for number in (1, 2):
             self.members[number].stop(signal.SIGKILL)

@@ -6,10 +6,11 @@ import shutil
 import signal
 import time
 
-from tests.e2e.harness import main
 from tests.e2e.operations.keyring_machines import KeyringMachines
 from tests.e2e.operations.machine_clients import Informer, SecureApi, Writer, check_all_seen
+from tests.lib.deadline import DEADLINE
 from tests.lib.machines import can_make_them, enter
+from tests.lib.processes import main
 
 
 class ThreeMachines(KeyringMachines):
@@ -24,7 +25,7 @@ class ThreeMachines(KeyringMachines):
         for one, two in ((0, 1), (1, 2), (0, 2)):
             self.machines[one].cut_from(self.machines[two])
             self.goes_on(f"the link between {one + 1} and {two + 1} was cut")
-            time.sleep(2)
+            time.sleep(2)  # longer than an election timeout
             self.machines[one].join(self.machines[two])
             self.goes_on("it was mended")
         for machine in self.machines:  # a new certificate, and a restart, for each
@@ -35,7 +36,7 @@ class ThreeMachines(KeyringMachines):
         self.replace_the_third()
         self.lose_another()
         self.writer.stopped = True
-        self.writer.join(30)
+        self.writer.join(DEADLINE)
         print(check_all_seen(self.writer, self.informer))
 
     def lose_another(self) -> None:

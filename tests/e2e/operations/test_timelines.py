@@ -9,9 +9,10 @@ import subprocess
 import time
 from pathlib import Path
 
-from tests.lib import machines
-from tests.e2e.harness import deploy, main, wait_for
 from tests.e2e.operations.operated_hosts import ROOT_USER, HostsTest
+from tests.lib import machines
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import BINARY, main, run
 
 
 def put(host, key):
@@ -23,30 +24,23 @@ def keys(host):
 
 
 def cut_off(host, is_cut=True):
-    machines.run("ip", "link", "set", host.machine.link, *(["nomaster"] if is_cut else ["master", "hub"]))
+    run("ip", "link", "set", host.machine.link, *(["nomaster"] if is_cut else ["master", "hub"]))
 
 
 def on_own_machine(host, *arguments):
-    stem = host.test.directory / "client"
-    command = host.machine.inside("etcdctl", f"--cacert={stem}-ca.crt", f"--cert={stem}.crt", f"--key={stem}.key",
-                                  "--endpoints=https://127.0.0.1:2379", "--command-timeout=30s", ROOT_USER, *arguments)
-    return subprocess.run(command, capture_output=True, text=True, check=True).stdout
-
-
-def log(host):
-    return Path(host.process.log_file).read_text()
+    return host.etcdctl(ROOT_USER, *arguments, address="127.0.0.1", wrapper=host.machine.inside())
 
 
 class Timelines(HostsTest):
     def wait_until_stopped(self, *hosts):
         for host in hosts:
-            wait_for(f"{host.name} to yield", lambda host=host: host.process.pid() is None, 60)
+            wait_for(f"{host.name} to yield", lambda host=host: host.process.pid() is None)
             self.assertEqual(host.process.child.returncode, 0)
 
     def recover(self, host, *flags):
         wait_for(f"{host.name} to listen",
-                 lambda: "is not running" not in host.pintle("member", "recover", "--dry-run", status=None), 60)
-        wait_for("the loss of quorum", lambda: not host.status()["quorum"], 60)
+                 lambda: "is not running" not in host.pintle("member", "recover", "--dry-run", status=None))
+        wait_for("the loss of quorum", lambda: not host.status()["quorum"])
         host.pintle("member", "recover", *flags)
         host.process.stop()
         host.process.start()
@@ -67,7 +61,8 @@ class Timelines(HostsTest):
 
         story = r"\(recovered at .*\) of m3 has stopped, with 2 writes .* keeps serving, with (up to )?5 writes"
         ways_out = r"undoes the recovery, run `pintle member add`.*`pintle member resume`"
-        for text in (log(m3), log(m1) + log(m2), m3.pintle("status", status=1), m1.pintle("status", status=1)):
+        for text in (m3.process.log(), m1.process.log() + m2.process.log(),
+                     m3.pintle("status", status=1), m1.pintle("status", status=1)):
             self.assertRegex(text, story)
             self.assertRegex(text, ways_out)
         m3.process.start()
@@ -115,8 +110,8 @@ class Timelines(HostsTest):
         before = m1.files()
         terminal, far_end = pty.openpty()
         os.write(terminal, b"n\n")
-        asked = subprocess.run(m1.machine.inside(deploy.BINARY, "member", "add", ROOT_USER, f"--config-file={m1.config}"),
-                               stdin=far_end, stdout=far_end, stderr=far_end, timeout=60, check=False)
+        asked = subprocess.run(m1.machine.inside(BINARY, "member", "add", ROOT_USER, f"--config-file={m1.config}"),
+                               stdin=far_end, stdout=far_end, stderr=far_end, timeout=DEADLINE, check=False)
         self.assertIn(b"Continue?", os.read(terminal, 65536))
         os.close(terminal)
         os.close(far_end)
@@ -140,9 +135,8 @@ class Timelines(HostsTest):
             first = put(m1, "restored")
             self.assertGreater(first, seen)
             self.assertEqual(keys(m2), {"key", "restored"})
-            with self.assertRaises(subprocess.CalledProcessError) as refused:
+            with self.assertRaisesRegex(AssertionError, "compacted"):
                 m1.etcdctl(ROOT_USER, "get", "key", f"--rev={seen}")
-            self.assertIn("compacted", refused.exception.stderr)
             seen = first
             timelines |= {each["timeline"] for each in m1.status()["members"] if each["name"] in ("m1", "m2")}
             self.wait_until_stopped(m3)

@@ -3,36 +3,31 @@
 import contextlib
 import json
 import os
-import shutil
 import socket
-import subprocess
-import tempfile
 import unittest
 
-from tests.e2e.harness import deploy, main
-from tests.e2e.tls_cluster import Authority
+from tests.lib.member import member_flags
+from tests.lib.pki import Authority
+from tests.lib.processes import BINARY, free_ports, main, pintle, run, temporary_directory
 
 
 class WrongStart(unittest.TestCase):
     def setUp(self) -> None:
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.folder = temporary_directory(self.addCleanup)
         os.chmod(self.folder, 0o755)
-        self.client, self.peer = deploy.free_ports(2)
+        self.client, self.peer = free_ports(2)
 
     def flags(self, scheme: str = "http", host: str = "127.0.0.1", **changed: str) -> list[str]:
         client, peer = (f"{scheme}://{host}:{port}" for port in (self.client, self.peer))
-        flags = {"name": "m1", "data-dir": f"{self.folder}/m1", "listen-client-urls": client, "advertise-client-urls": client,
-                 "listen-peer-urls": peer, "initial-advertise-peer-urls": peer, "initial-cluster": f"m1={peer}",
-                 **{name.replace("_", "-"): value for name, value in changed.items()}}
-        return [f"--{name}={value}" for name, value in flags.items()]
+        return [*member_flags("m1", f"{self.folder}/m1", client, peer),
+                *(f"--{name.replace('_', '-')}={value}" for name, value in changed.items())]
 
     def start(self, *flags: str, user: int = 0) -> tuple[int, str]:
         """Exit code, and the last line."""
-        command = [deploy.BINARY, *flags]
+        command = [BINARY, *flags]
         if user:
             command = ["setpriv", f"--reuid={user}", "--clear-groups", *command]
-        done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=30, check=False)
+        done = run(*command, cwd=self.folder, check=False)
         return done.returncode, done.stderr.strip().splitlines()[-1] if done.returncode != 2 else done.stderr
 
     def refused(self, flags: list[str], error: str, advice: str, user: int = 0) -> None:
@@ -63,7 +58,8 @@ class WrongStart(unittest.TestCase):
         self.refused(self.flags(data_dir=f"{self.folder}/file"), "Not a directory", "a file exists where a directory is expected")
 
     def test_names_of_members(self) -> None:
-        self.refused(self.flags(name="m2"), 'couldn\'t find local name "m2"', "--name must be one of the names in --initial-cluster=m1=")
+        self.refused(self.flags(name="m2"), 'couldn\'t find local name "m2"',
+                     "--name must be one of the names in --initial-cluster=m1=")
         self.refused(self.flags(initial_cluster="m1=http://127.0.0.1:9"), "missing from --initial-advertise-peer-urls",
                      "both flags must list the same peer URLs")
 
@@ -77,7 +73,8 @@ class WrongStart(unittest.TestCase):
         authority, other = Authority(self.folder, "one"), Authority(self.folder, "other")
         certificate, key = authority.sign("m1", "m1", "IP:127.0.0.1")
         secure = self.flags("https", initial_cluster=f"m1=https://127.0.0.1:{self.peer}")
-        pair = lambda c, k: [f"--{who}{what}" for who in ("", "peer-") for what in (f"cert-file={c}", f"key-file={k}")]  # noqa: E731
+        pair = lambda c, k: [f"--{who}{what}" for who in ("", "peer-")  # noqa: E731
+                             for what in (f"cert-file={c}", f"key-file={k}")]
         self.refused(secure, "must be provided for client url", "--cert-file")
         self.refused([*secure, *pair("none.pem", key)], "none.pem: no such file", "--cert-file")
         self.refused([*secure, *pair(certificate, other.sign("x", "x")[1])], "key values mismatch", "--key-file")
@@ -93,12 +90,12 @@ class WrongStart(unittest.TestCase):
         # An old one is shown all the same, as by etcd, but not silently.
         with self.taken(self.client):
             old = authority.sign("old", "old", "IP:127.0.0.1", days=-1)
-            done = subprocess.run([deploy.BINARY, *secure, *pair(*old)], cwd=self.folder, capture_output=True, text=True, timeout=30,
-                                  check=False)
+            done = pintle(*secure, *pair(*old), cwd=self.folder, check=False)
         self.assertIn("a certificate has expired", done.stderr)
 
     def test_what_needs_more(self) -> None:
-        self.refused([*self.flags(), "--api-listen-url=http://0.0.0.0:0"], "without TLS the API can only listen on loopback", "use https")
+        self.refused([*self.flags(), "--api-listen-url=http://0.0.0.0:0"], "without TLS the API can only listen on loopback",
+                     "use https")
         self.refused(["--keyring=none"], "cannot read the keyring", "")
         self.refused(self.flags(heartbeat_interval="500", election_timeout="600"), "should be at least as 5 times", "")
 
