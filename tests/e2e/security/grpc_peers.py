@@ -6,18 +6,12 @@ import contextlib
 import itertools
 import os
 import socket
-import sys
 import threading
 
-from tests.e2e.etcd.test_apiserver import bytes_field, number_field
+import grpc
 
-DEBIAN_PYTHON = "/usr/bin/python3"
-try:
-    import grpc
-except ImportError:  # python3-grpcio is for Debian's interpreter, which need not be the first on the PATH
-    if sys.executable == DEBIAN_PYTHON:
-        raise
-    os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, *sys.argv])
+from tests.lib.deadline import DEADLINE
+from tests.lib.protobuf import bytes_field, number_field
 
 
 def read_fields(message):
@@ -56,15 +50,15 @@ class KmsPlugin:
         self.keys[key_id] = os.urandom(32)
         self.key_id = key_id
 
-    def provider(self, name="test", timeout="3s"):
+    def provider(self, name="test", timeout=DEADLINE):
         endpoint = "unix:///" + self.path.lstrip("/")
-        return {"kms": {"apiVersion": "v2", "name": name, "endpoint": endpoint, "timeout": timeout}}
+        return {"kms": {"apiVersion": "v2", "name": name, "endpoint": endpoint, "timeout": f"{timeout}s"}}
 
     def start(self):
         def handler(method):
             def call(request, context):
                 self.calls[method.__name__] += 1
-                self.responds.wait(60)
+                self.responds.wait(DEADLINE)
                 return method(read_fields(request), context)
             return grpc.unary_unary_rpc_method_handler(call)
         self.server = serve(self.path, "v2.KeyManagementService", {

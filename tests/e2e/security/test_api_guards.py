@@ -1,39 +1,31 @@
 """The Kubernetes API executes only what it authorized, keeps immutable fields immutable, and survives malformed input."""
 
 import base64
-import http.client
 import itertools
 import json
-import ssl
 
-from tests.e2e.harness import main
-from tests.e2e.security.test_api_access import AccessTest
-from tests.e2e.etcd.test_apiserver import bytes_field
+from tests.lib.api import CORE
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main
+from tests.lib.protobuf import bytes_field
 
-CORE = "/api/v1/namespaces/default"
 CONTAINER = {"name": "c", "image": "i"}
 MERGE = "application/strategic-merge-patch+json"
 APPLY = "application/apply-patch+yaml"
 
 
-class Guards(AccessTest):
+class Guards(ClusterTest):
     members = 1
-
-    def connect(self):
-        context = ssl.create_default_context(cafile=self.certs("user", "somebody") + "-ca.crt")
-        context.load_cert_chain(*self.pair("admin", "--group=system:masters"))
-        return http.client.HTTPSConnection("127.0.0.1", self.cluster.layout["api"][0], context=context, timeout=60)
+    secure = True
 
     def setUp(self):
-        self.connection = self.connect()
-        self.addCleanup(self.connection.close)
+        self.connection = self.enterContext(self.cluster.api().connect())
         self.send("POST", CORE + "/serviceaccounts", {"metadata": {"name": "default"}})
 
     def send(self, method, path, body=None, media="application/json", user=None, headers=()):
         headers = {"Content-Type": media, **({"Impersonate-User": user} if user else {}), **dict(headers)}
-        self.connection.request(method, path, body if body is None or isinstance(body, bytes) else json.dumps(body), headers)
-        response = self.connection.getresponse()
-        return response.status, response.read().decode(errors="replace")
+        response = self.connection.request(method, path, body, headers)
+        return response.status, response.text
 
     def expect(self, status, *request, **options):
         got, text = self.send(*request, **options)
@@ -170,7 +162,7 @@ class Guards(AccessTest):
             "versions": [{"name": "v1", "served": True, "storage": True,
                           "schema": {"openAPIV3Schema": {"type": "object", **schema}}}]})
         path = "/apis/example.org/v1/" + plural
-        self.eventually("the CRD", lambda: self.send("GET", path)[0] == 200)
+        self.cluster.api().wait_for(path)
         return path
 
     def test_errors_and_defaults_do_not_multiply_a_request(self):

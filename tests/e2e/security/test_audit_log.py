@@ -6,20 +6,21 @@ import collections
 import concurrent.futures
 import contextlib
 import datetime
-import http.client
 import itertools
 import json
 import signal
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 from pathlib import Path
 
-from tests.e2e.api_client import CORE, send
-from tests.e2e.harness import deploy, main, wait_for
-from tests.e2e.etcd.test_apiserver import bytes_field
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.deadline import DEADLINE
+from tests.lib.member import Member
+from tests.lib.processes import main, temporary_directory
+from tests.lib.protobuf import bytes_field
 
 MAPS, SECRETS = CORE + "/configmaps", CORE + "/secrets"
 JSON, MERGE, APPLY = "application/json", "application/merge-patch+json", "application/apply-patch+yaml"
@@ -34,54 +35,43 @@ class AuditLog(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")))
+        self.directory = Path(temporary_directory(self.addCleanup))
         self.log = self.directory / "audit" / "audit.log"
         self.log.parent.mkdir()
-        self.client_port, self.peer_port, self.port = deploy.free_ports(3)
+        self.member = Member(self.directory, api=True)
         self.numbers = itertools.count()
         self.answered = []  # the User-Agents, which no two requests share
 
     def start(self, rules, *flags, path=None):
         """Without rules, there is no policy. The standard output is a pipe, as in a container, and is copied to the log."""
-        url, api = f"http://127.0.0.1:{self.client_port}", f"http://127.0.0.1:{self.port}"
         if rules:
             policy = self.directory / "policy"
             policy.write_text(json.dumps({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": rules}))
             flags = (*flags, f"--api-audit-policy-file={policy}")
-        with open(self.directory / "pintle.log", "ab") as errors:
-            self.member = subprocess.Popen([
-                deploy.BINARY, f"--data-dir={self.directory}/data", "--unsafe-no-fsync", f"--listen-client-urls={url}",
-                f"--advertise-client-urls={url}", f"--listen-peer-urls=http://127.0.0.1:{self.peer_port}",
-                f"--api-listen-url={api}", f"--api-audit-log-path={path or self.log}", *flags],
-                stdout=subprocess.PIPE, stderr=errors)
-        with self.member.stdout, open(self.log if path else self.directory / "stdout", "ab") as copy:
-            self.copier = subprocess.Popen(["cat"], stdin=self.member.stdout, stdout=copy)
+        command = self.member.command("--unsafe-no-fsync", f"--api-audit-log-path={path or self.log}", *flags)
+        with open(self.member.process.log_file, "ab") as errors:
+            child = self.member.process.child = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors)
+        with child.stdout, open(self.log if path else self.directory / "stdout", "ab") as copy:
+            self.copier = subprocess.Popen(["cat"], stdin=child.stdout, stdout=copy)
         self.addCleanup(self.kill)
-        wait_for("the API", lambda: send(api, "GET", CORE)[0] == 200, 60)
+        self.member.wait_ready()
 
     def kill(self):
-        self.member.send_signal(signal.SIGKILL)
-        self.member.wait()
-        self.copier.wait()
-
-    def connect(self):
-        return contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60))
+        self.member.stop(signal.SIGKILL)
+        self.copier.wait(DEADLINE)
 
     def request(self, connection, method, path, body=None, media=JSON, accept=JSON):
         agent = f"test/{next(self.numbers)}"
-        connection.request(method, path, body if body is None or isinstance(body, bytes) else json.dumps(body),
-                           {"Content-Type": media, "Accept": accept, "User-Agent": agent})
-        response = connection.getresponse()
-        response.read()
+        response = connection.request(method, path, body, {"Content-Type": media, "Accept": accept, "User-Agent": agent})
         self.answered.append(agent)
         return response.status
 
     def load(self, is_enough, texts=("",) * 4, reads=True):
         """A client for each text. The one that finds `is_enough()` after a response kills the member while the others work."""
-        killed, deadline = threading.Event(), time.monotonic() + 120
+        killed, deadline = threading.Event(), time.monotonic() + DEADLINE
 
         def client(text):
-            with self.connect() as connection:
+            with self.member.api.connect() as connection:
                 while True:
                     self.assertLess(time.monotonic(), deadline)
                     name = f"c{next(self.numbers)}"
@@ -90,11 +80,11 @@ class AuditLog(unittest.TestCase):
                             *([(200, "GET", MAPS)] if reads else []), (200, "GET", SECRETS), (200, "DELETE", f"{MAPS}/{name}")):
                         try:
                             self.assertEqual(self.request(connection, *request), status)
-                        except (OSError, http.client.HTTPException):
+                        except http1.ERRORS:
                             return self.assertTrue(killed.is_set())
                         if is_enough():
                             killed.set()
-                            self.member.send_signal(signal.SIGKILL)
+                            self.member.process.child.send_signal(signal.SIGKILL)
         with concurrent.futures.ThreadPoolExecutor(len(texts)) as pool:
             list(pool.map(client, texts))
         self.kill()
@@ -132,7 +122,7 @@ class AuditLog(unittest.TestCase):
     def test_a_line_that_a_kill_cut_short_does_not_spoil_the_next(self):
         self.log.write_text('{"kind":"Event","apiVer')
         self.start([{"level": "Metadata", "resources": [{"group": "", "resources": ["configmaps"]}]}])
-        with self.connect() as connection:
+        with self.member.api.connect() as connection:
             self.request(connection, "GET", MAPS)
         self.assert_logged_once("RequestReceived", "ResponseComplete")
 
@@ -149,7 +139,7 @@ class AuditLog(unittest.TestCase):
         earlier = [self.log.with_name(f"audit-{each:%Y-%m-%dT%H-%M-%S}.{each.microsecond // 1000:03}.log") for each in times]
         for file in earlier:
             file.write_text("earlier")
-        with self.connect() as connection:
+        with self.member.api.connect() as connection:
             for name in "ab":
                 self.assertEqual(self.request(connection, "POST", MAPS, config_map(name, "x" * 530_000)), 201)
         self.assertEqual([file.name for file in earlier if file.read_text() != "earlier"], [])
@@ -193,7 +183,7 @@ class AuditLog(unittest.TestCase):
         for level in ("None", "Metadata"):
             with self.subTest(level):
                 self.start([{"level": level, "resources": [{"group": "", "resources": ["secrets"]}]}, *EVERYTHING])
-                with self.connect() as connection:
+                with self.member.api.connect() as connection:
                     self.send_in_every_way(connection, "excluded-" + level)
                     self.request(connection, "POST", MAPS + "?dryRun=All", config_map("c", "included-" + level))
                 self.kill()
@@ -202,14 +192,14 @@ class AuditLog(unittest.TestCase):
 
     def test_no_body_is_logged_without_a_policy(self):
         self.start(None)
-        with self.connect() as connection:
+        with self.member.api.connect() as connection:
             self.send_in_every_way(connection, "excluded")
         self.assertIn('"secrets"', self.log.read_text())
         self.assert_absent("excluded")
 
     def test_the_level_request_logs_no_response(self):
         self.start([{"level": "None", "verbs": ["create"]}, {"level": "Request"}])
-        with self.connect() as connection:
+        with self.member.api.connect() as connection:
             for status, *request in (
                     (201, "POST", MAPS, config_map("c", "excluded")), (200, "GET", MAPS + "/c"), (200, "GET", MAPS),
                     (200, "PATCH", MAPS + "/c", {"data": {"m": "included"}}, MERGE), (200, "DELETE", MAPS)):

@@ -1,15 +1,14 @@
 """Audit events reach a webhook in batches. A backend that fails or hangs delays no request, and costs bounded memory."""
 
-import re
-import signal
 import socket
 import threading
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer, pintle_only
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import ReviewWebhooks, respond
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import main
 
 MAPS = CORE + "/configmaps"
 
@@ -40,17 +39,14 @@ class AuditWebhook(unittest.TestCase):
     def names(self):
         return sorted(event["objectRef"]["name"] for batch in self.batches for event in batch)
 
-    def metric(self, name):
-        return float(re.search(f"^{re.escape(name)} (.*)", self.api.request("GET", "/metrics")[1], re.MULTILINE)[1])
-
     def test_full_batches_go_at_once_and_the_rest_at_the_stop(self):
         self.start("--audit-webhook-batch-max-size=2", "--audit-webhook-batch-max-wait=1h",
                    f"--audit-log-path={self.api.directory}/audit.log")
         self.create(*"abcde")
-        wait_for("two batches", lambda: self.names() == [*"abcd"], 30)
+        wait_for("two batches", lambda: self.names() == [*"abcd"])
         with open(self.api.directory + "/audit.log", encoding="utf-8") as log:
-            wait_for("the log", lambda: log.seek(0) or len(log.readlines()) == 5, 30)
-        self.api.processes[-1].stop(signal.SIGTERM, 60)
+            wait_for("the log", lambda: log.seek(0) or len(log.readlines()) == 5)
+        self.api.processes[-1].stop()
         self.assertEqual([len(batch) for batch in self.batches], [2, 2, 1])
 
     def test_a_batch_is_sent_again_and_a_large_event_loses_its_body(self):
@@ -61,7 +57,7 @@ class AuditWebhook(unittest.TestCase):
         self.start("--audit-webhook-batch-max-size=2", "--audit-webhook-initial-backoff=50ms", "--audit-webhook-truncate-enabled")
         self.create("small")
         self.create("large", size=200_000)
-        small, large = wait_for("the batch", lambda: self.batches, 30)[0]
+        small, large = wait_for("the batch", lambda: self.batches)[0]
         self.assertIn("requestObject", small)
         self.assertNotIn("requestObject", large)
         self.assertEqual(large["annotations"]["audit.k8s.io/truncated"], "true")
@@ -70,14 +66,14 @@ class AuditWebhook(unittest.TestCase):
     def test_a_backend_that_hangs_costs_bounded_memory_and_is_counted(self):
         released = threading.Event()
         self.addCleanup(released.set)
-        self.hooks.pages["/audit"] = lambda request, batch: released.wait(25) and self.receive(request, batch)
+        self.hooks.pages["/audit"] = lambda request, batch: released.wait(DEADLINE) and self.receive(request, batch)
         self.start("--audit-webhook-batch-max-wait=10ms")
         for number in range(60):
             self.api.request("POST", MAPS + "?dryRun=All", {"metadata": {"name": f"n{number}"}, "data": {"k": "x" * 900_000}})
-        self.assertLessEqual(self.metric("pintle_audit_webhook_buffer_bytes"), 32 << 20)
+        self.assertLessEqual(self.api.metrics()["pintle_audit_webhook_buffer_bytes"], 32 << 20)
         released.set()
-        wait_for("the buffer to drain", lambda: self.metric("pintle_audit_webhook_buffer_bytes") == 0, 60)
-        lost = self.metric('apiserver_audit_error_total{plugin="webhook"}')
+        wait_for("the buffer to drain", lambda: self.api.metrics()["pintle_audit_webhook_buffer_bytes"] == 0)
+        lost = self.api.metrics()['apiserver_audit_error_total{plugin="webhook"}']
         self.assertGreater(lost, 0)
         self.assertEqual(len(set(self.names())) + lost, 60)
 

@@ -1,18 +1,16 @@
 """Certificates count as they do for Go, on every port and from webhooks, unless they are weak."""
 
 import os
-import ssl
 import tempfile
 import unittest
-from pathlib import Path
 
-from tests.e2e.api_client import CORE, send
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
-from tests.e2e.harness import deploy, main
 from tests.e2e.security.review_webhooks import ReviewWebhooks
-from tests.e2e.tls_cluster import Authority
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.pki import EC, Authority, client_tls, issue, server_tls
+from tests.lib.processes import free_ports, main
 
-EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
 UID = "1.3.6.1.4.1.57683.2"
 # The extensions of a certificate, and whether it is good for a client and for a server.
 USAGES = {"": (True, True),
@@ -26,24 +24,13 @@ USAGES = {"": (True, True),
           "extendedKeyUsage = codeSigning": (False, False)}
 
 
-def issue(authority, extensions="", subject="CN = ann", key=EC):
-    """A certificate, followed by its issuer's, and its key."""
-    stem = os.path.join(tempfile.mkdtemp(dir=authority.folder), "leaf")
-    Path(stem + ".cnf").write_text(f"[req]\nprompt = no\ndistinguished_name = subject\n[subject]\n{subject}\n"
-                                   f"[own]\nsubjectAltName = DNS:localhost,IP:127.0.0.1\n{extensions}\n")
-    authority.openssl("req", "-x509", "-config", stem + ".cnf", "-extensions", "own", "-newkey", *key, "-nodes", "-CA", "ca.pem",
-                      "-CAkey", "ca.key", "-keyout", stem + ".key", "-out", stem + ".pem")
-    Path(stem + ".pem").write_text(Path(stem + ".pem").read_text() + Path(authority.ca).read_text())
-    return stem + ".pem", stem + ".key"
-
-
 class CertificateUsages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         api = cls.api = cls.enterClassContext(ApiServer())
         cls.hooks = ReviewWebhooks(api)
         cls.hooks.serve("access", lambda *_: {"allowed": True})
-        client, peer = (f"https://127.0.0.1:{port}" for port in deploy.free_ports(2))
+        client, peer = (f"https://127.0.0.1:{port}" for port in free_ports(2))
         cls.etcd_urls = {"client": client, "peer": peer}
         tls = (f"cert-file={api.certificate}", f"key-file={api.key}", f"trusted-ca-file={api.users.ca}", "client-cert-auth")
         api.start("--authorization-config=" + api.authorization_config(cls.hooks.authorizer("access")), etcd_flags=[
@@ -52,7 +39,7 @@ class CertificateUsages(unittest.TestCase):
             *(prefix + flag for flag in tls for prefix in ("--", "--peer-"))])
 
     def check_client(self, certificate, is_good):
-        accepted = {name: send(url, "GET", "/version", tls=client_tls(certificate))[0] == 200
+        accepted = {name: http1.get(url + "/version", tls=client_tls(certificate)).status == 200
                     for name, url in self.etcd_urls.items()}
         accepted["api"] = self.api.username(certificate=certificate) == "ann"
         self.assertEqual(accepted, dict.fromkeys(accepted, is_good))
@@ -73,8 +60,7 @@ class CertificateUsages(unittest.TestCase):
         self.addCleanup(setattr, listener, "_context", listener.context)
         for extensions, (_, is_good) in USAGES.items():
             with self.subTest(extensions):
-                listener._context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-                listener.context.load_cert_chain(*issue(self.hooks.authority, extensions))
+                listener._context = server_tls(issue(self.hooks.authority, extensions))
                 self.assertEqual(self.api.status(CORE, "jane") == 200, is_good)
 
     def test_an_issuer_must_be_a_ca_for_that_usage(self):

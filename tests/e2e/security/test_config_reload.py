@@ -4,10 +4,11 @@ import os
 import threading
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks, jwt_issuer, start_provider
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 REJECTED = "keeping the previous one"
 ANONYMOUS = {"enabled": True, "conditions": [{"path": "/livez"}]}
@@ -38,7 +39,7 @@ class ConfigReload(unittest.TestCase):
                 | {user for user in ("jane", "bob") if self.api.status(CORE, user) == 200})
 
     def wait_for_state(self, state):
-        wait_for(str(state), lambda: self.state() == state, 90)
+        wait_for(str(state), lambda: self.state() == state)
 
     def test_issuers_and_webhooks_are_added_and_removed(self):
         self.configure([self.new], [RBAC, self.hooks.authorizer("bob")])
@@ -48,7 +49,7 @@ class ConfigReload(unittest.TestCase):
         asked = threading.Event()
         self.provider.pages["/realm/new/.well-known/openid-configuration"] = asked.set
         self.configure([self.new], [self.hooks.authorizer("bob"), RBAC])
-        wait_for("the reload", lambda: asked.is_set() and "bob" in self.state(), 90)
+        wait_for("the reload", lambda: asked.is_set() and "bob" in self.state())
         self.assertEqual(self.state(), {"/old", "bob"})
 
     def test_a_bad_file_keeps_the_previous_one_until_a_good_one_follows(self):

@@ -2,20 +2,22 @@
 
 import http.client
 import os
-import socketserver
-import ssl
 import threading
 import unittest
+from pathlib import Path
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
+from tests.e2e.security.connect_proxy import start_proxy
 from tests.e2e.security.grpc_peers import Konnectivity
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import ReviewWebhooks, respond
-from tests.e2e.security.test_https_proxy import Tunnel
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.deadline import wait_for
+from tests.lib.pki import server_tls
+from tests.lib.processes import main
 
 NODE = "node.invalid"  # only the proxy can reach it
 LOG = os.urandom(1 << 20).hex()
+UNREAD_SECONDS = 45  # an unread tunnel is closed after 10 s
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 
 
@@ -27,12 +29,6 @@ class EgressSelector(unittest.TestCase):
         self.hooks.pages["/admit"] = lambda _, review: {**review, "request": None, "response": {
             "uid": review["request"]["uid"], "allowed": False, "status": {"message": "the webhook was reached"}}}
         self.path = self.api.directory + "/proxy.sock"
-
-    def serve_connect(self, server):
-        server.daemon_threads, server.hosts, server.authorization = True, set(), None
-        threading.Thread(target=self.enterContext(server).serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.shutdown)
-        return server
 
     def start(self, name, protocol, transport, *flags):
         self.api.start("--egress-selector-config-file=" + self.api.write("egress", {
@@ -94,31 +90,23 @@ class EgressSelector(unittest.TestCase):
         self.addCleanup(Konnectivity(self.path).close)
         self.start("cluster", "GRPC", {"uds": {"udsName": self.path}})
         self.add_pod()
-        reader = http.client.HTTPSConnection("127.0.0.1", self.api.port, context=client_tls(None), timeout=60)
-        self.addCleanup(reader.close)
-        reader.request("GET", CORE + "/pods/p/log", headers={"Authorization": "Bearer admin"})
-        response = reader.getresponse()
+        response = self.enterContext(self.api.client().connect()).open("GET", CORE + "/pods/p/log")
         self.assertEqual(response.read(100), LOG[:100].encode())
-        self.assertTrue(closed.wait(45))
+        self.assertTrue(closed.wait(UNREAD_SECONDS))
         with self.assertRaises((http.client.IncompleteRead, OSError)):
             response.read()
 
     def test_connect_on_a_unix_socket(self):
-        proxy = self.serve_connect(socketserver.ThreadingUnixStreamServer(self.path, Tunnel))
+        proxy = start_proxy(self.api, self.path)
         self.start("cluster", "HTTPConnect", {"uds": {"udsName": self.path}})
         self.check_cluster_traffic(proxy)
 
     def test_connect_with_client_certificates(self):
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.api.certificate, self.api.key)
-        context.load_verify_locations(self.api.users.ca)
-        context.verify_mode = ssl.CERT_REQUIRED
-        proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel)
-        proxy.socket = context.wrap_socket(proxy.socket, server_side=True)
+        proxy = start_proxy(self.api, tls=server_tls((self.api.certificate, self.api.key), Path(self.api.users.ca).read_text()))
         certificate, key = self.api.users.sign("egress", "egress")
         self.start("cluster", "HTTPConnect", {"tcp": {"url": f"https://127.0.0.1:{proxy.server_address[1]}", "tlsConfig": {
             "caBundle": self.api.users.ca, "clientCert": certificate, "clientKey": key}}})
-        self.check_cluster_traffic(self.serve_connect(proxy))
+        self.check_cluster_traffic(proxy)
 
     def test_a_misspelt_file_stops_the_start(self):
         with self.assertRaisesRegex(AssertionError, "unknown field"):

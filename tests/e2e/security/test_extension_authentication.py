@@ -5,8 +5,9 @@ import unittest
 from pathlib import Path
 
 from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib.deadline import wait_for
+from tests.lib.pki import Authority
+from tests.lib.processes import main
 
 CONFIG_MAP = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
 

@@ -1,21 +1,17 @@
 """HTTPS_PROXY and NO_PROXY. The test has its own network and /etc/hosts, in which every name is a loopback address."""
 
 import base64
-import contextlib
 import os
-import select
-import socket
-import socketserver
-import subprocess
 import sys
 import tempfile
-import threading
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
+from tests.e2e.security.connect_proxy import start_proxy
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks, jwt_issuer, start_provider
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, run
 
 UNSHARE = ("unshare", "--map-root-user", "--net", "--mount")
 NO_PROXY = "Domain.test, .dotted.test,*.starred.test,port.test:{port},other-port.test:1,192.0.2.10,192.0.2.16/28"
@@ -28,42 +24,21 @@ ISSUER_HOST, ADMISSION_HOST = "outside.default.svc", "hooks.default.svc"  # in H
 def isolate():
     """Runs this program again in new namespaces, and sets those up."""
     if not os.environ.get("PINTLE_ISOLATED"):
-        if subprocess.run([*UNSHARE, "ip", "link"], capture_output=True, check=False).returncode != 0:
+        if run(*UNSHARE, "ip", "link", check=False).returncode != 0:
             sys.exit(77)
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], {**os.environ, "PINTLE_ISOLATED": "1"})
     names = [host for host in (*DIRECT, *PROXIED, ISSUER_HOST, ADMISSION_HOST) if not host[0].isdigit()]
     with tempfile.NamedTemporaryFile("w") as hosts:
         print("127.0.0.1", *names, file=hosts, flush=True)
         for command in (f"mount --bind {hosts.name} /etc/hosts", "ip link set lo up"):
-            subprocess.run(command.split(), check=True)
-
-
-class Tunnel(socketserver.StreamRequestHandler):
-    """Leads to the requested port on loopback, whatever the host is."""
-
-    def handle(self):
-        method, target, _ = self.rfile.readline().decode().split()
-        headers = dict(line.decode().rstrip().split(": ", 1) for line in iter(self.rfile.readline, b"\r\n"))
-        host, port = target.split(":")
-        self.server.hosts.add(host)
-        if method != "CONNECT" or headers.get("Proxy-Authorization") != self.server.authorization:
-            self.wfile.write(b"HTTP/1.1 407 Proxy Authentication Required\r\n\r\n")
-            return
-        with socket.create_connection(("127.0.0.1", int(port))) as far, contextlib.suppress(OSError):
-            self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
-            other = {far: self.connection, self.connection: far}
-            while data := (ready := select.select(other, [], [])[0][0]).recv(65536):
-                other[ready].sendall(data)
+            run(*command.split())
 
 
 class HttpsProxy(unittest.TestCase):
     def setUp(self):
         self.api = self.enterContext(ApiServer())
         self.hooks = ReviewWebhooks(self.api)
-        self.proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel))
-        self.proxy.daemon_threads, self.proxy.hosts, self.proxy.authorization = True, set(), None
-        threading.Thread(target=self.proxy.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(self.proxy.shutdown)
+        self.proxy = start_proxy(self.api)
         self.address = f"127.0.0.1:{self.proxy.server_address[1]}"
 
     def start(self, *flags, **variables):

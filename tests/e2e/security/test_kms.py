@@ -2,20 +2,24 @@
 
 import base64
 import concurrent.futures
+import itertools
 import json
 import os
 import unittest
 from pathlib import Path
 
-from tests.e2e.api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
-from tests.lib.api_server import CONFIG, TOKEN_REVIEWS, ApiServer
 from tests.e2e.security.grpc_peers import KmsPlugin, read_fields
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import ReviewWebhooks
-from tests.e2e.tls_cluster import Authority
+from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, box, box_crd
+from tests.lib.api_server import CONFIG, TOKEN_REVIEWS, ApiServer
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
+from tests.lib.pki import Authority
+from tests.lib.processes import main
 
 SECRETS, MAPS = CORE + "/secrets", CORE + "/configmaps"
 PREFIX = b"k8s:enc:kms:v2:test:"
+ABSENT_TIMEOUT = 3  # of calls to a plugin that is meant to be absent
 
 
 def secret(name):
@@ -37,14 +41,13 @@ class KmsTest(unittest.TestCase):
             {"resources": resources, "providers": [*providers, {"identity": {}}]}]})
 
     def start(self, *providers, ready=True, **more):
-        """Again, if it is running."""
+        """Again, if it is running. Without `ready`, the plugin is expected to be absent."""
         self.api.stop()
-        path = self.configure(*providers or [self.plugin.provider()], **more)
+        path = self.configure(*providers or [self.plugin.provider(timeout=DEADLINE if ready else ABSENT_TIMEOUT)], **more)
         self.api.start(f"--encryption-provider-config={path}", "--encryption-provider-config-automatic-reload", ready=ready)
 
     def stored(self, name):
-        response = send(self.api.etcd_url, "POST", "/v3/kv/range", {"key": encoded("/registry/secrets/default/" + name)})[1]
-        return base64.b64decode(response["kvs"][0]["value"]) if "kvs" in response else None
+        return self.api.gateway.get("/registry/secrets/default/" + name)
 
     def key_id_of(self, name):
         self.assertTrue(self.stored(name).startswith(PREFIX))
@@ -56,12 +59,12 @@ class KmsTest(unittest.TestCase):
 
 
 class Kms(KmsTest):
-    def start_with_old_secret(self, **more):
+    def start_with_old_secret(self, *providers):
         """Its seed is not in the cache."""
         self.plugin.start()
         self.start()
         self.api.create(SECRETS, secret("old"))
-        self.start(**more)
+        self.start(*providers)
 
     def test_a_secret_is_rewritten_with_a_new_key(self):
         self.start_with_old_secret()
@@ -85,21 +88,21 @@ class Kms(KmsTest):
         self.assertIn("[-]kms-providers failed", self.api.request("GET", "/readyz")[1])
         self.assertEqual(self.api.status("/livez"), 200)
         self.plugin.start()
-        wait_for("readiness", self.api.is_ready, 60)
+        wait_for("readiness", self.api.is_ready)
         self.api.create(SECRETS, secret("a"))
         self.assertEqual(self.key_id_of("a"), self.plugin.key_id)
 
     def test_a_plugin_that_hangs_delays_only_those_who_need_it(self):
-        self.plugin.start()
-        self.start()
-        self.api.create(SECRETS, secret("old"))
-        self.start(self.plugin.provider(timeout="50s"))
+        def first_events():
+            with self.api.client().watch(SECRETS + "?watch&resourceVersion=1") as events:
+                return [event["object"]["metadata"]["name"] for event in itertools.islice(events, 3)]
+        self.start_with_old_secret()
         self.plugin.responds.clear()
         with concurrent.futures.ThreadPoolExecutor(20) as pool:
             reads = [pool.submit(self.password, "old") for _ in range(18)]
             listed = pool.submit(self.api.request, "GET", SECRETS)
-            watched = pool.submit(self.api.request, "GET", SECRETS + "?watch&resourceVersion=1&timeoutSeconds=15", raw=True)
-            wait_for("the call", lambda: self.plugin.calls["decrypt"], 30)
+            watched = pool.submit(first_events)
+            wait_for("the call", lambda: self.plugin.calls["decrypt"])
             self.api.create(MAPS, {"metadata": {"name": "plain"}})
             self.assertEqual(self.api.status(MAPS, "bob"), 403)
             self.api.create(SECRETS, secret("new"))
@@ -109,26 +112,26 @@ class Kms(KmsTest):
             self.plugin.responds.set()
             self.assertEqual({each.result() for each in reads}, {"hunter2"})
             self.assertIn("old", [each["metadata"]["name"] for each in listed.result()[1]["items"]])
-            self.assertEqual([json.loads(line)["object"]["metadata"]["name"] for line in watched.result()[1].splitlines()],
-                             ["old", "new"])
+            self.api.create(SECRETS, secret("last"))
+            self.assertEqual(watched.result(), ["old", "new", "last"])
         self.assertEqual(self.plugin.calls["decrypt"], 1)
 
     def test_a_failure_is_not_remembered_and_deletes_nothing(self):
-        self.start_with_old_secret()
+        self.start_with_old_secret(self.plugin.provider(timeout=ABSENT_TIMEOUT))
         self.plugin.stop()
         self.assertEqual(self.password("old"), 500)
         for method, path in (("GET", SECRETS), ("GET", SECRETS + "?labelSelector=!a"), ("DELETE", SECRETS + "/old"),
                              ("DELETE", SECRETS)):
             self.assertEqual(self.api.request(method, path)[0], 500, (method, path))
         self.plugin.start()
-        wait_for("the secret", lambda: self.password("old") == "hunter2", 30)
+        wait_for("the secret", lambda: self.password("old") == "hunter2")
         self.assertEqual(len(self.api.request("GET", SECRETS + "?fieldSelector=type=Opaque")[1]["items"]), 1)
 
     def test_roles_and_crds_count_once_a_late_plugin_has_come(self):
         self.plugin.start()
         self.start(resources=["*.*"])
         self.api.create(CRDS, box_crd("color"))
-        wait_for("the CRD", lambda: self.api.request("POST", BOXES, box("a", color="red"))[0] == 201, 30)
+        wait_for("the CRD", lambda: self.api.request("POST", BOXES, box("a", color="red"))[0] == 201)
         self.api.create(BINDINGS, {"metadata": {"name": "jane"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
                                    "subjects": [{"kind": "User", "name": "jane"}]})
         self.plugin.stop()
@@ -136,7 +139,7 @@ class Kms(KmsTest):
         for path, token in ((BOXES + "/a", "admin"), (CORE, "jane"), ("/apis", "admin"), ("/readyz", "admin")):
             self.assertIn(self.api.status(path, token), (500, 503), path)
         self.plugin.start()
-        wait_for("readiness", self.api.is_ready, 60)
+        wait_for("readiness", self.api.is_ready)
         self.assertEqual(self.api.status(BOXES + "/a", "jane"), 200)
         self.assertEqual(self.api.status(BOXES + "/a", "bob"), 403)
 
@@ -144,7 +147,7 @@ class Kms(KmsTest):
         self.start({"aescbc": {"keys": [{"name": "k", "secret": encoded(32 * "k")}]}})
         self.plugin = KmsPlugin("@pintle-test-" + os.urandom(8).hex())
         self.addCleanup(self.plugin.stop)
-        self.configure(self.plugin.provider())
+        self.configure(self.plugin.provider(timeout=ABSENT_TIMEOUT))
         self.api.wait_for_log("the KMS provider test is not healthy")
         self.api.create(SECRETS, secret("a"))
         self.assertTrue(self.stored("a").startswith(b"k8s:enc:aescbc:"))
@@ -180,11 +183,11 @@ class NothingIsConcludedFromAMissingSeed(KmsTest):
         self.encrypt("boxes.t.example")
         self.api.create(CRDS, box_crd("color"))
         held = {**box("a"), "metadata": {"name": "a", "finalizers": ["t.example/hold"]}}
-        wait_for("the CRD", lambda: self.api.request("POST", BOXES, held)[0] == 201, 30)
+        wait_for("the CRD", lambda: self.api.request("POST", BOXES, held)[0] == 201)
         self.restart()
         self.api.request("DELETE", CRDS + "/boxes.t.example")
-        wait_for("the plugin's call", lambda: self.plugin.calls["decrypt"], 30)
-        wait_for("the deletion", lambda: "deletionTimestamp" in self.api.request("GET", BOXES + "/a")[1]["metadata"], 60)
+        wait_for("the plugin's call", lambda: self.plugin.calls["decrypt"])
+        wait_for("the deletion", lambda: "deletionTimestamp" in self.api.request("GET", BOXES + "/a")[1]["metadata"])
 
     def test_a_quota_counts_every_pod(self):
         self.encrypt("pods")
@@ -217,7 +220,7 @@ class NothingIsConcludedFromAMissingSeed(KmsTest):
         self.restart()
         path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
         ca = Path(self.api.users.ca).read_text().strip()
-        wait_for("the CA", lambda: ca in self.api.request("GET", path)[1]["data"]["client-ca-file"], 60)
+        wait_for("the CA", lambda: ca in self.api.request("GET", path)[1]["data"]["client-ca-file"])
 
     def test_a_token_is_valid_or_the_review_fails(self):
         self.encrypt("serviceaccounts")

@@ -3,26 +3,27 @@
 PINTLE_KMS_SOCKET names the socket of a real plugin to use instead."""
 
 import contextlib
+import itertools
 import json
 import os
-import tempfile
 from pathlib import Path
 
-from tests.e2e import harness
 import kube_apiserver
-from tests.e2e.api_client import CORE, send
-from tests.lib.api_server import CONFIG, client_tls
-from tests.e2e.undo.archived_cluster import Archived, put
 from tests.e2e.security.grpc_peers import KmsPlugin
+from tests.e2e.undo.archived_cluster import Archived, put
+from tests.lib.api import CORE, Api
+from tests.lib.api_server import CONFIG
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main, temporary_directory
 
 
-class OnOneStore(Archived, harness.ClusterTest):
+class OnOneStore(Archived, ClusterTest):
     members = 1
     program = ""
 
     @classmethod
     def setUpClass(cls):
-        files = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        files = temporary_directory(cls.addClassCleanup)
         plugin = KmsPlugin(os.environ.get("PINTLE_KMS_SOCKET", files + "/kms.sock"))
         cls.addClassCleanup(plugin.stop)
         if "PINTLE_KMS_SOCKET" not in os.environ:
@@ -40,26 +41,26 @@ class OnOneStore(Archived, harness.ClusterTest):
         server.start(self.enterContext(contextlib.ExitStack()))
         server.wait_ready()
 
-        def upstream(method, path, body=None):
-            return send(server.url, method, path, body, {"Authorization": "Bearer admin"}, client_tls(), raw=True)[1]
-        since = json.loads(upstream("GET", CORE + "/secrets"))["metadata"]["resourceVersion"]
-        upstream("POST", CORE + "/secrets", {"metadata": {"name": "theirs"}, "stringData": {"a": "b"}})
-        self.cluster.kubectl("create", "secret", "generic", "ours", "--from-literal=a=c")
-        watch = f"{CORE}/secrets?watch&resourceVersion={since}&timeoutSeconds=2"
-        for events in (upstream("GET", watch), self.cluster.kubectl("get", "--raw", watch).stdout):
-            self.assertEqual([json.loads(line)["object"]["data"] for line in events.splitlines()], [{"a": "Yg=="}, {"a": "Yw=="}])
-        self.assertEqual(self.cluster.etcdctl("get", "/registry/secrets/", "--prefix", "-w", "fields").stdout.count(
-            '"k8s:enc:kms:v2:test:'), 2)
+        upstream, ours, secrets = Api(server.url, token="admin"), self.cluster.api(), CORE + "/secrets"
+        since = upstream.get(secrets)["metadata"]["resourceVersion"]
+        upstream.create(secrets, {"metadata": {"name": "theirs"}, "stringData": {"a": "b"}})
+        ours.create(secrets, {"metadata": {"name": "ours"}, "stringData": {"a": "c"}})
+        for name in ("theirs", "ours"):
+            self.assertRegex(self.cluster.gateway().get("/registry/secrets/default/" + name), b"^k8s:enc:kms:v2:test:")
+        ours.delete(secrets + "/theirs")
+        for api in (upstream, ours):
+            with api.watch(f"{secrets}?watch&resourceVersion={since}") as events:
+                self.assertEqual([(event["type"], event["object"]["data"]) for event in itertools.islice(events, 3)],
+                                 [("ADDED", {"a": "Yg=="}), ("ADDED", {"a": "Yw=="}), ("DELETED", {"a": "Yg=="})])
 
-        self.cluster.kubectl("delete", "secret", "theirs")
         self.wait_archived(put(self.cluster, "tick"))
         self.assertRegex(self.pintle("history", "secret/theirs", "-n", "default"), r"(?s)created.*deleted")
         with self.past("--at=latest") as shell:
             self.assertIn("Yw==", shell("kubectl get secrets -o yaml"))
         self.pintle("undo", "secret/theirs", "-n", "default")
-        self.assertEqual(json.loads(upstream("GET", CORE + "/secrets/theirs"))["data"], {"a": "Yg=="})
+        self.assertEqual(upstream.get(secrets + "/theirs")["data"], {"a": "Yg=="})
 
 
 if __name__ == "__main__":
     OnOneStore.program = kube_apiserver.find_program()
-    harness.main()
+    main()

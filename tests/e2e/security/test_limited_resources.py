@@ -3,7 +3,8 @@
 import unittest
 
 from tests.lib.api_server import CONFIG, ApiServer
-from tests.e2e.harness import main, wait_for
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 CRITICAL = {"scopeName": "PriorityClass", "operator": "In", "values": ["system-cluster-critical"]}
 GOLD = "gold.storageclass.storage.k8s.io/requests.storage"

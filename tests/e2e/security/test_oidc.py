@@ -1,52 +1,41 @@
 """OIDC: signing algorithms, large tokens, redirected documents, and a provider that fails."""
 
-import http.client
-import json
-import ssl
 import tempfile
 import unittest
-from pathlib import Path
 
-from tests.e2e.harness import deploy, main, wait_for
 from tests.e2e.security.oidc_provider import Provider
+from tests.lib.api import Api
+from tests.lib.api_server import WHO
+from tests.lib.cluster import Cluster
+from tests.lib.processes import free_ports, main, temporary_directory
 
 DISCOVERY = "/realm/.well-known/openid-configuration"
 KEYS = "/realm/keys?tenant=a"
-WHO = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 RSA = ("RS256", "RS384", "RS512", "PS256", "PS384", "PS512")
 CURVES = {"ES256": "P-256", "ES384": "P-384", "ES512": "P-521"}
 
 
 class Oidc(unittest.TestCase):
     def setUp(self):
-        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
-        self.provider = Provider(self.folder, deploy.free_ports(1)[0])
+        self.folder = temporary_directory(self.addCleanup)
+        self.provider = Provider(self.folder, free_ports(1)[0])
         self.addCleanup(self.provider.close)
         self.provider.add_key("rsa")
 
     def start(self, *algorithms):
-        self.cluster = deploy.Cluster(tempfile.mkdtemp(dir=self.folder), 1, secure=True, extra=(
+        self.cluster = Cluster(tempfile.mkdtemp(dir=self.folder), 1, secure=True, extra=(
             f"--api-oidc-issuer-url={self.provider.url}", "--api-oidc-client-id=kubernetes",
             f"--api-oidc-ca-file={self.provider.authority.ca}", "--api-oidc-groups-claim=groups",
             "--api-oidc-signing-algs=" + ",".join(algorithms or ["RS256"])))
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
-        self.wait_for_log("serving the Kubernetes API")
-
-    def log(self):
-        return Path(self.cluster.members[0].log_file).read_text(encoding="utf-8")
-
-    def wait_for_log(self, text):
-        wait_for(f"the log to say {text!r}", lambda: text in self.log(), 60)
+        self.member = self.cluster.members[0]
 
     def groups(self, token):
         """None: 401."""
-        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.layout["api"][0], timeout=60,
-                                                 context=ssl._create_unverified_context())
-        self.addCleanup(connection.close)
-        connection.request("POST", WHO, "{}", {"Authorization": "Bearer " + token, "Content-Type": "application/json"})
-        response = connection.getresponse()
-        return None if response.status == 401 else json.load(response)["status"]["userInfo"]["groups"]
+        status, review = Api(self.cluster.api_url(0), token=token).request("POST", WHO, {})
+        self.assertIn(status, (201, 401), review)
+        return None if status == 401 else review["status"]["userInfo"]["groups"]
 
     def accepts(self, key="rsa", algorithm="RS256"):
         return self.groups(self.provider.token(key, algorithm, sub="ann")) is not None
@@ -87,19 +76,19 @@ class Oidc(unittest.TestCase):
             with self.subTest(why):
                 self.provider.redirects = {KEYS: location}
                 self.start()
-                self.wait_for_log(why)
+                self.member.wait_for_log(why)
                 self.assertFalse(self.accepts())
 
     def test_an_outage_and_its_end_are_logged(self):
         keys = self.provider.pages.pop(KEYS)
         self.start()
-        self.wait_for_log(f"cannot fetch the keys of the OIDC provider {self.provider.url}")
-        self.assertIn(f'{KEYS}\\": HTTP status 404', self.log())
+        self.member.wait_for_log(f"cannot fetch the keys of the OIDC provider {self.provider.url}")
+        self.assertIn(f'{KEYS}\\": HTTP status 404', self.member.log())
         self.assertFalse(self.accepts())
         self.provider.pages[KEYS] = keys
-        self.wait_for_log("fetched the keys of the OIDC provider")
+        self.member.wait_for_log("fetched the keys of the OIDC provider")
         self.assertTrue(self.accepts())
-        self.assertEqual(self.log().count("cannot fetch the keys"), 1)
+        self.assertEqual(self.member.log().count("cannot fetch the keys"), 1)
 
 
 if __name__ == "__main__":

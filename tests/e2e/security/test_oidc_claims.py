@@ -4,10 +4,12 @@ import json
 import time
 import unittest
 
-from tests.lib.api_server import ApiServer, pintle_only
-from tests.e2e.harness import main, wait_for
-from tests.e2e.security.oidc_provider import encode, openssl
+from tests.e2e.security.oidc_provider import encode
 from tests.e2e.security.review_webhooks import ReviewWebhooks, jwt_issuer, respond, start_provider
+from tests.lib.api_server import UPSTREAM, ApiServer, pintle_only
+from tests.lib.deadline import wait_for
+from tests.lib.pki import openssl
+from tests.lib.processes import main
 
 GOOGLE = "https://accounts.google.com"
 
@@ -100,7 +102,9 @@ class OidcClaims(unittest.TestCase):
 
     def test_distributed_groups_are_fetched(self):
         good = self.token(groups=["a", "b"])
-        wait_for("the groups", lambda: self.distributed("good", good) == ["g:a", "g:b"], 10)  # upstream fails the first time
+        if UPSTREAM:  # fails the first time
+            wait_for("the groups", lambda: self.distributed("good", good) != 401)
+        self.assertEqual(self.distributed("good", good), ["g:a", "g:b"])
         self.assertEqual(self.distributed("unused", "", 500, groups=["own"]), ["g:own"])
 
     def test_nobody_signs_in_without_their_distributed_groups(self):

@@ -5,7 +5,9 @@ import json
 import os
 import pathlib
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.api import CORE
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main
 
 CONFIG = """apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
@@ -18,12 +20,12 @@ resources:
 class PlaintextRemoval(ClusterTest):
     def fill(self, megabytes):
         for _ in range(megabytes):
-            self.cluster.etcdctl("put", "/filler", stdin="0" * 1_000_000)
+            self.cluster.gateway().put("/filler", "0" * 1_000_000)
 
     def compact_and_defragment(self):
         revision = json.loads(self.cluster.etcdctl("del", "/filler", "-w", "json").stdout)["header"]["revision"]
-        self.cluster.etcdctl("compact", "--physical", str(revision), "--command-timeout=5m", timeout=300)
-        self.cluster.etcdctl("defrag", "--cluster", "--command-timeout=5m", timeout=300)
+        self.cluster.etcdctl("compact", "--physical", str(revision))
+        self.cluster.etcdctl("defrag", "--cluster")
 
     def files_with(self, needle):
         """In the data directories and in a new backup."""
@@ -44,10 +46,8 @@ class PlaintextRemoval(ClusterTest):
         path.touch(0o600)
         path.write_text(CONFIG % base64.b64encode(os.urandom(32)).decode())
         for i in range(3):
-            self.cluster.members[i].stop()
             self.cluster.members[i].arguments.append(f"--api-encryption-provider-config={path}")
-            self.cluster.start_member(i)
-            self.cluster.wait_healthy(i)
+            self.cluster.restart(i)
         self.cluster.kubectl("replace", "-f", "-", stdin=self.cluster.kubectl("get", "secrets", "-A", "-o", "json").stdout)
 
     def test_plaintext_leaves_every_file(self):
@@ -55,8 +55,9 @@ class PlaintextRemoval(ClusterTest):
         password = os.urandom(30).hex()
         stored = base64.b64encode(password.encode())
         needle = stored[20:32]  # short, so that compression is unlikely to split it
-        self.cluster.kubectl("create", "secret", "generic", "early", f"--from-literal=password={password}")
-        revision = self.cluster.kubectl("get", "secret", "early", "-o", "jsonpath={.metadata.resourceVersion}").stdout
+        created = self.cluster.api().create(CORE + "/secrets", {"metadata": {"name": "early"},
+                                                                "data": {"password": stored.decode()}})
+        revision = created["metadata"]["resourceVersion"]
         history = ("get", "/registry/secrets/default/early", f"--rev={revision}")
         self.encrypt()
         self.assertIn(stored.decode(), self.cluster.etcdctl(*history).stdout)
@@ -68,8 +69,7 @@ class PlaintextRemoval(ClusterTest):
 
         self.assertIn("compacted", self.cluster.etcdctl(*history, check=False).stderr)
         self.assertEqual(self.files_with(needle), [])
-        read_back = self.cluster.kubectl("get", "secret", "early", "-o", "jsonpath={.data.password}").stdout
-        self.assertEqual(read_back, stored.decode())
+        self.assertEqual(self.cluster.api().get(CORE + "/secrets/early")["data"], {"password": stored.decode()})
 
 
 if __name__ == "__main__":

@@ -1,14 +1,14 @@
 """The reason for a 401 is in the log, at a bounded rate, and in a TokenReview. The client is not told."""
 
-import http.client
 import time
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import TOKEN_REVIEWS, ApiServer, client_tls, pintle_only
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import ReviewWebhooks, jwt_issuer, start_provider
-from tests.e2e.tls_cluster import Authority
+from tests.lib.api import CORE
+from tests.lib.api_server import TOKEN_REVIEWS, ApiServer, pintle_only
+from tests.lib.deadline import wait_for
+from tests.lib.pki import Authority
+from tests.lib.processes import main
 
 LOG_LINE = "unable to authenticate a request"
 LINES_PER_SECOND = 5
@@ -50,12 +50,10 @@ class RejectionReasons(unittest.TestCase):
 
     @pintle_only
     def test_many_rejections_do_not_fill_the_log(self):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.api.port, context=client_tls(), timeout=60)
-        self.addCleanup(connection.close)
+        connection = self.enterContext(self.api.client(token=None).connect())
         began, before = time.monotonic(), len(self.lines())
         for _ in range(500):
-            connection.request("GET", CORE)
-            connection.getresponse().read()
+            self.assertEqual(connection.request("GET", CORE).status, 401)
         self.assertLessEqual(len(self.lines()) - before, LINES_PER_SECOND * (time.monotonic() - began + 2))
 
     def test_a_token_review_has_the_reason(self):

@@ -3,10 +3,11 @@
 import unittest
 import urllib.parse
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 HAS_TEAM = ("has(request.resourceAttributes) && has(request.resourceAttributes.labelSelector) && "
             "request.resourceAttributes.labelSelector.requirements.exists(r, r.key == 'team')")
@@ -84,7 +85,7 @@ class ReviewContents(unittest.TestCase):
             return self.credentials[-1]
         self.assertEqual(credential(), "Bearer first")
         self.api.write("token", "second\n")
-        wait_for("the new token", lambda: credential() == "Bearer second", 70)  # client-go keeps it for a minute
+        wait_for("the new token", lambda: credential() == "Bearer second")  # client-go keeps it for a minute
 
 
 if __name__ == "__main__":

@@ -5,10 +5,11 @@ import concurrent.futures
 import time
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks, reset, respond
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 
 class ReviewRetries(unittest.TestCase):
@@ -75,7 +76,7 @@ class ReviewRetries(unittest.TestCase):
             self.hooks.specs.pop("slow", None)
             self.assertEqual(self.api.status(CORE, "bob"), 200)
             return len(self.hooks.specs["slow"])
-        self.assertIn(1, (calls() for _ in range(5)), "every request made several calls")
+        wait_for("a request that makes one call", lambda: calls() == 1)
 
     def test_other_failures_are_final(self):
         self.check({"400": (False, 1), "403": (False, 1), "404": (False, 1), "503": (False, 1), "500-400": (False, 2)})

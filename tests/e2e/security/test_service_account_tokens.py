@@ -2,14 +2,15 @@
 
 import base64
 import datetime
-import http.client
 import json
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import ISSUER, TOKEN_REVIEWS, ApiServer, client_tls
-from tests.e2e.harness import main, wait_for
-from tests.e2e.security.oidc_provider import ecdsa_pair, encode, openssl
+from tests.e2e.security.oidc_provider import ecdsa_pair, encode
+from tests.lib.api import CORE
+from tests.lib.api_server import ISSUER, TOKEN_REVIEWS, ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.pki import openssl
+from tests.lib.processes import main
 
 EARLIER_ISSUER = "https://earlier.example"
 ACCOUNT = "system:serviceaccount:default:ci"
@@ -38,12 +39,8 @@ class TokenTest(unittest.TestCase):
 
     def issue(self, **spec):
         """The token and the response's warning."""
-        connection = http.client.HTTPSConnection("127.0.0.1", self.api.port, context=client_tls(), timeout=60)
-        self.addCleanup(connection.close)
-        connection.request("POST", CORE + "/serviceaccounts/ci/token", json.dumps({"spec": spec}),
-                           {"Authorization": "Bearer admin", "Content-Type": "application/json"})
-        response = connection.getresponse()
-        return json.load(response)["status"]["token"], response.headers["Warning"]
+        response = self.api.client().response("POST", CORE + "/serviceaccounts/ci/token", {"spec": spec})
+        return response.json["status"]["token"], response.headers["Warning"]
 
     def lifetime(self, seconds, **spec):
         token, warning = self.issue(expirationSeconds=seconds, **spec)

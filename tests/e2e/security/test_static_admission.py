@@ -4,10 +4,11 @@ import json
 import os
 import unittest
 
-from tests.e2e.api_client import CORE
-from tests.lib.api_server import CONFIG, ApiServer
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import ReviewWebhooks
+from tests.lib.api import CORE
+from tests.lib.api_server import CONFIG, ApiServer
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 GROUP = "admissionregistration.k8s.io"
 MAPS, POLICIES = CORE + "/configmaps", f"/apis/{GROUP}/v1/validatingadmissionpolicies"
@@ -50,7 +51,7 @@ class StaticAdmission(unittest.TestCase):
         self.assertEqual([self.status("a"), self.status("b")], [422, 201])
         self.assertEqual([self.api.request("POST", POLICIES, policy("x", name))[0] for name in ("a", "b", NAME)], [422, 201, 422])
         self.write(policy("b"), BINDING)
-        wait_for("the reload", lambda: [self.status("a"), self.status("b")] == [201, 422], 90)
+        wait_for("the reload", lambda: [self.status("a"), self.status("b")] == [201, 422])
         self.write(BINDING)
         self.api.wait_for_log("does not exist in the manifest directory")
         self.assertEqual(self.status("b"), 422)

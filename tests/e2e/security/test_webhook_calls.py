@@ -1,16 +1,19 @@
 """How webhooks are called: URLs, connections and errors. The expected URLs are those of kube-apiserver 1.34."""
 
-import json
+import signal
 import tempfile
 import threading
-import urllib.error
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.e2e.harness import ClusterTest, deploy, main
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
 from tests.lib.https_server import HttpsServer
+from tests.lib.processes import free_ports, main
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
+SHORT_TIMEOUT = 1  # for a webhook that hangs
+STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a webhook's timeout
 
 
 class WebhookCalls(ClusterTest):
@@ -18,7 +21,7 @@ class WebhookCalls(ClusterTest):
     extra = ("--io-threads=1",)
 
     def setUp(self):
-        self.server = HttpsServer(tempfile.mkdtemp(dir=self.folder), deploy.free_ports(1)[0], keep_alive=True)
+        self.server = HttpsServer(tempfile.mkdtemp(dir=self.folder), free_ports(1)[0], keep_alive=True)
         self.addCleanup(self.server.close)
         self.addCleanup(self.request, "DELETE", CONFIGURATIONS)
         self.calls = []
@@ -37,15 +40,10 @@ class WebhookCalls(ClusterTest):
 
     def request(self, method, path, body=None):
         """The error message; empty on success."""
-        request = urllib.request.Request(self.cluster.api_url(0) + path, body and json.dumps(body).encode(),
-                                         {"Content-Type": "application/json"}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=60):
-                return ""
-        except urllib.error.HTTPError as error:
-            return json.load(error)["message"]
+        response = self.cluster.api().response(method, path, body)
+        return "" if 200 <= response.status < 300 else response.json["message"]
 
-    def configure(self, timeout=30, **client):
+    def configure(self, timeout=LONGEST_TIMEOUT, **client):
         self.request("DELETE", CONFIGURATIONS)
         self.assertEqual("", self.request("POST", CONFIGURATIONS, {"metadata": {"name": "hook"}, "webhooks": [{
             "name": "hook.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "timeoutSeconds": timeout,
@@ -84,7 +82,7 @@ class WebhookCalls(ClusterTest):
     def test_a_connection_is_not_reused_under_another_ca_bundle(self):
         self.configure()
         self.assertEqual(self.create(), "")
-        other = HttpsServer(tempfile.mkdtemp(dir=self.folder), deploy.free_ports(1)[0])
+        other = HttpsServer(tempfile.mkdtemp(dir=self.folder), free_ports(1)[0])
         self.addCleanup(other.close)
         self.configure(caBundle=other.bundle())
         self.assertIn("tls: ", self.create())
@@ -113,7 +111,7 @@ class WebhookCalls(ClusterTest):
 
     def test_a_timeout_names_the_url_and_the_deadline(self):
         self.server.pages["/slow"] = self.hang
-        self.configure(timeout=1, url=self.server.url + "/slow")
+        self.configure(timeout=SHORT_TIMEOUT, url=self.server.url + "/slow")
         self.assertIn(f'Post "{self.server.url}/slow?timeout=1s": context deadline exceeded', self.create())
 
     def test_the_member_stops_cleanly_with_idle_connections_and_calls_in_flight(self):
@@ -121,13 +119,13 @@ class WebhookCalls(ClusterTest):
         self.assertEqual([self.create(size) for size in (0, 100_000, 100_000)], [""] * 3)
         self.server.pages["/"] = self.hang
         member = self.cluster.members[0]
-        self.addCleanup(self.cluster.start)
+        self.addCleanup(self.cluster.restart, 0)
         with ThreadPoolExecutor() as pool:
             for size in (0, 0, 100_000):
                 pool.submit(self.create, size)
-            self.eventually("three calls in flight", lambda: len(self.calls) == 6)
-            member.stop(seconds=25)
-        self.assertIn(member.child.returncode, (0, -15), member.log_tail())
+            wait_for("three calls in flight", lambda: len(self.calls) == 6)
+            member.send(signal.SIGTERM)
+            self.assertIn(member.child.wait(STOP_SECONDS), (0, -signal.SIGTERM), member.log_tail())
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Webhooks that change objects and refuse them, as operators install them: asked with kubectl's own requests."""
+"""Webhooks that change objects and refuse them, as operators install them."""
 
 import base64
 import json
@@ -10,8 +10,17 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from tests.e2e.harness import ClusterTest, deploy, main
+from tests.lib.api import CORE
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.https_server import HttpsServer
+from tests.lib.metrics import scrape
+from tests.lib.processes import free_ports, main
+
+CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/{}webhookconfigurations"
+LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
+STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a webhook's timeout
+SHORT_TIMEOUT, LATE_SECONDS = 1, 9  # a slow webhook responds after its own timeout, but before the default of 10 s
 
 Answer = Callable[[dict], dict]
 
@@ -42,39 +51,49 @@ def patch(*operations: dict) -> Answer:
     return lambda _: {"allowed": True, "patchType": "JSONPatch", "patch": text}
 
 
+def service(name, **spec):
+    return {"metadata": {"name": name}, "spec": spec or {"ports": [{"port": 80}]}}
+
+
 class Webhooks(ClusterTest):
     members = 1
 
     def setUp(self) -> None:
-        self.hooks = Hooks(tempfile.mkdtemp(dir=self.folder), deploy.free_ports(1)[0])
+        self.hooks = Hooks(tempfile.mkdtemp(dir=self.folder), free_ports(1)[0])
         self.addCleanup(self.hooks.close)
-        self.addCleanup(self.cluster.kubectl, "delete", "mutatingwebhookconfigurations,validatingwebhookconfigurations",
-                        "--all")
+        self.api = self.cluster.api()
+        for kind in ("mutating", "validating"):
+            self.addCleanup(self.api.delete, CONFIGURATIONS.format(kind))
         self.hooks.answer("/allow", allow)
 
     def configure(self, kind: str, path: str, operations: list[str], answer: Answer, **more: object) -> None:
         self.hooks.answer(path, answer)
         name = path.strip("/")
-        hook = {"name": f"{name}.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "timeoutSeconds": 2,
+        hook = {"name": f"{name}.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+                "timeoutSeconds": LONGEST_TIMEOUT,
                 "clientConfig": {"url": self.hooks.url + path, "caBundle": self.hooks.bundle()},
                 "rules": [{"operations": operations, "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}],
                 **more}
-        self.cluster.kubectl("apply", "-f", "-", stdin=json.dumps(
-            {"apiVersion": "admissionregistration.k8s.io/v1", "kind": f"{kind}WebhookConfiguration",
-             "metadata": {"name": name}, "webhooks": [hook]}))
+        self.api.must("PATCH", f"{CONFIGURATIONS.format(kind.lower())}/{name}?fieldManager=tests",
+                      {"apiVersion": "admissionregistration.k8s.io/v1", "kind": f"{kind}WebhookConfiguration",
+                       "metadata": {"name": name}, "webhooks": [hook]}, {"Content-Type": "application/apply-patch+yaml"})
 
-    def create(self, name: str, *more: str, expect: str = "") -> dict:
+    def create(self, name: str, namespace: str = "default", query: str = "", expect: str = "") -> dict:
         """The object as it is stored; or the refusal has that in it."""
-        done = self.cluster.kubectl("create", "configmap", name, "--from-literal=a=b", "-o", "json", *more, check=False)
+        request = f"/api/v1/namespaces/{namespace}/configmaps{query}", {"metadata": {"name": name}, "data": {"a": "b"}}
         if expect:
-            self.assertNotEqual(done.returncode, 0)
-            self.assertIn(expect, done.stderr)
+            self.assertIn(expect, self.rejection("POST", *request))
             return {}
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return json.loads(done.stdout)
+        return self.api.create(*request)
+
+    def rejection(self, *request: object) -> str:
+        """The message of the failure; empty on success."""
+        response = self.api.response(*request)
+        return "" if 200 <= response.status < 300 else response.json["message"]
 
     def test_one_changes_and_the_next_sees_it(self) -> None:
-        self.configure("Mutating", "/first", ["CREATE"], patch({"op": "add", "path": "/metadata/labels", "value": {"by": "first"}}))
+        self.configure("Mutating", "/first", ["CREATE"],
+                       patch({"op": "add", "path": "/metadata/labels", "value": {"by": "first"}}))
         self.configure("Mutating", "/second", ["CREATE"],
                        lambda request: patch({"op": "add", "path": "/data/seen", "value": request["object"]["metadata"].get(
                            "labels", {}).get("by", "")})(request))
@@ -93,11 +112,11 @@ class Webhooks(ClusterTest):
             "allowed": request["operation"] == "CREATE", "status": {"message": "not today", "code": 403}})
         self.create("kept")
         denied = 'admission webhook "deny.example.com" denied the request: not today'
-        for command in (["label", "configmap", "kept", "a=b"], ["delete", "configmap", "kept"], ["delete", "configmaps", "--all"]):
-            done = self.cluster.kubectl(*command, check=False)
-            self.assertIn(denied, done.stderr, command)
-        kept = json.loads(self.cluster.kubectl("get", "configmap", "kept", "-o", "json").stdout)
-        self.assertNotIn("labels", kept["metadata"])
+        maps = CORE + "/configmaps"
+        for request in (("PATCH", maps + "/kept", {"metadata": {"labels": {"a": "b"}}}), ("DELETE", maps + "/kept"),
+                        ("DELETE", maps + "?fieldSelector=metadata.name=kept")):
+            self.assertIn(denied, self.rejection(*request), request)
+        self.assertNotIn("labels", self.api.get(maps + "/kept")["metadata"])
         self.assertEqual(self.hooks.asked[-1][1]["oldObject"]["data"], {"a": "b"})
 
     def test_what_a_patch_makes_is_read_like_anybodys_object(self) -> None:
@@ -111,57 +130,57 @@ class Webhooks(ClusterTest):
             "allowed": request["name"] != "busy", "status": {"message": "it is busy"}}, rules=[
                 {"operations": ["CREATE"], "apiGroups": ["*"], "apiVersions": ["*"], "resources": ["pods/eviction"]}])
         for name in ("busy", "idle"):
-            self.cluster.kubectl("run", name, "--image=nginx")
-            body = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name, "namespace": "default"}})
-            done = self.cluster.kubectl("create", "--raw", f"/api/v1/namespaces/default/pods/{name}/eviction", "-f", "-",
-                                        stdin=body, check=False)
-            self.assertEqual("it is busy" in done.stderr, name == "busy", done.stderr)
+            self.api.create(CORE + "/pods", {"metadata": {"name": name}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
+            message = self.rejection("POST", f"{CORE}/pods/{name}/eviction", {
+                "apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name, "namespace": "default"}})
+            self.assertRegex(message, "it is busy" if name == "busy" else "^$")
         self.assertEqual(self.hooks.asked[-1][1]["kind"], {"group": "policy", "version": "v1", "kind": "Eviction"})
 
     def test_failures_count_by_the_policy(self) -> None:
         def slow(_: dict) -> dict:
-            time.sleep(4)
+            time.sleep(LATE_SECONDS)
             return {"allowed": False}
-        for name, answer in (("slow", slow), ("away", lambda _: {"http": 302}), ("wrong", lambda _: {"uid": "other", "allowed": True})):
+        for name, answer, timeout in (("slow", slow, SHORT_TIMEOUT), ("away", lambda _: {"http": 302}, LONGEST_TIMEOUT),
+                                      ("wrong", lambda _: {"uid": "other", "allowed": True}, LONGEST_TIMEOUT)):
             with self.subTest(name):
-                self.configure("Validating", "/" + name, ["CREATE"], answer)
+                self.configure("Validating", "/" + name, ["CREATE"], answer, timeoutSeconds=timeout)
                 self.create(name, expect=f'failed calling webhook "{name}.example.com"')
-                self.configure("Validating", "/" + name, ["CREATE"], answer, failurePolicy="Ignore")
+                self.configure("Validating", "/" + name, ["CREATE"], answer, timeoutSeconds=timeout, failurePolicy="Ignore")
                 self.create(name)
-                self.cluster.kubectl("delete", "validatingwebhookconfiguration", name)
+                self.api.delete(f"{CONFIGURATIONS.format('validating')}/{name}")
 
     def test_selectors_and_conditions_say_what_is_asked(self) -> None:
-        self.cluster.kubectl("create", "namespace", "watched")
-        self.cluster.kubectl("label", "namespace", "watched", "hooks=on")
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "watched"}})
+        self.api.patch("/api/v1/namespaces/watched", {"metadata": {"labels": {"hooks": "on"}}})
         no = {"allowed": False}
         self.configure("Validating", "/some", ["CREATE"], lambda _: dict(no),
                        namespaceSelector={"matchLabels": {"hooks": "on"}},
                        matchConditions=[{"name": "marked", "expression": "object.metadata.name.startsWith('m')"}])
         self.create("m1")
-        self.create("x1", "-n", "watched")
-        self.create("m1", "-n", "watched", expect="denied the request without explanation")
-        done = self.cluster.kubectl("apply", "-f", "-", check=False, stdin=json.dumps(
-            {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
-             "metadata": {"name": "bad"}, "webhooks": [{
-                 "name": "bad.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
-                 "clientConfig": {"url": self.hooks.url}, "matchConditions": [{"name": "a", "expression": "authorizer.x"}]}]}))
-        self.assertIn("does not support field selection", done.stderr)
+        self.create("x1", "watched")
+        self.create("m1", "watched", expect="denied the request without explanation")
+        self.assertIn("does not support field selection", self.rejection("POST", CONFIGURATIONS.format("validating"), {
+            "metadata": {"name": "bad"}, "webhooks": [{
+                "name": "bad.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+                "clientConfig": {"url": self.hooks.url}, "matchConditions": [{"name": "a", "expression": "authorizer.x"}]}]}))
 
     def test_a_webhook_may_write_to_a_namespace_with_a_quota(self) -> None:
-        called = []
+        called, limited = [], "/api/v1/namespaces/limited"
 
         def write(request: dict) -> dict:
             called.append(request["name"])
-            self.cluster.kubectl("create", "secret", "generic", request["name"], "-n", "limited")
+            self.api.create(limited + "/secrets", {"metadata": {"name": request["name"]}})
             return {"allowed": True}
-        self.cluster.kubectl("create", "namespace", "limited")
-        self.cluster.kubectl("create", "quota", "q", "--hard=secrets=10,configmaps=2", "-n", "limited")
-        self.configure("Validating", "/write", ["CREATE"], write, timeoutSeconds=30)
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "limited"}})
+        self.api.create(limited + "/resourcequotas", {"metadata": {"name": "q"},
+                                                      "spec": {"hard": {"secrets": "10", "configmaps": "2"}}})
+        self.configure("Validating", "/write", ["CREATE"], write)
         with ThreadPoolExecutor() as pool:
-            done = list(pool.map(lambda name: self.cluster.kubectl("create", "configmap", name, "-n", "limited", check=False), "abcd"))
-        self.assertEqual(sorted("exceeded quota" in each.stderr for each in done), [False, False, True, True], done)
+            done = list(pool.map(lambda name: self.rejection("POST", limited + "/configmaps", {"metadata": {"name": name}}),
+                                 "abcd"))
+        self.assertEqual(sorted("exceeded quota" in each for each in done), [False, False, True, True], done)
         self.assertEqual(sorted(called), list("abcd"))
-        used = json.loads(self.cluster.kubectl("get", "quota", "q", "-n", "limited", "-o", "json").stdout)["status"]["used"]
+        used = self.api.get(limited + "/resourcequotas/q")["status"]["used"]
         self.assertEqual(used, {"configmaps": "2", "secrets": "4"})
 
     def test_a_member_stops_cleanly_while_writes_queue_behind_a_webhook(self) -> None:
@@ -169,34 +188,33 @@ class Webhooks(ClusterTest):
 
         def hang(_: dict) -> dict:
             entered.set()
-            stopped.wait(30)
+            stopped.wait(DEADLINE)
             return {"allowed": True}
-        kubectl, member = self.cluster.kubectl, self.cluster.members[0]
-        kubectl("create", "service", "clusterip", "there", "--tcp=80")
-        self.configure("Mutating", "/hang", ["CREATE"], hang, timeoutSeconds=30,
+        member, services = self.cluster.members[0], CORE + "/services"
+        self.addCleanup(self.cluster.restart, 0)
+        self.addCleanup(stopped.set)
+        self.api.create(services, service("there"))
+        self.configure("Mutating", "/hang", ["CREATE"], hang,
                        rules=[{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["services"]}])
         with ThreadPoolExecutor() as pool:
-            pool.submit(kubectl, "create", "service", "clusterip", "first", "--tcp=80", check=False)
-            self.assertTrue(entered.wait(30))
+            pool.submit(self.api.request, "POST", services, service("first"))
+            self.assertTrue(entered.wait(DEADLINE))
             # A JSON patch runs on a worker thread.
-            pool.submit(kubectl, "patch", "service", "there", "--type=json", "-p",
-                        '[{"op": "add", "path": "/metadata/labels", "value": {}}]', check=False)
-            time.sleep(1)
-            process = member.child
-            member.stop()
-            stopped.set()
-        self.cluster.start_member(0)
-        self.cluster.wait_healthy(0)
-        self.assertEqual(process.returncode, -signal.SIGTERM)
+            pool.submit(self.api.request, "PATCH", services + "/there", [{"op": "add", "path": "/metadata/labels", "value": {}}],
+                        {"Content-Type": "application/json-patch+json"})
+            wait_for("the patch to queue", lambda: scrape(self.api.url).total(
+                "apiserver_current_inflight_requests", request_kind="mutating") >= 2)
+            member.send(signal.SIGTERM)
+            self.assertEqual(member.child.wait(STOP_SECONDS), -signal.SIGTERM)
 
     def test_a_service_stands_for_its_address(self) -> None:
-        self.cluster.kubectl("create", "service", "externalname", "hooks", "--external-name=localhost", "-n", "default")
+        self.api.create(CORE + "/services", service("hooks", type="ExternalName", externalName="localhost"))
         self.configure("Mutating", "/service", ["CREATE"], patch({"op": "add", "path": "/data/c", "value": "d"}),
-                       clientConfig={"service": {"namespace": "default", "name": "hooks", "path": "/service", "port": self.hooks.port},
+                       clientConfig={"service": {"namespace": "default", "name": "hooks", "path": "/service",
+                                                 "port": self.hooks.port},
                                      "caBundle": self.hooks.bundle()})
         self.assertEqual(self.create("served")["data"], {"a": "b", "c": "d"})
-        done = self.cluster.kubectl("create", "configmap", "dry", "--from-literal=a=b", "--dry-run=server", "-o", "json")
-        self.assertEqual(json.loads(done.stdout)["data"], {"a": "b", "c": "d"})
+        self.assertEqual(self.create("dry", query="?dryRun=All")["data"], {"a": "b", "c": "d"})
         self.assertTrue(self.hooks.asked[-1][1]["dryRun"])
 
 

@@ -5,21 +5,25 @@ import http.client
 import os
 import socket
 import ssl
-import tempfile
 import time
 import unittest
 from pathlib import Path
 
+from tests.lib import http1
 from tests.lib.api_server import ApiServer
-from tests.e2e.harness import deploy, main, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.member import Member
+from tests.lib.pki import NEW_KEY, Authority, client_tls
+from tests.lib.processes import main, temporary_directory
+
+BRIEF_SECONDS = 6  # the tests wait for a certificate to expire
 
 
 def sign_briefly(middle, root):
     """Replaces the certificate of an intermediate CA with one that expires in a few seconds, at the returned time."""
     with open(root.path("ca.cnf"), "a", encoding="ascii") as config:
         config.write("policy = p\nrand_serial = yes\nnew_certs_dir = .\n[p]\ncommonName = supplied\n")
-    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=6)
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=BRIEF_SECONDS)
     root.openssl("ca", "-batch", "-notext", "-config", "ca.cnf", "-cert", "ca.pem", "-keyfile", "ca.key", "-in",
                  middle.path("ca.csr"), "-extfile", middle.path("ca.ext"), "-enddate", end.strftime("%y%m%d%H%M%SZ"),
                  "-out", middle.ca)
@@ -35,26 +39,22 @@ class OwnChain(unittest.TestCase):
         end = sign_briefly(middle, root)
         server.start("--client-ca-file=" + server.write("bundle", Path(middle.ca).read_text() + renewed))
         time.sleep(max(0, end + 1 - time.time()))
-        context = ssl.create_default_context(cafile=root.ca)
-        with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port), 20), server_hostname="127.0.0.1") as tls:
+        plain = self.enterContext(socket.create_connection(("127.0.0.1", server.port), DEADLINE))
+        with client_tls(ca=root.ca).wrap_socket(plain, server_hostname="127.0.0.1") as tls:
             self.assertTrue(tls.getpeercert())
 
 
 class WithdrawnCertificates(unittest.TestCase):
     def setUp(self):
-        self.directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.directory = temporary_directory(self.addCleanup)
         self.old, self.new = (Authority(f"{self.directory}/{age}", "kubernetes") for age in ("old", "new"))
         self.trust(self.old, self.new)
         certificate, key = self.new.sign("server", "server", "IP:127.0.0.1")
-        self.port, client, peer = deploy.free_ports(3)
-        member = deploy.Process("member", self.directory, [
-            deploy.BINARY, f"--data-dir={self.directory}/data", f"--listen-client-urls=http://127.0.0.1:{client}",
-            f"--advertise-client-urls=http://127.0.0.1:{client}", f"--listen-peer-urls=http://127.0.0.1:{peer}",
-            f"--api-listen-url=https://127.0.0.1:{self.port}", f"--api-tls-cert-file={certificate}",
-            f"--api-tls-private-key-file={key}", f"--api-client-ca-file={self.directory}/trusted"])
-        member.start()
+        member = Member(self.directory)
+        self.url = member.api_url = f"https://127.0.0.1:{member.api_port}"
         self.addCleanup(member.stop)
-        wait_for("the member", lambda: self.status(self.connect(self.new)) == 200)
+        member.start(f"--api-tls-cert-file={certificate}", f"--api-tls-private-key-file={key}",
+                     f"--api-client-ca-file={self.directory}/trusted")
 
     def trust(self, *authorities):
         Path(self.directory, "next").write_text("".join(Path(each.ca).read_text() for each in authorities))
@@ -63,37 +63,24 @@ class WithdrawnCertificates(unittest.TestCase):
     def connect(self, authority, intermediate=""):
         """The certificate has no authority key identifier, so only the signature tells which CA made it."""
         Path(authority.path("user.ext")).write_text("authorityKeyIdentifier = none\nextendedKeyUsage = clientAuth\n")
-        authority.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
-                          "/CN=u/O=system:masters", "-keyout", "user.key", "-out", "user.csr")
+        authority.openssl("req", *NEW_KEY, "-subj", "/CN=u/O=system:masters", "-keyout", "user.key", "-out", "user.csr")
         authority.openssl("x509", "-req", "-in", "user.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-extfile", "user.ext",
                           "-out", "user.pem")
         chain = Path(authority.path("user.pem"))
         chain.write_text(chain.read_text() + intermediate)
-        context = ssl.create_default_context(cafile=self.new.ca)
-        context.load_cert_chain(chain, authority.path("user.key"))
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=context, timeout=20)
-        self.addCleanup(connection.close)
-        return connection
+        return self.enterContext(http1.Connection(self.url, client_tls((chain, authority.path("user.key")), self.new.ca)))
 
     def sign_in(self, connection):
         """Returns a function for the status of a request with the web UI's session, and without a certificate."""
-        connection.request("POST", "/page/links")
-        link = connection.getresponse().read().decode().strip()
-        context = ssl.create_default_context(cafile=self.new.ca)
-        browser = http.client.HTTPSConnection("127.0.0.1", self.port, context=context, timeout=20)
-        self.addCleanup(browser.close)
-        browser.request("GET", link[link.index("/page/"):])
-        response = browser.getresponse()
-        response.read()
+        link = connection.request("POST", "/page/links").text.strip()
+        browser = self.enterContext(http1.Connection(self.url, client_tls(ca=self.new.ca)))
+        response = browser.request("GET", link[link.index("/page/"):])
         return lambda: self.status(browser, "/api/v1/pods", Cookie=response.headers["Set-Cookie"].split(";")[0])
 
     def status(self, connection, path="/api/v1/secrets", **headers):
         try:
-            connection.request("GET", path, headers=headers)
-            response = connection.getresponse()
-            response.read()
-            return response.status
-        except (OSError, http.client.HTTPException):
+            return connection.request("GET", path, headers=headers).status
+        except http1.ERRORS:
             return 0
 
     def test_a_removed_ca_ends_requests_and_watches(self):
@@ -101,8 +88,7 @@ class WithdrawnCertificates(unittest.TestCase):
         self.assertEqual((self.status(old), self.status(new)), (200, 200))
         old_session, new_session = self.sign_in(old), self.sign_in(new)
         self.assertEqual((old_session(), new_session()), (200, 200))
-        watch.request("GET", "/api/v1/secrets?watch=1")
-        events = watch.getresponse()
+        events = watch.open("GET", "/api/v1/secrets?watch=1")
         self.trust(self.new)
         wait_for("the open connection to be rejected", lambda: self.status(old) == 401)
         self.assertRaises((ConnectionError, http.client.IncompleteRead, ssl.SSLError), events.read)
