@@ -2,11 +2,14 @@
 
 import json
 import os
-import re
-import tempfile
 import unittest
 
-from tests.e2e.harness import Cluster, deploy, main, wait_for
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.cluster import EtcdCluster
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.processes import main, temporary_directory
 
 OFTEN = "--api-etcd-compaction-interval=100ms"
 WARNING = "history is not compacted"
@@ -14,19 +17,18 @@ WARNING = "history is not compacted"
 
 class Compaction(unittest.TestCase):
     def make(self, members, *flags):
-        self.cluster = Cluster(self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-")), members, extra=flags)
+        self.cluster = EtcdCluster(temporary_directory(self.addCleanup), members, extra=flags)
         self.addCleanup(self.cluster.stop)
         return self.cluster
 
     def use_api(self):
-        wait_for("the API", lambda: deploy.http_get(self.cluster.api_url(0) + "/api/v1/namespaces")[0] == 200)
+        self.cluster.api().wait_for("/api/v1/namespaces")
 
-    def put(self, key, value="v"):
-        return json.loads(self.cluster.etcdctl("put", key, value, "-w", "json").stdout)["header"]["revision"]
+    def put(self, key):
+        return int(self.cluster.gateway().put(key, "v")["header"]["revision"])
 
     def compacted(self, member=0):
-        metrics = deploy.http_get(self.cluster.client_url(member) + "/metrics", timeout=30)[1]
-        return float(re.search(r"^etcd_debugging_mvcc_compact_revision (\S+)", metrics, re.M)[1])
+        return self.cluster.metrics(member)["etcd_debugging_mvcc_compact_revision"]
 
     def test_an_existing_shared_store_warns_on_every_member_until_the_operator_decides(self):
         cluster = self.make(3)
@@ -40,7 +42,7 @@ class Compaction(unittest.TestCase):
         self.use_api()
         cluster.stop()
         cluster.start()
-        wait_for("the warnings", lambda: all(WARNING in member.log_tail(1000) for member in cluster.members))
+        wait_for("the warnings", lambda: all(WARNING in member.log() for member in cluster.members))
         cluster.members[1].stop()
         cluster.members[1].arguments.append(OFTEN)
         cluster.start()
@@ -60,11 +62,10 @@ class Compaction(unittest.TestCase):
                 member.start({**os.environ, "ETCD_AUTO_COMPACTION_RETENTION": "0"} if source == "environment" else None)
                 self.use_api()
                 # The Event outlives many compaction intervals.
-                cluster.kubectl("create", "--raw=/api/v1/namespaces/default/events", "-f", "-",
-                                stdin=json.dumps({"metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}}))
-                wait_for("the Event to expire", lambda: not cluster.etcdctl("get", "--prefix", "/registry/events/").stdout)
+                cluster.api().create(CORE + "/events", {"metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}})
+                wait_for("the Event to expire", lambda: cluster.gateway().get("/registry/events/default/e") is None)
                 self.assertLessEqual(self.compacted(), 0)
-                self.assertIn("overrides --api-etcd-compaction-interval", member.log_tail(1000))
+                self.assertIn("overrides --api-etcd-compaction-interval", member.log())
                 cluster.stop()
 
     def test_a_store_over_its_quota_is_compacted(self):
@@ -72,12 +73,14 @@ class Compaction(unittest.TestCase):
         cluster.start()
         self.use_api()
         revision = self.put("app")
-        wait_for("the quota", lambda: "space exceeded" in cluster.etcdctl("put", "app", "x" * 100_000, check=False).stderr)
-        wait_for("the alarm", lambda: "NOSPACE" in cluster.etcdctl("alarm", "list").stdout)
+        gateway, large = cluster.gateway(), {"key": encoded("app"), "value": encoded("x" * 100_000)}
+        wait_for("the quota", lambda: "space exceeded" in str(gateway.request("kv/put", large)))
+        wait_for("the alarm", lambda: "NOSPACE" in str(gateway.must("maintenance/alarm", {"action": "GET"})))
         cluster.stop()
         cluster.members[0].arguments.append(OFTEN)
         cluster.start_member(0)
-        wait_for("the member", lambda: deploy.http_get(cluster.client_url(0) + "/metrics")[0] == 200)
+        # With the alarm, it is not ready.
+        wait_for("the member", lambda: http1.get(cluster.client_url(0) + "/metrics").status == 200)
         wait_for("a compaction", lambda: self.compacted() > revision)
 
 

@@ -1,60 +1,42 @@
 """Combinations of the API's flags that must not leave it open."""
 
-import http.client
 import json
 import signal
-import ssl
-import tempfile
 import unittest
 from pathlib import Path
 
-from tests.e2e.harness import deploy, main, wait_for
-from tests.e2e.tls_cluster import Authority
+from tests.lib.api import CORE, Api
+from tests.lib.member import Member
+from tests.lib.pki import Authority, client_tls
+from tests.lib.processes import main, temporary_directory
 
 SECRETS = "/api/v1/secrets"
 
 
 class ApiFlags(unittest.TestCase):
     def setUp(self):
-        self.directory = self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        self.directory = temporary_directory(self.addCleanup)
         self.users = Authority(self.directory, "users")
         self.certificate, self.key = self.users.sign("serving", "serving", "IP:127.0.0.1")
-        self.client_port, self.peer_port, self.port = deploy.free_ports(3)
+        self.member = Member(self.directory)
+        self.addCleanup(self.member.stop, signal.SIGKILL)
+        self.port = self.member.api_port
+        self.anonymous = Api(f"https://127.0.0.1:{self.port}")
+        self.ann = Api(self.anonymous.url, client_tls(self.users.sign("ann", "ann")))
 
     def start(self, *flags):
-        url = f"http://127.0.0.1:{self.client_port}"
-        member = deploy.Process("pintle", self.directory, [
-            deploy.BINARY, f"--data-dir={self.directory}/data", f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
-            f"--listen-peer-urls=http://127.0.0.1:{self.peer_port}", *flags])
-        self.addCleanup(member.stop, signal.SIGKILL)
-        member.start()
-        wait_for("the API", lambda: self.status(self.users.sign("ann", "ann")) == 200, 60)
+        self.member.start(*flags)
+        self.ann.wait_for(SECRETS)
 
     def serving_flags(self):
         return ["--bind-address=127.0.0.1", f"--secure-port={self.port}", f"--client-ca-file={self.users.ca}",
                 f"--tls-cert-file={self.certificate}", f"--tls-private-key-file={self.key}"]
 
-    def request(self, certificate, method, path, body=None):
-        context = ssl._create_unverified_context()
-        if certificate:
-            context.load_cert_chain(*certificate)
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=context)
-        self.addCleanup(connection.close)
-        connection.request(method, path, body, {"Content-Type": "application/json"})
-        return connection.getresponse()
-
-    def status(self, certificate=None):
-        """None: there is no connection."""
-        try:
-            return self.request(certificate, "GET", SECRETS).status
-        except OSError:
-            return None
-
     def test_always_allow_from_kube_apiserver_admits_no_anonymous_request(self):
         flags = Path(self.directory, "flags")
         flags.write_text(" ".join(self.serving_flags()))
         self.start(f"--api-flags-from={flags}")
-        self.assertEqual(self.status(), 401)
+        self.assertEqual(self.anonymous.status(SECRETS), 401)
 
     def test_a_file_names_another_in_a_mount_and_the_first_entry_of_a_plugin_counts(self):
         def write(name, content):
@@ -71,13 +53,12 @@ class ApiFlags(unittest.TestCase):
                 "kube-apiserver", *self.serving_flags(), "--admission-control-config-file=/inside/admission"]}]}})
         self.start(f"--api-flags-from={self.directory}/manifest")
         pod = {"metadata": {"name": "p"}, "spec": {"hostPID": True, "containers": [{"name": "c", "image": "i"}]}}
-        self.assertIn('violates PodSecurity \\"baseline', self.request(
-            self.users.sign("ann", "ann"), "POST", "/api/v1/namespaces/default/pods", json.dumps(pod)).read().decode())
+        self.assertIn('violates PodSecurity "baseline', self.ann.request("POST", CORE + "/pods", pod)[1]["message"])
 
     def test_a_tls_version_keeps_the_client_certificates_of_etcds_flags(self):
         self.start(f"--api-listen-url=https://127.0.0.1:{self.port}", f"--cert-file={self.certificate}", f"--key-file={self.key}",
                    f"--trusted-ca-file={self.users.ca}", "--client-cert-auth", "--api-tls-min-version=VersionTLS13")
-        self.assertIsNone(self.status())
+        self.assertEqual(self.anonymous.status(SECRETS), 0)
 
 
 if __name__ == "__main__":

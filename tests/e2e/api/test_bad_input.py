@@ -1,34 +1,26 @@
 """What a tired operator and a hostile client do: one-line errors, right codes, nothing damaged, the server goes on."""
 
-import http.client
 import json
 import os
 import shutil
 import socket
-import struct
-import subprocess
-import tempfile
 import unittest
 
-from tests.e2e.harness import ClusterTest, deploy, main
-
-BINARY = deploy.BINARY
+from tests.lib import http2
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.member import Member
+from tests.lib.processes import free_ports, main, pintle, run, temporary_directory
 
 
 class RefusesToStart(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder)
-        self.data = os.path.join(self.folder, "data")
+        self.folder = temporary_directory(self.addCleanup)
+        self.member = Member(self.folder)
+        self.data = self.member.data_dir
 
     def run_member(self, *arguments, environment=None):
-        peer, client = deploy.free_ports(2)
-        base = [f"--data-dir={self.data}", f"--listen-peer-urls=http://127.0.0.1:{peer}",
-                f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
-                f"--initial-cluster=default=http://127.0.0.1:{peer}",
-                f"--listen-client-urls=http://127.0.0.1:{client}", f"--advertise-client-urls=http://127.0.0.1:{client}"]
-        return subprocess.run([BINARY, *base, *arguments], capture_output=True, text=True, timeout=30, check=False,
-                              env={**os.environ, **(environment or {})})
+        return run(*self.member.command(*arguments), env={**os.environ, **(environment or {})}, check=False)
 
     def refused(self, done, words, level="fatal"):
         self.assertNotEqual(done.returncode, 0, done.stderr)
@@ -61,7 +53,7 @@ class RefusesToStart(unittest.TestCase):
         self.assertFalse(os.path.exists(self.data), "a refused start left a data-dir behind")
 
     def test_controllers_verb_wants_right_flags(self):
-        done = subprocess.run([BINARY, "controllers", "--sever=x"], capture_output=True, text=True, timeout=30, check=False)
+        done = pintle("controllers", "--sever=x", check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertTrue(done.stderr.strip())
 
@@ -95,22 +87,18 @@ class RunningServer(ClusterTest):
         self.assertEqual(self.cluster.etcdctl("put", "alive", "yes").stdout, "OK\n", "the server does not go on")
         self.assertIsNotNone(self.cluster.members[0].pid())
 
-    def run_second(self, arguments):
-        return subprocess.run(arguments, capture_output=True, text=True, timeout=30, check=False)
-
     def test_second_process_on_the_same_data_dir(self):
-        peer, client, api = deploy.free_ports(3)
+        client, api = free_ports(2)
         arguments = [a.replace(str(self.cluster.layout["client"][0]), str(client))
                      .replace(str(self.cluster.layout["api"][0]), str(api)) for a in self.cluster.member_arguments(0)]
-        done = self.run_second(arguments)
+        done = run(*arguments, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("another process", done.stderr.strip().splitlines()[-1])
 
     def test_port_in_use(self):
-        folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, folder)
+        folder = temporary_directory(self.addCleanup)
         arguments = [a.replace(self.cluster.data_dir(0), folder + "/d") for a in self.cluster.member_arguments(0)]
-        done = self.run_second(arguments)
+        done = run(*arguments, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("address already in use", done.stderr.strip().splitlines()[-1])
 
@@ -118,16 +106,10 @@ class RunningServer(ClusterTest):
         """One unary call by curl over h2c; (grpc-status, grpc-message) as the server put them.
 
         Without a message for methods that answer without reading it: curl forgets an answer that comes while it sends."""
-        with tempfile.NamedTemporaryFile() as f:
-            body = ["-X", "POST"]
-            if message is not None:
-                f.write(struct.pack(">BI", 0, len(message)) + message)
-                f.flush()
-                body = ["--data-binary", "@" + f.name]
-            done = subprocess.run(
-                ["curl", "-sS", "-i", "--http2-prior-knowledge", "-H", "content-type: application/grpc", "-H",
-                 "te: trailers", *body, "-o", "-", "--max-time", "10", f"http://127.0.0.1:{self.port()}{path}"],
-                capture_output=True, timeout=30, check=False)
+        body = ["-X", "POST"] if message is None else ["--data-binary", "@-"]
+        done = run("curl", "-sS", "-i", "--http2-prior-knowledge", "-H", "content-type: application/grpc", "-H", "te: trailers",
+                   *body, "-o", "-", self.cluster.client_url(0) + path, stdin=http2.message(message or b""), text=False,
+                   check=False)
         text = done.stdout.decode(errors="replace").lower()
         headers = dict(line.split(": ", 1) for line in text.splitlines() if ": " in line)
         return headers.get("grpc-status", "").strip(), headers.get("grpc-message", "").strip()
@@ -151,16 +133,8 @@ class RunningServer(ClusterTest):
     def test_noise_on_the_port(self):
         for noise in (b"\0" * 100, b"GET", b"PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n", b"\x16\x03\x01" + os.urandom(200),
                       b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + os.urandom(500)):
-            with socket.create_connection(("127.0.0.1", self.port()), timeout=5) as s:
+            with socket.create_connection(("127.0.0.1", self.port()), timeout=DEADLINE) as s:
                 s.sendall(noise)
-
-    def api(self, method, path, body=None, headers=None):
-        connection = http.client.HTTPConnection("127.0.0.1", self.cluster.layout["api"][0], timeout=10)
-        connection.request(method, path, body=body, headers={"Content-Type": "application/json", **(headers or {})})
-        answer = connection.getresponse()
-        text = answer.read()
-        connection.close()
-        return answer.status, json.loads(text) if text.startswith(b"{") else text
 
     def test_bad_json_and_bad_requests(self):
         path = "/api/v1/namespaces/default/configmaps"
@@ -171,7 +145,7 @@ class RunningServer(ClusterTest):
                  ("GET", path + "?labelSelector=a%20%20b", None, 400), ("GET", path + "?limit=x", None, 400),
                  ("GET", path + "?continue=garbage", None, 400), ("POST", path, "x" * (4 << 20), 413)]
         for method, where, body, code in cases:
-            status, answer = self.api(method, where, body)
+            status, answer = self.cluster.api().request(method, where, body)
             self.assertEqual(status, code, f"{method} {where} {(body or '')[:40]}: {answer}")
             if isinstance(answer, dict):
                 self.assertEqual(answer["kind"], "Status")
@@ -179,8 +153,8 @@ class RunningServer(ClusterTest):
 
     def test_unsupported_media_types(self):
         path = "/api/v1/namespaces/default/configmaps"
-        self.assertEqual(self.api("POST", path, "x", {"Content-Type": "text/plain"})[0], 415)
-        self.assertEqual(self.api("GET", path, None, {"Accept": "text/csv"})[0], 406)
+        self.assertEqual(self.cluster.api().request("POST", path, "x", {"Content-Type": "text/plain"})[0], 415)
+        self.assertEqual(self.cluster.api().request("GET", path, None, {"Accept": "text/csv"})[0], 406)
 
 
 if __name__ == "__main__":

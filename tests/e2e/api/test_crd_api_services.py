@@ -2,9 +2,10 @@
 
 import unittest
 
-from tests.e2e.api_client import CRDS, box_crd
+from tests.lib.api import CRDS, box_crd
 from tests.lib.api_server import ApiServer
-from tests.e2e.harness import main, wait_for
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 API_SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 AUTOMANAGED = {"kube-aggregator.kubernetes.io/automanaged": "true"}

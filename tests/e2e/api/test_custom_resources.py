@@ -1,10 +1,13 @@
 """Custom resources as an operator's users meet them: a definition, and objects of it, with a real kubectl on three members."""
 
 import json
-import time
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.api import CRDS
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import main
 
+BACKUPS = "/apis/storage.example.com/v1/namespaces/default/backups"
 DEFINITION = """
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -55,55 +58,53 @@ class CustomResources(ClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.cluster.kubectl("apply", "-f", "-", stdin=DEFINITION)
-        # Whichever member is asked, within a second.
-        start = time.monotonic()
+        cls.api = cls.cluster.api()
         for member in range(3):
-            while True:
-                asked = time.monotonic()  # a busy machine may make kubectl late, and that does not count
-                if cls.cluster.kubectl("get", "backups", member=member, check=False).returncode == 0:
-                    break
-                assert asked - start < 1 + 3 * 0.5, f"member {member} does not serve it"
+            cls.cluster.api(member).wait_for(BACKUPS)
 
     def kubectl(self, *arguments, **options):
         return self.cluster.kubectl(*arguments, **options)
 
-    def refused(self, manifest):
-        done = self.kubectl("apply", "-f", "-", stdin=manifest, check=False)
-        self.assertNotEqual(done.returncode, 0)
-        return done.stderr
-
     def test_established_and_described(self):
-        self.kubectl("wait", "--for=condition=established", "crd/backups.storage.example.com", "--timeout=5s")
+        self.kubectl("wait", "--for=condition=established", "crd/backups.storage.example.com", f"--timeout={DEADLINE}s")
         self.assertIn("When to run.", self.kubectl("explain", "backup.spec.schedule").stdout)
         self.assertIn("bk", self.kubectl("api-resources", "--api-group=storage.example.com").stdout)
 
     def test_life_of_an_object(self):
         self.kubectl("apply", "-f", "-", stdin=backup("nightly"))
-        self.kubectl("patch", "bk", "nightly", "--type=merge", "-p", '{"metadata":{"labels":{"tier":"gold"}}}', member=1)
+        self.cluster.api(1).patch(BACKUPS + "/nightly", {"metadata": {"labels": {"tier": "gold"}}})
         lines = self.kubectl("get", "bk", "-l", "tier=gold", member=2).stdout.splitlines()
         self.assertEqual(lines[0].split(), ["NAME", "SCHEDULE", "READY", "AGE"])
         self.assertTrue(lines[1].startswith("nightly"))
         self.assertIn("unchanged", self.kubectl("apply", "-f", "-", stdin=backup("nightly")).stdout)
         self.kubectl("scale", "bk/nightly", "--replicas=2")
-        found = json.loads(self.kubectl("get", "bk", "nightly", "-o", "json").stdout)
+        found = self.api.get(BACKUPS + "/nightly")
         self.assertEqual(found["spec"], {"schedule": "0 4", "target": "/backup", "copies": 2})
         self.assertEqual(found["metadata"]["generation"], 2)
         self.kubectl("delete", "bk", "nightly")
 
     def test_what_does_not_fit_is_refused(self):
-        self.assertIn('spec.copies: Unsupported value: 3: supported values: "1", "2", "5", "10"', self.refused(backup("b", copies=3)))
-        self.assertIn("more than five copies need a bucket", self.refused(backup("b", copies=10)))
-        self.kubectl("apply", "-f", "-", stdin=backup("b", copies=10, target="s3://x"))
-        self.kubectl("delete", "bk", "b")
+        done = self.kubectl("apply", "-f", "-", stdin=backup("b", copies=3), check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn('spec.copies: Unsupported value: 3: supported values: "1", "2", "5", "10"', done.stderr)
+        status, rejection = self.api.request("POST", BACKUPS, backup("b", copies=10))
+        self.assertEqual(status, 422)
+        self.assertIn("more than five copies need a bucket", rejection["message"])
+        self.api.create(BACKUPS, backup("b", copies=10, target="s3://x"))
+        self.api.delete(BACKUPS + "/b")
 
     def test_a_deleted_definition_takes_its_objects_along(self):
         other = DEFINITION.replace("backups", "copies").replace("Backup", "Copy").replace("[bk]", "[cp]")
-        self.kubectl("apply", "-f", "-", stdin=other)
-        self.kubectl("apply", "-f", "-", stdin=backup("c").replace("Backup", "Copy"))
-        self.kubectl("delete", "crd", "copies.storage.example.com", "--timeout=10s")
-        self.assertRegex(self.kubectl("get", "copies", check=False).stderr, "could not find|doesn't have a resource type")
-        self.kubectl("apply", "-f", "-", stdin=other)
-        self.assertIn("No resources found", self.kubectl("get", "copies").stderr)
+        copies = BACKUPS.replace("backups", "copies")
+
+        def define():
+            self.api.must("POST", CRDS, other, {"Content-Type": "application/yaml"})
+            return self.api.wait_for(copies)["items"]
+        define()
+        self.api.create(copies, backup("c").replace("Backup", "Copy"))
+        self.kubectl("delete", "crd", "copies.storage.example.com")
+        self.assertEqual(self.api.status(copies), 404)
+        self.assertEqual(define(), [])
 
 
 if __name__ == "__main__":

@@ -1,22 +1,24 @@
 """bench/fleet at a small size: every kind of request succeeds, and no watch misses an event, also across a failover."""
 
 import os
-import subprocess
 import unittest
 
-from tests.e2e.harness import ROOT, deploy, main
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import BUILD, ROOT, main, run
+
+# The run is many steps, and includes an election timeout of 10 s.
+RUN_SECONDS = 2 * DEADLINE
 
 
 class Fleet(unittest.TestCase):
     def test_small_fleet(self) -> None:
-        done = subprocess.run(
-            [os.path.join(ROOT, "bench", "fleet"), "--nodes=9", "--seconds=1", "--pod-changes=20", "--burst-seconds=0.05",
-             "--failover-seconds=1", "--compaction-interval=0", "--timeout=200",
-             # No election under CPU load: a write that it interrupts would count as an error.
-             "--member-flag=--election-timeout=10000"],
-            env={**os.environ, "PINTLE_FLEET": os.path.join(os.path.dirname(deploy.BINARY), "pintle-fleet")},
-            capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = run(
+            os.path.join(ROOT, "bench", "fleet"), "--nodes=9", "--seconds=1", "--pod-changes=20", "--burst-seconds=0.05",
+            "--failover-seconds=1", "--compaction-interval=0", f"--timeout={RUN_SECONDS}",
+            # No election under CPU load: a write that it interrupts would count as an error.
+            "--member-flag=--election-timeout=10000",
+            env={**os.environ, "PINTLE_FLEET": os.path.join(BUILD, "pintle-fleet")},
+            timeout=None)  # killed from here, it would leave its members running
         steady, failover = done.stdout.split("After SIGKILL")
         self.assertIn("| pod delete | 4 | 0 |", steady)
         self.assertIn("| list of one node's pods | 20 | 0 |", steady)

@@ -3,28 +3,21 @@
 import json
 import os
 import shutil
-import subprocess
-import tempfile
+from pathlib import Path
 
-from tests.e2e.harness import ROOT, ClusterTest, main
+from tests.e2e.api.my_app import EXAMPLE, MY_APP, MyAppTest
+from tests.lib.api import CORE
+from tests.lib.deadline import DEADLINE
+from tests.lib.etcd import encoded
+from tests.lib.processes import KUBECTL, main, run
 
-EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
 
-
-class KubectlTest(ClusterTest):
+class KubectlTest(MyAppTest):
     members = 1
-    controllers = True
 
-    def kubectl(self, *arguments, **keywords):
-        return self.cluster.kubectl(*arguments, **keywords).stdout
-
-    def setUp(self):
-        self.kubectl("apply", "-f", EXAMPLE)
-        self.kubectl("rollout", "status", "deployment/my-app", "--timeout=60s")
-
-    def tearDown(self):
-        self.kubectl("delete", "deployment", "my-app", "--ignore-not-found")
-        self.eventually("the pods to be gone", lambda: not self.cluster.pods(), 60)
+    def wait_for_event(self, subject, reason):
+        selector = f"involvedObject.uid={subject['metadata']['uid']},reason={reason}"
+        self.api.wait_for(f"{CORE}/events?fieldSelector={selector}", lambda found: found["items"])
 
     def test_get_in_every_output(self):
         self.assertIn("my-app", self.kubectl("get", "deploy"))
@@ -37,11 +30,13 @@ class KubectlTest(ClusterTest):
         self.assertEqual(self.kubectl("get", "pods", "--field-selector=status.phase=Failed", "-o", "name"), "")
 
     def test_describe(self):
+        self.wait_for_event(self.api.get(MY_APP), "ScalingReplicaSet")
         text = self.kubectl("describe", "deployment", "my-app")
         self.assertIn("ScalingReplicaSet", text)
         self.assertIn("RollingUpdate", text)
-        pod = self.kubectl("get", "pods", "-o", "name").split()[0]
-        self.assertIn("Scheduled", self.kubectl("describe", pod))
+        pod = self.cluster.pods()[0]
+        self.wait_for_event(pod, "Scheduled")
+        self.assertIn("Scheduled", self.kubectl("describe", "pod", pod["metadata"]["name"]))
         self.assertIn("simulated", self.kubectl("describe", "nodes").lower())
 
     def test_label_annotate_and_edit(self):
@@ -50,23 +45,16 @@ class KubectlTest(ClusterTest):
         self.kubectl("label", "deployment", "my-app", "tier-")
         self.kubectl("annotate", "deployment", "my-app", "note=hello")
         self.assertEqual(self.kubectl("get", "deploy", "my-app", "-o", "jsonpath={.metadata.annotations.note}"), "hello")
-        folder = tempfile.mkdtemp()
-        self.addCleanup(shutil.rmtree, folder)
-        editor = os.path.join(folder, "editor")
-        with open(editor, "w", encoding="utf-8") as f:
-            f.write("#!/bin/sh\nsed -i 's/note: hello/note: edited/' \"$1\"\n")
-        os.chmod(editor, 0o755)
-        done = subprocess.run([self.cluster_kubectl(), "edit", "deployment", "my-app"], capture_output=True, text=True,
-                              env={**self.cluster.environment(), "KUBE_EDITOR": editor}, timeout=60, check=False)
+        editor = Path(self.folder, "editor")
+        editor.write_text("#!/bin/sh\nsed -i 's/note: hello/note: edited/' \"$1\"\n")
+        editor.chmod(0o755)
+        done = run(KUBECTL, "edit", "deployment", "my-app", env={**self.cluster.environment(), "KUBE_EDITOR": str(editor)})
         self.assertIn("edited", done.stdout, done.stderr)
-        self.assertEqual(self.kubectl("get", "deploy", "my-app", "-o", "jsonpath={.metadata.annotations.note}"), "edited")
-
-    def cluster_kubectl(self):
-        from tests.e2e.harness import deploy
-        return deploy.KUBECTL
+        self.assertEqual(self.api.get(MY_APP)["metadata"]["annotations"]["note"], "edited")
 
     def test_wait_explain_and_resources(self):
-        self.assertIn("condition met", self.kubectl("wait", "--for=condition=Available", "deployment/my-app", "--timeout=30s"))
+        self.assertIn("condition met",
+                      self.kubectl("wait", "--for=condition=Available", "deployment/my-app", f"--timeout={DEADLINE}s"))
         self.assertIn("replicas", self.kubectl("explain", "deployment.spec"))
         self.assertIn("maxSurge", self.kubectl("explain", "deployment.spec.strategy.rollingUpdate"))
         resources = self.kubectl("api-resources")
@@ -92,44 +80,42 @@ class KubectlTest(ClusterTest):
         self.kubectl("create", "namespace", "lab")
         self.kubectl("create", "configmap", "c", "-n", "lab", "--from-literal=a=1")
         self.kubectl("create", "secret", "generic", "s", "-n", "lab", "--from-literal=p=w")
-        self.assertEqual(self.kubectl("get", "secret", "s", "-n", "lab", "-o", "jsonpath={.data.p}"), "dw==")
+        self.assertEqual(self.api.get("/api/v1/namespaces/lab/secrets/s")["data"], {"p": "dw=="})
         self.assertIn("AlreadyExists", self.cluster.kubectl("create", "configmap", "c", "-n", "lab", check=False).stderr)
         self.assertIn("NotFound", self.cluster.kubectl("get", "configmap", "none", "-n", "lab", check=False).stderr)
         self.kubectl("patch", "configmap", "c", "-n", "lab", "--type=merge", "-p", '{"data":{"b":"2"}}')
         self.kubectl("patch", "configmap", "c", "-n", "lab", "--type=json",
                      "-p", '[{"op":"replace","path":"/data/a","value":"3"}]')
-        self.assertEqual(json.loads(self.kubectl("get", "configmap", "c", "-n", "lab", "-o", "json"))["data"],
-                         {"a": "3", "b": "2"})
-        self.kubectl("delete", "namespace", "lab", "--timeout=60s", timeout=90)
+        self.assertEqual(self.api.get("/api/v1/namespaces/lab/configmaps/c")["data"], {"a": "3", "b": "2"})
+        self.kubectl("delete", "namespace", "lab")
 
     def test_stale_update_conflicts(self):
-        self.kubectl("create", "configmap", "cas", "--from-literal=a=1")
-        self.addCleanup(self.kubectl, "delete", "configmap", "cas")
-        old = self.kubectl("get", "configmap", "cas", "-o", "json")
+        old = self.api.create(CORE + "/configmaps", {"metadata": {"name": "cas"}, "data": {"a": "1"}})
+        self.addCleanup(self.api.delete, CORE + "/configmaps/cas")
         self.kubectl("patch", "configmap", "cas", "-p", '{"data":{"a":"2"}}')
-        done = self.cluster.kubectl("replace", "-f", "-", stdin=old.replace('"1"', '"9"'), check=False)
+        done = self.cluster.kubectl("replace", "-f", "-", stdin=json.dumps({**old, "data": {"a": "9"}}), check=False)
         self.assertIn("Conflict", done.stderr)
 
     def test_events_have_a_lease(self):
+        self.wait_for_event(self.api.get(MY_APP), "ScalingReplicaSet")
         self.assertTrue(self.kubectl("get", "events", "-o", "name"))
-        self.assertIn("found", self.cluster.etcdctl("lease", "list").stdout)
+        stored = self.cluster.gateway().must("kv/range", {
+            "key": encoded("/registry/events/"), "range_end": encoded("/registry/events0")})["kvs"]
+        self.assertEqual([each for each in stored if "lease" not in each], [])
 
     def test_newer_kubectl_if_there_is_one(self):
         newer = shutil.which("kubectl")
-        if newer is None or os.path.realpath(newer) == os.path.realpath(self.cluster_kubectl()):
+        if newer is None or os.path.realpath(newer) == os.path.realpath(KUBECTL):
             self.skipTest("no other kubectl on this machine")
 
-        def run(*arguments, stdin=None):
-            done = subprocess.run([newer, *arguments], env=self.cluster.environment(), capture_output=True, text=True,
-                                  input=stdin, timeout=60, check=False)
-            self.assertEqual(done.returncode, 0, f"{arguments}: {done.stderr}")
-            return done.stdout
-        run("apply", "-f", EXAMPLE)
-        self.assertIn("my-app", run("get", "pods", "-o", "wide"))
-        run("scale", "deployment", "my-app", "--replicas=2")
-        self.assertIn("successfully rolled out", run("rollout", "status", "deployment/my-app", "--timeout=60s"))
-        self.assertIn("RollingUpdate", run("describe", "deployment", "my-app"))
-        self.assertIn("replicas", run("explain", "deployment.spec"))
+        def kubectl(*arguments):
+            return run(newer, *arguments, env=self.cluster.environment()).stdout
+        kubectl("apply", "-f", EXAMPLE)
+        self.assertIn("my-app", kubectl("get", "pods", "-o", "wide"))
+        kubectl("scale", "deployment", "my-app", "--replicas=2")
+        self.assertIn("successfully rolled out", kubectl("rollout", "status", "deployment/my-app"))
+        self.assertIn("RollingUpdate", kubectl("describe", "deployment", "my-app"))
+        self.assertIn("replicas", kubectl("explain", "deployment.spec"))
 
 
 if __name__ == "__main__":

@@ -2,10 +2,10 @@
 away again."""
 
 import json
-import urllib.error
-import urllib.request
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.api import CORE
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main
 
 APP = """
 apiVersion: v1
@@ -180,22 +180,12 @@ class KubectlFilesTest(ClusterTest):
     members = 1
     controllers = True
 
-    def kubectl(self, *arguments, **keywords):
-        return self.cluster.kubectl(*arguments, **keywords)
-
-    def ask(self, method, path, body=None, **headers):
-        request = urllib.request.Request(self.cluster.api_url(0) + path, method=method, data=body and body.encode(),
-                                         headers={k.replace("_", "-"): v for k, v in headers.items()})
-        try:
-            with urllib.request.urlopen(request, timeout=30) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code, error.read().decode()
+    def setUp(self):
+        self.api, self.kubectl = self.cluster.api(), self.cluster.kubectl
 
     def test_a_file_that_begins_with_its_namespace(self):
         self.kubectl("apply", "-f", "-", stdin=APP)
-        self.assertIn("db", self.kubectl("get", "statefulset", "-n", "shop").stdout)
+        self.assertEqual(self.api.status("/apis/apps/v1/namespaces/shop/statefulsets/db"), 200)
         self.kubectl("apply", "-f", "-", stdin=APP.replace("replicas: 1", "replicas: 2"))
         done = self.kubectl("delete", "-f", "-", stdin=APP, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
@@ -208,8 +198,12 @@ class KubectlFilesTest(ClusterTest):
         # kubectl says the same only once: four kinds of roles have one sentence, two of ingresses another.
         # Disruption budgets, priority classes, limit ranges and quotas are acted on.
         self.assertEqual(made.stderr.count("Warning: Pintle stores "), kinds - 8, made.stderr)
-        self.eventually("the simulated nodes to bind the claim", lambda: self.kubectl(
-            "get", "pvc/kept", "pv/kept", "-o", "jsonpath={.items[*].status.phase}").stdout == "Bound Bound")
+        # The controllers must be done before the objects are compared.
+        for path in (CORE + "/persistentvolumeclaims/kept", "/api/v1/persistentvolumes/kept"):
+            self.api.wait_for(path, lambda found: found["status"]["phase"] == "Bound")
+        self.api.wait_for(CORE + "/resourcequotas/kept", lambda found: found["status"].get("used"))
+        self.api.wait_for("/apis/policy/v1/namespaces/default/poddisruptionbudgets/kept",
+                          lambda found: found["status"].get("observedGeneration"))
         back = json.loads(self.kubectl("get", "-f", "-", "-o", "json", stdin=KEPT).stdout)["items"]
         self.assertEqual([item["kind"] for item in back],
                          [line[6:] for line in KEPT.splitlines() if line.startswith("kind: ")])
@@ -217,11 +211,11 @@ class KubectlFilesTest(ClusterTest):
         self.assertEqual(self.kubectl("apply", "-f", "-", stdin=KEPT).stderr, "")
         self.assertEqual(json.loads(self.kubectl("get", "-f", "-", "-o", "json", stdin=KEPT).stdout)["items"], back)
         # By the short names, in the columns that people know.
-        for names, words in (("netpol", "POD-SELECTOR app=db"), ("pvc", "STATUS Bound kept"), ("pv", "RWO Retain"),
-                             ("ing", "<none> example.com 80"), ("cj", "*/5 * * * *"), ("hpa", "<unknown>/80%"),
-                             ("pdb", "ALLOWED DISRUPTIONS N/A"), ("sc", "Delete Immediate false"), ("quota", "REQUEST"),
-                             ("rc", "DESIRED 2"), ("limits", "CREATED AT"), ("rolebindings", "Role/kept")):
-            table = self.kubectl("get", names).stdout
+        shown = {"netpol": "POD-SELECTOR app=db", "pvc": "STATUS Bound kept", "pv": "RWO Retain", "ing": "<none> example.com 80",
+                 "cj": "*/5 * * * *", "hpa": "<unknown>/80%", "pdb": "ALLOWED DISRUPTIONS N/A", "sc": "Delete Immediate false",
+                 "quota": "REQUEST", "rc": "DESIRED 2", "limits": "CREATED AT", "rolebindings": "Role/kept"}
+        tables = self.kubectl("get", ",".join(shown)).stdout.split("\n\n")
+        for words, table in zip(shown.values(), tables, strict=True):
             for word in words.split():
                 self.assertIn(word, table)
         self.assertIn("job.batch/kept", self.kubectl("get", "all").stdout)
@@ -230,41 +224,35 @@ class KubectlFilesTest(ClusterTest):
         self.assertEqual(gone.stdout.count("deleted"), kinds, gone.stdout)
 
     def test_a_namespace_that_is_held_up_says_by_what(self):
-        self.kubectl("create", "namespace", "held")
-        self.kubectl("apply", "-f", "-", stdin="""
-            {"apiVersion": "v1", "kind": "ConfigMap",
-             "metadata": {"name": "m", "namespace": "held", "finalizers": ["example.com/hold"]}}""")
-        self.kubectl("delete", "namespace", "held", "--wait=false")
-        self.eventually("the reason", lambda: "example.com/hold in 1 resource instances" in self.kubectl(
-            "get", "namespace", "held", "-o", "jsonpath={.status.conditions[*].message}").stdout, 30)
-        self.kubectl("patch", "configmap", "m", "-n", "held", "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
-        self.kubectl("wait", "--for=delete", "namespace/held", "--timeout=30s")
+        held = "/api/v1/namespaces/held"
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "held"}})
+        self.api.create(held + "/configmaps", {"metadata": {"name": "m", "finalizers": ["example.com/hold"]}})
+        self.api.delete(held)
+        self.api.wait_for(held, lambda found: any("example.com/hold in 1 resource instances" in each["message"]
+                                                  for each in found["status"].get("conditions", [])))
+        self.api.patch(held + "/configmaps/m", {"metadata": {"finalizers": None}})
+        self.api.wait_gone(held)
 
     def test_yaml_is_read_as_kubectl_reads_it(self):
         head = "apiVersion: apps/v1\nkind: ControllerRevision\nmetadata: {name: odd}\nrevision: 1\ndata:\n"
         text = head + "".join("  " + line + "\n" for line in ODD.strip().splitlines())
         theirs = json.loads(self.kubectl("annotate", "--local", "-f", "-", "-o", "json", "x=y", stdin=text).stdout)
-        status, body = self.ask("POST", "/apis/apps/v1/namespaces/default/controllerrevisions", text,
-                                content_type="application/yaml")
-        self.assertEqual(status, 201, body)
-        self.assertEqual(json.loads(body)["data"], theirs["data"])
+        revisions = "/apis/apps/v1/namespaces/default/controllerrevisions"
+        self.assertEqual(self.api.must("POST", revisions, text, {"Content-Type": "application/yaml"})["data"], theirs["data"])
         # And what is written as YAML, kubectl reads as what it was.
-        status, written = self.ask("GET", "/apis/apps/v1/namespaces/default/controllerrevisions/odd",
-                                   accept="application/yaml")
-        self.assertEqual(status, 200, written)
+        written = self.api.must("GET", revisions + "/odd", headers={"Accept": "application/yaml"})
         back = json.loads(self.kubectl("annotate", "--local", "-f", "-", "-o", "json", "x=y", stdin=written).stdout)
         self.assertEqual(back["data"], theirs["data"])
 
     def test_a_body_that_is_too_large_is_told_how_large_it_may_be(self):
-        status, body = self.ask("POST", "/api/v1/namespaces/default/configmaps", "x" * (3 * 1024 * 1024 + 1),
-                                content_type="application/json")
+        status, body = self.api.request("POST", CORE + "/configmaps", "x" * (3 * 1024 * 1024 + 1))
         self.assertEqual(status, 413)
-        self.assertEqual(json.loads(body)["reason"], "RequestEntityTooLarge")
+        self.assertEqual(body["reason"], "RequestEntityTooLarge")
 
     def test_many_services_are_deleted_at_once(self):
-        services = [{"apiVersion": "v1", "kind": "Service", "metadata": {"name": f"s{i}", "labels": {"many": "yes"}},
-                     "spec": {"ports": [{"port": 80}]}} for i in range(60)]
-        self.kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": services}))
+        for i in range(60):
+            self.api.create(CORE + "/services",
+                            {"metadata": {"name": f"s{i}", "labels": {"many": "yes"}}, "spec": {"ports": [{"port": 80}]}})
         done = self.kubectl("delete", "services", "-l", "many=yes", check=False)
         self.assertEqual((done.returncode, done.stdout.count("deleted")), (0, 60), done.stderr)
 

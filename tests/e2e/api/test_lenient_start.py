@@ -3,9 +3,10 @@
 import ssl
 import unittest
 
-from tests.e2e.api_client import send
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
-from tests.e2e.harness import main
+from tests.lib import http1
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.pki import client_tls
+from tests.lib.processes import main
 
 
 class LenientStart(unittest.TestCase):
@@ -23,7 +24,7 @@ class LenientStart(unittest.TestCase):
         older = client_tls()
         older.maximum_version = ssl.TLSVersion.TLSv1_2
         older.set_ciphers("ALL:@SECLEVEL=0")
-        self.assertEqual(send(self.api.url, "GET", "/livez", tls=older)[0], 0)
+        self.assertEqual(http1.get(self.api.url + "/livez", tls=older).status, 0)
         self.api.wait_for_log("only TLS 1.3 is used")
 
 

@@ -1,13 +1,15 @@
 """A hundred thousand objects of one kind, listed and watched by several clients at once, and what that takes of memory;
 watches by WebSocket."""
 
-import contextlib
-import http.client
+import concurrent.futures
 import json
-import threading
+import time
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib import http1
+from tests.lib.cluster import ClusterTest
 from tests.lib.http2 import Connection
+from tests.lib.processes import main
+from tests.lib.protobuf import bytes_field
 from tests.lib.websocket import WebSocket
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -16,13 +18,6 @@ AT_ONCE = 8
 # Eight lists of 60 MB; nothing holds more of one than a piece or two. What is kept is messages in protobuf: 32 MiB.
 MOST_KB = 64 << 10
 STREAMED = "&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
-
-
-def field(tag, value):
-    length, size = b"", len(value)
-    while size > 127:
-        length, size = length + bytes([size & 127 | 128]), size >> 7
-    return tag + length + bytes([size]) + value
 
 
 def fields(message):
@@ -51,40 +46,29 @@ class ListsTest(ClusterTest):
             for i in range(first, first + 100):
                 value = json.dumps({"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": f"m{i}"},
                                     "data": {"k": f"{i} " * 70}}, separators=(",", ":")).encode()
-                put = field(b"\x0a", f"/registry/configmaps/default/m{i}".encode()) + field(b"\x12", value)
-                puts += field(b"\x12", field(b"\x12", put))
+                put = bytes_field(1, f"/registry/configmaps/default/m{i}") + bytes_field(2, value)
+                puts += bytes_field(2, bytes_field(2, put))
             with Connection(cls.cluster.layout["client"][0]) as c:
                 c.call(1, "/etcdserverpb.KV/Txn", puts)
                 c.answer(1)
-        cls.api = cls.cluster.layout["api"][0]
 
     def rss(self):
         with open(f"/proc/{self.cluster.members[0].pid()}/status", encoding="ascii") as f:
             return int(next(line for line in f if line.startswith("VmRSS")).split()[1])
 
     def get(self, query="", accept="application/json", read=lambda answer: answer.read()):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.api, timeout=60)) as connection:
-            connection.request("GET", MAPS + query, headers={"Accept": accept})
-            with connection.getresponse() as answer:
-                return read(answer)
+        with http1.stream("GET", self.cluster.api_url(0) + MAPS + query, headers={"Accept": accept}) as answer:
+            return read(answer)
 
     def at_once(self, work):
         """work() by many; the most that the member has grown meanwhile."""
-        before, errors = self.rss(), []
-
-        def run():
-            try:
-                work()
-            except Exception as error:  # a thread's own would be lost
-                errors.append(error)
-        threads = [threading.Thread(target=run) for _ in range(AT_ONCE)]
-        for thread in threads:
-            thread.start()
-        most = before
-        while any(thread.is_alive() for thread in threads):
-            most = max(most, self.rss())
-            threads[0].join(0.01)
-        self.assertEqual(errors, [])
+        most = before = self.rss()
+        with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+            clients = [pool.submit(lambda: bool(work())) for _ in range(AT_ONCE)]
+            while not all(client.done() for client in clients):
+                most = max(most, self.rss())
+                time.sleep(0.01)
+        self.assertEqual([client.result() for client in clients], [True] * AT_ONCE)
         print(f"{most - before >> 10} MiB more", end=" ")
         self.assertLess(most - before, MOST_KB)
 
@@ -115,7 +99,7 @@ class ListsTest(ClusterTest):
                        {"Sec-WebSocket-Protocol": "base64.binary.k8s.io"}) as watch:
             self.assertEqual((watch.status, watch.headers["sec-websocket-protocol"]), (101, "base64.binary.k8s.io"))
             self.assertEqual(json.loads(watch.message())["object"]["metadata"]["name"], "m7")
-            self.cluster.kubectl("label", "configmap", "m7", "seen=yes")
+            self.cluster.api().patch(MAPS + "/m7", {"metadata": {"labels": {"seen": "yes"}}})
             event = json.loads(watch.message())
             self.assertEqual((event["type"], event["object"]["metadata"]["labels"]), ("MODIFIED", {"seen": "yes"}))
         for headers, status in (({"Sec-WebSocket-Version": "12"}, 400), ({"Origin": "http://example.com"}, 403)):

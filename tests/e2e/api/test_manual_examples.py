@@ -1,12 +1,11 @@
 """The commands in the manual, as written: the ```sh blocks of these pages and sections, on a cluster of three with TLS."""
 
-import functools
 import os
 import re
-import subprocess
 import tempfile
 
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import BUILD, KUBECTL, ROOT, main, run
 
 # These run on the host. Sections that manage services or reach other machines belong to tests/package/guides.
 SECTIONS = (("operations", "Check the cluster's health"), ("operations", "No space"), ("backup", "Take a backup"),
@@ -16,11 +15,11 @@ SECTIONS = (("operations", "Check the cluster's health"), ("operations", "No spa
 class Manual(ClusterTest):
     members = 3
     controllers = True
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
+    secure = True
 
     def test_every_command(self) -> None:
         environment = self.cluster.environment()
-        environment["PATH"] = f"{os.path.dirname(deploy.BINARY)}:{os.path.dirname(deploy.KUBECTL)}:{environment['PATH']}"
+        environment["PATH"] = f"{BUILD}:{os.path.dirname(KUBECTL)}:{environment['PATH']}"
         for flag in self.cluster.member_arguments(0)[1:]:  # three members run here; this one is "this machine's"
             name, value = flag.removeprefix("--").split("=", 1)
             environment["ETCD_" + name.upper().replace("-", "_")] = value
@@ -34,9 +33,7 @@ class Manual(ClusterTest):
             folder = tempfile.mkdtemp(dir=self.folder)
             for block in blocks:
                 with self.subTest(page=page, block=block):
-                    done = subprocess.run(["bash", "-euo", "pipefail", "-c", block], cwd=folder, env=environment, capture_output=True,
-                                          text=True, timeout=60, check=False)
-                    self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                    run("bash", "-euo", "pipefail", "-c", block, cwd=folder, env=environment)
 
 
 if __name__ == "__main__":

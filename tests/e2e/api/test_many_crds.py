@@ -1,13 +1,14 @@
 """`pintle controllers --kubeconfig` on a cluster with more CRDs than a connection pool of the usual size could watch."""
 
-import functools
-import json
-import subprocess
+from pathlib import Path
 from typing import Any
 
-from tests.e2e.harness import ClusterTest, deploy, main
+from cluster import CONTROLLER_MANAGER
+from tests.lib.api import CORE, CRDS
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import BINARY, Process, main, pintle
 
-CRDS = 150
+COUNT = 150
 GROUP = "example.com"
 
 
@@ -22,38 +23,35 @@ def crd(number: int) -> dict[str, Any]:
     }
 
 
+def things(number: int) -> str:
+    return f"/apis/{GROUP}/v{number % 2 + 1}/namespaces/default/things{number}"
+
+
 class ManyCrds(ClusterTest):
     members = 1
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
-
-    def create(self, *items: dict[str, Any]) -> Any:
-        text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
-        return self.cluster.kubectl("create", "--validate=false", "-f", "-", "-o", "jsonpath={.metadata.uid}", stdin=text).stdout
-
-    def exists(self, *name: str) -> bool:
-        return bool(self.cluster.kubectl("get", *name, "--ignore-not-found", "-o", "name").stdout)
+    secure = True
 
     def test_cascades(self) -> None:
-        self.create(*map(crd, range(CRDS)))
-        kubeconfig = f"{self.folder}/controllers.kubeconfig"
-        command = [deploy.BINARY, "kubeconfig", "--keyring", self.cluster.keyring(0), "--server", self.cluster.api_url(0)]
-        with open(kubeconfig, "w", encoding="utf-8") as file:
-            subprocess.run([*command, "--user", deploy.CONTROLLER_MANAGER], stdout=file, check=True)
-        controllers = deploy.Process("controllers", self.folder, [deploy.BINARY, "controllers", "--kubeconfig", kubeconfig])
+        api = self.cluster.api()
+        for number in range(COUNT):
+            api.create(CRDS, crd(number))
+        kubeconfig = Path(self.folder, "controllers.kubeconfig")
+        kubeconfig.write_text(
+            pintle("kubeconfig", "--keyring", self.cluster.keyring(0), "--server", api.url, "--user", CONTROLLER_MANAGER).stdout)
+        controllers = Process("controllers", self.folder, [BINARY, "controllers", "--kubeconfig", str(kubeconfig)])
         controllers.start()
         self.addCleanup(controllers.stop)
-        self.eventually("the CA bundle", lambda: self.exists("configmap", "kube-root-ca.crt"))
-        self.assertIn("BEGIN CERTIFICATE", self.cluster.kubectl("get", "configmap", "kube-root-ca.crt", "-o", "json").stdout)
+        self.assertIn("BEGIN CERTIFICATE", api.wait_for(CORE + "/configmaps/kube-root-ca.crt")["data"]["ca.crt"])
 
         for number, cascade in enumerate(("background", "foreground", "orphan")):
-            uid = self.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": cascade}})
+            uid = api.create(CORE + "/configmaps", {"metadata": {"name": cascade}})["metadata"]["uid"]
             owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": cascade, "uid": uid, "blockOwnerDeletion": True}
-            metadata = {"name": "dependent", "ownerReferences": [owner]}
-            self.create({"apiVersion": f"{GROUP}/v{number % 2 + 1}", "kind": f"Thing{number}", "metadata": metadata})
+            api.create(things(number), {"apiVersion": f"{GROUP}/v{number % 2 + 1}", "kind": f"Thing{number}",
+                                        "metadata": {"name": "dependent", "ownerReferences": [owner]}})
             self.cluster.kubectl("delete", "configmap", cascade, "--cascade=" + cascade)
-        self.eventually("the background deletion", lambda: not self.exists("things0", "dependent"))
-        self.assertFalse(self.exists("things1", "dependent"))
-        self.assertNotIn("ownerReferences", self.cluster.kubectl("get", "things2", "dependent", "-o", "json").stdout)
+        api.wait_gone(things(0) + "/dependent")
+        self.assertEqual(api.status(things(1) + "/dependent"), 404)
+        self.assertNotIn("ownerReferences", api.get(things(2) + "/dependent")["metadata"])
 
 
 if __name__ == "__main__":

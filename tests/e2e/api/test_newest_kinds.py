@@ -4,14 +4,15 @@ kube-apiserver 1.36 passes too (PINTLE_APISERVER): the flags below switch on its
 
 import base64
 import datetime
-import subprocess
 import unittest
 from pathlib import Path
 
-from tests.e2e.api_client import BINDINGS, CORE, CRDS, box_crd, encoded, send
+from tests.lib.api import BINDINGS, CORE, CRDS, box_crd
 from tests.lib.api_server import UPSTREAM, ApiServer, pintle_only
-from tests.e2e.harness import main, wait_for
-from tests.e2e.etcd.test_apiserver import bytes_field, number_field
+from tests.lib.deadline import wait_for
+from tests.lib.pki import certificate_request, openssl
+from tests.lib.processes import main
+from tests.lib.protobuf import bytes_field, number_field
 
 GATES = "ClusterTrustBundle ClusterTrustBundleProjection PodCertificateRequest DRADeviceTaintRules StorageVersionMigrator".split()
 BETAS = {"certificates": "v1beta1", "resource": "v1beta2", "storagemigration": "v1beta1"}
@@ -56,7 +57,7 @@ class NewestKinds(unittest.TestCase):
                                         subjects=[{"kind": "User", "name": "jane"}]))
 
     def openssl(self, command):
-        return subprocess.run(["openssl", *command.split()], cwd=self.api.directory, check=True, capture_output=True).stdout
+        return openssl(*command.split(), cwd=self.api.directory)
 
     def test_a_trust_bundle_of_a_signer_needs_attest(self):
         anchor, leaf = Path(self.api.users.ca).read_text(), Path(self.api.certificate).read_text()
@@ -80,7 +81,7 @@ class NewestKinds(unittest.TestCase):
             "nodeName": "n", "serviceAccountName": "app", "containers": [{"name": "c", "image": "i"}],
             "volumes": [{"name": "v", "projected": {"sources": [{"podCertificate": {
                 "signerName": SIGNER, "keyType": "ECDSAP256", "credentialBundlePath": "bundle"}}]}}]}))
-        self.openssl("req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=p -keyout pod.key -out pod.csr")
+        self.api.write("pod.csr", certificate_request("/CN=p", self.api.directory + "/pod.key").decode())
         stub = base64.b64encode(self.openssl("req -in pod.csr -outform DER")).decode()
         spec = {"signerName": SIGNER, "stubPKCS10Request": stub}
         for prefix, each in (("node", node), ("serviceAccount", account), ("pod", pod)):
@@ -160,8 +161,7 @@ class NewestKinds(unittest.TestCase):
     def test_a_node_that_the_newest_release_stored_can_be_updated(self):
         node = bytes_field(1, bytes_field(1, "stored")) + bytes_field(3, bytes_field(7, number_field(12, 0)))
         value = b"k8s\0" + bytes_field(1, bytes_field(1, "v1") + bytes_field(2, "Node")) + bytes_field(2, node)
-        send(self.api.etcd_url, "POST", "/v3/kv/put", {"key": encoded("/registry/minions/stored"),
-                                                       "value": base64.b64encode(value).decode()})
+        self.api.gateway.put("/registry/minions/stored", value)
         status, updated = self.api.request("PATCH", "/api/v1/nodes/stored/status", {"status": {"phase": "Running"}})
         self.assertEqual(status, 200, updated)
         self.assertIs(updated["status"]["nodeInfo"]["runningInUserNamespace"], False)

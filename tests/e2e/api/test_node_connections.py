@@ -10,14 +10,16 @@ import queue
 import select
 import socket
 import ssl
-import subprocess
-import tempfile
 import threading
 import unittest
 
+from cluster import CONTROLLER_MANAGER
 from tests.lib import machines
-from tests.e2e.harness import deploy, main
-from tests.e2e.tls_cluster import Authority
+from tests.lib.api import BINDINGS, CORE
+from tests.lib.cluster import Cluster
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.pki import Authority, client_tls, server_tls
+from tests.lib.processes import main, pintle, temporary_directory
 
 # The proxies reject loopback, so they are tested only where a network namespace can be made.
 ISOLATED = machines.can_make_them()
@@ -32,6 +34,8 @@ WEBSOCKET = {
 }
 SWITCHED = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n"
 MIB = 1 << 20
+# A send that takes this long counts as blocked. If it was only slow, less has been sent, which no test minds.
+BLOCKED_SECONDS = 2
 
 
 class Peer:
@@ -55,37 +59,37 @@ class Peer:
 
     def send_until_blocked(self):
         """How many bytes fit while the far end reads nothing."""
-        self.socket.settimeout(2)
+        self.socket.settimeout(BLOCKED_SECONDS)
         sent = 0
         with contextlib.suppress(TimeoutError):
             while sent < 256 * MIB:
                 sent += self.socket.send(bytes(16384))
-        self.socket.settimeout(30)
+        self.socket.settimeout(DEADLINE)
         return sent
 
 
 class Backend:
     def __init__(self, tls=None):
         self.listener = socket.create_server((ADDRESS, 0))
-        self.listener.settimeout(30)
+        self.listener.settimeout(DEADLINE)
         self.port = self.listener.getsockname()[1]
         self.tls = tls
 
     def accept(self):
         connection = self.listener.accept()[0]
-        connection.settimeout(30)
+        connection.settimeout(DEADLINE)
         return Peer(self.tls.wrap_socket(connection, server_side=True) if self.tls else connection).read_head()
 
 
 class NodeConnections(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        folder = temporary_directory(cls.addClassCleanup)
         cls.ca, cls.other_ca = Authority(folder, "kubelets"), Authority(folder, "other")
         cls.audit = folder + "/audit"
         with open(folder + "/tokens", "w", encoding="ascii") as file:
             file.write("admin,admin,1,system:masters\njane,jane,2\n")
-        cls.cluster = deploy.Cluster(
+        cls.cluster = Cluster(
             folder,
             1,
             secure=True,
@@ -98,55 +102,38 @@ class NodeConnections(unittest.TestCase):
         )
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
+        cls.api = cls.cluster.api()
         cls.kubelet, cls.impostor, cls.app = Backend(cls.tls_of(cls.ca)), Backend(cls.tls_of(cls.other_ca)), Backend()
         for backend in (cls.kubelet, cls.impostor, cls.app):
             cls.addClassCleanup(backend.listener.close)
         for name, backend in (("a", cls.kubelet), ("impostor", cls.impostor)):
-            cls.create(
-                {
-                    "apiVersion": "v1",
-                    "kind": "Node",
-                    "metadata": {"name": name},
-                    "status": {
-                        "addresses": [
-                            {"type": "Hostname", "address": "unused.invalid"},
-                            {"type": "InternalIP", "address": ADDRESS},
-                        ],
-                        "daemonEndpoints": {"kubeletEndpoint": {"Port": backend.port}},
-                    },
-                }
-            )
-            cls.create(
-                {
-                    "apiVersion": "v1",
-                    "kind": "Pod",
-                    "metadata": {"name": name},
-                    "spec": {
-                        "nodeName": name,
-                        "containers": [{"name": "c", "image": "i", "ports": [{"containerPort": cls.app.port}]}],
-                    },
-                }
-            )
-        pod = json.loads(cls.cluster.kubectl("get", "pod", "a", "-o", "json").stdout)
-        cls.cluster.kubectl(
-            "replace", "--raw", PODS + "a/status", "-f", "-", stdin=json.dumps({**pod, "status": {"podIP": ADDRESS}})
-        )
+            cls.create("/api/v1/nodes", name, status={
+                "addresses": [{"type": "Hostname", "address": "unused.invalid"}, {"type": "InternalIP", "address": ADDRESS}],
+                "daemonEndpoints": {"kubeletEndpoint": {"Port": backend.port}}})
+            cls.create(CORE + "/pods", name, spec={
+                "nodeName": name, "containers": [{"name": "c", "image": "i", "ports": [{"containerPort": cls.app.port}]}]})
+        cls.api.must("PUT", PODS + "a/status", {**cls.api.get(PODS + "a"), "status": {"podIP": ADDRESS}})
 
     @classmethod
     def tls_of(cls, ca):
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*ca.sign("kubelet", "kubelet", f"IP:{ADDRESS},DNS:outside.default.svc"))
-        context.load_verify_locations(f"{cls.cluster.folder}/certs/{deploy.CONTROLLER_MANAGER}-ca.crt")
+        context = server_tls(ca.sign("kubelet", "kubelet", f"IP:{ADDRESS},DNS:outside.default.svc"))
+        context.load_verify_locations(f"{cls.cluster.folder}/certs/{CONTROLLER_MANAGER}-ca.crt")
         context.verify_mode = ssl.CERT_OPTIONAL
         return context
 
     @classmethod
-    def create(cls, thing):
-        cls.cluster.kubectl("create", "-f", "-", stdin=json.dumps(thing))
+    def create(cls, path, name, **fields):
+        cls.api.create(path, {"metadata": {"name": name}, **fields})
+
+    def allow_get(self, role, user, *resources):
+        self.create("/apis/rbac.authorization.k8s.io/v1/clusterroles", role,
+                    rules=[{"apiGroups": [""], "resources": resources, "verbs": ["get"]}])
+        self.create(BINDINGS, role, roleRef={"kind": "ClusterRole", "name": role}, subjects=[{"kind": "User", "name": user}])
+        self.addCleanup(self.api.delete, f"{BINDINGS}/{role}")
 
     def ask(self, method, path, headers=(), token="admin", after=b""):
-        connection = socket.create_connection(("127.0.0.1", self.cluster.layout["api"][0]), timeout=30)
-        client = Peer(ssl._create_unverified_context().wrap_socket(connection))
+        connection = socket.create_connection(("127.0.0.1", self.cluster.layout["api"][0]), timeout=DEADLINE)
+        client = Peer(client_tls().wrap_socket(connection))
         self.addCleanup(client.close)
         fields = {"Host": "api", "Authorization": "Bearer " + token, **dict(headers)}
         lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items() if value)]
@@ -182,7 +169,7 @@ class NodeConnections(unittest.TestCase):
                 lines = [json.loads(line) for line in file if marker in line and line.endswith("\n")]
             return [(each["stage"], each["responseStatus"]["code"]) for each in lines]
 
-        deploy.wait_for(f"the audit lines {expected}", lambda: stages() == expected)
+        wait_for(f"the audit lines {expected}", lambda: stages() == expected)
 
     def test_a_request_is_audited_though_its_client_leaves_first(self):
         client = self.ask("POST", PODS + "a/exec?command=abandoned", SPDY)
@@ -200,9 +187,7 @@ class NodeConnections(unittest.TestCase):
 
     def test_a_backends_page_cannot_share_the_web_uis_origin(self):
         node = "/api/v1/nodes/a/proxy/page"
-        self.cluster.kubectl("create", "clusterrole", "pages", "--verb=get", "--resource=nodes/proxy")
-        self.cluster.kubectl("create", "clusterrolebinding", "pages", "--clusterrole=pages", "--user=system:anonymous")
-        self.addCleanup(self.cluster.kubectl, "delete", "clusterrolebinding", "pages")
+        self.allow_get("pages", "system:anonymous", "nodes/proxy")
 
         def headers_of(method, path, headers, status=200, kind=b"text/html"):
             client = self.ask(method, path, headers)
@@ -225,9 +210,9 @@ class NodeConnections(unittest.TestCase):
         self.assertEqual(kubelet.line, "GET /containerLogs/default/a/c?follow=true&tailLines=3 HTTP/1.1")
         self.assertIsNone(kubelet.headers["Accept"])
         user = dict(each[0] for each in kubelet.socket.getpeercert()["subject"])["commonName"]
-        self.assertEqual(
-            self.cluster.kubectl("auth", "can-i", "create", "nodes", "--subresource=proxy", "--as", user).stdout, "yes\n"
-        )
+        review = self.api.must("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", {"spec": {"resourceAttributes": {
+            "verb": "create", "resource": "nodes", "subresource": "proxy"}}}, {"Impersonate-User": user})
+        self.assertTrue(review["status"]["allowed"])
         kubelet.send(b"HTTP/1.1 200 OK\r\n\r\nfirst\n")
         client.read_head()
         self.assertEqual([client.file.readline() for _ in range(2)], [b"6\r\n", b"first\n"])
@@ -299,7 +284,7 @@ class NodeConnections(unittest.TestCase):
         for sender, receiver in ((client, kubelet), (kubelet, client)):
             threading.Thread(target=lambda peer=receiver: received.put(peer.file.read(len(data))), daemon=True).start()
             sender.send(data)
-            self.assertTrue(received.get(timeout=60) == data)
+            self.assertTrue(received.get(timeout=DEADLINE) == data)
 
     def test_after_any_other_response_both_connections_close(self):
         client = self.ask("POST", PODS + "a/exec", SPDY, after=b"GET /pods HTTP/1.1\r\nHost: a\r\n\r\n")
@@ -309,42 +294,23 @@ class NodeConnections(unittest.TestCase):
         self.assertEqual((client.file.read(), kubelet.file.read()), (b"no", b""))
 
     def test_a_websocket_needs_create(self):
-        resources = ["pods/exec", "pods/attach", "pods/portforward", "nodes/proxy"]
-        self.create(
-            {
-                "apiVersion": "rbac.authorization.k8s.io/v1",
-                "kind": "ClusterRole",
-                "metadata": {"name": "reader"},
-                "rules": [{"apiGroups": [""], "resources": resources, "verbs": ["get"]}],
-            }
-        )
-        self.cluster.kubectl("create", "clusterrolebinding", "reader", "--clusterrole=reader", "--user=jane")
+        self.allow_get("reader", "jane", "pods/exec", "pods/attach", "pods/portforward", "nodes/proxy")
         for path in (PODS + "a/exec", PODS + "a/attach", PODS + "a/portforward", "/api/v1/nodes/a/proxy/exec/default/a/c"):
             status, body, _ = self.response(self.ask("GET", path, WEBSOCKET, token="jane"))
             self.assertEqual(status, 403, path)
             self.assertIn("cannot create resource", body)
 
     def test_upgrades_reach_an_aggregated_api(self):
-        self.cluster.kubectl("create", "service", "externalname", "outside", "--external-name=localhost")
+        self.create(CORE + "/services", "outside", spec={"type": "ExternalName", "externalName": "localhost"})
         listener = socket.create_server(("127.0.0.1", 0))
-        listener.settimeout(30)
+        listener.settimeout(DEADLINE)
         self.addCleanup(listener.close)
-        self.create(
-            {
-                "apiVersion": "apiregistration.k8s.io/v1",
-                "kind": "APIService",
-                "metadata": {"name": "v1.example.com"},
-                "spec": {
-                    "group": "example.com",
-                    "version": "v1",
-                    "groupPriorityMinimum": 1,
-                    "versionPriority": 1,
-                    "insecureSkipTLSVerify": True,
-                    "service": {"namespace": "default", "name": "outside", "port": listener.getsockname()[1]},
-                },
-            }
-        )
-        self.addCleanup(self.cluster.kubectl, "delete", "--raw", "/apis/apiregistration.k8s.io/v1/apiservices/v1.example.com")
+        api_services = "/apis/apiregistration.k8s.io/v1/apiservices"
+        self.create(api_services, "v1.example.com", spec={
+            "group": "example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
+            "insecureSkipTLSVerify": True,
+            "service": {"namespace": "default", "name": "outside", "port": listener.getsockname()[1]}})
+        self.addCleanup(self.api.delete, api_services + "/v1.example.com")
         client = self.ask("GET", "/apis/example.com/v1/things/a/console", SPDY)
         while True:  # the availability check comes here, too
             with contextlib.closing(Peer(self.kubelet.tls.wrap_socket(listener.accept()[0], server_side=True))) as server:
@@ -356,22 +322,10 @@ class NodeConnections(unittest.TestCase):
 
     @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
     def test_proxies(self):
-        self.create(
-            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "s"}, "spec": {"ports": [{"name": "web", "port": 80}]}}
-        )
-        self.create(
-            {
-                "apiVersion": "v1",
-                "kind": "Endpoints",
-                "metadata": {"name": "s"},
-                "subsets": [
-                    {
-                        "addresses": [{"ip": ADDRESS, "targetRef": {"kind": "Pod", "namespace": "default", "name": "a"}}],
-                        "ports": [{"name": "web", "port": self.app.port}],
-                    }
-                ],
-            }
-        )
+        self.create(CORE + "/services", "s", spec={"ports": [{"name": "web", "port": 80}]})
+        self.create(CORE + "/endpoints", "s", subsets=[{
+            "addresses": [{"ip": ADDRESS, "targetRef": {"kind": "Pod", "namespace": "default", "name": "a"}}],
+            "ports": [{"name": "web", "port": self.app.port}]}])
         services = "/api/v1/namespaces/default/services/"
         for prefix, backend, certificate in (
             (PODS + "a", self.app, None),
@@ -412,19 +366,14 @@ class NodeConnections(unittest.TestCase):
 
         for _ in range(128 // 3):
             client = upload()
-            if self.app.listener not in select.select([self.app.listener, client.socket], [], [], 30)[0]:
+            if self.app.listener not in select.select([self.app.listener, client.socket], [], [], DEADLINE)[0]:
                 break
             self.accept(self.app)
         self.assertEqual(self.response(client)[0], 429)
 
     def test_the_join_command_prepares_the_cluster(self):
         def token():
-            line = subprocess.run(
-                [deploy.BINARY, "join-command", "--keyring", self.cluster.keyring(0), "--server", self.cluster.api_url(0)],
-                check=True,
-                capture_output=True,
-                text=True,
-            ).stdout.split()
+            line = pintle("join-command", "--keyring", self.cluster.keyring(0), "--server", self.api.url).stdout.split()
             self.assertEqual(line[:3], ["kubeadm", "join", self.cluster.api_url(0).removeprefix("https://")])
             return line[line.index("--token") + 1]
 

@@ -1,10 +1,11 @@
 """Field ownership as people meet it: kubectl apply --server-side, its conflicts, diff and dry-run."""
 
-import json
 import unittest
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main
 
+WEB = "/apis/apps/v1/namespaces/default/deployments/web"
 DEPLOYMENT = """\
 apiVersion: apps/v1
 kind: Deployment
@@ -34,19 +35,13 @@ class ServerSideApplyTest(ClusterTest):
         return self.kubectl("apply", "--server-side", "-f", "-", *arguments, stdin=text, check=check)
 
     def read(self):
-        return json.loads(self.kubectl("get", "deployment", "web", "-o", "json",
-                                       *self.show_managers()).stdout)
-
-    def show_managers(self):
-        """kubectl 1.20 shows them always, later ones when asked."""
-        known = "--show-managed-fields" in self.kubectl("get", "--help").stdout
-        return ["--show-managed-fields"] if known else []
+        return self.cluster.api().get(WEB)
 
     def managers(self):
         return {(each["manager"], each["operation"]) for each in self.read()["metadata"]["managedFields"]}
 
     def tearDown(self):
-        self.kubectl("delete", "deployment", "web", "--ignore-not-found")
+        self.assertIn(self.cluster.api().request("DELETE", WEB)[0], (200, 404))
 
     def test_conflicts_name_manager_and_field(self):
         self.assertIn("serverside-applied", self.apply(deployment()).stdout)

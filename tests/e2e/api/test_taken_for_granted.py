@@ -2,12 +2,13 @@
 services, drain with disruption budgets, answers where a simulated pod has nothing to give."""
 
 import concurrent.futures
-import json
-import urllib.error
-import urllib.request
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.api import CORE, has_condition
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
+from tests.lib.processes import KUBECTL, Process, main
 
+BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/"
 APP = """
 apiVersion: apps/v1
 kind: Deployment
@@ -45,95 +46,80 @@ class TakenForGranted(ClusterTest):
         super().setUpClass()
         # kubectl 1.20 knows policy/v1beta1 only: the file goes in without its own check.
         cls.cluster.kubectl("apply", "--validate=false", "-f", "-", stdin=APP)
-
-    def get(self, *arguments):
-        done = self.cluster.kubectl("get", *arguments, "-o", "json", check=False)
-        return json.loads(done.stdout) if done.returncode == 0 else {}
+        cls.api = cls.cluster.api()
 
     def pods(self):
-        return [p for p in self.cluster.running_pods("app=web")
-                if any(c["type"] == "Ready" and c["status"] == "True" for c in p["status"].get("conditions", []))]
+        return [p for p in self.cluster.pods("app=web") if p["status"].get("phase") == "Running" and has_condition(p, "Ready")
+                and "deletionTimestamp" not in p["metadata"]]
+
+    def wait_for_budget(self, name, allowed):
+        self.api.wait_for(BUDGETS + name, lambda found: found["status"].get("disruptionsAllowed") == allowed)
 
     def wait_for_pods(self, node=None):
         """All four run, none of them on `node`, and the budget has seen it."""
         def there():
             pods = self.pods()
-            return (len(pods) == 4 and all(p["spec"]["nodeName"] != node for p in pods)
-                    and self.get("pdb", "web").get("status", {}).get("disruptionsAllowed") == 1)
-        self.eventually("four pods and a budget of one", there, 60)
+            return len(pods) == 4 and all(p["spec"]["nodeName"] != node for p in pods) and pods
+        pods = wait_for("four pods", there)
+        self.wait_for_budget("web", 1)
+        return pods
 
     def test_objects_of_every_cluster(self):
-        service = self.get("service", "kubernetes")
-        self.assertEqual(service["spec"]["clusterIP"], "10.96.0.1")
-        ports = {int(port) for port in self.cluster.layout["api"]}
-
-        def announced():
-            subsets = self.get("endpoints", "kubernetes").get("subsets", [])
-            return {port["port"] for subset in subsets for port in subset["ports"]} == ports
-        self.eventually("every member's façade among the endpoints", announced)
-        self.cluster.kubectl("create", "namespace", "fresh")
-        for what in ("serviceaccount/default", "configmap/kube-root-ca.crt"):
-            self.eventually(f"{what} in a new namespace", lambda what=what: self.get("-n", "fresh", what))
-        self.cluster.kubectl("delete", "serviceaccount", "default", "-n", "fresh")
-        self.eventually("the account to be back", lambda: self.get("-n", "fresh", "serviceaccount/default"))
-        self.cluster.kubectl("delete", "service", "kubernetes")
-        self.eventually("the service to be back", lambda: self.get("service", "kubernetes"))
-        self.assertIn("system-node-critical", self.cluster.kubectl("get", "priorityclasses").stdout)
+        service, fresh = CORE + "/services/kubernetes", "/api/v1/namespaces/fresh"
+        self.assertEqual(self.api.get(service)["spec"]["clusterIP"], "10.96.0.1")
+        self.api.wait_for(CORE + "/endpoints/kubernetes", lambda found: set(self.cluster.layout["api"]) == {
+            port["port"] for subset in found.get("subsets", []) for port in subset["ports"]})
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "fresh"}})
+        self.api.wait_for(fresh + "/configmaps/kube-root-ca.crt")
+        for path in (fresh + "/serviceaccounts/default", service):
+            uid = self.api.wait_for(path)["metadata"]["uid"]
+            self.api.delete(path)
+            self.api.wait_for(path, lambda found, uid=uid: found["metadata"]["uid"] != uid)
+        self.assertEqual(self.api.status("/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical"), 200)
 
     def test_slices_beside_endpoints(self):
-        self.wait_for_pods()
-        addresses = {p["status"]["podIP"] for p in self.pods()}
-
-        def sliced():
-            items = self.get("endpointslices", "-l", "kubernetes.io/service-name=web")["items"]
-            return {a for s in items for e in s["endpoints"] for a in e["addresses"]} == addresses
-        self.eventually("the pods' addresses in the slices", sliced)
+        addresses = {p["status"]["podIP"] for p in self.wait_for_pods()}
+        self.api.wait_for(
+            "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name=web",
+            lambda found: {a for s in found["items"] for e in s.get("endpoints") or [] for a in e["addresses"]} == addresses)
 
     def test_drain_respects_the_budget(self):
-        self.wait_for_pods()
-        node = self.pods()[0]["spec"]["nodeName"]
-        done = self.cluster.kubectl("drain", node, "--ignore-daemonsets", "--timeout=120s", timeout=150)
+        node = self.wait_for_pods()[0]["spec"]["nodeName"]
+        done = self.cluster.kubectl("drain", node, "--ignore-daemonsets")
         self.assertIn("evicted", done.stdout)
         self.assertIn("cordoned", done.stdout)
-        self.wait_for_pods(node)
-        self.assertTrue(self.get("node", node)["spec"]["unschedulable"])
-        # Now nobody may go: drain says so until its time is up.
-        self.cluster.kubectl("patch", "pdb", "web", "--type=merge", "-p", '{"spec":{"minAvailable":4}}')
-        self.eventually("the budget to allow nothing",
-                        lambda: self.get("pdb", "web")["status"]["disruptionsAllowed"] == 0)
-        other = self.pods()[0]["spec"]["nodeName"]
-        done = self.cluster.kubectl("drain", other, "--ignore-daemonsets", "--timeout=3s", check=False)
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("Cannot evict pod as it would violate the pod's disruption budget.", done.stderr)
+        other = self.wait_for_pods(node)[0]["spec"]["nodeName"]
+        self.assertTrue(self.api.get("/api/v1/nodes/" + node)["spec"]["unschedulable"])
+        # Now no pod may go: drain says so for each, and keeps trying.
+        self.api.patch(BUDGETS + "web", {"spec": {"minAvailable": 4}})
+        self.wait_for_budget("web", 0)
+        drain = Process("drain", self.folder, [KUBECTL, "drain", other, "--ignore-daemonsets"])
+        self.addCleanup(drain.stop)
+        drain.start(self.cluster.environment())
+        drain.wait_for_log("Cannot evict pod as it would violate the pod's disruption budget.", times=4)
+        self.assertTrue(drain.stop(), drain.log())
         self.assertEqual(len(self.pods()), 4)
-        for each in (node, other):
-            self.assertIn("uncordoned", self.cluster.kubectl("uncordon", each).stdout)
-        self.cluster.kubectl("patch", "pdb", "web", "--type=merge", "-p", '{"spec":{"minAvailable":3}}')
+        self.assertEqual(self.cluster.kubectl("uncordon", node, other).stdout.count("uncordoned"), 2)
+        self.api.patch(BUDGETS + "web", {"spec": {"minAvailable": 3}})
 
     def test_evictions_at_once_do_not_overspend(self):
         # Nothing replaces these, so that the budget allows one of them and no more, whoever is asked first.
         names = [f"bare-{i}" for i in range(6)]
-        for name in names:
-            self.cluster.kubectl("run", name, "--image=nginx", "--labels=app=bare")
+        self.cluster.kubectl("run", names[0], "--image=nginx", "--labels=app=bare")
+        for name in names[1:]:
+            self.api.create(CORE + "/pods", {"metadata": {"name": name, "labels": {"app": "bare"}},
+                                             "spec": {"containers": [{"name": "c", "image": "nginx"}]}})
         self.cluster.kubectl("create", "poddisruptionbudget", "bare", "--selector=app=bare", "--min-available=5")
-        self.eventually("a budget of one", lambda: self.get("pdb", "bare")["status"].get("disruptionsAllowed") == 1)
+        self.wait_for_budget("bare", 1)
 
         def evict(i):
             body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": names[i]}}
-            request = urllib.request.Request(
-                f"{self.cluster.api_url(i % 3)}/api/v1/namespaces/default/pods/{names[i]}/eviction",
-                json.dumps(body).encode(), {"Content-Type": "application/json"})
-            try:
-                with urllib.request.urlopen(request, timeout=10) as answer:
-                    return answer.status
-            except urllib.error.HTTPError as error:
-                return error.code
+            return self.cluster.api(i % 3).request("POST", f"{CORE}/pods/{names[i]}/eviction", body)[0]
         with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
             self.assertEqual(sorted(pool.map(evict, range(len(names)))), [201] + [429] * 5)
 
     def test_simulated_pods_have_no_logs(self):
-        self.wait_for_pods()
-        name = self.pods()[0]["metadata"]["name"]
+        name = self.wait_for_pods()[0]["metadata"]["name"]
         for command in (["logs", name], ["exec", name, "--", "ls"], ["port-forward", name, "0:80"]):
             done = self.cluster.kubectl(*command, check=False)
             self.assertNotEqual(done.returncode, 0, command)

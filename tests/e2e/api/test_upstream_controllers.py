@@ -4,21 +4,27 @@ Exit status 77: skipped, as there is neither micromamba nor conda."""
 
 import base64
 import functools
-import json
 import os
-import subprocess
 import sys
 
-from tests.e2e.harness import ROOT, ClusterError, ClusterTest, deploy, main
+from cluster import ClusterError
+from tests.lib.api import CRDS, Api
+from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.pki import certificate_request, client_tls
+from tests.lib.processes import ROOT, main, pintle, run
 from upstream_controllers import PACKAGE, VERSION, UpstreamControllers, find_programs
 
 CHART = os.path.join(ROOT, "deploy", "examples", "chart")
+SHOP, APPS = "/api/v1/namespaces/shop/", "/apis/apps/v1/namespaces/shop/"
+SLICES = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices"
 
 
 @functools.cache
 def fetch(package, version):
-    fetched = subprocess.run([os.path.join(ROOT, "deploy", "fetch-conda"), package, version], stdout=subprocess.PIPE, text=True)
+    fetched = run(os.path.join(ROOT, "deploy", "fetch-conda"), package, version, check=False, timeout=None)  # a download
     if fetched.returncode != 0:
+        sys.stderr.write(fetched.stderr)
         sys.exit(fetched.returncode)
     return fetched.stdout.strip()
 
@@ -29,11 +35,12 @@ def helm_program():
 
 class Upstream(ClusterTest):
     members = 1
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
+    secure = True
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        cls.api = cls.cluster.api()
         cls.upstream = UpstreamControllers(cls.cluster)
         cls.addClassCleanup(cls.upstream.stop)
         cls.upstream.start(find_programs(None))
@@ -41,44 +48,39 @@ class Upstream(ClusterTest):
     def helm(self, *arguments):
         environment = {name: value for name, value in self.cluster.environment().items()
                        if not name.startswith(("XDG_", "HELM_"))}
-        done = subprocess.run([helm_program(), *arguments, "--namespace=shop", "--wait", "--timeout=120s"], env=environment,
-                              capture_output=True, text=True, timeout=300)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def get(self, *arguments):
-        return json.loads(self.cluster.kubectl("get", "--namespace=shop", "--output=json", *arguments).stdout)
+        run(helm_program(), *arguments, "--namespace=shop", "--wait", f"--timeout={DEADLINE}s", env=environment,
+            timeout=3 * DEADLINE)  # Helm's limit is for each hook and each wait
 
     def may_list_services(self):
-        return self.cluster.kubectl("get", "services", "--as=system:serviceaccount:shop:shop", check=False).returncode == 0
+        return self.api.request("GET", "/api/v1/namespaces/default/services",
+                                headers={"Impersonate-User": "system:serviceaccount:shop:shop"})[0] == 200
 
     def order_is_accepted(self, size):
         order = {"apiVersion": "shop.example.com/v1", "kind": "Order", "metadata": {"generateName": "order-"},
                  "spec": {"customer": "jane", "items": [{"name": "tea", "size": size}]}}
-        done = self.cluster.kubectl("create", "--raw=/apis/shop.example.com/v1/namespaces/shop/orders", "-f", "-",
-                                    stdin=json.dumps(order), check=False)
-        return done.returncode == 0
+        return self.api.request("POST", "/apis/shop.example.com/v1/namespaces/shop/orders", order)[0] == 201
 
     def check_release(self, image, replicas, has_medium):
         def pods():
             return sorted((pod["metadata"]["labels"]["component"], pod["spec"]["containers"][0]["image"], pod["status"]["phase"])
-                          for pod in self.get("pods")["items"])
+                          for pod in self.api.items(SHOP + "pods"))
 
         def endpoints():
-            slices = self.get("endpointslices", "--selector=kubernetes.io/service-name=shop-web")["items"]
+            slices = self.api.items(SLICES + "?labelSelector=kubernetes.io/service-name=shop-web")
             return [endpoint for each in slices for endpoint in each.get("endpoints") or () if endpoint["conditions"]["ready"]]
         wanted = [(component, image, "Running") for component in ["agent", "agent", "db", *["web"] * replicas]]
-        self.eventually(f"the pods {wanted}", lambda: pods() == wanted, 120)
-        self.eventually("the Service's endpoints", lambda: len(endpoints()) == replicas, 120)
-        self.assertEqual(self.get("configmap", "shop-migration")["data"], {"image": image})
+        wait_for(f"the pods {wanted}", lambda: pods() == wanted)
+        wait_for("the Service's endpoints", lambda: len(endpoints()) == replicas)
+        self.assertEqual(self.api.get(SHOP + "configmaps/shop-migration")["data"], {"image": image})
         self.assertTrue(self.may_list_services())
-        self.eventually("the CRD's schema to apply",
-                        lambda: self.order_is_accepted("small") and self.order_is_accepted("medium") == has_medium)
+        wait_for("the CRD's schema to apply",
+                 lambda: self.order_is_accepted("small") and self.order_is_accepted("medium") == has_medium)
 
     def test_helm_installs_upgrades_rolls_back_and_uninstalls(self):
         first, second = "registry.example/shop:1", "registry.example/shop:2"
         self.helm("install", "shop", CHART, "--create-namespace")
         self.check_release(first, 2, has_medium=False)
-        managers = self.get("deployment", "shop-web")["metadata"]["managedFields"]
+        managers = self.api.get(APPS + "deployments/shop-web")["metadata"]["managedFields"]
         self.assertIn(("helm", "Apply"), [(entry["manager"], entry["operation"]) for entry in managers])
 
         self.helm("upgrade", "shop", CHART, f"--set=image={second},replicas=3,sizes={{small,medium,large}}")
@@ -88,58 +90,54 @@ class Upstream(ClusterTest):
         self.check_release(first, 2, has_medium=False)
 
         self.helm("uninstall", "shop")
-        kinds = "pods,replicasets,controllerrevisions,endpointslices,deployments,statefulsets,daemonsets,services,crds"
-        self.eventually("the release's objects to be collected", lambda: not self.get(kinds)["items"], 120)
-        self.eventually("the permission to be revoked", lambda: not self.may_list_services())
+        apps = ("replicasets", "controllerrevisions", "deployments", "statefulsets", "daemonsets")
+        for path in (SHOP + "pods", SHOP + "services", SLICES, CRDS, *(APPS + resource for resource in apps)):
+            self.api.wait_for(path, lambda found: not found["items"])
+        wait_for("the permission to be revoked", lambda: not self.may_list_services())
 
     def test_simulated_nodes_provide_a_stateful_sets_volumes(self):
         def claim(name, **spec):
             return {"metadata": {"name": name},
                     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, **spec}}
         labels = {"app": "db"}
-        for each in ({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "late"},
-                      "provisioner": "disks.example.com", "volumeBindingMode": "WaitForFirstConsumer"},
-                     {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
-                         "replicas": 2, "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
-                         "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db", "image": "db:1"}]}},
-                         "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"},
-                         "volumeClaimTemplates": [claim("data"), claim("log", storageClassName="late")]}}):
-            self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(each))
-        self.cluster.kubectl("rollout", "status", "statefulset/db", "--timeout=120s")
-        self.eventually("four bound volumes",
-                        lambda: [each["status"]["phase"] for each in self.get("pv")["items"]] == ["Bound"] * 4)
-        self.cluster.kubectl("delete", "statefulset", "db")
-        self.eventually("the volumes to be deleted", lambda: not self.get("pv")["items"], 120)
+        sets, volumes = "/apis/apps/v1/namespaces/default/statefulsets", "/api/v1/persistentvolumes"
+        self.api.create("/apis/storage.k8s.io/v1/storageclasses", {
+            "metadata": {"name": "late"}, "provisioner": "disks.example.com", "volumeBindingMode": "WaitForFirstConsumer"})
+        self.api.create(sets, {"metadata": {"name": "db"}, "spec": {
+            "replicas": 2, "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db", "image": "db:1"}]}},
+            "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"},
+            "volumeClaimTemplates": [claim("data"), claim("log", storageClassName="late")]}})
+        self.cluster.kubectl("rollout", "status", "statefulset/db")
+        self.api.wait_for(volumes, lambda found: [each["status"]["phase"] for each in found["items"]] == ["Bound"] * 4)
+        self.api.delete(sets + "/db")
+        self.api.wait_for(volumes, lambda found: not found["items"])
 
     def test_an_approved_request_gets_a_certificate_that_the_api_accepts(self):
         key, certificate = f"{self.folder}/jane.key", f"{self.folder}/jane.crt"
-        request = subprocess.run(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                                  "-subj", "/CN=jane", "-keyout", key], check=True, capture_output=True).stdout
-        self.cluster.kubectl("create", "-f", "-", stdin=json.dumps({
-            "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest", "metadata": {"name": "jane"},
-            "spec": {"request": base64.b64encode(request).decode(), "signerName": "kubernetes.io/kube-apiserver-client",
-                     "usages": ["client auth"]}}))
+        requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+        self.api.create(requests, {"metadata": {"name": "jane"}, "spec": {
+            "request": base64.b64encode(certificate_request("/CN=jane", key)).decode(),
+            "signerName": "kubernetes.io/kube-apiserver-client", "usages": ["client auth"]}})
         self.cluster.kubectl("certificate", "approve", "jane")
-        issued = self.eventually("a certificate", lambda: self.get("csr", "jane")["status"].get("certificate"), 120)
+        issued = wait_for("a certificate", lambda: self.api.get(requests + "/jane")["status"].get("certificate"))
         with open(certificate, "wb") as file:
             file.write(base64.b64decode(issued))
-        done = self.cluster.kubectl(f"--kubeconfig={os.devnull}", f"--server={self.cluster.api_url(0)}", "get", "secrets",
-                                    f"--certificate-authority={self.upstream.credentials}/cluster-signing.crt",
-                                    f"--client-certificate={certificate}", f"--client-key={key}", check=False)
-        self.assertIn('User "jane" cannot list', done.stderr)
+        jane = Api(self.api.url, client_tls((certificate, key), f"{self.upstream.credentials}/cluster-signing.crt"))
+        self.assertIn('User "jane" cannot list', jane.request("GET", "/api/v1/secrets")[1]["message"])
 
     def test_credentials_are_private_and_never_overwritten(self):
         directory = f"{self.folder}/again"
-        command = [deploy.BINARY, "certs", f"--keyring={self.cluster.keyring(0)}", "--upstream-controllers", f"--out={directory}"]
-        written = subprocess.run(command, check=True, capture_output=True, text=True).stdout.split()
+        command = ["certs", f"--keyring={self.cluster.keyring(0)}", "--upstream-controllers", f"--out={directory}"]
+        written = pintle(*command).stdout.split()
         self.assertEqual([os.stat(path).st_mode & 0o777 for path in written], [0o600] * 4)
         os.remove(written[0])
-        self.assertEqual(subprocess.run(command, capture_output=True).returncode, 1)
+        self.assertEqual(pintle(*command, check=False).returncode, 1)
         self.assertFalse(os.path.exists(written[0]))
-        self.assertEqual(subprocess.run([*command, "--user=jane"], capture_output=True).returncode, 2)
+        self.assertEqual(pintle(*command, "--user=jane", check=False).returncode, 2)
 
     def test_deploy_down_finds_the_processes_without_their_directory(self):
-        found = UpstreamControllers(deploy.Cluster(self.folder, members=None))
+        found = UpstreamControllers(Cluster(self.folder, members=None))
         self.assertEqual([process.pid() for process in [*found.programs, found.nodes]],
                          [process.child.pid for process in [*self.upstream.programs, self.upstream.nodes]])
 
