@@ -12,14 +12,13 @@ import json
 import mmap
 import os
 import re
-import subprocess
-import tempfile
 import time
 import unittest
 import unittest.mock
 
-from tests.e2e.harness import deploy
 from tests.e2e.overload.noisy_neighbour import NOISY, RBAC, User
+from tests.lib.cluster import Cluster
+from tests.lib.processes import BUILD, run, temporary_directory
 
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB
@@ -27,7 +26,7 @@ MEMORY_LIMIT = 512 * MIB
 STEP_LIMIT = 2_000_000
 # The caches and the recent watch events (docs/operations.md), which are charged to nobody.
 CACHE_BYTES = MEMORY_LIMIT * 7 // 32
-COUNTER = os.environ.get("PINTLE_STEP_COUNTER", os.path.join(os.path.dirname(deploy.BINARY), "libe2e_step_counter.so"))
+COUNTER = os.environ.get("PINTLE_STEP_COUNTER", os.path.join(BUILD, "libe2e_step_counter.so"))
 JSON = "application/json"
 VERBS = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"]  # not escalate and bind
 # Two groups with the same rights. The audit log has the bodies of the second one's requests and responses.
@@ -52,7 +51,7 @@ def compact(value) -> bytes:
 @functools.cache
 def symbols(program):
     """(offset, name) of each function, in order. Those of libraries have no name."""
-    text = subprocess.run(["nm", "-nC", program], capture_output=True, text=True, check=True).stdout
+    text = run("nm", "-nC", program).stdout
     found = re.findall(r"^(\w+) [tTW] (?:(?:\w+ )?pintle::(?:server::)?(?:kube::)?([\w:~]+))?",
                        text.replace("(anonymous namespace)::", ""), re.MULTILINE)
     return [(int(offset, 16), name) for offset, name in found]
@@ -67,14 +66,11 @@ class CountedMember(unittest.TestCase):
     """A test fails at its end, with all faults that it has found. `subject` says in them what is stored."""
 
     def setUp(self):
-        self.directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.directory = temporary_directory(self.addCleanup)
         self.subject, self.faults, self.requests = "nothing", {}, 0
         self.start()
         self.enterContext(unittest.mock.patch.multiple(http.client, _MAXHEADERS=10_000, _MAXLINE=10 * MIB))  # Go's limit
-        self.admin, self.tenant = User(self.port, "admin"), User(self.port, TENANT)
-        for user in (self.admin, self.tenant):
-            user.connection.timeout = 120
-            self.addCleanup(user.connection.close)
+        self.admin, self.tenant = (self.enterContext(User(self.port, token)) for token in ("admin", TENANT))
         self.admin.must("POST", "/api/v1/namespaces", {
             "metadata": {"name": "noisy", "labels": {"pod-security.kubernetes.io/warn": "restricted"}}})
         self.admin.must("POST", NOISY + "serviceaccounts",
@@ -85,7 +81,7 @@ class CountedMember(unittest.TestCase):
         self.admin.must("POST", RBAC + "noisy/rolebindings", {
             "metadata": {"name": OWN_BINDING}, "roleRef": {"kind": "ClusterRole", "name": "tenant"},
             "subjects": [{"kind": "Group", "name": TENANT}]})
-        self.work_limit = self.metric('pintle_api_memory_limit_bytes{kind="work"')
+        self.work_limit = self.admin.metric("pintle_api_memory_limit_bytes", kind="work")
         self.heap_at_start = self.counts.heap_bytes
         self.assertGreater(self.heap_at_start, 0, "the counter sees no I/O thread, or no tcmalloc")
 
@@ -97,7 +93,7 @@ class CountedMember(unittest.TestCase):
     def start(self):
         tokens = "admin,admin,1,system:masters\n" + "".join(
             f'{group}{i},{group}{i},,"{TENANT},{group}"\n' for group in (TENANT, AUDITED) for i in ("", *range(USERS)))
-        cluster = deploy.Cluster(self.directory, 1, secure=True, extra=[
+        cluster = Cluster(self.directory, 1, secure=True, extra=[
             f"--memory-limit-bytes={MEMORY_LIMIT}", "--io-threads=1", "--unsafe-no-fsync",
             "--api-token-auth-file=" + self.write("tokens", tokens.encode()),
             "--api-audit-policy-file=" + self.write("policy", compact(AUDIT_POLICY)),
@@ -107,7 +103,7 @@ class CountedMember(unittest.TestCase):
             self.counts = Counts.from_buffer(mmap.mmap(file.fileno(), 0))
         self.member = cluster.members[0]
         self.member.start({**os.environ, "LD_PRELOAD": COUNTER, "PINTLE_STEP_COUNTS": file.name})
-        cluster.wait_healthy(0)
+        cluster.wait_ready(0)
         self.port = cluster.layout["api"][0]
 
     def tearDown(self):
@@ -125,9 +121,6 @@ class CountedMember(unittest.TestCase):
     def process_file(self, name):
         with open(f"/proc/{self.member.pid()}/{name}", encoding="utf-8") as file:
             return file.read()
-
-    def metric(self, series):
-        return sum(map(float, re.findall(rf"^{series}\S* (\S+)$", self.admin.must("GET", "/metrics").decode(), re.MULTILINE)))
 
     def functions(self):
         """Those of the member's own code on the stack of the largest step, innermost first."""
@@ -159,27 +152,24 @@ class CountedMember(unittest.TestCase):
 
     def send(self, route, method, path, body=None, content_type=JSON, token=TENANT, **headers):
         """The response's body; its code is in `status`. A watch ends with its first bytes."""
-        connection = self.tenant.connection
         with self.measured(route):
-            connection.request(method, path, None if body is None else compact(body), {
+            self.response = self.tenant.open(method, path, None if body is None else compact(body), {
                 "Authorization": f"Bearer {token}{self.requests % USERS}", "Content-Type": content_type, **headers})
-            self.response = connection.getresponse()
             self.status = self.response.status
             if "watch=1" in path:
                 text = self.response.read(1)
-                connection.close()
+                self.tenant.close()
             else:
                 text = self.response.read()
         return text
 
     def must(self, route, method, path, body=None, **options):
         text = self.send(route, method, path, body, **options)
-        if self.status >= 400:
-            raise http.client.HTTPException(f"{route}, with {self.subject}: {self.status} {text[:300]!r}")
+        assert self.status < 400, f"{route}, with {self.subject}: {self.status} {text[:300]!r}"
         return text
 
     def uncharged_bytes(self):
-        charged = self.metric("pintle_api_memory_bytes")
+        charged = self.admin.metric("pintle_api_memory_bytes")
         self.end_steps()
         return self.counts.heap_bytes - int(charged)
 

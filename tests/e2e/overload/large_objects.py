@@ -2,14 +2,11 @@
 
 import json
 import math
-import os
-import types
 from dataclasses import dataclass, replace
 
-from tests.e2e.api_client import CRDS, box_crd
 from tests.e2e.overload.counted_member import TENANT, compact
-from tests.e2e.harness import ROOT, wait_for
-
+from tests.lib.api import CRDS, box_crd
+from tests.lib.deadline import wait_for
 from tests.oracle.kinds import NAME, Kind
 from tests.oracle.samples import swept_kinds
 from tests.oracle.sweep import Prober
@@ -106,14 +103,14 @@ def discover(admin):
         schema={"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
         subresources={"status": {}, "scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}})
     admin.must("POST", CRDS, crd)
-    wait_for("the CRD", lambda: admin.request("GET", "/apis/t.example/v1")[0].status == 200)
+    wait_for("the CRD", lambda: admin.send("GET", "/apis/t.example/v1").status == 200)
     service = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}  # or they run out
     kinds = [Kind("v1", "Service", "services", {"spec": service}, {}), *swept_kinds(),
              Kind("t.example/v1", "Box", "boxes", {"spec": {"replicas": 1}}, {})]
     samples = {(kind.api_version.rpartition("/")[0], kind.kind): kind for kind in reversed(kinds)}
-    groups = json.loads(admin.must("GET", "/apis"))["groups"]
+    groups = admin.must("GET", "/apis").json["groups"]
     for version in ["v1", *(each["groupVersion"] for group in groups for each in group["versions"])]:
-        entries = json.loads(admin.must("GET", "/api/v1" if version == "v1" else "/apis/" + version))["resources"]
+        entries = admin.must("GET", "/api/v1" if version == "v1" else "/apis/" + version).json["resources"]
         for entry in entries:
             if "/" in entry["name"] or not (entry["namespaced"] or entry["verbs"] == ["create"]):
                 continue
@@ -134,7 +131,7 @@ class Schemas:
         self.admin = admin
 
     def request(self, method, path):
-        return types.SimpleNamespace(json=json.loads(self.admin.must(method, path)))
+        return self.admin.must(method, path)
 
 
 @dataclass

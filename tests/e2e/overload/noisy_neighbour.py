@@ -4,25 +4,29 @@ The server must know the users of `write_tokens`, with the Node and RBAC authori
 """
 
 import contextlib
-import http.client
 import json
 import multiprocessing
 import random
 import resource
 import socket
-import ssl
 import struct
 import threading
 import time
 from collections.abc import Callable, Iterator
 
+from tests.lib.deadline import DEADLINE
+from tests.lib.http1 import Connection, Response
 from tests.lib.http2 import ACK, DATA, END_HEADERS, END_STREAM, HEADERS, PREFACE, SETTINGS, frame, head
+from tests.lib.metrics import Metrics
+from tests.lib.pki import client_tls
 
 NOISY = "/api/v1/namespaces/noisy/"
 RBAC = "/apis/rbac.authorization.k8s.io/v1/namespaces/"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 MEGABYTE = "x" * 1_000_000
 MAX_CONNECTIONS = 6000
+# The neighbour moves on from a connection that the server does not read.
+NOISE_TIMEOUT = 0.5
 
 
 def write_tokens(path: str) -> str:
@@ -33,31 +37,22 @@ def write_tokens(path: str) -> str:
     return path
 
 
-def unverified(protocol: str) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE
-    context.set_alpn_protocols([protocol])
-    return context
+class User(Connection):
+    """One connection, so that no handshake is measured with a request."""
 
+    def __init__(self, port: int, token: str, timeout: float = DEADLINE) -> None:
+        super().__init__(f"https://127.0.0.1:{port}", client_tls(alpn="http/1.1"), {"Authorization": "Bearer " + token}, timeout)
 
-class User:
-    def __init__(self, port: int, token: str) -> None:
-        self.token = token
-        self.connection = http.client.HTTPSConnection("127.0.0.1", port, context=unverified("http/1.1"), timeout=20)
+    def send(self, method: str, path: str, body: object = None) -> Response:
+        return self.request(method, path, body, {"Content-Type": "application/merge-patch+json"} if method == "PATCH" else None)
 
-    def request(self, method: str, path: str, body: object = None) -> tuple[http.client.HTTPResponse, bytes]:
-        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-        self.connection.request(method, path, None if body is None else json.dumps(body),
-                                {"Authorization": "Bearer " + self.token, "Content-Type": kind})
-        response = self.connection.getresponse()
-        return response, response.read()
+    def must(self, method: str, path: str, body: object = None) -> Response:
+        response = self.send(method, path, body)
+        assert response.status < 300, f"{method} {path}: {response.status} {response.body[:200]!r}"
+        return response
 
-    def must(self, method: str, path: str, body: object = None) -> bytes:
-        response, text = self.request(method, path, body)
-        if response.status >= 300:
-            raise http.client.HTTPException(f"{method} {path}: {response.status} {text[:200]!r}")
-        return text
+    def metric(self, name: str, **labels: str) -> float:
+        return Metrics(self.must("GET", "/metrics").text).total(name, **labels)
 
 
 def silent_webhook(port: int, resources: list[str]) -> dict[str, object]:
@@ -91,7 +86,7 @@ def prepare(port: int, silent_port: int) -> None:
         "nodeName": "one", "serviceAccountName": "app", "containers": [{"name": "c", "image": "i"}]}})
     admin.must("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
                silent_webhook(silent_port, ["secrets", "services"]))
-    admin.connection.close()
+    admin.close()
 
 
 def http1(method: str, path: str, token: str, body: bytes = b"", length: int = 0) -> bytes:
@@ -132,13 +127,13 @@ def make_noise(port: int, seed: int, per_second: int) -> None:
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     choices, chooser, kept = abuses(), random.Random(seed), []
-    contexts = {True: unverified("h2"), False: unverified("http/1.1")}
+    contexts = {True: client_tls(alpn="h2"), False: client_tls(alpn="http/1.1")}
     while True:
         started, sent = time.monotonic(), chooser.choice(choices)
         with contextlib.suppress(OSError):
             plain = socket.socket()
             plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            plain.settimeout(0.5)
+            plain.settimeout(NOISE_TIMEOUT)
             plain.connect(("127.0.0.1", port))
             kept.append(contexts[sent.startswith(PREFACE)].wrap_socket(plain))
             kept[-1].sendall(sent)
@@ -178,15 +173,12 @@ class Victim(threading.Thread):
             self.seconds.append(time.monotonic() - started)
 
 
-def victims(port: int, stack: contextlib.ExitStack) -> list[Victim]:
-    admin, node, tenant = (User(port, token) for token in ("admin", "node", "quiet"))
-    for user in (admin, node, tenant):
-        stack.callback(user.connection.close)
+def victims(port: int, stack: contextlib.ExitStack, timeout: float = DEADLINE) -> list[Victim]:
+    admin, node, tenant = (stack.enter_context(User(port, token, timeout)) for token in ("admin", "node", "quiet"))
     quiet = "/api/v1/namespaces/quiet/"
 
     def large_requests(number: int) -> None:
-        user = User(port, "quiet")
-        with contextlib.closing(user.connection):
+        with User(port, "quiet", timeout) as user:
             user.must("PUT", quiet + "configmaps/m1", {"metadata": {"name": "m1"}, "data": {"a": MEGABYTE + str(number)}})
             user.must("GET", quiet + "configmaps")
             user.must("POST", quiet + "services", {"metadata": {"generateName": "s"}, "spec": {"ports": [{"port": 80}]}})

@@ -78,9 +78,9 @@ class Search(CountedMember):
 
     def restore(self):
         """The objects that the bystanders refer to."""
-        self.admin.request("POST", NOISY + "serviceaccounts", {"metadata": {"name": "a"}})
-        self.admin.request("POST", NOISY + "pods", pod("bystander"))
-        self.admin.request("POST", BINDINGS, binding("bystander", "a"))
+        self.admin.send("POST", NOISY + "serviceaccounts", {"metadata": {"name": "a"}})
+        self.admin.send("POST", NOISY + "pods", pod("bystander"))
+        self.admin.send("POST", BINDINGS, binding("bystander", "a"))
 
     def ask_bystanders(self):
         """The largest step of each."""
@@ -107,9 +107,8 @@ class Search(CountedMember):
         """Meanwhile every write is tested against the selectors."""
         with contextlib.ExitStack() as stack:
             for selector in SELECTORS.values():
-                watcher = stack.enter_context(contextlib.closing(User(self.port, TENANT).connection))
-                watcher.request("GET", f"{resource.path}?watch=1&{selector}", headers={"Authorization": "Bearer " + TENANT})
-                self.assertEqual(stack.enter_context(watcher.getresponse()).status, 200)
+                watch = stack.enter_context(User(self.port, TENANT)).open("GET", f"{resource.path}?watch=1&{selector}")
+                self.assertEqual(stack.enter_context(watch).status, 200)
             yield
 
     def store(self, resource, place, text, name="a"):

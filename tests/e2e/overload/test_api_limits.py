@@ -2,15 +2,14 @@
 
 import json
 import resource
-import urllib.error
-import urllib.request
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.api import CRDS
+from tests.lib.cluster import ClusterTest
+from tests.lib.processes import main
 
 MEMORY_CAP = 1 << 30
 DEFAULT = "/api/v1/namespaces/default/"
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
-CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 JSON_PATCH = "application/json-patch+json"
 
 
@@ -25,21 +24,13 @@ class Limits(ClusterTest):
         resource.prlimit(self.cluster.members[0].pid(), resource.RLIMIT_DATA, (MEMORY_CAP, MEMORY_CAP))
 
     def tearDown(self):
-        self.assertEqual(self.send("GET", "/livez")[0], 200)
+        self.assertEqual(self.cluster.api().status("/livez"), 200)
 
-    def send(self, method, path, body=None, content_type="application/json"):
+    def expect(self, status, method, path, body=None, content_type="application/json"):
         data = body if body is None or isinstance(body, bytes) else json.dumps(body, separators=(",", ":")).encode()
-        request = urllib.request.Request(self.cluster.api_url(0) + path, data, {"Content-Type": content_type}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=200) as response:
-                return response.status, response.read()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read()
-
-    def expect(self, status, method, path, *more):
-        got, body = self.send(method, path, *more)
-        self.assertEqual(got, status, body[:300])
-        return body
+        response = self.cluster.api().response(method, path, data, {"Content-Type": content_type})
+        self.assertEqual(response.status, status, response.body[:300])
+        return response.body
 
     def try_create(self, status, path, **fields):
         return self.expect(status, "POST", path + "?dryRun=All", {"metadata": {"name": "x"}, **fields})

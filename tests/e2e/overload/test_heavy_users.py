@@ -1,13 +1,13 @@
 """Users who take much CPU time queue last, and large writes survive a restart of their request."""
 
 import collections
-import re
 import threading
 import unittest
 
-from tests.e2e.api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd
+from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, box, box_crd
 from tests.lib.api_server import ApiServer, pintle_only
-from tests.e2e.harness import main, wait_for
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 LABELS = {f"l{i}": "v" for i in range(30_000)}
 
@@ -20,10 +20,6 @@ class HeavyUsers(unittest.TestCase):
         for user, role in (("jane", "edit"), ("bob", "cluster-admin")):
             self.api.create(BINDINGS, {"metadata": {"name": user}, "roleRef": {"kind": "ClusterRole", "name": role},
                                        "subjects": [{"kind": "User", "name": user}]})
-
-    def metric(self, name):
-        text = self.api.request("GET", "/metrics")[1]
-        return sum(float(value) for value in re.findall(rf"^{name}\S* (\S+)$", text, re.M))
 
     def work(self, user):
         body = {"metadata": {"name": "large", "labels": LABELS}}
@@ -42,13 +38,13 @@ class HeavyUsers(unittest.TestCase):
 
     def test_a_tenant_queues_last_and_is_still_served(self):
         self.addCleanup(self.start_workers(4, lambda: self.work("jane")))
-        wait_for("a deferred step", lambda: self.metric("pintle_api_deferred_steps_total") > 0, 60)
+        wait_for("a deferred step", lambda: self.api.metrics().total("pintle_api_deferred_steps_total") > 0)
         self.work("jane")
 
     def test_a_member_of_system_masters_never_does(self):
         for _ in range(15):
             self.work("admin")
-        self.assertEqual(self.metric("pintle_api_deferred_steps_total"), 0)
+        self.assertEqual(self.api.metrics().total("pintle_api_deferred_steps_total"), 0)
 
     def test_large_writes_go_on_while_their_crd_changes(self):
         self.api.create(CRDS, box_crd("a"))
@@ -57,13 +53,13 @@ class HeavyUsers(unittest.TestCase):
         stop = self.start_workers(16, lambda: statuses.update([self.api.request("POST", BOXES + "?dryRun=All", large, "bob")[0]]))
         try:
             for i in range(6):
-                wait_for("more writes", lambda done=statuses.total(): statuses.total() > done + 4, 30)
+                wait_for("more writes", lambda done=statuses.total(): statuses.total() > done + 4)
                 versions = box_crd("a", f"f{i}")["spec"]["versions"]
                 self.assertEqual(self.api.request("PATCH", CRDS + "/boxes.t.example", {"spec": {"versions": versions}})[0], 200)
         finally:
             stop()
         self.assertEqual(set(statuses), {201})
-        wait_for("the seats", lambda: self.metric("apiserver_flowcontrol_current_executing_requests") <= 1, 30)
+        wait_for("the seats", lambda: self.api.metrics().total("apiserver_flowcontrol_current_executing_requests") <= 1)
 
 
 if __name__ == "__main__":

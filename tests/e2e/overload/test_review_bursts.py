@@ -4,16 +4,21 @@ import json
 import os
 import struct
 import threading
+import time
 import unittest
 
-from tests.lib import http2
-from tests.e2e.api_client import BINDINGS, CORE
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
-from tests.e2e.harness import main, wait_for
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks
+from tests.lib import http2
+from tests.lib.api import BINDINGS, CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.deadline import wait_for
+from tests.lib.pki import client_tls
+from tests.lib.processes import main
 
 SHARE = 500  # of one client
 BEYOND_A_SHARE = SHARE + 100
+# The member's timeout for a token review, after which a call ends even if it was not cancelled.
+CALL_TIMEOUT = 30
 
 
 class Burst(http2.Connection):
@@ -21,7 +26,6 @@ class Burst(http2.Connection):
 
     def __init__(self, port, requests):
         super().__init__(port, tls=client_tls())
-        self.socket.settimeout(60)
         self.requests = requests
         self.statuses = {}  # by index
         self.bodies = [b""] * len(requests)
@@ -107,11 +111,12 @@ class ReviewBursts(unittest.TestCase):
     def test_the_calls_of_clients_that_have_left_are_cancelled(self):
         def descriptors():
             return len(os.listdir(f"/proc/{self.api.processes[0].pid()}/fd"))
-        before = descriptors()
+        before, started = descriptors(), time.monotonic()
         with Burst(self.api.port, [(f"held-junk-{i}", CORE) for i in range(100)]):
             wait_for("the calls", lambda: len(self.hooks.specs["token"]) == 100)
             self.assertGreater(descriptors(), before + 90)
-        wait_for("their end", lambda: descriptors() < before + 10, 10)
+        wait_for("their end", lambda: descriptors() < before + 10)
+        self.assertLess(time.monotonic() - started, CALL_TIMEOUT)
 
     @pintle_only
     def test_one_users_access_reviews_spare_others_and_overload_is_no_verdict(self):

@@ -9,15 +9,19 @@ import urllib.parse
 
 from tests.e2e.overload import search
 from tests.e2e.overload.counted_member import AUDITED, CACHE_BYTES, JSON, MIB, TENANT, compact
-from tests.e2e.harness import main
-from tests.lib.http2 import END_HEADERS, END_STREAM, HEADERS, PREFACE, SETTINGS, WINDOW_UPDATE, frame, head
 from tests.e2e.overload.large_objects import HOLE, LARGE, METADATA, NUMBER, SMALL, Place
-from tests.e2e.overload.noisy_neighbour import NOISY, http1, silent_webhook, unverified
+from tests.e2e.overload.noisy_neighbour import NOISY, http1, silent_webhook
 from tests.e2e.overload.search import BINDINGS, DRY, ENCODINGS, ROLES, SELECTORS, binding
+from tests.lib.deadline import DEADLINE
+from tests.lib.http2 import END_HEADERS, END_STREAM, HEADERS, PREFACE, SETTINGS, WINDOW_UPDATE, frame, head
+from tests.lib.pki import client_tls
+from tests.lib.processes import main
 
 HELD = 20  # connections
 CONNECTION_BYTES = 128 << 10  # of TLS and HTTP state
 SIGN_IN_BYTES = 16 * MIB  # the bound of server/page/sign_ins.h, which has a table for links and one for sessions
+# The member may stop reading a request that it has no memory for.
+SEND_TIMEOUT = 5
 
 
 class Crowds(search.Search):
@@ -64,8 +68,9 @@ class Crowds(search.Search):
     def hold(self, cause, sent):
         """Connections that send this and never read."""
         def connect():
-            plain = socket.create_connection(("127.0.0.1", self.port), timeout=5)
-            link = stack.enter_context(unverified("h2" if sent.startswith(PREFACE) else "http/1.1").wrap_socket(plain))
+            plain = socket.create_connection(("127.0.0.1", self.port), timeout=DEADLINE)
+            link = stack.enter_context(client_tls(alpn="h2" if sent.startswith(PREFACE) else "http/1.1").wrap_socket(plain))
+            link.settimeout(SEND_TIMEOUT)
             with contextlib.suppress(OSError):  # refused
                 link.sendall(sent)
 
@@ -82,7 +87,7 @@ class Crowds(search.Search):
                 connect()
             settled()
             # Charges are estimates, so they may be a third too low.
-            self.check_uncharged(cause, before, HELD * CONNECTION_BYTES + int(self.metric("pintle_api_memory_bytes")) // 2)
+            self.check_uncharged(cause, before, HELD * CONNECTION_BYTES + int(self.admin.metric("pintle_api_memory_bytes")) // 2)
 
     def test_requests_that_wait(self):
         def unread(path, token, window):

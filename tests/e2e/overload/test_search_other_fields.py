@@ -1,7 +1,7 @@
 """Makes each list and map of the other kinds as long as it can be, in search of long steps and uncharged memory."""
 
 from tests.e2e.overload import search
-from tests.e2e.harness import main
+from tests.lib.processes import main
 
 
 class OtherFields(search.FieldSearch):

@@ -4,10 +4,10 @@ import json
 
 from tests.e2e.overload import search
 from tests.e2e.overload.counted_member import AUDITED, CACHE_BYTES, JSON, VERBS
-from tests.e2e.harness import main
 from tests.e2e.overload.large_objects import HOLE, LARGEST, NUMBER, REQUESTS, SMALL, Place, PlaceFinder, Schemas
 from tests.e2e.overload.noisy_neighbour import NOISY
 from tests.e2e.overload.search import APPLY, DRY, ENCODINGS, JSON_PATCH, MERGE, PROTOBUF, STRATEGIC, TABLE, TOUCH
+from tests.lib.processes import main
 
 PATCHES = {"merge patch": (TOUCH, MERGE), "strategic patch": (TOUCH, STRATEGIC),
            "JSON patch": ([{"op": "add", "path": "/metadata/annotations", "value": {}}], JSON_PATCH)}
@@ -63,7 +63,7 @@ class Routes(search.Search):
                 self.must(f"pretty {verb}", "GET", path + "pretty=true")
                 self.must(f"{verb} as a table with objects", "GET", path + "includeObject=Object", Accept=TABLE)
                 self.must(f"audited {verb}", "GET", path, token=AUDITED)
-            self.must("audited update", "PUT", one + DRY, self.tenant.must("GET", one), token=AUDITED)
+            self.must("audited update", "PUT", one + DRY, self.tenant.must("GET", one).body, token=AUDITED)
             for size in (SMALL, LARGEST):
                 self.subject = f"a body of {size // 1000} kB for {resource}"
                 self.send("create", "POST", resource.path + DRY, dense(resource.whole(resource.kind.body), size))

@@ -1,22 +1,20 @@
 """Strangers who open more connections than the member's limit lock out neither etcd's clients nor users."""
 
-import http.client
 import socket
+import time
 import unittest
 
-from tests.e2e.api_client import CORE, send
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
-from tests.e2e.harness import main, wait_for
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.pki import client_tls
+from tests.lib.processes import main
 
 DESCRIPTORS = 400  # leaves 60 for connections
 STRANGERS = 130
-
-
-def status(connection, path, headers):
-    connection.request("GET", path, headers=headers)
-    response = connection.getresponse()
-    response.read()
-    return response.status
+# After this long the member closes silent connections anyway, so being served later would prove nothing.
+SILENCE_TIMEOUT = 10
 
 
 @pintle_only
@@ -26,32 +24,35 @@ class SilentConnections(unittest.TestCase):
         self.api.start(wrapper=("prlimit", f"--nofile={DESCRIPTORS}"))
         self.tls = client_tls()
 
-    def connect(self, port=None):
-        connection = (http.client.HTTPConnection("127.0.0.1", port, timeout=60) if port else
-                      http.client.HTTPSConnection("127.0.0.1", self.api.port, context=self.tls, timeout=60))
-        self.addCleanup(connection.close)
-        connection.connect()
-        connection.auto_open = False
+    def connect(self, url):
+        """It is not opened again if the member closes it."""
+        connection = self.enterContext(http1.Connection(url, self.tls))
+        connection.raw.connect()
+        connection.raw.auto_open = False
         return connection
 
+    def check_new_connections(self):
+        # Those in the accept queue may still fill the member for a moment.
+        started = time.monotonic()
+        wait_for("a new connection to each port",
+                 lambda: self.api.status(CORE) == http1.get(self.api.etcd_url + "/health").status == 200)
+        self.assertLess(time.monotonic() - started, SILENCE_TIMEOUT)
+
     def check_beside(self, open_one):
-        admin = {"Authorization": "Bearer admin"}
-        user, watch, etcd = self.connect(), self.connect(), self.connect(self.api.etcd_port)
-        self.assertEqual((status(user, CORE, admin), status(etcd, "/health", {})), (200, 200))
-        watch.request("GET", CORE + "/secrets?watch=1", headers=admin)
-        events = watch.getresponse()
+        def statuses():
+            return user.request("GET", CORE, headers=admin.credentials).status, etcd.request("GET", "/health").status
+        admin, user, etcd = self.api.client(), self.connect(self.api.url), self.connect(self.api.etcd_url)
+        self.assertEqual(statuses(), (200, 200))
+        events = self.enterContext(admin.watch(CORE + "/secrets?watch=1"))
         for _ in range(STRANGERS):
             open_one()
-        # Those in the accept queue may still fill the member for a moment. It closes silent ones after ten seconds,
-        # so a longer wait would prove nothing.
-        wait_for("a new connection to each port", lambda: self.api.status(CORE) == send(
-            self.api.etcd_url, "GET", "/health")[0] == 200, 5)
-        self.assertEqual((status(user, CORE, admin), status(etcd, "/health", {})), (200, 200))
+        self.check_new_connections()
+        self.assertEqual(statuses(), (200, 200))
         self.api.create(CORE + "/secrets", {"metadata": {"name": "seen"}})
-        self.assertIn(b'"seen"', events.readline())
+        self.assertEqual(next(events)["object"]["metadata"]["name"], "seen")
 
     def silent(self, port):
-        return lambda: self.enterContext(socket.create_connection(("127.0.0.1", port), timeout=60))
+        return lambda: self.enterContext(socket.create_connection(("127.0.0.1", port), timeout=DEADLINE))
 
     def test_connections_that_send_nothing(self):
         self.check_beside(self.silent(self.api.port))
@@ -60,15 +61,15 @@ class SilentConnections(unittest.TestCase):
         self.check_beside(self.silent(self.api.etcd_port))
 
     def test_connections_that_stay_after_an_anonymous_request(self):
-        self.check_beside(lambda: status(self.connect(), "/livez", {}))
+        self.check_beside(lambda: self.connect(self.api.url).request("GET", "/livez"))
 
     def test_connections_to_the_etcd_port_that_send_one_byte(self):
         for _ in range(STRANGERS):
             self.silent(self.api.etcd_port)().sendall(b"G")
-        wait_for("both ports", lambda: self.api.status(CORE) == send(self.api.etcd_url, "GET", "/health")[0] == 200, 5)
+        self.check_new_connections()
 
     def test_connections_that_stay_after_a_401(self):
-        self.check_beside(lambda: status(self.connect(), CORE, {"Authorization": "Bearer junk"}))
+        self.check_beside(lambda: self.connect(self.api.url).request("GET", CORE, headers={"Authorization": "Bearer junk"}))
 
 
 if __name__ == "__main__":

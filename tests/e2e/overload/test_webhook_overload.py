@@ -1,22 +1,17 @@
 """A member that lacks the capacity to call a webhook returns 429. Every webhook here rejects what it is asked, and is
 configured to fail open, so a request that succeeds has skipped it."""
 
-import contextlib
-import http.client
 import json
-import signal
 import socket
-import ssl
-import tempfile
 import unittest
-from pathlib import Path
 
 from tests.lib import http2
-from tests.e2e.harness import deploy, main, wait_for
+from tests.lib.api import CORE
+from tests.lib.api_server import ApiServer, pintle_only
 from tests.lib.https_server import HttpsServer
-from tests.e2e.tls_cluster import Authority
+from tests.lib.pki import client_tls
+from tests.lib.processes import free_ports, main
 
-CORE = "/api/v1/namespaces/default"
 MAX_CALLS_AT_ONCE = 1000
 MAX_RESPONSE_BYTES = 64 << 20
 
@@ -27,11 +22,11 @@ def review_access(_, review):
     return {"status": {"allowed": False, "denied": denied}}
 
 
+@pintle_only
 class WebhookOverload(unittest.TestCase):
     def setUp(self):
-        self.directory = self.enterContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
-        self.client_port, self.peer_port, self.port, hook_port = deploy.free_ports(4)
-        self.hooks = HttpsServer(self.directory, hook_port)
+        self.api = self.enterContext(ApiServer())
+        self.hooks = HttpsServer(self.api.directory, free_ports(1)[0])
         self.addCleanup(self.hooks.close)
         self.hooks.pages.update({
             "/access": review_access,
@@ -39,51 +34,24 @@ class WebhookOverload(unittest.TestCase):
             "/image": lambda *_: {"status": {"allowed": False}},
             "/admit": lambda _, review: {**review, "response": {"uid": review["request"]["uid"], "allowed": False}}})
 
-    def write(self, name, content):
-        path = Path(self.directory, name)
-        path.write_text(content if isinstance(content, str) else json.dumps(content))
-        return str(path)
-
     def kubeconfig(self, name, url):
-        return self.write(name, {
+        return self.api.write(name, {
             "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {}}],
             "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
             "clusters": [{"name": "c", "cluster": {"server": url, "certificate-authority": self.hooks.authority.ca}}]})
 
     def start(self, access_url):
-        certificate, key = Authority(self.directory, "api").sign("serving", "serving", "IP:127.0.0.1")
         images = {"kubeConfigFile": self.kubeconfig("image", self.hooks.url + "/image"), "defaultAllow": True, "denyTTL": -1}
-        flags = self.write("flags", " ".join([
-            "--bind-address=127.0.0.1", f"--secure-port={self.port}", f"--tls-cert-file={certificate}",
-            f"--tls-private-key-file={key}", "--authorization-mode=Webhook,AlwaysAllow",
-            "--token-auth-file=" + self.write("tokens", "admin,admin,1,system:masters\njane,jane,2\n"),
+        self.api.start(
+            "--authorization-mode=Webhook,AlwaysAllow",
             "--authorization-webhook-config-file=" + self.kubeconfig("access", access_url),
             "--authorization-webhook-cache-unauthorized-ttl=0s", "--authentication-token-webhook-cache-ttl=0s",
             "--authentication-token-webhook-config-file=" + self.kubeconfig("token", self.hooks.url + "/token"),
-            "--enable-admission-plugins=ImagePolicyWebhook", "--disable-admission-plugins=ServiceAccount",
-            "--admission-control-config-file=" + self.write("admission", {"imagePolicy": images})]))
-        url = f"http://127.0.0.1:{self.client_port}"
-        self.member = deploy.Process("pintle", self.directory, [
-            deploy.BINARY, f"--data-dir={self.directory}/data", f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
-            f"--listen-peer-urls=http://127.0.0.1:{self.peer_port}", f"--api-flags-from={flags}"])
-        self.addCleanup(self.member.stop, signal.SIGKILL)
-        self.member.start()
-        wait_for("the API", self.connect, 60)
-
-    def connect(self):
-        self.connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60,
-                                                      context=ssl._create_unverified_context())
-        self.addCleanup(self.connection.close)
-        with contextlib.suppress(OSError):
-            return self.status("admin", CORE) == 200
-        return False
+            "--enable-admission-plugins=ImagePolicyWebhook",
+            "--admission-control-config-file=" + self.api.write("admission", {"imagePolicy": images}))
 
     def status(self, token, path, body=None, headers=None):
-        self.connection.request("POST" if body else "GET", path, body and json.dumps(body),
-                                {"Authorization": "Bearer " + token, "Content-Type": "application/json", **(headers or {})})
-        response = self.connection.getresponse()
-        response.read()
-        return response.status
+        return self.api.request("POST" if body else "GET", path, body, token, headers=headers)[0]
 
     def add_admission_webhook(self, kind, plural, **more):
         self.assertEqual(201, self.status("admin", f"/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations", {
@@ -95,8 +63,7 @@ class WebhookOverload(unittest.TestCase):
     def test_a_call_beyond_the_limit_does_not_reach_the_next_authorizer(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=2 * MAX_CALLS_AT_ONCE))
         self.start(f"https://127.0.0.1:{silent.getsockname()[1]}")
-        burst = self.enterContext(http2.Connection(self.port, tls=ssl._create_unverified_context()))
-        burst.socket.settimeout(60)
+        burst = self.enterContext(http2.Connection(self.api.port, tls=client_tls()))
         for i in range(MAX_CALLS_AT_ONCE + 1):
             head = http2.head(f"{CORE}/secrets/s{i}", [("authorization", "Bearer jane")], "GET", "application/json")
             burst.send(http2.frame(http2.HEADERS, http2.END_HEADERS | http2.END_STREAM, 2 * i + 1, head))
@@ -132,7 +99,7 @@ class WebhookOverload(unittest.TestCase):
         self.assertEqual(statuses(), dict.fromkeys(requests, 429))
 
     def test_an_unreachable_webhook_has_no_opinion(self):
-        self.start(f"https://127.0.0.1:{deploy.free_ports(1)[0]}")
+        self.start(f"https://127.0.0.1:{free_ports(1)[0]}")
         self.assertEqual(self.status("jane", CORE + "/secrets"), 200)
 
 

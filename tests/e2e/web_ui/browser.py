@@ -9,9 +9,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import urllib.request
 
-from tests.e2e.harness import deploy, wait_for
+from cluster import start_child
+from tests.lib.api import Api
+from tests.lib.deadline import wait_for
 from tests.lib.websocket import WebSocket
 
 PROGRAM = "chromium-headless-shell"
@@ -21,6 +22,8 @@ FLAGS = ["--remote-debugging-port=0", "--remote-allow-origins=*", "--no-sandbox"
          "--ignore-certificate-errors"]  # the cluster's authority is not the machine's
 
 KEYS = {"Tab": 9, "Enter": 13, " ": 32, "ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40}
+# A browser that takes longer to close is killed, which does no harm.
+CLOSE_SECONDS = 10
 
 
 class ProtocolError(RuntimeError):
@@ -32,11 +35,10 @@ class Browser:
 
     def __init__(self):
         self.folder = tempfile.mkdtemp(prefix="pintle-browser-")
-        self.child = deploy.start_child([PROGRAM, *FLAGS, f"--user-data-dir={self.folder}", "about:blank"],
-                                       stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                       start_new_session=True)
+        self.child = start_child([PROGRAM, *FLAGS, f"--user-data-dir={self.folder}", "about:blank"], stdin=subprocess.DEVNULL,
+                                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
         try:
-            port, self.path = wait_for("the browser", self.place, 60)
+            port, self.path = wait_for("the browser", self.place)
         except BaseException:
             self.kill()
             raise
@@ -52,9 +54,7 @@ class Browser:
         return lines if len(lines) == 2 else None
 
     def open(self, url, **options):
-        request = urllib.request.Request(f"http://{self.address}/json/new?about:blank", method="PUT")
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            target = json.load(answer)
+        target = Api(f"http://{self.address}").must("PUT", "/json/new?about:blank")
         return Page(self.address, target["id"], url, **options)
 
     def close(self):
@@ -62,7 +62,7 @@ class Browser:
         try:
             with WebSocket(f"http://{self.address}", self.path) as socket:
                 socket.send(json.dumps({"id": 1, "method": "Browser.close"}))
-                self.child.wait(10)
+                self.child.wait(CLOSE_SECONDS)
         except (OSError, subprocess.TimeoutExpired):
             pass
         self.kill()
@@ -81,7 +81,7 @@ class Page:
     """`width`, `height`: in CSS pixels. `dark`: what the user prefers."""
 
     def __init__(self, address, target, url, width=1200, height=900, dark=False, scale=1):
-        self.socket = WebSocket(f"http://{address}", f"/devtools/page/{target}", timeout=60)
+        self.socket = WebSocket(f"http://{address}", f"/devtools/page/{target}")
         self.last = 0
         self.requests, self.complaints = [], []  # URLs; what the console has said
         for domain in ("Page", "Runtime", "Network", "Log"):
@@ -133,10 +133,10 @@ class Page:
                 return [self.run(script)]
             except ProtocolError:
                 return None
-        return wait_for("the page to accept a script", attempt, 60)[0]
+        return wait_for("the page to accept a script", attempt)[0]
 
-    def wait(self, what, script, seconds=90):
-        return wait_for(what, lambda: self.read(script), seconds)
+    def wait(self, what, script):
+        return wait_for(what, lambda: self.read(script))
 
     def text(self, selector="body"):
         """As it is seen: what is hidden is not in it."""

@@ -1,10 +1,6 @@
 """The web UI in Debian's Chromium, against real members. PINTLE_PICTURES=1 renews docs/pictures."""
 
-import base64
 import concurrent.futures
-import contextlib
-import functools
-import http.client
 import http.server
 import json
 import math
@@ -12,18 +8,21 @@ import os
 import random
 import re
 import socket
-import ssl
-import subprocess
 import threading
 import time
 import unittest
-import urllib.error
 import urllib.parse
-import urllib.request
 
+from cluster import CONTROLLER_MANAGER, ClusterError
 from tests.e2e.web_ui.browser import Browser
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main
-from tests.e2e.tls_cluster import Authority
+from tests.lib import http1
+from tests.lib.api import BINDINGS, CORE, Api
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.https_server import serve_in_background
+from tests.lib.pki import Authority, client_tls, server_tls
+from tests.lib.processes import ROOT, main, pintle, run
 
 EXAMPLE = os.path.join(ROOT, "deploy", "examples", "my-app.yaml")
 PICTURES = os.path.join(ROOT, "docs", "pictures")
@@ -35,19 +34,12 @@ IN_SYNC = "3 of 3 in sync"
 STUCK = json.dumps({"spec": {"progressDeadlineSeconds": 1, "template": {"spec": {"nodeSelector": {"disk": "ssd"}}}}})
 
 
-def post(url, path, body):
-    request = urllib.request.Request(url + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=60) as answer:
-        return json.load(answer)
-
-
 def get(url, accept="*/*"):
-    """(status, headers, text)"""
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, headers={"Accept": accept}), timeout=10) as answer:
-            return answer.status, answer.headers, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.headers, error.read().decode()
+    return http1.get(url, headers={"Accept": accept})
+
+
+def binding(name, kind, role, subject):
+    return {"metadata": {"name": name}, "roleRef": {"kind": kind, "name": role}, "subjects": [subject]}
 
 
 def pod(name, **spec):
@@ -59,6 +51,7 @@ class BrowserTest(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        cls.api, cls.etcd = cls.cluster.api(), cls.cluster.gateway()
         cls.browser = Browser()
         cls.addClassCleanup(cls.browser.close)
 
@@ -67,14 +60,14 @@ class BrowserTest(ClusterTest):
         self.addCleanup(page.close)
         return page
 
-    def reads(self, page, selector, pattern, seconds=90):
+    def reads(self, page, selector, pattern):
         """Waits until the text that a user sees there matches."""
         def look():
             look.text = page.text(selector)
             return re.search(pattern, look.text)
         try:
-            return deploy.wait_for("it", look, seconds)
-        except deploy.ClusterError:
+            return wait_for("it", look)
+        except ClusterError:
             return self.fail(f"{selector} never matched {pattern!r}. At last it was:\n{look.text}")
 
     def click(self, page, text):
@@ -86,29 +79,26 @@ class BrowserTest(ClusterTest):
         page.ask("Input.insertText", text=text)
         page.press("Enter")
 
-    def create(self, thing):
-        self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(thing))
-
     def move_leader(self):
         """Returns the new leader's name."""
-        old = self.leader()
+        old = self.cluster.leader()
         new = (old + 1) % 3
-        member = post(self.cluster.client_url(new), "/v3/maintenance/status", {})["header"]["member_id"]
-        post(self.cluster.client_url(old), "/v3/maintenance/transfer-leadership", {"targetID": member})
+        member = self.cluster.gateway(new).must("maintenance/status")["header"]["member_id"]
+        self.cluster.gateway(old).must("maintenance/transfer-leadership", {"targetID": member})
         return self.cluster.members[new].name
 
     def repeat(self, work):
         """Calls `work` on a thread until the returned function is called, or the test ends."""
         done = threading.Event()
 
-        def run():
+        def loop():
             while not done.is_set():
                 work()
 
         def stop():
             done.set()
             thread.join()
-        thread = threading.Thread(target=run)
+        thread = threading.Thread(target=loop)
         thread.start()
         self.addCleanup(stop)
         return stop
@@ -127,10 +117,10 @@ class PageTest(BrowserTest):
         url = self.cluster.api_url(0)
         page = self.open(url)
         leader = self.reads(page, "#state", f"^Leader (m.) · {IN_SYNC}$")[1]
-        self.assertEqual(leader, self.cluster.members[self.leader()].name)
-        version = subprocess.run([deploy.BINARY, "--version"], capture_output=True, text=True, check=True).stdout
+        self.assertEqual(leader, self.cluster.members[self.cluster.leader()].name)
+        version = pintle("--version").stdout
         release, commit = re.search(r"pintle-(.+)\+(.+)", version).groups()
-        self.assertEqual(re.findall("(?m)^pintle_build_info.*", get(self.cluster.client_url(0) + "/metrics")[2]),
+        self.assertEqual(re.findall("(?m)^pintle_build_info.*", get(self.cluster.client_url(0) + "/metrics").text),
                          [f'pintle_build_info{{commit="{commit}",release="{release}"}} 1'])
         self.reads(page, "#members", r"\s+".join(
             rf"{name}\s+{'leader' if name == leader else 'follower'}\s+In sync\s+\d+\s+[\d.]+ .?B\s+{release}"
@@ -160,10 +150,10 @@ class PageTest(BrowserTest):
         self.is_clean(page, url)
 
     def test_whoever_does_not_ask_for_html_gets_what_he_got(self):
-        self.assertEqual(get(self.cluster.client_url(0) + "/")[0], 404)
-        self.assertIn("/apis/apps", json.loads(get(self.cluster.api_url(0) + "/")[2])["paths"])
+        self.assertEqual(get(self.cluster.client_url(0) + "/").status, 404)
+        self.assertIn("/apis/apps", get(self.cluster.api_url(0) + "/").json["paths"])
         self.assertIn("/apis/apps", json.loads(self.cluster.kubectl("get", "--raw", "/").stdout)["paths"])
-        _, headers, _ = get(self.cluster.client_url(0) + "/", "text/html")
+        headers = get(self.cluster.client_url(0) + "/", "text/html").headers
         self.assertEqual(headers["Content-Type"], "text/html; charset=utf-8")
         self.assertIsNone(headers["Access-Control-Allow-Origin"])
 
@@ -180,8 +170,7 @@ class PageTest(BrowserTest):
         self.reads(page, "#state", "2 of 3 in sync")
 
         def write():
-            with self.assertRaises(urllib.error.HTTPError):
-                post(url, "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "lost"}})
+            self.api.request("POST", CORE + "/configmaps", {"metadata": {"name": "lost"}})
             time.sleep(0.1)
         self.cluster.members[1].stop()
         stop_writing = self.repeat(write)
@@ -220,15 +209,15 @@ class PageTest(BrowserTest):
         up, old = {"answers": True, "behind": 0, "release": "1.0.0"}, {"answers": True, "behind": 0}
         states = [up, old, {**up, "behind": 12345}]
         members = [{"id": str(i), "name": f"m{i}", "urls": [], **state} for i, state in enumerate(states, 1)]
-        overview = {**json.loads(get(url + "/page/overview")[2]), "member": "1", "leader": "1", "members": members}
+        overview = {**get(url + "/page/overview").json, "member": "1", "leader": "1", "members": members}
         text = self.open(url).run(
             f"""import("/page/member_cards.js").then((cards) => cards.membersCard({json.dumps(overview)}).textContent)""")
         self.assertRegex(text, "(?s)Lagging12,345.*No release is reported by m2:")
 
     def test_an_alarm_comes_with_its_remedy(self):
         page = self.open(self.cluster.client_url(0))
-        member = post(self.cluster.client_url(1), "/v3/maintenance/status", {})["header"]["member_id"]
-        post(self.cluster.client_url(1), "/v3/maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
+        member = self.cluster.gateway(1).must("maintenance/status")["header"]["member_id"]
+        self.cluster.gateway(1).must("maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": member})
         self.addCleanup(self.cluster.etcdctl, "alarm", "disarm")
         self.reads(page, "#alerts", r"Alarm NOSPACE, raised by m2: .*then run etcdctl alarm disarm")
         self.reads(page, "#state .badge.bad", IN_SYNC)
@@ -238,7 +227,7 @@ class PageTest(BrowserTest):
     def test_charts_show_what_happened_before_the_page_was_opened(self):
         url = self.cluster.client_url(0)
         for i in range(5):
-            self.cluster.etcdctl("put", f"/shop/orders/{i}", stdin="x" * 200_000, endpoints=url)
+            self.etcd.put(f"/shop/orders/{i}", "x" * 200_000)
         for i in range(5):  # too many prefixes to list them apart
             self.put_many(f"/users/{i}{j}/name" for j in range(100))
         page = self.open(url)
@@ -247,7 +236,7 @@ class PageTest(BrowserTest):
         self.reads(page, "#prefixes", r"/shop/orders/\s+5\s+1 MB")
         self.reads(page, "#prefixes", r"/users/\s+500\s")
         self.reads(page, "#storage", r"MB of the 2\.15 GB quota")
-        self.repeat(lambda: self.cluster.etcdctl("put", "busy", "x", endpoints=url))
+        self.repeat(lambda: (self.etcd.put("busy", "x"), time.sleep(0.05)))
         self.reads(page, "#requests", r"etcd Put\s+[\d.]+(\s+(≤ )?[\d.]+ m?s){2}\s+0\s+0")
         self.is_clean(page, url)
 
@@ -256,30 +245,30 @@ class PageTest(BrowserTest):
 
         def agrees():
             shown = float(self.reads(page, "#storage", r"On disk\s+([\d.]+) MB")[1]) * 1e6
-            du = subprocess.run(["du", "-sB1", self.cluster.data_dir(0)], capture_output=True, text=True, check=False)
+            du = run("du", "-sB1", self.cluster.data_dir(0), check=False)
             return abs(shown / int(du.stdout.split()[0]) - 1) < 0.02
-        self.eventually("the size that du reports", agrees, 90)
+        wait_for("the size that du reports", agrees)
 
     def test_a_watch_that_is_not_read_raises_an_alert(self):
         page = self.open(self.cluster.client_url(0))
         host, port = self.cluster.client_url(0).removeprefix("http://").split(":")
-        body = json.dumps({"create_request": {"key": "c2xvdw=="}})  # "slow"
+        body = json.dumps({"create_request": {"key": encoded("slow")}})
         with socket.create_connection((host, int(port))) as client:
             client.sendall(f"POST /v3/watch HTTP/1.1\r\nHost: {host}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
             for _ in range(400):
-                post(self.cluster.client_url(0), "/v3/kv/put", {"key": "c2xvdw==", "value": "eHh4" * 20_000})
+                self.etcd.put("slow", "x" * 60_000)
             self.reads(page, "#alerts", "1 watch is falling behind")
             self.assertRegex(page.text("#requests"), "1 slow")
         self.reads(page, "#requests", "0 slow")
-        self.cluster.etcdctl("del", "slow")
+        self.etcd.must("kv/deleterange", {"key": encoded("slow")})
 
     def put_many(self, keys):
-        puts = [{"requestPut": {"key": base64.b64encode(key.encode()).decode(), "value": "eHh4" * 100}} for key in keys]
-        post(self.cluster.client_url(0), "/v3/kv/txn", {"success": puts})
+        puts = [{"requestPut": {"key": encoded(key), "value": "eHh4" * 100}} for key in keys]
+        self.etcd.must("kv/txn", {"success": puts})
 
     def test_markup_in_names_is_text(self):
         name = "<img src=x onerror=alert(1)>"
-        self.cluster.etcdctl("put", name + "/a/", stdin="x" * 900_000)
+        self.etcd.put(name + "/a/", "x" * 900_000)
         page = self.open(self.cluster.client_url(2))
         self.reads(page, "#prefixes", re.escape(name))
         self.assertEqual(page.run("document.querySelectorAll('#prefixes img').length"), 0)
@@ -290,8 +279,8 @@ class PageTest(BrowserTest):
         """A page of another member's port is another site's: same host, another port."""
         page = self.open(self.cluster.api_url(1) + "/version")
         url = self.cluster.api_url(0) + "/page/overview"
-        self.assertIn('"leader"', get(url)[2])
-        self.assertLessEqual({"calls", "api", "syncs"}, set(json.loads(get(url)[2])))  # for scripts
+        self.assertIn('"leader"', get(url).text)
+        self.assertLessEqual({"calls", "api", "syncs"}, set(get(url).json))  # for scripts
         for options in ("{}", "{mode: 'no-cors'}"):
             self.assertEqual(page.run(f"fetch('{url}', {options}).then((answer) => answer.text(), () => '')"), "")
         self.assertEqual(page.run(f"""new Promise((done) => {{
@@ -303,12 +292,13 @@ class PageTest(BrowserTest):
 
     def test_a_stuck_rollout_is_red_and_leads_to_its_cause(self):
         self.cluster.kubectl("apply", "-f", EXAMPLE)
-        self.cluster.kubectl("expose", "deployment", "my-app", "--port=80")
+        self.api.create(CORE + "/services",
+                        {"metadata": {"name": "my-app"}, "spec": {"selector": {"app": "my-app"}, "ports": [{"port": 80}]}})
         url = self.cluster.api_url(0)
         page = self.open(url + "/#/deployments")
         self.reads(page, "#list", r"my-app\s+default\s+Available\s+3/3")
         page.run("document.querySelector('#list td a').focus()")
-        self.cluster.kubectl("patch", "deployment", "my-app", "-p", STUCK)
+        self.api.patch("/apis/apps/v1/namespaces/default/deployments/my-app", STUCK)
         self.reads(page, "#list", r"my-app\s+default\s+Rollout stuck\s+3/3")
         self.assertEqual(page.text("#list .badge.bad"), "Rollout stuck")
 
@@ -362,20 +352,22 @@ class PageTest(BrowserTest):
 
     def test_many_pods_are_paged_filtered_and_searched(self):
         url = self.cluster.api_url(2)
-        self.cluster.kubectl("create", "namespace", "many")
-        self.cluster.kubectl("create", "job", "worker-129-report", "--image=x", "-n", "many")
+        pods = "/api/v1/namespaces/many/pods"
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "many"}})
+        self.api.create("/apis/batch/v1/namespaces/many/jobs", {
+            "metadata": {"name": "worker-129-report"}, "spec": {"template": {"spec": pod("", restartPolicy="Never")["spec"]}}})
         for i in range(130):
-            post(url, "/api/v1/namespaces/many/pods", pod(f"worker-{i:03}", schedulerName="none"))
+            self.api.create(pods, pod(f"worker-{i:03}", schedulerName="none"))
         page = self.open(url + "/#/pods")
         self.reads(page, "#list", "Showing")
         self.enter(page, "namespace", "many")
         self.reads(page, "#list", r"(?s)Age\s+worker-000.*worker-099.*Showing 100 Pods. 30 more follow")
         self.click(page, "Next page")
         self.reads(page, "#list", r"(?s)Age\s+worker-100.*Showing 30 Pods")
-        self.cluster.kubectl("delete", "pod", "worker-100", "-n", "many")
+        self.api.delete(pods + "/worker-100")
         self.reads(page, "#list", "Showing 29 Pods")  # a later page is as current as the first
 
-        self.cluster.kubectl("label", "pod", "worker-129", "tier=last", "-n", "many")
+        self.api.patch(pods + "/worker-129", {"metadata": {"labels": {"tier": "last"}}})
         self.enter(page, "labels", "tier in last")
         self.reads(page, "#list", "Error 400")
         self.enter(page, "labels", "tier=last")
@@ -397,15 +389,16 @@ class PageTest(BrowserTest):
         template = {"metadata": {"labels": {"app": "needle"}}, "spec": pod("", nodeSelector={"no": "node"})["spec"]}
         for kind in ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"):
             spec = {"selector": {"matchLabels": {"app": "needle"}}, "template": template}
-            post(url, f"/apis/apps/v1/namespaces/kube-public/{kind.lower()}s",
-                 {"metadata": {"name": "a-needle-z"}, "spec": spec if kind == "DaemonSet" else {**spec, "replicas": 0}})
-        post(url, "/api/v1/namespaces/kube-public/services", {"metadata": {"name": "a-needle-z"}, "spec": {"ports": [{"port": 1}]}})
+            self.api.create(f"/apis/apps/v1/namespaces/kube-public/{kind.lower()}s", {
+                "metadata": {"name": "a-needle-z"}, "spec": spec if kind == "DaemonSet" else {**spec, "replicas": 0}})
+        self.api.create("/api/v1/namespaces/kube-public/services",
+                        {"metadata": {"name": "a-needle-z"}, "spec": {"ports": [{"port": 1}]}})
         page = self.open(url + "/#/search?q=needle")
         self.reads(page, "#search", r"(?s)Deployments 1.*StatefulSets 1.*DaemonSets 1.*ReplicaSets \d.*Services 1")
         self.enter(page, "q", "simulated")
         self.reads(page, "#search", "Nodes 2")
         for path, status in (("/api/v1/secrets?name=a", 404), ("/api/v1/pods", 400), ("/api/v1/pods?name=" + "a" * 254, 400)):
-            self.assertEqual(get(url + "/page/search" + path)[0], status, path)
+            self.assertEqual(get(url + "/page/search" + path).status, status, path)
 
     def test_fits_a_phone_and_is_readable_in_dark_and_light(self):
         for dark, route, selector in ((False, "", "#workloads .counts"), (True, "", "#workloads .counts"),
@@ -451,13 +444,12 @@ class Kubelet(http.server.BaseHTTPRequestHandler):
 
 
 class SignInTest(BrowserTest):
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
+    secure = True
     members = 1
 
     def link(self, *arguments):
-        done = subprocess.run([deploy.BINARY, "web-ui", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(0)}",
-                               *arguments], capture_output=True, text=True, timeout=30, check=False)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        done = pintle("web-ui", f"--keyring={self.cluster.keyring(0)}", f"--server={self.api.url}", *arguments)
+        self.assertEqual(done.stderr, "")
         return done.stdout.strip()
 
     def sign_out(self, page):
@@ -465,15 +457,12 @@ class SignInTest(BrowserTest):
         self.reads(page, "#state", "Not signed in")
 
     def start_kubelet(self):
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Kubelet))
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(*Authority(self.folder, "kubelets").sign("kubelet", "kubelet", "IP:127.0.0.1"))
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever).start()
-        self.addCleanup(server.shutdown)
-        self.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"},
-                     "status": {"addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
-                                "daemonEndpoints": {"kubeletEndpoint": {"Port": server.server_port}}}})
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Kubelet)
+        certificate = Authority(self.folder, "kubelets").sign("kubelet", "kubelet", "IP:127.0.0.1")
+        self.addCleanup(serve_in_background(server, server_tls(certificate)))
+        self.api.create("/api/v1/nodes", {"metadata": {"name": "n1"}, "status": {
+            "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": server.server_port}}}})
 
     def test_a_link_signs_in_once(self):
         url = self.cluster.api_url(0)
@@ -516,12 +505,14 @@ class SignInTest(BrowserTest):
 
     def test_lists_search_and_logs_follow_the_users_permissions(self):
         self.start_kubelet()
-        self.cluster.kubectl("create", "namespace", "dev")
-        self.cluster.kubectl("create", "role", "reader", "--verb=get,list", "--resource=pods", "-n", "dev")
-        self.cluster.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=jane", "-n", "dev")
+        rbac, jane = "/apis/rbac.authorization.k8s.io/v1/namespaces/dev/", {"kind": "User", "name": "jane"}
+        self.api.create("/api/v1/namespaces", {"metadata": {"name": "dev"}})
+        self.api.create(rbac + "roles", {
+            "metadata": {"name": "reader"}, "rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]}]})
+        self.api.create(rbac + "rolebindings", binding("reader", "Role", "reader", jane))
         for namespace in ("dev", "default"):
             shop = pod(f"shop-{namespace}", nodeName="n1", initContainers=[{"name": "setup", "image": "setup:1"}])
-            self.create({**shop, "metadata": {**shop["metadata"], "namespace": namespace}})
+            self.api.create(f"/api/v1/namespaces/{namespace}/pods", shop)
         page = self.open(self.link("--user=jane", "--group=dev"))
         self.reads(page, "#alerts", 'Member status is not available: .*"jane" cannot get path "/page/overview"')
         self.reads(page, "#workloads", 'Error 403: .*"jane" cannot list.* Enter a namespace above')
@@ -536,13 +527,13 @@ class SignInTest(BrowserTest):
         self.reads(page, "#events", 'Error 403: .*cannot list resource "events"')
         self.reads(page, "#logs", 'Error 403: .*cannot get resource "pods/log"')
 
-        self.cluster.kubectl("create", "rolebinding", "viewer", "--clusterrole=view", "--user=jane", "-n", "dev")
+        self.api.create(rbac + "rolebindings", binding("viewer", "ClusterRole", "view", jane))
         page.run("document.querySelector('input[name=previous]').click()")
         self.reads(page, "#logs pre", "^<b>/containerLogs/dev/shop-dev/app</b>\nprevious=true&timestamps=true&tailLines=500&limitBytes=1000000\n")
         page.run("""Object.assign(document.querySelector("select[name=container]"), {value: "setup"})
             .dispatchEvent(new Event("change", {bubbles: true}))""")
         self.reads(page, "#logs pre", "/shop-dev/setup")
-        self.cluster.kubectl("delete", "pod", "shop-dev", "-n", "dev", "--force", "--grace-period=0")
+        self.api.delete("/api/v1/namespaces/dev/pods/shop-dev?gracePeriodSeconds=0")
         self.reads(page, "#details", r'Error 404: pods "shop-dev" not found\s*$')
         self.sign_out(page)
 
@@ -554,38 +545,29 @@ class SignInTest(BrowserTest):
             self.sign_out(page)
 
     def test_who_shows_nothing_gets_no_link(self):
-        request = urllib.request.Request(self.cluster.api_url(0) + "/page/links", b"", method="POST")
-        stem = f"{self.cluster.folder}/certs/{deploy.CONTROLLER_MANAGER}"
-        with self.assertRaises(urllib.error.HTTPError) as refused:
-            urllib.request.urlopen(request, timeout=10, context=deploy.ssl.create_default_context(cafile=f"{stem}-ca.crt"))
-        self.assertEqual(refused.exception.code, 401)
+        self.assertEqual(Api(self.api.url).request("POST", "/page/links")[0], 401)
 
 
 class LoadBalancerTest(ClusterTest):
     """Each request goes to the member that the test names, as a load balancer might send it."""
 
-    cluster_type = functools.partial(deploy.Cluster, secure=True)
+    secure = True
 
     def send(self, member, method, target, cookie=None, **headers):
-        tls = ssl.create_default_context(cafile=f"{self.cluster.folder}/certs/{deploy.CONTROLLER_MANAGER}-ca.crt")
-        connection = http.client.HTTPSConnection(self.cluster.api_url(member).removeprefix("https://"), context=tls, timeout=60)
-        with contextlib.closing(connection):
-            connection.request(method, target, headers={**headers, **({"Cookie": cookie} if cookie else {})})
-            response = connection.getresponse()
-            return response.status, response.headers, response.read().decode()
+        tls = client_tls(ca=f"{self.folder}/certs/{CONTROLLER_MANAGER}-ca.crt")
+        with http1.Connection(self.cluster.api_url(member), tls, {"Cookie": cookie} if cookie else None) as connection:
+            return connection.request(method, target, headers=headers)
 
     def link(self, member):
-        done = subprocess.run([deploy.BINARY, "page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(member)}"],
-                              capture_output=True, text=True, timeout=30, check=True)
-        return done.stdout
+        return pintle("page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(member)}").stdout
 
     def sign_in(self, member, link):
         """The cookie, or None."""
-        headers = self.send(member, "GET", link[link.index("/page/"):].strip())[1]
+        headers = self.send(member, "GET", link[link.index("/page/"):].strip()).headers
         return headers.get("Set-Cookie", "").split(";")[0] or None
 
     def statuses(self, cookie, members=range(3), target="/page/overview"):
-        return [self.send(member, "GET", target, cookie)[0] for member in members]
+        return [self.send(member, "GET", target, cookie).status for member in members]
 
     def test_a_link_signs_in_once_and_signing_out_ends_the_session_everywhere(self):
         link = self.link(0)
@@ -596,18 +578,17 @@ class LoadBalancerTest(ClusterTest):
         self.assertEqual(self.statuses(cookies[0]), [200] * 3)
         self.assertEqual(self.statuses(cookies[0], target="/api/v1/secrets"), [403] * 3)
         self.send(2, "POST", "/page/sign-out", cookies[0])
-        self.eventually("the session's end", lambda: self.statuses(cookies[0]) == [403] * 3)
+        wait_for("the session's end", lambda: self.statuses(cookies[0]) == [403] * 3)
 
     def test_a_session_ends_with_its_token(self):
-        self.cluster.kubectl("create", "serviceaccount", "viewer")
-        self.cluster.kubectl("create", "clusterrolebinding", "viewer", "--clusterrole=cluster-admin", "--serviceaccount=default:viewer")
-        request = json.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}})
-        token = json.loads(self.cluster.kubectl("create", "--raw", "/api/v1/namespaces/default/serviceaccounts/viewer/token", "-f", "-",
-                                                stdin=request).stdout)["status"]["token"]
-        cookie = self.sign_in(1, self.send(0, "POST", "/page/links", Authorization=f"Bearer {token}")[2])
+        api, account = self.cluster.api(), {"kind": "ServiceAccount", "namespace": "default", "name": "viewer"}
+        api.create(CORE + "/serviceaccounts", {"metadata": {"name": "viewer"}})
+        api.create(BINDINGS, binding("viewer", "ClusterRole", "cluster-admin", account))
+        token = api.create(CORE + "/serviceaccounts/viewer/token", {"spec": {}})["status"]["token"]
+        cookie = self.sign_in(1, self.send(0, "POST", "/page/links", Authorization=f"Bearer {token}").text)
         self.assertEqual(self.statuses(cookie), [200] * 3)
-        self.cluster.kubectl("delete", "serviceaccount", "viewer")
-        self.eventually("the session's end", lambda: self.statuses(cookie) == [401] * 3)
+        api.delete(CORE + "/serviceaccounts/viewer")
+        wait_for("the session's end", lambda: self.statuses(cookie) == [401] * 3)
 
     def test_a_session_outlives_its_member_and_the_quorum(self):
         cookie = self.sign_in(0, self.link(0))
@@ -615,7 +596,7 @@ class LoadBalancerTest(ClusterTest):
         self.addCleanup(self.cluster.start)
         for member in self.cluster.members[:2]:
             member.stop()
-        self.eventually("no leader", lambda: json.loads(self.send(2, "GET", "/page/overview", cookie)[2])["leader"] == "")
+        wait_for("no leader", lambda: self.send(2, "GET", "/page/overview", cookie).json["leader"] == "")
         for session in (cookie, self.sign_in(2, self.link(2))):
             self.assertEqual(self.statuses(session, [2], "/api/v1/services?resourceVersion=0"), [200])
         self.send(2, "POST", "/page/sign-out", cookie)
@@ -643,19 +624,17 @@ class Pictures(BrowserTest):
     def load(self, member, seconds):
         """Waves of requests on both ports."""
         def client(url):
-            connection = http.client.HTTPConnection(url.removeprefix("http://"))
-            self.addCleanup(connection.close)
+            connection = self.enterContext(http1.Connection(url))
 
             def send(method, path, body=None):
-                connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
-                connection.getresponse().read()
+                connection.request(method, path, body)
                 time.sleep(0.004 + 0.001 * math.sin(time.monotonic() / 12))
             return send
         etcd, api = client(self.cluster.client_url(member)), client(self.cluster.api_url(member))
 
         def use_etcd():
-            key = base64.b64encode(f"/shop/carts/{random.randrange(2000)}".encode()).decode()
-            etcd("POST", "/v3/kv/put", {"key": key, "value": base64.b64encode(os.urandom(900)).decode()})
+            key = encoded(f"/shop/carts/{random.randrange(2000)}")
+            etcd("POST", "/v3/kv/put", {"key": key, "value": encoded(os.urandom(900))})
             for _ in range(3):
                 etcd("POST", "/v3/kv/range", {"key": key})
         self.repeat(use_etcd)
@@ -669,7 +648,7 @@ class Pictures(BrowserTest):
             self.cluster.kubectl("expose", "deployment", name, "--port=80")
             self.cluster.kubectl("rollout", "status", "deployment", name)
         self.cluster.kubectl("patch", "deployment", "shop", "-p", STUCK)
-        member = (self.leader() + 2) % 3
+        member = (self.cluster.leader() + 2) % 3
         self.load(member, 100)
         self.move_leader()
         time.sleep(50)

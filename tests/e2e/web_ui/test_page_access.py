@@ -1,13 +1,14 @@
 """Where the web UI is served and to whom, and how much its sessions may hold. No browser is needed."""
 
-import http.client
-import tempfile
 import unittest
 from pathlib import Path
 
-from tests.e2e.api_client import CORE, send
-from tests.lib.api_server import ApiServer, client_tls, pintle_only
-from tests.e2e.harness import deploy, main, wait_for
+from tests.lib import http1
+from tests.lib.api import Api
+from tests.lib.api_server import ApiServer, pintle_only
+from tests.lib.cluster import Cluster
+from tests.lib.member import wait_ready
+from tests.lib.processes import main, temporary_directory
 
 HTML = {"Accept": "text/html"}
 LARGE_TOKEN = "x" * (512 << 10)
@@ -32,26 +33,22 @@ class InPlaceOfKubeApiserver(unittest.TestCase):
 class WithoutAnonymousAccess(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        directory = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="pintle-e2e-"))
+        directory = temporary_directory(cls.addClassCleanup)
         tokens = Path(directory, "tokens")
         tokens.write_text(f"small,ann,1,system:masters\n{LARGE_TOKEN},bea,2,system:masters\n")
-        cls.cluster = deploy.Cluster(directory, 1, secure=True,
-                                     extra=[f"--api-token-auth-file={tokens}", "--api-anonymous-auth=false"])
-        cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start()
-        wait_for("the API", lambda: cls.status(CORE, {"Authorization": "Bearer small"}) == 200, 60)
+        cluster = Cluster(directory, 1, secure=True, extra=[f"--api-token-auth-file={tokens}", "--api-anonymous-auth=false"])
+        cls.addClassCleanup(cluster.stop)
+        cls.url = cluster.api_url(0)
+        cluster.start_member(0)
+        wait_ready(cluster.members[0], cluster.client_url(0), cls.url, cluster.tls(), cluster.data_dir(0), api_token="small")
 
-    @classmethod
-    def status(cls, path, headers):
-        return send(cls.cluster.api_url(0), "GET", path, headers=headers, tls=client_tls())[0]
+    def status(self, path, headers):
+        return http1.get(self.url + path, headers=headers).status
 
     def sign_in(self, token):
         """The headers of a browser that has followed a sign-in link."""
-        link = send(self.cluster.api_url(0), "POST", "/page/links", None, {"Authorization": "Bearer " + token}, client_tls())[1]
-        browser = http.client.HTTPSConnection("127.0.0.1", self.cluster.layout["api"][0], context=client_tls(), timeout=60)
-        self.addCleanup(browser.close)
-        browser.request("GET", link[link.index("/page/"):].strip())
-        return {"Cookie": browser.getresponse().headers["Set-Cookie"].split(";")[0]}
+        link = Api(self.url, token=token).must("POST", "/page/links")
+        return {"Cookie": http1.get(self.url + link[link.index("/page/"):].strip()).headers["Set-Cookie"].split(";")[0]}
 
     def test_the_page_needs_a_session(self):
         self.assertEqual(self.status("/", HTML), 401)
