@@ -145,7 +145,7 @@ class LiveMigrationTest(ServerTest):
     def test_a_standby_that_fails_with_a_request_in_flight_has_its_cause_reported(self):
         machine, _, _ = self.cluster()
         machine.migrate().until("waiting for")
-        os.kill(machine.pintle.process.pid(), signal.SIGSTOP)
+        machine.pintle.process.pause()
         time.sleep(1)  # for the command's next request
         with open(machine.data_dir + "/pintle.migration/error", "w") as error:
             error.write("the cause")
@@ -155,7 +155,7 @@ class LiveMigrationTest(ServerTest):
     def test_a_standby_that_is_killed_during_the_preparation_is_not_waited_for(self):
         machine, _, _ = self.cluster()
         machine.migrate().until("converting it")
-        os.kill(machine.etcd.process.pid(), signal.SIGSTOP)  # holds the command at the hashes
+        machine.etcd.process.pause()  # holds the command at the hashes
         machine.until("comparing hashes")
         machine.pintle.kill()
         os.kill(machine.etcd.process.pid(), signal.SIGCONT)

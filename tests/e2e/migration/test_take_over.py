@@ -197,7 +197,7 @@ class TakeOverTest(ServerTest):
         tools = tools_of("3.5")
         etcd = self.lone_etcd(tools)
         for i in range(100):
-            etcd.ctl("put", f"large{i}", stdin=f"{i}" + "x" * 1000000)  # cheaper than JSON at this size
+            etcd.ctl("put", f"large{i}", stdin=f"{i}" + "x" * 1000000)
         there = etcd.everything(keys_only=True)
         etcd.stop()
         before = files_in(etcd.data_dir)

@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 import threading
 
-from tests.lib.cluster import ClusterTest
+from tests.lib.cluster import EtcdTest
 from tests.lib.deadline import DEADLINE
 from tests.lib.processes import BINARY, main, pintle, temporary_directory
 
@@ -39,7 +39,7 @@ def run_limited(*arguments):
         return child.returncode, err.read().decode(errors="replace"), used.ru_maxrss
 
 
-class SnapshotFiles(ClusterTest):
+class SnapshotFiles(EtcdTest):
     members = 1
 
     @classmethod

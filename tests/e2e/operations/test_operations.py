@@ -11,7 +11,7 @@ from unittest import mock
 
 from tests.e2e.operations.operated_hosts import ROOT_USER, Host, HostsTest
 from tests.lib import machines
-from tests.lib.cluster import Cluster
+from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, pintle, run
 
@@ -144,7 +144,7 @@ class Operations(HostsTest):
             self.assertEqual(m1.value(), str(expired))
 
     def test_member_run_replaces_lost_data(self):
-        cluster = Cluster(str(self.directory), 3)
+        cluster = EtcdCluster(str(self.directory), 3)
         self.addCleanup(cluster.stop)
         for member in cluster.members:
             member.arguments[1:1] = ["member", "run"]
@@ -170,7 +170,7 @@ class Operations(HostsTest):
         self.assertIn("restored from a backup", refused.stderr)
 
     def test_a_later_format_is_not_taken_for_lost_data(self):
-        cluster = Cluster(str(self.directory), 3)
+        cluster = EtcdCluster(str(self.directory), 3)
         self.addCleanup(cluster.stop)
         cluster.start()
         cluster.members[1].stop()

@@ -13,7 +13,7 @@ import time
 import unittest
 from pathlib import Path
 
-from tests.lib.cluster import Cluster
+from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd_servers import ALL_KEYS
 from tests.lib.member import wait_ready
@@ -77,7 +77,7 @@ class Archived:
 
     def new_cluster(self, members=1, extra=()):
         """Not yet started."""
-        cluster = Cluster(tempfile.mkdtemp(dir=self.folder), members, extra=extra)
+        cluster = EtcdCluster(tempfile.mkdtemp(dir=self.folder), members, extra=extra)
         self.addCleanup(cluster.stop)
         return cluster
 

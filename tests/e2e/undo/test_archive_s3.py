@@ -37,7 +37,7 @@ class S3(Archived, unittest.TestCase):
             put(self.cluster, f"large{i}", os.urandom(500_000).hex())
         series = self.wait_archived(put(self.cluster, "key", "1"))["series"]
 
-        self.server.process.send(signal.SIGSTOP)
+        self.server.process.pause()
         try:
             for value in "234":
                 compact(self.cluster, put(self.cluster, "key", value))

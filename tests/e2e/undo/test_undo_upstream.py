@@ -6,14 +6,11 @@ from pathlib import Path
 
 import kube_apiserver
 from tests.e2e.undo.archived_cluster import Archived, put, run_pintle
-from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.cluster import ClusterTest, EtcdCluster
 from tests.lib.processes import KUBECTL, main, run
 
 
-class StoreAlone(Cluster):
-    def api_url(self, i):
-        return ""
-
+class StoreAlone(EtcdCluster):
     def member_arguments(self, i):
         return [*(flag for flag in super().member_arguments(i) if not flag.startswith("--api-listen-url")),
                 f"--archive={self.archive()}"]
