@@ -8,14 +8,19 @@ import http.server
 import itertools
 import json
 import os
-import re
 import subprocess
-import tempfile
 import threading
 import time
 
-from tests.e2e.api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
-from tests.e2e.harness import ClusterTest, main
+from tests.lib import http1
+from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, box, box_crd
+from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import wait_ready
+from tests.lib.metrics import scrape
+from tests.lib.pki import openssl
+from tests.lib.processes import main, temporary_directory
 
 SECONDS = int(os.environ.get("PINTLE_SECONDS", "15"))  # before the restart, and again after it
 GLOBAL_DEFAULT = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/global-default"
@@ -31,16 +36,22 @@ class AuditBackend(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
+class TokenCluster(Cluster):
+    def wait_ready(self, i):
+        wait_ready(self.members[i], self.client_url(i), self.api_url(i), data_dir=self.data_dir(i), api_token="admin")
+
+
 class MixedTraffic(ClusterTest):
+    cluster_type = TokenCluster
     extra = ("--io-threads=4", "--election-timeout=3000", "--heartbeat-interval=200", "--snapshot-catchup-entries=50",
              "--api-max-requests-inflight=1", "--api-max-mutating-requests-inflight=1")
 
     @classmethod
     def setUpClass(cls):
-        directory = cls.enterClassContext(tempfile.TemporaryDirectory())
+        directory = temporary_directory(cls.addClassCleanup)
         with open(f"{directory}/tokens", "w", encoding="ascii") as tokens:
             tokens.write("admin,admin,1,system:masters\njane,jane,2\njoe,joe,3\n")
-        subprocess.run(["openssl", "genrsa", "-out", f"{directory}/key", "2048"], check=True, capture_output=True)
+        openssl("genrsa", "-out", f"{directory}/key", "2048")
         cls.extra += (f"--api-token-auth-file={tokens.name}", f"--api-service-account-signing-key-file={directory}/key",
                       f"--api-service-account-key-file={directory}/key", "--api-service-account-issuer=https://api.example")
         cls.extra += (f"--archive={directory}/archive", *cls.audit_flags(directory))
@@ -59,9 +70,8 @@ class MixedTraffic(ClusterTest):
                 json.dump(content, file)
         return ["--api-audit-webhook-batch-max-wait=1s", *(f"--api-audit-{name}-file={directory}/{name}" for name in files)]
 
-    def api(self, n, method, path, body=None, token=None, raw=False):
-        headers = {"Authorization": "Bearer " + (token or next(self.tokens))}
-        return send(self.cluster.api_url(n % 3), method, path, body, headers, raw=raw)
+    def api(self, n, method, path, body=None, token=None):
+        return self.cluster.api(n % 3, token=token or next(self.tokens)).request(method, path, body)
 
     def create(self, path, body):
         status, created = self.api(0, "POST", path, body, "admin")
@@ -75,21 +85,20 @@ class MixedTraffic(ClusterTest):
         # Otherwise their level borrows the idle ones' seats, and nobody waits.
         one_seat = {"metadata": {"annotations": {"apf.kubernetes.io/autoupdate-spec": "false"}},
                     "spec": {"limited": {"borrowingLimitPercent": 0}}}
-        self.eventually("the default levels", lambda: self.api(0, "PATCH", GLOBAL_DEFAULT, one_seat, "admin")[0] == 200)
+        wait_for("the default levels", lambda: self.api(0, "PATCH", GLOBAL_DEFAULT, one_seat, "admin")[0] == 200)
         self.api(0, "POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}}, "admin")
         issued = self.create(f"{CORE}/serviceaccounts/default/token", {"spec": {}})
         self.tokens = itertools.cycle(["jane", "joe", "jane", issued["status"]["token"], "joe"])
 
     def seconds_in_queues(self):
-        pages = "".join(self.api(i, "GET", "/metrics", token="admin")[1] for i in range(3))
-        return sum(map(float, re.findall(r"^apiserver_flowcontrol_request_wait_duration_seconds_sum\S* (\S+)", pages, re.M)))
+        pages = [scrape(url, headers={"Authorization": "Bearer admin"}) for url in self.cluster.api_urls()]
+        return sum(page.total("apiserver_flowcontrol_request_wait_duration_seconds_sum") for page in pages)
 
     def has_archived(self):
-        pages = "".join(str(send(self.cluster.client_url(i), "GET", "/metrics")[1]) for i in range(3))
-        return re.search(r"^pintle_archive_written_bytes_total\S* [1-9]", pages, re.M)
+        return any(self.cluster.metrics(i).total("pintle_archive_written_bytes_total") for i in range(3))
 
     def etcd(self, n, method, **body):
-        return send(self.cluster.client_url(n % 3), "POST", "/v3/" + method, body)
+        return self.cluster.gateway(n % 3).request(method, body)
 
     def keys(self, n):
         key = encoded(f"key/{n % 20}")
@@ -108,7 +117,7 @@ class MixedTraffic(ClusterTest):
             yield "compact", self.etcd(n, "kv/compaction", revision=max(1, int(status[1]["header"]["revision"]) - 20))
         yield "hash", self.etcd(n, "maintenance/hashkv")
         yield "defragment", self.etcd(n, "maintenance/defragment")
-        yield "metrics", send(self.cluster.client_url(n % 3), "GET", "/metrics")
+        yield "metrics", (http1.get(self.cluster.client_url(n % 3) + "/metrics").status, "")
         yield "API metrics", self.api(n, "GET", "/metrics")
         yield "overview", self.api(n, "GET", "/page/overview")
         time.sleep(0.5)
@@ -131,11 +140,11 @@ class MixedTraffic(ClusterTest):
 
     def watches(self, n):
         selector = "&labelSelector=app%3Da" if n % 2 else ""
-        _, events = self.api(n, "GET", f"{CORE}/pods?watch=1&timeoutSeconds=2{selector}", raw=True)
+        api = self.cluster.api(n % 3, token=next(self.tokens))
+        events = api.response("GET", f"{CORE}/pods?watch=1&timeoutSeconds=2{selector}").text
         yield "pod event", (200 if '"ADDED"' in events else 0, "")
 
     def test_no_data_race(self):
-        self.eventually("the API", lambda: self.api(0, "GET", "/readyz", token="admin")[0] == 200, 120)
         self.add_users()
         self.create(CRDS, box_crd("a"))
         self.create(f"{CORE}/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "1000"}}})
@@ -158,11 +167,10 @@ class MixedTraffic(ClusterTest):
             futures = [pool.submit(repeat, workload) for workload in workloads]
             try:
                 time.sleep(SECONDS)
-                leader = self.leader()
+                leader = self.cluster.leader()
                 self.cluster.members[leader].stop()
                 time.sleep(3)
-                self.cluster.start_member(leader)
-                self.cluster.wait_healthy(leader, 120)
+                self.cluster.restart(leader)
                 time.sleep(SECONDS)
             finally:
                 running = False
@@ -172,11 +180,11 @@ class MixedTraffic(ClusterTest):
         waited = self.seconds_in_queues()
         print(dict(succeeded), f"{waited:.1f} s in queues")
         self.assertEqual([member.name for member in self.cluster.members if member.pid() is None], [])
-        self.eventually("the archive", self.has_archived)
-        self.eventually("audit events", AuditBackend.has_events.is_set)
+        wait_for("the archive", self.has_archived)
+        wait_for("audit events", AuditBackend.has_events.is_set)
         self.cluster.stop()
         for member in self.cluster.members:
-            log = member.log_tail(10**6)
+            log = member.log()
             report = log.find("WARNING: ThreadSanitizer")
             self.assertEqual(report, -1, log[report:report + 8000])
         self.assertEqual([name for name, count in succeeded.items() if count == 0], [])

@@ -8,20 +8,24 @@ import signal
 import subprocess
 import threading
 
-from tests.e2e.harness import deploy
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import fetch_etcd, free_ports
 
 ROOT_USER = ("--user=root:secret",)
+# Then it is killed: etcdctl inherits an ignored SIGINT from a shell's background job.
+INTERRUPT_SECONDS = 10
 
 
 @functools.cache
 def program(series):
-    return os.path.join(deploy.fetch_etcd(series), "etcdctl")
+    return os.path.join(fetch_etcd(series), "etcdctl")
 
 
 class Running:
     """An etcdctl that goes on until it is stopped; `lines` is what it has printed so far."""
 
     def __init__(self, arguments, environment):
+        environment = {**environment, "ETCDCTL_DIAL_TIMEOUT": f"{DEADLINE}s", "ETCDCTL_COMMAND_TIMEOUT": f"{DEADLINE}s"}
         self.process = subprocess.Popen(arguments, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         stderr=subprocess.STDOUT, text=True)
         self.lines = []
@@ -36,7 +40,7 @@ class Running:
         self.process.stdin.write(line + "\n")
         self.process.stdin.flush()
 
-    def wait(self, seconds=60):
+    def wait(self, seconds=DEADLINE):
         code = self.process.wait(seconds)
         self.reader.join(seconds)
         return code
@@ -47,7 +51,7 @@ class Running:
     def __exit__(self, *_):
         self.process.send_signal(signal.SIGINT)  # what releases locks and leases
         try:
-            self.wait(10)
+            self.wait(INTERRUPT_SECONDS)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.wait()
@@ -67,19 +71,12 @@ class Commands:
 
     series = ""
 
-    def setUp(self):
-        self.eventually("all to have said their names", lambda: {"m1", "m2", "m3"} <= set(self.listed()))
-
-    def run_ctl(self, *arguments, stdin=None, endpoints=None, timeout=60):
-        environment = self.cluster.environment()
-        if endpoints:
-            environment["ETCDCTL_ENDPOINTS"] = endpoints
-        return subprocess.run([program(self.series), *arguments], env=environment, input=stdin, capture_output=True, text=True,
-                              timeout=timeout, check=False)
+    def run_ctl(self, *arguments, **options):
+        return self.cluster.etcdctl(*arguments, program=program(self.series), check=False, **options)
 
     def ctl(self, *arguments, **keywords):
         done = self.run_ctl(*arguments, **keywords)
-        self.assertEqual(done.returncode, 0, f"etcdctl {' '.join(arguments)}\n{done.stdout}{done.stderr}")
+        self.assertEqual(done.returncode, 0, f"etcdctl {arguments}\n{done.stdout}{done.stderr}")
         return done.stdout
 
     def json(self, *arguments, **keywords):
@@ -102,14 +99,14 @@ class Commands:
     def listed(self):
         return {m.get("name") or m["peerURLs"][0]: m for m in self.json("member", "list")["members"]}
 
-    def grant(self, seconds=60):
-        return self.ctl("lease", "grant", str(seconds)).split()[1]
+    def grant(self, ttl=60):
+        return self.ctl("lease", "grant", ttl).split()[1]
 
     def added(self, *options):
         """(hex id, URL) of a member that nobody starts; it goes at the end of the case."""
-        port = deploy.free_ports(1)[0]
+        port = free_ports(1)[0]
         url = f"http://127.0.0.1:{port}"
-        done = self.eventually("a quorum that has been connected for long enough", lambda: (
+        done = wait_for("a quorum that has been connected for long enough", lambda: (
             d := self.run_ctl("member", "add", "new", f"--peer-urls={url}", *options)).returncode == 0 and d)
         identity = re.search(r"Member\s+(\w+) added to cluster", done.stdout).group(1)
         self.addCleanup(self.run_ctl, "member", "remove", identity)

@@ -1,16 +1,16 @@
 """The cases of members, of maintenance, and of what is measured."""
 
-import json
 import os
 import re
-import subprocess
 import time
 
 from tests.e2e.etcd.etcdctl_cases import Checked, Commands
-from tests.e2e.harness import deploy
-from tests.e2e.operations.test_membership import Extra
+from tests.e2e.operations.membership_cluster import Extra
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import free_ports
 
 PERF_SECONDS = 60  # "check perf" always takes that long
+NO_MEMBER_SECONDS = 2  # etcdctl tries an endpoint without a member until its time is up
 
 
 class ClusterCases(Commands):
@@ -40,16 +40,16 @@ class ClusterCases(Commands):
         self.refused("etcdserver: member not found", "member", "update", "1", "--peer-urls=http://127.0.0.1:3")
 
     def case_member_promote(self):
-        learner = Extra(self.cluster, "m4", deploy.free_ports(3 * self.cluster.size + 2)[-2:])
+        learner = Extra(self.cluster, "m4", free_ports(3 * self.cluster.size + 2)[-2:])
         identity = re.search(r"Member\s+(\w+) added", self.ctl("member", "add", "m4", "--learner",
                                                               f"--peer-urls={learner.peer_url}")).group(1)
         self.refused("in sync with leader", "member", "promote", identity)
         learner.start()
         try:
-            self.eventually("the learner to be promoted", lambda: re.match(
+            wait_for("the learner to be promoted", lambda: re.match(
                 rf"Member\s+{identity} promoted in cluster", self.run_ctl("member", "promote", identity).stdout))
             self.refused("can only promote a learner member", "member", "promote", identity)
-            self.eventually("its name", lambda: "m4" in self.listed())
+            wait_for("its name", lambda: "m4" in self.listed())
         finally:
             self.ctl("member", "remove", identity)
             learner.stop()
@@ -65,7 +65,7 @@ class ClusterCases(Commands):
             done = self.run_ctl("endpoint", "health", *options)
             self.assertEqual((done.stdout + done.stderr).count("is healthy"), 3)
         self.assertEqual([h["health"] for h in self.json("endpoint", "health")], [True] * 3)
-        done = self.run_ctl("endpoint", "health", endpoints=f"{self.one()},http://127.0.0.1:1")
+        done = self.run_ctl("endpoint", "health", endpoints=f"{self.one()},http://127.0.0.1:1", limit=NO_MEMBER_SECONDS)
         self.assertIn("unhealthy", done.stdout + done.stderr)
         self.assertNotEqual(done.returncode, 0)
 
@@ -76,20 +76,20 @@ class ClusterCases(Commands):
             self.assertEqual({s["header"]["member_id"] for s in status}, {m["ID"] for m in self.listed().values()})
             self.assertEqual(len({s["leader"] for s in status}), 1)
             self.assertTrue(all(s["dbSize"] > 0 and s["version"].startswith("3.") for s in status))
-        self.assertEqual(len(re.findall(r"[|│] +true [|│] +false [|│]", self.ctl("endpoint", "status", "-w", "table"))), 1, "one leader")
+        table = self.ctl("endpoint", "status", "-w", "table")
+        self.assertEqual(len(re.findall(r"[|│] +true [|│] +false [|│]", table)), 1, "one leader")
         self.assertEqual(self.ctl("endpoint", "status", "-w", "fields").count('"Endpoint"'), 3)
 
     def case_endpoint_hashkv(self):
         self.ctl("put", "hashed", "v")
         for options in ((), ("--cluster",)):
-            self.eventually("equal hashes", lambda o=options: len({h["HashKV"]["hash"] for h in self.json(
+            wait_for("equal hashes", lambda o=options: len({h["HashKV"]["hash"] for h in self.json(
                 "endpoint", "hashkv", *o)}) == 1)
         self.assertEqual(self.ctl("endpoint", "hashkv", "-w", "table").count("http://"), 3)
 
     def raise_alarm(self):
         member = self.listed()["m1"]["ID"]
-        body = json.dumps({"action": "ACTIVATE", "memberID": str(member), "alarm": "NOSPACE"})
-        subprocess.run(["curl", "-sf", "-d", body, self.one() + "/v3/maintenance/alarm"], check=True, capture_output=True)
+        self.cluster.gateway().must("maintenance/alarm", {"action": "ACTIVATE", "memberID": str(member), "alarm": "NOSPACE"})
         return f"memberID:{member} alarm:NOSPACE \n"
 
     def case_alarm_list(self):
@@ -131,19 +131,19 @@ class ClusterCases(Commands):
         self.assertTrue(os.path.exists(os.path.join(target, "member", "snap", "db")))
 
     def case_move_leader(self):
-        before = self.leader()
+        before = self.cluster.leader()
         members = self.listed()
         target = members[f"m{(before + 1) % 3 + 1}"]["ID"]
         self.assertIn(f"Leadership transferred from {members[f'm{before + 1}']['ID']:x} to {target:x}",
                       self.ctl("move-leader", f"{target:x}"))
-        self.assertEqual(self.leader(), (before + 1) % 3)
+        self.assertEqual(self.cluster.leader(), (before + 1) % 3)
         self.refused("no leader endpoint given", "move-leader", f"{target:x}", endpoints=self.cluster.client_url(before))
         self.refused("etcdserver: bad leader transferee", "move-leader", "123")
 
     def case_check_perf(self):
         """What it measures is the machine's; that it measures without an error is ours."""
         perf = Checked.perf[self.series]
-        perf.wait(PERF_SECONDS + 60)
+        perf.wait(PERF_SECONDS + DEADLINE)
         told = "\n".join(perf.lines)  # its progress bar may share a line with anything
         self.assertRegex(told, r"Throughput (is|too low:) \d+ writes/s")
         self.assertNotIn("ERROR", told)
@@ -151,6 +151,6 @@ class ClusterCases(Commands):
 
     def case_check_datascale(self):
         done = self.run_ctl("check", "datascale", "--load=s", f"--prefix=/scale-{self.series}/", "--auto-compact",
-                            endpoints=Checked.cluster.client_url(0), timeout=120)
+                            endpoints=Checked.cluster.client_url(0))
         self.assertRegex(done.stdout + done.stderr, r"Approximate (total )?system memory used")
         self.assertNotIn("ERROR", done.stdout)

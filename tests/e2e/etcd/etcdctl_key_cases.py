@@ -3,6 +3,7 @@
 import signal
 
 from tests.e2e.etcd.etcdctl_cases import Checked, Commands
+from tests.lib.deadline import wait_for
 
 
 class KeyCases(Commands):
@@ -65,24 +66,25 @@ class KeyCases(Commands):
     def case_watch(self):
         first = self.put("w/1", "a")
         with self.running("watch", "w/", "--prefix", f"--rev={first}", "--prev-kv") as watch:
-            self.eventually("history", lambda: watch.lines == ["PUT", "w/1", "a"])
+            wait_for("history", lambda: watch.lines == ["PUT", "w/1", "a"])
             self.ctl("put", "w/1", "b")
             self.ctl("del", "w/1")
-            self.eventually("what comes", lambda: watch.lines[3:] == ["PUT", "w/1", "a", "w/1", "b",
-                                                                     "DELETE", "w/1", "b", "w/1", ""])
-        with self.running("watch", "w/1", f"--rev={first}", "--", "sh", "-c", "echo $ETCD_WATCH_EVENT_TYPE:$ETCD_WATCH_KEY") as watch:
-            self.eventually("commands run", lambda: [line for line in watch.lines if ":" in line] == [
+            wait_for("what comes", lambda: watch.lines[3:] == ["PUT", "w/1", "a", "w/1", "b",
+                                                              "DELETE", "w/1", "b", "w/1", ""])
+        command = ("sh", "-c", "echo $ETCD_WATCH_EVENT_TYPE:$ETCD_WATCH_KEY")
+        with self.running("watch", "w/1", f"--rev={first}", "--", *command) as watch:
+            wait_for("commands run", lambda: [line for line in watch.lines if ":" in line] == [
                 '"PUT":"w/1"', '"PUT":"w/1"', '"DELETE":"w/1"'])
         with self.running("watch", "--interactive") as watch:
             watch.type("watch w/2")
             watch.type("watch w/3 w/5")
             watch.type("progress")
-            self.eventually("progress", lambda: any(line.startswith("progress notify: ") for line in watch.lines))
+            wait_for("progress", lambda: any(line.startswith("progress notify: ") for line in watch.lines))
             del watch.lines[:]
             self.ctl("put", "w/2", "c")
-            self.eventually("one watch", lambda: watch.lines == ["PUT", "w/2", "c"])
+            wait_for("one watch", lambda: watch.lines == ["PUT", "w/2", "c"])
             self.ctl("put", "w/4", "d")
-            self.eventually("the other watch", lambda: watch.lines[3:] == ["PUT", "w/4", "d"])
+            wait_for("the other watch", lambda: watch.lines[3:] == ["PUT", "w/4", "d"])
 
     def case_compaction(self):
         revisions = [self.put("c", f"v{i}") for i in range(3)]
@@ -117,7 +119,7 @@ class KeyCases(Commands):
     def case_lease_list(self):
         leases = [self.grant() for _ in range(2)]
         for member in self.cluster.client_urls():
-            self.eventually("all members to have applied both", lambda url=member: set(leases) <= set(
+            wait_for("all members to have applied both", lambda url=member: set(leases) <= set(
                 self.ctl("lease", "list", endpoints=url).split()))
 
     def case_lease_keep_alive(self):
@@ -126,31 +128,32 @@ class KeyCases(Commands):
             self.assertEqual(self.ctl("lease", "keep-alive", "--once", lease, endpoints=member),
                              f"lease {lease} keepalived with TTL(3)\n")
         with self.running("lease", "keep-alive", lease) as alive:
-            self.eventually("three keepalives", lambda: alive.lines.count(f"lease {lease} keepalived with TTL(3)") >= 3)
-        self.eventually("its end", lambda: "already expired" in self.ctl("lease", "timetolive", lease))
+            wait_for("three keepalives", lambda: alive.lines.count(f"lease {lease} keepalived with TTL(3)") >= 3)
+        wait_for("its end", lambda: self.cluster.gateway().must("lease/timetolive", {"ID": int(lease, 16)}).get("TTL") == "-1")
+        self.assertIn("already expired", self.ctl("lease", "timetolive", lease))
         self.refused("etcdserver: requested lease not found", "lease", "keep-alive", "--once", lease)
 
     def case_lock(self):
         self.assertEqual(self.ctl("lock", "door", "echo", "held"), "held\n")
         with self.running("lock", "door", "--ttl=20") as first:
-            self.eventually("the lock", lambda: first.lines and first.lines[0].startswith("door/"))
+            wait_for("the lock", lambda: first.lines and first.lines[0].startswith("door/"))
             with self.running("lock", "door") as second:
-                self.eventually("two that want it", lambda: self.ctl("get", "door/", "--prefix", "--keys-only").count("door/") == 2)
+                wait_for("two that want it", lambda: self.ctl("get", "door/", "--prefix", "--keys-only").count("door/") == 2)
                 self.assertEqual(second.lines, [])
                 first.process.send_signal(signal.SIGINT)
-                self.eventually("its turn", lambda: second.lines and second.lines[0].startswith("door/"))
+                wait_for("its turn", lambda: second.lines and second.lines[0].startswith("door/"))
         self.assertEqual(self.ctl("get", "door/", "--prefix"), "")
 
     def case_elect(self):
         with self.running("elect", "seat", "me") as leader:
-            self.eventually("the election", lambda: leader.lines[1:2] == ["me"])
+            wait_for("the election", lambda: leader.lines[1:2] == ["me"])
             with self.running("elect", "--listen", "seat") as listener:
-                self.eventually("the leader's name", lambda: listener.lines[:2] == leader.lines[:2])
+                wait_for("the leader's name", lambda: listener.lines[:2] == leader.lines[:2])
                 with self.running("elect", "seat", "you") as other:
                     self.assertEqual(other.lines, [])
                     leader.process.send_signal(signal.SIGINT)
-                    self.eventually("the other", lambda: other.lines[1:2] == ["you"])
-                    self.eventually("that it is said", lambda: listener.lines[2:4] == other.lines[:2])
+                    wait_for("the other", lambda: other.lines[1:2] == ["you"])
+                    wait_for("that it is said", lambda: listener.lines[2:4] == other.lines[:2])
 
     def case_make_mirror(self):
         self.ctl("put", "mirrored/1", "before")
@@ -158,7 +161,7 @@ class KeyCases(Commands):
         copy = f"copy-{self.series}/"
         with self.running("make-mirror", "--prefix=mirrored/", f"--dest-prefix={copy}", target):
             there = ("get", copy, "--prefix")
-            self.eventually("what was there", lambda: self.ctl(*there, endpoints=target) == f"{copy}1\nbefore\n")
+            wait_for("what was there", lambda: self.ctl(*there, endpoints=target) == f"{copy}1\nbefore\n")
             self.ctl("put", "mirrored/2", "after")
             self.ctl("del", "mirrored/1")
-            self.eventually("what came", lambda: self.ctl(*there, endpoints=target) == f"{copy}2\nafter\n")
+            wait_for("what came", lambda: self.ctl(*there, endpoints=target) == f"{copy}2\nafter\n")

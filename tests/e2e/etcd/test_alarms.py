@@ -1,29 +1,34 @@
 """A store that is full, seen with Debian's etcdctl: what goes on, what is refused, and how it ends."""
 
-from tests.e2e.harness import ClusterTest, deploy, main
+from tests.lib import http1
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.processes import main
 
 FULL = "etcdserver: mvcc: database space exceeded"
 
 
-class AlarmsTest(ClusterTest):
+class AlarmsTest(EtcdTest):
     extra = ("--quota-backend-bytes=100000",)
 
     def etcdctl(self, *arguments, **keywords):
         return self.cluster.etcdctl(*arguments, **keywords)
 
     def health(self, query=""):
-        return deploy.http_get(self.cluster.client_url(0) + "/health" + query)[1]
+        return http1.get(self.cluster.client_url(0) + "/health" + query).text
 
     def test_full_store(self):
         refused = None
         for i in range(60):
-            done = self.etcdctl("put", f"full/{i}", "v" * 4000, check=False)
-            if done.returncode != 0:
-                refused = done.stderr
+            put = {"key": encoded(f"full/{i}"), "value": encoded("v" * 4000)}
+            status, response = self.cluster.gateway().request("kv/put", put)
+            if status != 200:
+                refused = response["message"]
                 break
         self.assertIn(FULL, refused or "never refused")
-        self.eventually("the alarm", lambda: "alarm:NOSPACE" in self.etcdctl("alarm", "list").stdout)
-        self.eventually("a word in the log", lambda: "alarm raised" in self.cluster.members[0].log_tail(20))
+        wait_for("the alarm", lambda: "alarm:NOSPACE" in self.etcdctl("alarm", "list").stdout)
+        self.cluster.members[0].wait_for_log("alarm raised")
         for member in range(3):
             done = self.etcdctl("put", "a", "b", check=False, endpoints=self.cluster.client_url(member))
             self.assertIn(FULL, done.stderr)
@@ -39,7 +44,7 @@ class AlarmsTest(ClusterTest):
         self.etcdctl("alarm", "disarm")
         self.assertEqual(self.etcdctl("alarm", "list").stdout, "")
         self.assertEqual(self.etcdctl("put", "a", "b").stdout, "OK\n")
-        self.eventually("health", lambda: '"true"' in self.health())
+        wait_for("health", lambda: '"true"' in self.health())
 
 
 if __name__ == "__main__":

@@ -5,28 +5,13 @@ import struct
 import time
 
 from tests.lib import http2
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.cluster import EtcdTest
 from tests.lib.http2 import DATA, END_HEADERS, GOAWAY, HEADERS, PING, Connection, frame
+from tests.lib.processes import main
+from tests.lib.protobuf import bytes_field, number_field
 
 CONNECTIONS = 100
 LEAST_BETWEEN_PINGS = 0.5  # seconds: apiserver's 30 against etcd's 5, so that nobody has to wait for it
-
-
-def varint(number):
-    out = b""
-    while number >= 128:
-        out += bytes([number % 128 + 128])
-        number //= 128
-    return out + bytes([number])
-
-
-def number_field(number, value):
-    return varint(number << 3) + varint(value)
-
-
-def bytes_field(number, value):
-    value = value.encode() if isinstance(value, str) else value
-    return varint(number << 3 | 2) + varint(len(value)) + value
 
 
 class Client:
@@ -35,7 +20,6 @@ class Client:
     def __init__(self, port, number):
         self.key = f"/registry/resource-{number:03}/"
         self.connection = Connection(port)
-        self.connection.socket.settimeout(20)
         self.frames = self.connection.frames()
         self.messages = b""
         create = (bytes_field(1, self.key) + bytes_field(2, self.key[:-1] + "0") + number_field(3, 1)
@@ -67,12 +51,12 @@ class Client:
         self.connection.socket.close()
 
 
-class ApiserverTest(ClusterTest):
+class ApiserverTest(EtcdTest):
     members = 1
     extra = (f"--grpc-keepalive-min-time={LEAST_BETWEEN_PINGS}s",)
 
     def setUp(self):
-        port = int(self.cluster.client_url(0).rsplit(":", 1)[1])
+        port = self.cluster.layout["client"][0]
         self.clients = [Client(port, number) for number in range(CONNECTIONS)]
         for client in self.clients:
             self.addCleanup(client.close)

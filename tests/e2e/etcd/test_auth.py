@@ -1,38 +1,41 @@
 """Users, roles and permissions by stock etcdctl, 3.4 and 3.5, against three members: what an operator sets up, what users
 may and may not, and that it all is still there after restarts, with another leader, and on a member that got a snapshot."""
 
+import contextlib
 import glob
-import http.client
-import json
 import os
-import signal
 import subprocess
 import time
 
-from tests.e2e.harness import ClusterTest, deploy, main
-from tests.e2e.operations.test_membership import Extra
+from tests.e2e.operations.membership_cluster import Extra
+from tests.lib import http1
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import etcdctl
+from tests.lib.processes import BUILD, fetch_etcd, free_ports, main, pintle, run
 
-BUILD = os.path.dirname(deploy.BINARY)
 DENIED = "etcdserver: permission denied"
 ROOT = "root:secret"
 USER = "ann:pw"
+KEPT_ENTRIES = 200
 
 
-class AuthTest(ClusterTest):
-    extra = ("--bcrypt-cost=4", "--snapshot-catchup-entries=200")
+class AuthTest(EtcdTest):
+    extra = ("--bcrypt-cost=4", f"--snapshot-catchup-entries={KEPT_ENTRIES}")
 
     @classmethod
     def setUpClass(cls):
-        cls.tools = {series: os.path.join(deploy.fetch_etcd(series), "etcdctl") for series in ("3.4", "3.5")}
+        cls.tools = {series: os.path.join(fetch_etcd(series), "etcdctl") for series in ("3.4", "3.5")}
         super().setUpClass()
 
     def ctl(self, *arguments, user=None, series="3.5", member=None, stdin=None):
         endpoints = self.cluster.client_urls() if member is None else [self.cluster.client_url(member)]
-        command = [self.tools[series], "--endpoints=" + ",".join(endpoints), *arguments]
-        if user:
-            command.append("--user=" + user)
-        return subprocess.run(command, env={"ETCDCTL_API": "3"}, input=stdin, capture_output=True, text=True, timeout=30,
-                              check=False)
+        return etcdctl(*arguments, *(["--user=" + user] if user else []), endpoints=",".join(endpoints),
+                       program=self.tools[series], env={}, stdin=stdin, check=False)
+
+    def as_root(self, member):
+        login = self.cluster.gateway(member).must("auth/authenticate", {"name": "root", "password": "secret"})
+        return self.cluster.gateway(member, token=login["token"])
 
     def must(self, *arguments, **keywords):
         done = self.ctl(*arguments, **keywords)
@@ -46,9 +49,8 @@ class AuthTest(ClusterTest):
 
     def test_pintle_takes_a_snapshot_as_a_user(self):
         def save(*arguments, stdin=None, environment=None):
-            return subprocess.run([deploy.BINARY, "snapshot", "save", os.path.join(self.folder, "file"),
-                                   "--endpoints=" + self.cluster.client_url(0), *arguments], input=stdin, timeout=30,
-                                  env=environment or {}, capture_output=True, text=True, check=False)
+            return pintle("snapshot", "save", os.path.join(self.folder, "file"), "--endpoints=" + self.cluster.client_url(0),
+                          *arguments, stdin=stdin, env=environment or {}, check=False)
 
         # Nobody asks yet: whoever is named does not matter, as with etcdctl.
         self.assertEqual(save("--user=nobody:x").returncode, 0)
@@ -67,15 +69,15 @@ class AuthTest(ClusterTest):
         finally:
             self.disable()
 
-    def enable(self, series="3.5"):
+    def enable(self, **where):
         """root, and ann, who may read and write under a/ and read under r/."""
-        self.must("user", "add", ROOT, series=series)
-        self.must("user", "add", USER, series=series)
-        self.must("role", "add", "writer", series=series)
-        self.must("role", "grant-permission", "writer", "readwrite", "a/", "--prefix=true", series=series)
-        self.must("role", "grant-permission", "writer", "read", "r/", "r0", series=series)
-        self.must("user", "grant-role", "ann", "writer", series=series)
-        self.must("auth", "enable", series=series)  # etcdctl makes the role root
+        self.must("user", "add", ROOT, **where)
+        self.must("user", "add", USER, **where)
+        self.must("role", "add", "writer", **where)
+        self.must("role", "grant-permission", "writer", "readwrite", "a/", "--prefix=true", **where)
+        self.must("role", "grant-permission", "writer", "read", "r/", "r0", **where)
+        self.must("user", "grant-role", "ann", "writer", **where)
+        self.must("auth", "enable", **where)  # etcdctl makes the role root
 
     def disable(self, series="3.5"):
         self.must("auth", "disable", user=ROOT, series=series)
@@ -112,7 +114,7 @@ class AuthTest(ClusterTest):
         self.refused(DENIED, "txn", stdin='value("a/1") = "x"\n\nput a/2 y\n\nput s z\n\n', **with_user)
         self.refused(DENIED, "txn", stdin='value("s") = "x"\n\n\n\n', **with_user)
         self.must("put", "s", "secret", **with_root)
-        lease = self.must("lease", "grant", "60", **with_root).split()[1]
+        lease = self.must("lease", "grant", "600", **with_root).split()[1]
         self.must("put", "s", "secret", f"--lease={lease}", **with_root)
         self.refused(DENIED, "lease", "revoke", lease, **with_user)
         self.refused(DENIED, "lease", "timetolive", lease, "--keys", **with_user)
@@ -120,7 +122,7 @@ class AuthTest(ClusterTest):
         self.refused(DENIED, "lease", "keep-alive", "--once", lease, **with_user)
         self.must("lease", "keep-alive", "--once", lease, **with_root)
         self.must("lease", "revoke", lease, **with_root)
-        own = self.must("lease", "grant", "60", **with_user).split()[1]
+        own = self.must("lease", "grant", "600", **with_user).split()[1]
         self.must("put", "a/3", "x", f"--lease={own}", **with_user)
         self.must("lease", "revoke", own, **with_user)
         self.refused(DENIED, "watch", "s", **with_user)
@@ -145,7 +147,8 @@ class AuthTest(ClusterTest):
     def ctl_watch(self, key, series):
         """What a watch of the user prints for one put."""
         watch = subprocess.Popen([self.tools[series], "--endpoints=" + self.cluster.client_url(0), "--user=" + USER, "watch",
-                                  key, "--rev=1"], env={"ETCDCTL_API": "3"}, stdout=subprocess.PIPE, text=True)
+                                  key, "--rev=1", f"--dial-timeout={DEADLINE}s"],
+                                 env={"ETCDCTL_API": "3"}, stdout=subprocess.PIPE, text=True)
         try:
             return watch.stdout.readline() + watch.stdout.readline()
         finally:
@@ -156,40 +159,29 @@ class AuthTest(ClusterTest):
     def test_every_command_of_both_series(self):
         for series in self.tools:
             with self.subTest(series):
-                self.enable(series)
+                self.enable(series=series)
                 self.check_permissions(series=series)
                 self.check_all_of_it(series)
                 self.disable(series)
                 self.must("put", "a/1", "open", series=series)
 
     def test_restarts_leaders_and_snapshots(self):
-        victim = (self.leader() + 1) % 3
-        self.kill9(victim)
-        endpoints = [url.removeprefix("http://") for i, url in enumerate(self.cluster.client_urls()) if i != victim]
-        done = subprocess.run([os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + ",".join(endpoints),
-                               "--clients=16", "--seconds=4", "--warmup=0", "--keys=500", "--value-bytes=16000"],
-                              capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        victim = (self.cluster.leader() + 1) % 3
+        self.cluster.kill(victim)
         survivor = (victim + 1) % 3
-        self.must("user", "add", ROOT, member=survivor)
-        self.must("user", "add", USER, member=survivor)
-        self.must("role", "add", "writer", member=survivor)
-        self.must("role", "grant-permission", "writer", "readwrite", "a/", "--prefix=true", member=survivor)
-        self.must("role", "grant-permission", "writer", "read", "r/", "r0", member=survivor)
-        self.must("user", "grant-role", "ann", "writer", member=survivor)
-        self.must("auth", "enable", member=survivor)
-        self.cluster.start_member(victim)
-        self.cluster.wait_healthy(victim)
-        self.eventually("the member gets a snapshot", lambda: "installed a snapshot" in self.log(victim))
+        self.cluster.wait_ready(survivor)
+        run(os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + self.cluster.client_url(survivor),
+            f"--total={2 * KEPT_ENTRIES}")
+        self.enable(member=survivor)
+        self.cluster.stop()  # a running leader would keep its log for a member that it has heard from lately
+        self.cluster.start()
+        self.cluster.members[victim].wait_for_log("installed a snapshot")
         self.check_permissions(member=victim)
-        self.kill9(self.leader_as_root())
-        for i in range(3):
-            self.cluster.start_member(i)
-            self.cluster.wait_healthy(i)
+        self.cluster.kill(self.leader_as_root())
+        self.cluster.start()
         for i in range(3):
             self.check_permissions(member=i)
-        for i in range(3):
-            self.cluster.members[i].stop(signal.SIGTERM)
+        self.cluster.stop()
         self.cluster.start()
         for i in range(3):
             self.check_permissions(member=i)
@@ -198,45 +190,32 @@ class AuthTest(ClusterTest):
     def test_a_joining_member_creates_no_watch_without_credentials(self):
         self.enable()
         self.addCleanup(self.disable)
-        ports = deploy.free_ports(2)
-        joiner = Extra(self.cluster, "joiner", ports)
-        add = ("member", "add", "joiner", "--peer-urls=" + joiner.peer_url)
-        self.eventually("the member is added", lambda: self.ctl(*add, user=ROOT).returncode == 0)
-        listed = self.must("member", "list", user=ROOT).splitlines()
+        joiner, root = Extra(self.cluster, "joiner", free_ports(2)), self.as_root(0)
+        # Members are only added to a cluster that has been connected for five seconds.
+        added = wait_for("the member to be added",
+                         lambda: root.request("cluster/member/add", {"peerURLs": [joiner.peer_url]})[1].get("member"))
         self.addCleanup(joiner.stop)
-        self.addCleanup(self.must, "member", "remove", next(m for m in listed if joiner.peer_url in m).split(",")[0], user=ROOT)
+        self.addCleanup(self.must, "member", "remove", f"{int(added['ID']):x}", user=ROOT)
         joiner.start()
-        client = http.client.HTTPConnection("127.0.0.1", ports[0], timeout=30)
-        self.addCleanup(client.close)
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + DEADLINE
         line = b""
         while not line or b"no connection available" in line:  # without pause: it joins within milliseconds
             self.assertLess(time.monotonic(), deadline)
-            try:
-                client.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ=="}}))
-                line = client.getresponse().readline()
-            except ConnectionError:
-                pass
-            client.close()
+            with (contextlib.suppress(ConnectionError),
+                  http1.stream("POST", joiner.client_url + "/v3/watch", {"create_request": {"key": "YQ=="}}) as watch):
+                line = watch.readline()
         self.assertIn(b"user name is empty", line)
 
-    def log(self, i):
-        with open(os.path.join(self.folder, f"m{i + 1}.log"), encoding="utf-8", errors="replace") as f:
-            return f.read()
-
     def leader_as_root(self):
-        for i in range(3):
-            line = self.must("endpoint", "status", user=ROOT, member=i)
-            if ", true, false," in line:
-                return i
-        self.fail("nobody leads")
+        gateways = [self.as_root(i) for i in range(3)]
+        return wait_for("a leader", lambda: [i for i in range(3) if gateways[i].is_leader()])[0]
 
     def test_no_password_is_written(self):
         self.enable()
         self.must("user", "add", "eve:a-password-to-look-for", user=ROOT)
         for path in glob.glob(os.path.join(self.folder, "**"), recursive=True):
             if os.path.isfile(path):
-                with open(path, "rb") as f:
+                with contextlib.suppress(FileNotFoundError), open(path, "rb") as f:
                     self.assertNotIn(b"a-password-to-look-for", f.read(), path)
         self.must("user", "delete", "eve", user=ROOT)
         self.disable()

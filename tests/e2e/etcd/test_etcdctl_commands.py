@@ -1,18 +1,16 @@
 """Every command of the real etcdctl, of 3.4 and of 3.5, against three members. What there is to run, etcdctl's own help
 says: a command without a case fails the test. The cases (etcdctl_*_cases.py) leave the cluster as it was."""
 
-import os
 import re
-import shutil
-import subprocess
-import tempfile
 import unittest
 
 from tests.e2e.etcd.etcdctl_auth_cases import AuthCases
 from tests.e2e.etcd.etcdctl_cases import Checked, Running, program
 from tests.e2e.etcd.etcdctl_cluster_cases import ClusterCases
 from tests.e2e.etcd.etcdctl_key_cases import KeyCases
-from tests.e2e.harness import Cluster, ClusterTest, main
+from tests.lib.cluster import EtcdCluster, EtcdTest
+from tests.lib.etcd import etcdctl
+from tests.lib.processes import main, temporary_directory
 
 # They ask no server: shells' scripts, texts, and the store of etcd 2.
 OFFLINE = {"completion bash", "completion fish", "completion powershell", "completion zsh", "help", "migrate", "version"}
@@ -20,16 +18,14 @@ OFFLINE = {"completion bash", "completion fish", "completion powershell", "compl
 
 def commands(series):
     """["alarm disarm", …], as the help lists them."""
-    done = subprocess.run([program(series), "help"], env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True,
-                          check=True)
+    done = etcdctl("help", program=program(series))
     listed = done.stdout.split("COMMANDS:\n")[1].split("OPTIONS:")[0]
     return [line.strip().split("\t")[0] for line in listed.splitlines() if line.strip()]
 
 
 def setUpModule():
-    folder = tempfile.mkdtemp(prefix="pintle-e2e-check-")
-    unittest.addModuleCleanup(shutil.rmtree, folder, ignore_errors=True)
-    Checked.cluster = Cluster(folder, 1)
+    folder = temporary_directory(unittest.addModuleCleanup)
+    Checked.cluster = EtcdCluster(folder, 1)
     unittest.addModuleCleanup(Checked.cluster.stop)
     Checked.cluster.start()
     for series in ("3.4", "3.5"):  # both meanwhile
@@ -58,11 +54,11 @@ def add_tests(test):
             setattr(test, f"test_{'z' if command == 'check perf' else ''}_{name}", lambda self, case=case: case(self))
 
 
-class EtcdctlOf34(EveryCommand, ClusterTest):
+class EtcdctlOf34(EveryCommand, EtcdTest):
     series = "3.4"
 
 
-class EtcdctlOf35(EveryCommand, ClusterTest):
+class EtcdctlOf35(EveryCommand, EtcdTest):
     series = "3.5"
 
 

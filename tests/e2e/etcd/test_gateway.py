@@ -1,56 +1,32 @@
 """The JSON gateway, and through it locks and elections: on every member, and answer by answer beside a real etcd 3.5."""
 
 import base64
-import http.client
 import json
 import os
 import re
-import shutil
 import signal
 import struct
-import subprocess
-import tempfile
 import threading
 import time
-import unittest
-import urllib.error
-import urllib.request
 
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main, wait_for
+from tests.lib import http1
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import Member
+from tests.lib.processes import fetch_etcd, main
 from tests.lib.websocket import CLOSE, PING, PONG, WebSocket
 
 
-def post(url, path, body, timeout=20, headers=None):
-    """(status, text, headers)"""
-    request = urllib.request.Request(url + path, data=body.encode(), headers=headers or {}, method="POST")
-    try:
-        with urllib.request.urlopen(request, timeout=timeout) as answer:
-            return answer.status, answer.read().decode(), answer.headers
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode(), error.headers
+def exchange(method, url, path, body=None, headers=None):
+    """Raises without a response, so that two failures are never taken for equal responses."""
+    with http1.Connection(url) as connection:
+        return connection.request(method, path, body, headers)
 
 
-class Etcd:
-    """One real etcd on free ports."""
-
-    def __init__(self, folder):
-        tools = subprocess.run([os.path.join(ROOT, "deploy", "fetch-etcd"), "3.5"], check=True, capture_output=True,
-                               text=True).stdout.strip()
-        client, peer = deploy.free_ports(2)
-        self.url = f"http://127.0.0.1:{client}"
-        self.peer_url = f"http://127.0.0.1:{peer}"
-        with open(os.path.join(folder, "etcd.log"), "wb") as log:
-            self.process = subprocess.Popen(
-                [os.path.join(tools, "etcd"), "--data-dir=" + os.path.join(folder, "etcd"),
-                 "--listen-client-urls=" + self.url, "--advertise-client-urls=" + self.url,
-                 f"--listen-peer-urls=http://127.0.0.1:{peer}", "--log-level=error",
-                 f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
-                 f"--initial-cluster=default=http://127.0.0.1:{peer}"], stdout=log, stderr=log)
-        wait_for("etcd", lambda: deploy.http_get(self.url + "/health")[0] == 200)
-
-    def stop(self):
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
+def post(url, path, body, headers=None):
+    """With the media type that `curl -d` sends."""
+    return exchange("POST", url, path, body, {"Content-Type": "application/x-www-form-urlencoded", **(headers or {})})
 
 
 # What differs between two clusters, and only that.
@@ -159,44 +135,43 @@ REFUSED = [
 ]
 
 
-class BesideEtcd(ClusterTest):
+class BesideEtcd(EtcdTest):
     members = 1
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.etcd_folder = tempfile.mkdtemp(prefix="pintle-e2e-etcd-")
-        cls.addClassCleanup(shutil.rmtree, cls.etcd_folder, ignore_errors=True)
-        cls.etcd = Etcd(cls.etcd_folder)
-        cls.addClassCleanup(cls.etcd.stop)
+        cls.etcd = Member(cls.folder, "etcd")
+        cls.addClassCleanup(cls.etcd.stop, signal.SIGKILL)
+        cls.etcd.start("--log-level=error", program=os.path.join(fetch_etcd("3.5"), "etcd"))
 
     def both(self, path, body, headers=None):
-        return [post(url, path, body, headers=headers) for url in (self.cluster.client_url(0), self.etcd.url)]
+        return [post(url, path, body, headers=headers) for url in (self.cluster.client_url(0), self.etcd.client_url)]
 
     def test_1_answers_are_equal(self):
         for path, body in SAME:
             with self.subTest(path=path, body=body):
                 ours, theirs = self.both(path, body)
-                self.assertEqual(comparable(ours[1]), comparable(theirs[1]))
-                self.assertEqual(ours[0], theirs[0])
+                self.assertEqual(comparable(ours.text), comparable(theirs.text))
+                self.assertEqual(ours.status, theirs.status)
                 for name in ("Content-Type", "Grpc-Metadata-Content-Type", "Access-Control-Allow-Origin",
                              "Access-Control-Allow-Methods", "Access-Control-Allow-Headers"):
-                    self.assertEqual(ours[2].get_all(name), theirs[2].get_all(name), name)
+                    self.assertEqual(ours.headers.get_all(name), theirs.headers.get_all(name), name)
 
     def test_2_what_is_no_request(self):
         for path, body in REFUSED:
             with self.subTest(path=path, body=body):
                 ours, theirs = self.both(path, body)
-                self.assertEqual(ours[0], theirs[0])
-                self.assertEqual(json.loads(ours[1])["code"], json.loads(theirs[1])["code"])
+                self.assertEqual(ours.status, theirs.status)
+                self.assertEqual(ours.json["code"], theirs.json["code"])
 
     def test_2_requests_that_are_too_large(self):
         """Past --max-request-bytes, past what gRPC takes, and past what is read at all."""
         for count in (1573000, 2200000, 9000000):
             value = base64.b64encode(b"x" * count).decode()
             ours, theirs = self.both("/v3/kv/put", '{"key":"YQ==","value":"%s"}' % value)
-            self.assertEqual(ours[0], theirs[0], count)
-            answers = [json.loads(text) for _, text, _ in (ours, theirs)]
+            self.assertEqual(ours.status, theirs.status, count)
+            answers = [ours.json, theirs.json]
             self.assertEqual(answers[0]["code"], answers[1]["code"], count)
             if count < 9000000:  # of what is not read the message's size is not known
                 self.assertEqual(answers[0]["message"], answers[1]["message"])
@@ -204,20 +179,17 @@ class BesideEtcd(ClusterTest):
     def test_3_methods_and_headers(self):
         for headers in ({"Grpc-Timeout": "5x"}, {"Grpc-Metadata-hasleader": "true"}, {"Content-Type": "text/plain"}):
             ours, theirs = self.both("/v3/kv/range", '{"key":"YQ=="}', headers)
-            self.assertEqual((ours[0], comparable(ours[1])), (theirs[0], comparable(theirs[1])), headers)
+            self.assertEqual((ours.status, comparable(ours.text)), (theirs.status, comparable(theirs.text)), headers)
         for method in ("GET", "PUT", "HEAD", "OPTIONS"):
             answers = []
-            for url in (self.cluster.client_url(0), self.etcd.url):
-                connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=10)
-                connection.request(method, "/v3/kv/range")
-                answer = connection.getresponse()
-                answers.append((answer.status, comparable(answer.read().decode())))
-                connection.close()
+            for url in (self.cluster.client_url(0), self.etcd.client_url):
+                answer = exchange(method, url, "/v3/kv/range")
+                answers.append((answer.status, comparable(answer.text)))
             self.assertEqual(answers[0], answers[1], method)
 
     def test_4_watch(self):
         lines = []
-        for url in (self.cluster.client_url(0), self.etcd.url):
+        for url in (self.cluster.client_url(0), self.etcd.client_url):
             post(url, "/v3/kv/put", '{"key":"dw==","value":"MA=="}')
             with Lines(url, "/v3/watch", '{"create_request":{"key":"dw==","prev_kv":true}}') as watch:
                 got = watch.next(1)
@@ -231,7 +203,7 @@ class BesideEtcd(ClusterTest):
 
     def sockets(self, path, headers=None):
         """One to each of both."""
-        opened = [WebSocket(url, path, headers) for url in (self.cluster.client_url(0), self.etcd.url)]
+        opened = [WebSocket(url, path, headers) for url in (self.cluster.client_url(0), self.etcd.client_url)]
         for one in opened:
             self.addCleanup(one.socket.close)
         return opened
@@ -289,7 +261,7 @@ class BesideEtcd(ClusterTest):
             watch.send('{"create_request":{"key":"d3c="}}')
             watch.send('{"create_request":{"key":"d3g="}}')
             self.assertEqual([json.loads(watch.message())["result"].get("watch_id", "0") for _ in range(2)], ["0", "1"])
-            for each in (url, self.etcd.url):  # whose revisions are compared
+            for each in (url, self.etcd.client_url):  # whose revisions are compared
                 post(each, "/v3/kv/put", '{"key":"d3g=","value":"' + "QUFB" * 30000 + '"}')
             event = json.loads(watch.message())["result"]
             self.assertEqual((event["watch_id"], event["events"][0]["kv"]["value"]), ("1", "QUFB" * 30000))
@@ -306,8 +278,7 @@ class BesideEtcd(ClusterTest):
         with WebSocket(url, "/v3/watch") as watch:
             watch.send(b" " * (5 << 20))
             self.assertEqual(watch.frame(), (CLOSE, struct.pack(">H", 1009)))
-        self.eventually("no watch to be left", lambda: "\netcd_debugging_mvcc_watch_stream_total 0\n" in deploy.http_get(
-            url + "/metrics")[1])
+        wait_for("no watch to be left", lambda: self.cluster.metrics()["etcd_debugging_mvcc_watch_stream_total"] == 0)
 
     def test_5_auth(self):
         """In both: users, roles and rights, with the token in the Authorization header."""
@@ -316,15 +287,15 @@ class BesideEtcd(ClusterTest):
         def ask(path, body, headers=None):
             with self.subTest(path=path, body=body):
                 answers = []
-                for i, url in enumerate((self.cluster.client_url(0), self.etcd.url)):
+                for i, url in enumerate((self.cluster.client_url(0), self.etcd.client_url)):
                     given = {name: value.replace("TOKEN", tokens[i]) for name, value in (headers or {}).items()}
                     answers.append(post(url, path, body, headers=given))
-                if path.endswith("authenticate") and answers[0][0] == 200:
+                if path.endswith("authenticate") and answers[0].status == 200:
                     for i, answer in enumerate(answers):
-                        tokens[i] = json.loads(answer[1])["token"]
+                        tokens[i] = answer.json["token"]
                     return
-                self.assertEqual(comparable(answers[0][1]), comparable(answers[1][1]))
-                self.assertEqual(answers[0][0], answers[1][0])
+                self.assertEqual(comparable(answers[0].text), comparable(answers[1].text))
+                self.assertEqual(answers[0].status, answers[1].status)
         mine = {"Authorization": "TOKEN"}
         ask("/v3/auth/authenticate", '{"name":"root","password":"p"}')
         ask("/v3/auth/enable", "{}")
@@ -367,48 +338,40 @@ class BesideEtcd(ClusterTest):
         for method, path in HTTP:
             with self.subTest(method=method, path=path):
                 answers = []
-                for url in (self.cluster.client_url(0), self.etcd.url):
-                    connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=10)
-                    connection.request(method, path)
-                    answer = connection.getresponse()
+                for url in (self.cluster.client_url(0), self.etcd.client_url):
+                    answer = exchange(method, url, path)
                     headers = [answer.headers[name] for name in ("Content-Type", "X-Content-Type-Options", "Allow")]
-                    answers.append((answer.status, sorted(answer.read().decode().splitlines()), headers))
-                    connection.close()
+                    answers.append((answer.status, sorted(answer.text.splitlines()), headers))
                 self.assertEqual(answers[0], answers[1])
-
 
     def test_pages_of_the_peer_port(self):
         def ask(url, path, method="GET"):
-            try:
-                with urllib.request.urlopen(urllib.request.Request(url + path, method=method), timeout=10) as answer:
-                    return answer.status, answer.read().decode(), answer.headers
-            except urllib.error.HTTPError as error:
-                return error.code, error.read().decode(), error.headers
+            return exchange(method, url, path)
 
-        ours = f"http://127.0.0.1:{self.cluster.layout['peer'][0]}"
+        ours = self.cluster.peer_url(0)
         for path in ("/version", "/members"):
             own, etcds = ask(ours, path), ask(self.etcd.peer_url, path)
-            self.assertEqual((own[0], own[2]["Content-Type"]), (etcds[0], etcds[2]["Content-Type"]))
-            self.assertEqual(own[1][-1], etcds[1][-1])  # a line break, or none
-        self.assertEqual(ask(ours, "/version")[1], ask(self.cluster.client_url(0), "/version")[1])
-        members = json.loads(ask(ours, "/members")[1])
-        self.assertEqual([list(each) for each in members], [list(each) for each in json.loads(etcds[1])] * len(members))
-        told = json.loads(self.cluster.etcdctl("member", "list", "-w", "json").stdout)
+            self.assertEqual((own.status, own.headers["Content-Type"]), (etcds.status, etcds.headers["Content-Type"]))
+            self.assertEqual(own.text[-1], etcds.text[-1])  # a line break, or none
+        self.assertEqual(ask(ours, "/version").text, ask(self.cluster.client_url(0), "/version").text)
+        members = ask(ours, "/members").json
+        self.assertEqual([list(each) for each in members], [list(each) for each in etcds.json] * len(members))
+        told = self.cluster.gateway().must("cluster/member/list")
         self.assertEqual([(each["id"], each["name"], each["peerURLs"], each["clientURLs"]) for each in members],
-                         [(each["ID"], each["name"], each["peerURLs"], each["clientURLs"]) for each in told["members"]])
-        self.assertEqual(ask(ours, "/members")[2]["X-Etcd-Cluster-ID"], f"{told['header']['cluster_id']:x}")
+                         [(int(each["ID"]), each["name"], each["peerURLs"], each["clientURLs"]) for each in told["members"]])
+        self.assertEqual(ask(ours, "/members").headers["X-Etcd-Cluster-ID"], f"{int(told['header']['cluster_id']):x}")
         for path, method in (("/version", "POST"), ("/members", "PUT"), ("/health", "GET"), ("/members/", "GET")):
             own, etcds = ask(ours, path, method), ask(self.etcd.peer_url, path, method)
-            self.assertEqual(own[:2], etcds[:2])
+            self.assertEqual((own.status, own.text), (etcds.status, etcds.text))
             for name in ("Content-Type", "Content-Length", "X-Content-Type-Options", "Allow"):
-                self.assertEqual(own[2][name], etcds[2][name], (path, name))
+                self.assertEqual(own.headers[name], etcds.headers[name], (path, name))
 
 
 class Lines:
     """A streaming answer, line by line."""
 
     def __init__(self, url, path, body):
-        self.connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=20)
+        self.connection = http1.Connection(url).raw
         self.connection.request("POST", path, body)
         self.answer = None  # its head comes with the first line
 
@@ -436,67 +399,70 @@ class Asking(threading.Thread):
         self.start()
 
     def run(self):
-        self.answer = post(*self.arguments, timeout=60)
+        self.answer = post(*self.arguments)
+
+    def result(self):
+        self.join(DEADLINE)
+        return self.answer.json
 
 
-class OnEveryMember(ClusterTest):
+class OnEveryMember(EtcdTest):
     def ask(self, member, path, body):
-        status, text, _ = post(self.cluster.client_url(member), path, body)
-        self.assertEqual(status, 200, text)
-        return json.loads(text)
+        response = post(self.cluster.client_url(member), path, body)
+        self.assertEqual(response.status, 200, response.text)
+        return response.json
+
+    def wait_for_queue(self, member, name, length):
+        count = {"key": encoded(name + "/"), "range_end": encoded(name + "0"), "count_only": True}
+        wait_for(f"{length} keys of {name}", lambda: self.ask(member, "/v3/kv/range", count).get("count") == str(length))
 
     def lease(self, seconds, number):
         self.ask(0, "/v3/lease/grant", json.dumps({"TTL": seconds, "ID": number}))
 
     def test_lock_passes_from_member_to_member(self):
-        self.lease(60, 11)
-        self.lease(60, 12)
+        self.lease(600, 11)
+        self.lease(600, 12)
         first = self.ask(0, "/v3/lock/lock", '{"name":"bQ==","lease":"11"}')
         self.assertEqual(first["key"], "bS9i")
         second = Asking(self.cluster.client_url(1), "/v3/lock/lock", '{"name":"bQ==","lease":"12"}')
-        time.sleep(0.3)
+        self.wait_for_queue(1, "m", 2)
+        time.sleep(0.3)  # for a response that must not come
         self.assertIsNone(second.answer)
         self.ask(2, "/v3/lock/unlock", '{"key":"bS9i"}')
-        second.join(10)
-        self.assertEqual(json.loads(second.answer[1])["key"], "bS9j")
+        self.assertEqual(second.result()["key"], "bS9j")
 
     def test_a_client_that_goes_leaves_the_queue(self):
-        self.lease(60, 21)
-        self.lease(60, 22)
+        self.lease(600, 21)
+        self.lease(600, 22)
         self.ask(0, "/v3/lock/lock", '{"name":"Zw==","lease":"21"}')
-        connection = http.client.HTTPConnection(self.cluster.client_url(1).removeprefix("http://"), timeout=20)
-        connection.request("POST", "/v3/lock/lock", '{"name":"Zw==","lease":"22"}')
-        count = '{"key":"Zy8=","range_end":"ZzA=","count_only":true}'
-        self.eventually("two keys", lambda: self.ask(2, "/v3/kv/range", count)["count"] == "2", 10)
-        connection.close()
-        self.eventually("one key", lambda: self.ask(2, "/v3/kv/range", count)["count"] == "1", 10)
+        with Lines(self.cluster.client_url(1), "/v3/lock/lock", '{"name":"Zw==","lease":"22"}'):
+            self.wait_for_queue(2, "g", 2)
+        self.wait_for_queue(2, "g", 1)
 
     def test_an_expired_leader_is_followed_by_the_next(self):
+        self.lease(600, 32)
         self.lease(2, 31)
-        self.lease(60, 32)
         with Lines(self.cluster.client_url(2), "/v3/election/observe", '{"name":"eA=="}') as observer:
             self.ask(0, "/v3/election/campaign", '{"name":"eA==","lease":"31","value":"MQ=="}')
             second = Asking(self.cluster.client_url(1), "/v3/election/campaign",
                             '{"name":"eA==","lease":"32","value":"Mg=="}')
             seen = [json.loads(line)["result"]["kv"]["value"] for line in observer.next(2)]
             self.assertEqual(seen, ["MQ==", "Mg=="])
-            second.join(10)
-            self.assertEqual(json.loads(second.answer[1])["leader"]["key"], "eC8yMA==")
+            self.assertEqual(second.result()["leader"]["key"], "eC8yMA==")
 
     def test_the_leader_of_the_cluster_is_killed_while_somebody_waits(self):
-        self.lease(60, 41)
-        self.lease(60, 42)
-        leader = self.leader()
+        self.lease(600, 41)
+        self.lease(600, 42)
+        leader = self.cluster.leader()
         others = [i for i in range(3) if i != leader]
         self.ask(others[0], "/v3/lock/lock", '{"name":"ag==","lease":"41"}')
         second = Asking(self.cluster.client_url(others[1]), "/v3/lock/lock", '{"name":"ag==","lease":"42"}')
-        time.sleep(0.3)
-        self.kill9(leader)
+        self.wait_for_queue(others[1], "j", 2)
+        self.cluster.kill(leader)
         self.addCleanup(self.cluster.members[leader].start)
-        self.eventually("an unlock", lambda: post(self.cluster.client_url(others[0]), "/v3/lock/unlock",
-                                                  '{"key":"ai8yOQ=="}')[0] == 200, 20)
-        second.join(20)
-        self.assertEqual(json.loads(second.answer[1])["key"], "ai8yYQ==")
+        wait_for("an unlock", lambda: post(self.cluster.client_url(others[0]), "/v3/lock/unlock",
+                                           '{"key":"ai8yOQ=="}').status == 200)
+        self.assertEqual(second.result()["key"], "ai8yYQ==")
 
 
 if __name__ == "__main__":

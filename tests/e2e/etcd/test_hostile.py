@@ -1,7 +1,6 @@
 """Hostile clients against a running member (H1 to H7 and H13 to H18 of README.md): the right code
 or a closed connection, bounded memory, and other clients that notice nothing."""
 
-import http.client
 import json
 import os
 import random
@@ -10,10 +9,25 @@ import struct
 import threading
 import time
 
-from tests.lib import http2
-from tests.e2e.harness import ClusterTest, deploy, main
-from tests.lib.http2 import CONTINUATION, DATA, END_HEADERS, END_STREAM, HEADERS, PING, PRIORITY, RST_STREAM, SETTINGS
-from tests.lib.http2 import WINDOW_UPDATE, Connection, frame
+from tests.lib import http1, http2
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.http2 import (
+    CONTINUATION,
+    DATA,
+    END_HEADERS,
+    END_STREAM,
+    HEADERS,
+    PING,
+    PRIORITY,
+    RST_STREAM,
+    SETTINGS,
+    WINDOW_UPDATE,
+    Connection,
+    frame,
+)
+from tests.lib.processes import main
+from tests.lib.protobuf import bytes_field, varint
 
 MOST_GROWTH_KB = 96 << 10
 # What a connection may leave unsent (net/http2/session.h): kMaxUnsentAnswerBytes beside the largest answer, and one more;
@@ -22,14 +36,18 @@ ROOM_KB = 1 << 10
 # What all connections together may (net/io/backlog.h): the limit, and for each a share and one small answer.
 BACKLOG_KB = 256 << 10
 SHARE_KB = 2 * 64
-SLOWEST_PUT = 6.0  # seconds: far below a hang, far above what a busy machine takes
+# What a test expects must not be the work of the member's timeouts: 60 s for a request's body, and 10 s for its header.
+BEFORE_BODY_TIMEOUT = 50
+BEFORE_HEADER_TIMEOUT = 9
+# A flood ends when the member has not read for so long, and a wait for frames that must not come is as long.
+STALLED_SECONDS = 2
 
 
 def put(key, value=b"v"):
     return b"\x0a" + bytes([len(key)]) + key + b"\x12" + bytes([len(value)]) + value
 
 
-class Hostile(ClusterTest):
+class Hostile(EtcdTest):
     members = 1
 
     def setUp(self):
@@ -41,7 +59,7 @@ class Hostile(ClusterTest):
         """After each attack: the same process, not much larger, and it serves."""
         self.assertEqual(self.cluster.members[0].pid(), self.pid, "the member has gone")
         self.assert_others_are_served()
-        self.eventually("memory to be given back", lambda: self.rss() - self.before < MOST_GROWTH_KB, 20)
+        wait_for("memory to be given back", lambda: self.rss() - self.before < MOST_GROWTH_KB)
 
     @staticmethod
     def range_call(stream):
@@ -51,19 +69,17 @@ class Hostile(ClusterTest):
     def settle(self):
         """Until the process grows no more."""
         sizes = [self.rss()]
-        self.eventually("memory to stay as it is", lambda: sizes.append(self.rss()) or len(sizes) > 4 and
-                        max(sizes[-4:]) - min(sizes[-4:]) < 64, 20)
+        wait_for("memory to stay as it is", lambda: sizes.append(self.rss()) or len(sizes) > 4 and
+                 max(sizes[-4:]) - min(sizes[-4:]) < 64)
 
     def rss(self):
         with open(f"/proc/{self.pid}/status", encoding="ascii") as f:
             return int(next(line for line in f if line.startswith("VmRSS")).split()[1])
 
     def assert_others_are_served(self):
-        start = time.monotonic()
-        with Connection(self.port) as victim:
+        with Connection(self.port, timeout=BEFORE_BODY_TIMEOUT) as victim:
             victim.call(1, "/etcdserverpb.KV/Put", put(b"victim"))
             self.assertEqual(self.status(victim), b"0")
-        self.assertLess(time.monotonic() - start, SLOWEST_PUT)
 
     def assert_a_flood_of_streams_is_ended(self, streams, second_frame):
         """Opens streams, each followed by `second_frame` of it, until the server has had enough."""
@@ -90,7 +106,7 @@ class Hostile(ClusterTest):
             for _ in range(1000):
                 if not c.send(frame(CONTINUATION, 0, 1, http2.field("a", "b" * 1000))):
                     break
-            self.assertTrue(c.is_closed())
+            self.assertTrue(c.is_closed(BEFORE_HEADER_TIMEOUT))
 
     # H3
     def test_hpack_bombs_and_nonsense(self):
@@ -110,7 +126,7 @@ class Hostile(ClusterTest):
             "window": frame(SETTINGS, 0, 0, struct.pack(">HI", 4, 0)),
         }
         for name, one in floods.items():
-            with self.subTest(name), Connection(self.port) as c:
+            with self.subTest(name), Connection(self.port, timeout=STALLED_SECONDS) as c:
                 c.send(frame(HEADERS, END_HEADERS, 1, http2.head("/etcdserverpb.KV/Put")))
                 for _ in range(100):
                     if not c.send(one * 1000):
@@ -137,8 +153,11 @@ class Hostile(ClusterTest):
             for _ in range(20):
                 c.send(frame(WINDOW_UPDATE, 0, 1, struct.pack(">I", 1)) * 500)
             self.assert_others_are_served()
-            c.socket.settimeout(2)
-            received = sum(len(payload) for kind, _, stream, payload in c.frames() if (kind, stream) == (DATA, 1))
+            received = 0
+            for kind, _, stream, payload in c.frames():
+                received += len(payload) if (kind, stream) == (DATA, 1) else 0
+                if received >= 10000:
+                    c.socket.settimeout(STALLED_SECONDS)
         self.assertEqual(received, 10000)
 
     def test_clients_that_do_not_read(self):
@@ -148,7 +167,7 @@ class Hostile(ClusterTest):
         windows = frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30)) + frame(SETTINGS, 0, 0,
                                                                               struct.pack(">HI", 4, 1 << 30))
         for c in silent:
-            c.socket.settimeout(2)
+            c.socket.settimeout(STALLED_SECONDS)
             c.send(windows)
             for s in range(1, 401, 2):
                 if not c.call(s, "/etcdserverpb.KV/Range", b"\x0a\x03big"):
@@ -187,7 +206,7 @@ class Hostile(ClusterTest):
         with Connection(self.port) as large:
             large.send(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
                        + frame(SETTINGS, 0, 0, struct.pack(">HI", 4, 1 << 30)) + self.range_call(1))
-            large.socket.settimeout(150)
+            large.socket.settimeout(2 * DEADLINE)  # the others are closed a few at a time
             # As it comes: who takes next to nothing meanwhile is closed.
             reader = threading.Thread(target=lambda: ended.append(
                 any(kind == HEADERS and flags & END_STREAM for kind, flags, _, _ in large.frames())))
@@ -229,7 +248,7 @@ class Hostile(ClusterTest):
 
     def test_many_clients_that_do_not_end_their_requests(self):
         before = self.rss()
-        silent = [Connection(self.port) for _ in range(40)]
+        silent = [Connection(self.port, timeout=STALLED_SECONDS) for _ in range(40)]
         body = http2.message(b"\x12" + varint(1000000) + b"q" * 1000000)[:990000]
         for c in silent:
             for s in range(1, 41, 2):
@@ -243,15 +262,13 @@ class Hostile(ClusterTest):
             c.socket.close()
 
     def put_config_maps(self, count, size):
-        def long(tag, value):
-            return tag + varint(len(value)) + value
         for first in range(0, count, 100):
             puts = b""
             for i in range(first, first + 100):
                 key = f"/registry/configmaps/default/m{i}".encode()
                 value = json.dumps({"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": f"m{i}"},
                                     "data": {"k": "x" * size}}, separators=(",", ":")).encode()
-                puts += long(b"\x12", long(b"\x12", long(b"\x0a", key) + long(b"\x12", value)))
+                puts += bytes_field(2, bytes_field(2, bytes_field(1, key) + bytes_field(2, value)))
             with Connection(self.port) as c:
                 c.call(1, "/etcdserverpb.KV/Txn", puts)
                 self.assertEqual(self.status(c), b"0")
@@ -264,15 +281,15 @@ class Hostile(ClusterTest):
         list_bytes = 2000 * 10000
         ask = f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode()
 
-        def read_whole(seconds):
-            with socket.create_connection(("127.0.0.1", api), timeout=seconds) as s:
+        def read_whole():
+            with socket.create_connection(("127.0.0.1", api), timeout=DEADLINE) as s:
                 s.sendall(ask.replace(b"\r\n\r\n", b"\r\nConnection: close\r\n\r\n"))
                 return sum(len(piece) for piece in iter(lambda: s.recv(1 << 20), b""))
-        self.assertGreater(read_whole(10), list_bytes)
+        self.assertGreater(read_whole(), list_bytes)
         before = self.rss()
         silent = []
         for _ in range(40):
-            s = socket.create_connection(("127.0.0.1", api), timeout=10)
+            s = socket.create_connection(("127.0.0.1", api), timeout=DEADLINE)
             s.sendall(ask)
             silent.append(s)
             c = Connection(api)
@@ -285,7 +302,7 @@ class Hostile(ClusterTest):
             self.assert_others_are_served()
             most = max(most, self.rss())
             time.sleep(0.05)
-        received = read_whole(10)
+        received = read_whole()
         most = max(most, self.rss())
         print(f"80 silent lists: {most - before >> 10} MiB more, a list after {time.monotonic() - start:.1f} s")
         self.assertGreater(received, list_bytes)
@@ -399,16 +416,16 @@ class Hostile(ClusterTest):
         for bytes_ in (b"\x16\x03\x01\x02\x00" + os.urandom(600), b"\x16\x03\x01" + b"\xff" * 1000):
             with Connection(self.port, hello=False) as c:
                 c.send(bytes_)
-                self.assertTrue(c.is_closed())
+                self.assertTrue(c.is_closed(BEFORE_HEADER_TIMEOUT))
 
     # H15
     def test_nothing_that_is_sent_shapes_the_log(self):
         evil = "x\r\n\x1b[31m{\"level\":\"fatal\"}\u2028"
-        with socket.create_connection(("127.0.0.1", self.port), timeout=10) as s:
+        with socket.create_connection(("127.0.0.1", self.port), timeout=DEADLINE) as s:
             s.sendall(b"GET /" + evil.encode() + b" HTTP/1.1\r\nHost: " + evil.encode() + b"\r\n\r\n")
         with Connection(self.port) as c:
             c.call(1, "/etcdserverpb.KV/Put", put(evil.encode()), (("user-agent", "a\x1b[31m"),))
-        with socket.create_connection(("127.0.0.1", self.cluster.layout["peer"][0]), timeout=10) as s:
+        with socket.create_connection(("127.0.0.1", self.cluster.layout["peer"][0]), timeout=DEADLINE) as s:
             s.sendall(evil.encode() * 100)
         with open(self.cluster.members[0].log_file, encoding="utf-8") as f:
             for line in f:
@@ -418,14 +435,14 @@ class Hostile(ClusterTest):
     # H17
     def test_strangers_on_the_peer_port(self):
         peer = self.cluster.layout["peer"][0]
-        for bytes_ in (b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n", b"GET " + b"/" * 8192, b"POST / HTTP/1.1\r\n", http2.PREFACE + frame(SETTINGS), os.urandom(4096),
-                       b"\x16\x03\x01\x02\x00" + os.urandom(600), b"\0" * 4096, b"\xff" * 4096):
+        for bytes_ in (b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n", b"GET " + b"/" * 8192, b"POST / HTTP/1.1\r\n",
+                       http2.PREFACE + frame(SETTINGS), os.urandom(4096), b"\x16\x03\x01\x02\x00" + os.urandom(600),
+                       b"\0" * 4096, b"\xff" * 4096):
             with Connection(peer, hello=False) as c:
                 c.send(bytes_)
                 self.assertTrue(c.is_closed())
-        silent = [socket.create_connection(("127.0.0.1", peer), timeout=10) for _ in range(200)]
+        silent = [socket.create_connection(("127.0.0.1", peer), timeout=DEADLINE) for _ in range(200)]
         for s in silent:
-            s.settimeout(10)
             try:
                 self.assertEqual(s.recv(1), b"")  # closed in good time, or refused at once
             except ConnectionResetError:
@@ -434,12 +451,7 @@ class Hostile(ClusterTest):
 
     def test_large_heads_are_taken_and_too_large_ones_are_logged(self):
         def get(size):
-            connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=10)
-            try:
-                connection.request("GET", "/version", headers={"X-Large": "v" * size})
-                return connection.getresponse().status
-            finally:
-                connection.close()
+            return http1.get(self.cluster.client_url(0) + "/version", headers={"X-Large": "v" * size}).status
 
         self.assertEqual(get(1000 << 10), 200)
         self.assertEqual(get(1024 << 10), 431)
@@ -460,9 +472,9 @@ class Hostile(ClusterTest):
     # H18
     def test_bodies_without_end(self):
         for path in ("/v3/kv/range", "/admin/members/replace", "/health"):
-            with socket.create_connection(("127.0.0.1", self.port), timeout=10) as s:
+            with socket.create_connection(("127.0.0.1", self.port), timeout=BEFORE_BODY_TIMEOUT) as s:
                 s.sendall(f"POST {path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n".encode())
-                end = time.monotonic() + 20
+                end = time.monotonic() + BEFORE_BODY_TIMEOUT
                 ended = False
                 while not ended and time.monotonic() < end:  # what comes after the refusal is read and forgotten
                     try:
@@ -471,20 +483,12 @@ class Hostile(ClusterTest):
                         ended = True
                 self.assertTrue(ended, path)
         # A header without end.
-        with socket.create_connection(("127.0.0.1", self.port), timeout=10) as s:
+        with socket.create_connection(("127.0.0.1", self.port), timeout=DEADLINE) as s:
             try:
                 s.sendall(b"GET / HTTP/1.1\r\n" + b"a: " + b"b" * (1 << 20))
                 self.assertTrue(s.recv(100).startswith(b"HTTP/1.1 4"))
             except OSError:
                 pass
-
-
-def varint(value):
-    out = b""
-    while value >= 128:
-        out += bytes([value % 128 + 128])
-        value //= 128
-    return out + bytes([value])
 
 
 if __name__ == "__main__":

@@ -2,22 +2,22 @@
 only tried, tokens that should be dead, and signed tokens that nobody issued."""
 
 import base64
-import http.client
 import json
 import os
-import statistics
-import subprocess
 import threading
 import time
 
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.pki import openssl
+from tests.lib.processes import main, temporary_directory
 
 FAILED = "authentication failed, invalid user ID or password"
 BAD_TOKEN = "etcdserver: invalid auth token"
 OLD = "etcdserver: revision of auth store is old"
 
 
-class AuthTest(ClusterTest):
+class AuthTest(EtcdTest):
     members = 1
 
     def setUp(self):
@@ -40,15 +40,8 @@ class AuthTest(ClusterTest):
         self.assertEqual(self.cluster.members[0].pid(), self.pid, "the member has gone")
 
     def ask(self, path, body, token=None):
-        connection = http.client.HTTPConnection("127.0.0.1", self.cluster.layout["client"][0], timeout=30)
-        text = body if isinstance(body, (str, bytes)) else json.dumps(body)
-        try:
-            connection.request("POST", path, body=text, headers={"Authorization": token} if token else {})
-            answer = connection.getresponse()
-            text = answer.read()
-            return answer.status, json.loads(text) if text.startswith(b"{") else {"message": text.decode()}
-        finally:
-            connection.close()
+        status, answer = self.cluster.gateway(token=token).request(path.removeprefix("/v3/"), body)
+        return status, answer if isinstance(answer, dict) else {"message": answer}
 
     def must(self, path, body, token=None):
         status, answer = self.ask(path, body, token)
@@ -80,7 +73,7 @@ class SimpleTokens(AuthTest):
             status, answer = self.ask("/v3/auth/authenticate", {"name": name, "password": "right"})
             self.assertEqual((status, FAILED in answer["message"]), (400, True), (name[:20], answer))
         for refused in ("x" * 73, "x" * 1000000, "a\0b"):
-            self.assertNotEqual(self.ask("/v3/auth/user/add", {"name": "eve", "password": refused}, self.root())[0], 200)
+            self.assertGreaterEqual(self.ask("/v3/auth/user/add", {"name": "eve", "password": refused}, self.root())[0], 400)
         self.assertEqual(self.ask("/v3/auth/user/add", {"name": "x" * 2000000, "password": "p"}, self.root())[0], 400)
         self.change_password("ann", "")  # as etcd: then none fits
         for wrong in ("", "right"):
@@ -89,12 +82,11 @@ class SimpleTokens(AuthTest):
 
     def test_the_time_does_not_tell_who_exists(self):
         def seconds(name):
-            taken = []
+            """The member's CPU time, which is what a login takes on an idle machine."""
+            before = self.cluster.metrics()["process_cpu_seconds_total"]
             for _ in range(7):
-                start = time.monotonic()
                 self.assertEqual(self.ask("/v3/auth/authenticate", {"name": name, "password": "wrong"})[0], 400)
-                taken.append(time.monotonic() - start)
-            return statistics.median(taken)
+            return self.cluster.metrics()["process_cpu_seconds_total"] - before
         there, not_there = seconds("ann"), seconds("nobody")
         self.assertGreater(not_there, there / 3)
         self.assertLess(not_there, there * 3)
@@ -115,24 +107,30 @@ class SimpleTokens(AuthTest):
 
     def test_a_flood_of_logins_holds_up_nobody_else(self):
         token = self.token("ann", "right")
-        stop = time.monotonic() + 3
-        refused = []
+        stop = threading.Event()
+        refused, hashed = [], []
 
         def attack(name):
-            while time.monotonic() < stop:
-                refused.append(self.ask("/v3/auth/authenticate", {"name": name, "password": "guess"})[0])
+            while not stop.is_set():
+                status = self.ask("/v3/auth/authenticate", {"name": name, "password": "guess"})[0]
+                refused.append(status)
+                if name and status == 400:
+                    hashed.append(name)
         attackers = [threading.Thread(target=attack, args=(name,)) for name in ("ann", "nobody", "root", "") * 4]
         for attacker in attackers:
             attacker.start()
-        slowest = 0.0
-        while time.monotonic() < stop:
-            start = time.monotonic()
-            self.assertEqual(self.put(token), "")
-            slowest = max(slowest, time.monotonic() - start)
-        for attacker in attackers:
-            attacker.join()
-        self.assertLess(slowest, 2)
-        self.assertTrue(refused)
+        puts, deadline = 0, time.monotonic() + DEADLINE
+        try:
+            while len(hashed) < 48:
+                self.assertLess(time.monotonic(), deadline)
+                self.assertEqual(self.put(token), "")
+                puts += 1
+        finally:
+            stop.set()
+            for attacker in attackers:
+                attacker.join()
+        # A put that queued behind the logins would wait for at least twelve hashes, so that only four would get through.
+        self.assertGreater(puts, 8)
         self.assertLessEqual(set(refused), {400, 429, 503})
 
 
@@ -145,20 +143,16 @@ class SignedTokens(AuthTest):
     @classmethod
     def setUpClass(cls):
         # The member's folder is made by the base class: the keys lie in one of their own.
-        import tempfile
-        keys = tempfile.TemporaryDirectory(prefix="pintle-e2e-")
-        cls.addClassCleanup(keys.cleanup)
-        cls.key = os.path.join(keys.name, "key")
-        for arguments in (("genrsa", "-out", cls.key, "2048"), ("rsa", "-in", cls.key, "-pubout", "-out", cls.key + ".pub")):
-            subprocess.run(["openssl", *arguments], check=True, capture_output=True)
+        cls.key = os.path.join(temporary_directory(cls.addClassCleanup), "key")
+        openssl("genrsa", "-out", cls.key, "2048")
+        openssl("rsa", "-in", cls.key, "-pubout", "-out", cls.key + ".pub")
         cls.extra = (f"--auth-token=jwt,priv-key={cls.key},pub-key={cls.key}.pub,sign-method=RS256,ttl=1h",
                      "--bcrypt-cost=4")
         super().setUpClass()
 
     def signed(self, head, claims):
         text = part(head) + b"." + part(claims)
-        signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", self.key], input=text, check=True,
-                                   capture_output=True).stdout
+        signature = openssl("dgst", "-sha256", "-sign", self.key, stdin=text)
         return (text + b"." + part(signature)).decode()
 
     def claims(self):
@@ -204,7 +198,7 @@ class SignedTokens(AuthTest):
         # With the revision of now it is still nobody's.
         newest = int(self.must("/v3/auth/status", {}, self.root())["authRevision"])
         ghost = self.signed({"alg": "RS256", "typ": "JWT"}, {"username": "ann", "revision": newest,
-                                                             "exp": int(time.time()) + 60})
+                                                             "exp": int(time.time()) + 3600})
         self.assertNotIn(self.put(ghost), ("", OLD))
         self.must("/v3/auth/user/add", {"name": "ann", "password": "right"}, self.root())
         self.must("/v3/auth/user/grant", {"user": "ann", "role": "all"}, self.root())

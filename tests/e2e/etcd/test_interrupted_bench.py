@@ -5,7 +5,8 @@ import signal
 import subprocess
 import unittest
 
-from tests.e2e.harness import ROOT, main, wait_for
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import ROOT, main
 
 
 def children(pid: int) -> list[int]:
@@ -20,7 +21,7 @@ class InterruptedBench(unittest.TestCase):
         try:
             servers = wait_for("three servers", lambda: len(children(bench.pid)) >= 3 and children(bench.pid))
             bench.send_signal(number)
-            self.assertEqual(bench.wait(60), 1)
+            self.assertEqual(bench.wait(DEADLINE), 1)
             self.assertEqual([pid for pid in servers if os.path.exists(f"/proc/{pid}")], [])
         finally:
             bench.kill()

@@ -5,11 +5,11 @@ import itertools
 import json
 import struct
 import time
-import urllib.request
 
-from tests.lib import http2
-from tests.e2e.harness import ClusterTest, main
+from tests.lib import http1, http2
+from tests.lib.cluster import EtcdTest
 from tests.lib.http2 import DATA, END_HEADERS, END_STREAM, GOAWAY, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE, frame
+from tests.lib.processes import main
 from tests.lib.websocket import WebSocket
 
 LEASES = 100_000
@@ -29,7 +29,6 @@ class LeaseClient(http2.Connection):
 
     def __init__(self, url):
         super().__init__(int(url.rsplit(":", 1)[1]))
-        self.socket.settimeout(60)
         self.incoming = self.frames()
         self.window = self.connection_window = DEFAULT_WINDOW
         self.streams = itertools.count(3, 2)
@@ -77,25 +76,25 @@ class LeaseClient(http2.Connection):
             del data[:end]
 
 
-class ManyLeases(ClusterTest):
+class ManyLeases(EtcdTest):
     members = 3
 
     def follower_url(self):
-        return self.cluster.client_url((self.leader() + 1) % self.members)
+        return self.cluster.client_url((self.cluster.leader() + 1) % self.members)
 
     def test_gateway_answers_a_burst_in_order(self):
         ids = [str(-i) for i in range(1, 10_001)]
         requests = [json.dumps({"ID": lease}) for lease in ids]
         url = self.follower_url()
-        with urllib.request.urlopen(url + "/v3/lease/keepalive", "".join(requests).encode(), 60) as response:
+        with http1.stream("POST", url + "/v3/lease/keepalive", "".join(requests)) as response:
             self.assertEqual([json.loads(line)["result"]["ID"] for line in response], ids)
-        with WebSocket(url, "/v3/lease/keepalive", timeout=60) as socket, concurrent.futures.ThreadPoolExecutor(1) as sender:
+        with WebSocket(url, "/v3/lease/keepalive") as socket, concurrent.futures.ThreadPoolExecutor(1) as sender:
             for part in (requests[:5000], requests[5000:]):
                 sender.submit(socket.send, "".join(part))
             self.assertEqual([json.loads(socket.message())["result"]["ID"] for _ in ids], ids)
 
     def test_leases_on_one_stream_survive_a_leader_change(self):
-        first_leader = self.leader()
+        first_leader = self.cluster.leader()
         with LeaseClient(self.cluster.client_url((first_leader + 1) % self.members)) as client:
             renewed_at = time.monotonic()
             while len(client.ids) < LEASES:
@@ -103,7 +102,7 @@ class ManyLeases(ClusterTest):
                 if time.monotonic() > renewed_at + TTL / 5:
                     client.renew_all()
                     renewed_at = time.monotonic()
-            self.kill9(first_leader)
+            self.cluster.kill(first_leader)
             client.renew_all()
             # A new leader extends every lease by its TTL and an election timeout; only renewals last longer.
             extended_until = time.monotonic() + TTL + 1

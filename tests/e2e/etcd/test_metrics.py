@@ -1,14 +1,18 @@
 """A real Prometheus scrapes three members: the series that etcd's alerts and dashboards ask for are there, mean what they
 say, and promtool takes the page, the rules and what the dashboard asks."""
 
-import itertools
 import json
 import os
 import re
+import signal
 import subprocess
 import urllib.parse
 
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main, wait_for
+from tests.lib import http1
+from tests.lib.api import CORE
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import wait_for
+from tests.lib.processes import ROOT, Process, free_ports, main, run
 
 MONITORING = os.path.join(ROOT, "deploy", "monitoring")
 
@@ -137,32 +141,24 @@ ETCD_NAMES = re.compile(r"^(etcd_|os_fd_|process_)\S+ (non-counter metrics shoul
                         r"non-histogram and non-summary metrics should not have \"_\w+\" suffix)$")
 
 
-def read(text):
-    """name{labels} → value"""
-    return {line.rsplit(" ", 1)[0]: float(line.rsplit(" ", 1)[1])
-            for line in text.splitlines() if line and not line.startswith("#")}
-
-
-class Metrics(ClusterTest):
+class Metrics(EtcdTest):
     extra = ("--metrics=extensive",)
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.tools = subprocess.run([os.path.join(ROOT, "deploy", "fetch-prometheus")], check=True, capture_output=True,
-                                   text=True).stdout.strip()
+        cls.tools = run(os.path.join(ROOT, "deploy", "fetch-prometheus")).stdout.strip()
 
     def page(self, member):
-        status, text = deploy.http_get(self.cluster.client_url(member) + "/metrics")
-        self.assertEqual(status, 200, text)
-        return text
+        response = http1.get(self.cluster.client_url(member) + "/metrics")
+        self.assertEqual(response.status, 200, response.text)
+        return response.text
 
     def promtool(self, *arguments, text=None):
-        return subprocess.run([os.path.join(self.tools, "promtool"), *arguments], input=text, capture_output=True,
-                              text=True, timeout=60, check=False)
+        return run(os.path.join(self.tools, "promtool"), *arguments, stdin=text, check=False)
 
     def test_series_and_types(self):
-        leader = self.leader()
+        leader = self.cluster.leader()
         for member in range(3):
             self.cluster.etcdctl("get", "a", endpoints=self.cluster.client_url(member))
             text = self.page(member)
@@ -170,34 +166,147 @@ class Metrics(ClusterTest):
             for name, kind in TYPES.items():
                 self.assertEqual(types.get(name), kind, name)
             if member == leader:
-                self.eventually("heartbeats", lambda: LEADERS.keys() <= dict(
+                wait_for("heartbeats", lambda: LEADERS.keys() <= dict(
                     line.split()[2:4] for line in self.page(leader).splitlines() if line.startswith("# TYPE")).keys())
 
     def test_promtool_takes_the_page(self):
-        done = self.promtool("check", "metrics", text=self.page(self.leader()))
+        done = self.promtool("check", "metrics", text=self.page(self.cluster.leader()))
         complaints = [line for line in (done.stderr + done.stdout).splitlines() if line]
         self.assertIn(done.returncode, (0, 3), complaints)  # 3: lint, of which etcd's own names are guilty
         self.assertEqual([line for line in complaints if not ETCD_NAMES.match(line)], [])
 
-    def metrics_around_requests(self, prefix):
-        """None if the Kubernetes API, which renews its endpoints periodically, wrote in between."""
+    def test_hashes_backups_watches_and_compaction(self):
         url = self.cluster.client_url(0)
-        before = read(self.page(0))
-        for i in range(20):
-            self.cluster.etcdctl("put", f"{prefix}{i}", "x" * 100, endpoints=url)
-        self.cluster.etcdctl("del", prefix + "0", endpoints=url)
-        self.cluster.etcdctl("get", prefix + "1", endpoints=url)
-        lease = self.cluster.etcdctl("lease", "grant", "60", endpoints=url).stdout.split()[1]
-        self.cluster.etcdctl("lease", "revoke", lease, endpoints=url)
-        self.assertEqual(deploy.http_get(url + "/health")[0], 200)
-        self.assertEqual(deploy.http_get(url + "/readyz")[0], 200)
-        after = read(self.page(0))
-        revision = "etcd_debugging_mvcc_current_revision"
-        return (before, after) if after[revision] - before[revision] == 21 else None
+        for i in range(5):
+            self.cluster.gateway().put("often", str(i))
+        # The API server now follows CRDs and admission settings, which must not count as watches.
+        self.cluster.api().wait_for("/readyz")
+        self.cluster.api().create(CORE + "/configmaps", {"metadata": {"name": "followed"}})
+        before = self.cluster.metrics(0)
+        self.assertEqual(before["etcd_debugging_mvcc_watcher_total"], 0)
+        watch = subprocess.Popen(["etcdctl", "--endpoints=" + url, "watch", "often"], stdout=subprocess.PIPE, text=True,
+                                 env={**os.environ, "ETCDCTL_API": "3"})
+        self.addCleanup(watch.stdout.close)
+        self.addCleanup(watch.wait)
+        self.addCleanup(watch.kill)
+        wait_for("the watch", lambda: self.cluster.metrics(0)["etcd_debugging_mvcc_watcher_total"] == 1)
+        revision = self.cluster.gateway().put("often", "last")["header"]["revision"]
+        self.assertEqual(watch.stdout.readline(), "PUT\n")
+        self.cluster.etcdctl("compaction", str(revision), "--physical", endpoints=url)
+        self.cluster.etcdctl("endpoint", "hashkv", endpoints=url)
+        self.cluster.etcdctl("snapshot", "save", os.path.join(self.folder, "backup.db"), endpoints=url)
+        after = wait_for("the backup's end", lambda: (page := self.cluster.metrics(0))[
+            "etcd_mvcc_db_open_read_transactions"] == 0 and page)
+        loop = "etcd_debugging_server_watch_send_loop_"
+        for name in (loop + "watch_stream_duration_seconds", loop + "watch_stream_duration_per_event_seconds",
+                     loop + "control_stream_duration_seconds", "etcd_mvcc_hash_rev_duration_seconds",
+                     "etcd_disk_backend_snapshot_duration_seconds"):
+            self.assertEqual(after[name + "_count"] - before[name + "_count"], 1, name)
+        keys = "etcd_debugging_mvcc_db_compaction_keys_total"
+        self.assertGreaterEqual(after[keys] - before[keys], 5)
+
+    def test_the_size_on_the_disk_is_that_of_the_files(self):
+        member = os.path.join(self.cluster.data_dir(1), "member")
+
+        def on_disk():
+            return sum(os.path.getsize(os.path.join(member, store, name)) for store in os.listdir(member)
+                       if store.startswith("store-") for name in os.listdir(os.path.join(member, store)))
+        # The store may write a segment between the two looks.
+        wait_for("the same size", lambda: self.cluster.metrics(1)["pintle_store_disk_bytes"] == on_disk() > 0)
+
+    def test_a_failed_call_is_counted_by_its_code(self):
+        url = self.cluster.client_url(1)
+        name = ('grpc_server_handled_total{grpc_code="OutOfRange",grpc_method="Range",'
+                'grpc_service="etcdserverpb.KV",grpc_type="unary"}')
+        before = self.cluster.metrics(1)[name]
+        self.cluster.etcdctl("get", "a", "--rev=999999", endpoints=url, check=False)
+        self.assertEqual(self.cluster.metrics(1)[name], before + 1)
+
+    def test_prometheus_and_rules(self):
+        rules = os.path.join(MONITORING, "rules.yaml")
+        done = self.promtool("check", "rules", rules)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        port = free_ports(1)[0]
+        targets = ", ".join(u.removeprefix("http://") for u in self.cluster.client_urls())
+        config = os.path.join(self.folder, "prometheus.yml")
+        with open(config, "w", encoding="utf-8") as f:
+            f.write(f"global: {{scrape_interval: 500ms, evaluation_interval: 1s}}\nrule_files: [{rules}]\n"
+                    f"scrape_configs:\n- job_name: pintle\n  static_configs:\n  - targets: [{targets}]\n")
+        prometheus = Process("prometheus", self.folder, [
+            os.path.join(self.tools, "prometheus"), "--config.file=" + config, f"--web.listen-address=127.0.0.1:{port}",
+            "--storage.tsdb.path=" + os.path.join(self.folder, "tsdb")])
+        prometheus.start()
+        self.addCleanup(prometheus.stop, signal.SIGKILL)
+
+        def ask(path, **query):
+            response = http1.get(f"http://127.0.0.1:{port}/api/v1/{path}?" + urllib.parse.urlencode(query))
+            return response.json["data"] if response.status == 200 else None
+
+        def up():
+            targets = (ask("targets") or {}).get("activeTargets", [])
+            return len(targets) == 3 and all(t["health"] == "up" for t in targets)
+
+        def scrapes():
+            counted = (ask("query", query="min(count_over_time(up[1m]))") or {}).get("result")
+            return int(counted[0]["value"][1]) if counted else 0
+        wait_for("three scraped members", up)
+        wait_for("a few scrapes", lambda: scrapes() >= 4)
+        self.assertEqual(ask("query", query="sum(etcd_server_is_leader)")["result"][0]["value"][1], "1")
+        self.check_rules(ask)
+        self.check_dashboard(ask)
+
+    def check_rules(self, ask):
+        def evaluated():
+            groups = ask("rules")["groups"]
+            return groups if groups and all(r["health"] == "ok" for g in groups for r in g["rules"]) else None
+        groups = wait_for("all rules evaluated", evaluated)
+        firing = [rule["name"] for group in groups for rule in group["rules"] if rule["state"] != "inactive"]
+        # These depend on how busy the machine is.
+        timed = {"etcdGRPCRequestsSlow", "etcdMemberCommunicationSlow", "etcdHighFsyncDurations", "etcdHighCommitDurations"}
+        self.assertEqual([name for name in firing if name not in {*timed, "pintleWarning"}], [],
+                         "nothing is wrong with the cluster")
+        warnings = wait_for("the warning that there is no archive", lambda: [
+            alert["labels"]["topic"] for alert in ask("alerts")["alerts"] if alert["labels"]["alertname"] == "pintleWarning"])
+        self.assertEqual(warnings, ["offsite"])
+        # An alert whose series are not there can never fire.
+        missing = set()
+        for group in groups:
+            for rule in group["rules"]:
+                for name in re.findall(r"\b(?:etcd|grpc)_\w+(?=\{)", rule["query"]):
+                    if name != "etcd_debugging_server_alarms" and not ask("query", query=name)["result"]:
+                        missing.add(name)
+        self.assertEqual(missing, set())
+
+    def check_dashboard(self, ask):
+        with open(os.path.join(MONITORING, "dashboard.json"), encoding="utf-8") as f:
+            panels = json.load(f)["panels"]
+        for panel in panels:
+            for target in panel["targets"]:
+                query = target["expr"].replace("$job", "pintle").replace("$__rate_interval", "10s")
+                with self.subTest(panel=panel["title"], query=query):
+                    answer = ask("query", query=query)
+                    self.assertIsNotNone(answer)
+                    if not query.endswith("> 0"):
+                        self.assertTrue(answer["result"], "no such series")
+
+
+class Numbers(EtcdTest):
+    """On a cluster of its own, where the Kubernetes API does not write meanwhile."""
+
+    extra = Metrics.extra
 
     def test_numbers_mean_what_they_say(self):
-        prefixes = (f"m{attempt}/" for attempt in itertools.count())
-        before, after = wait_for("requests without other writes", lambda: self.metrics_around_requests(next(prefixes)), 90)
+        url = self.cluster.client_url(0)
+        before = self.cluster.metrics(0)
+        for i in range(20):
+            self.cluster.etcdctl("put", f"m/{i}", "x" * 100, endpoints=url)
+        self.cluster.etcdctl("del", "m/0", endpoints=url)
+        self.cluster.etcdctl("get", "m/1", endpoints=url)
+        lease = self.cluster.etcdctl("lease", "grant", "60", endpoints=url).stdout.split()[1]
+        self.cluster.etcdctl("lease", "revoke", lease, endpoints=url)
+        self.assertEqual(http1.get(url + "/health").status, 200)
+        self.assertEqual(http1.get(url + "/readyz").status, 200)
+        after = self.cluster.metrics(0)
 
         def grew(name):
             return after.get(name, 0) - before.get(name, 0)
@@ -205,6 +314,7 @@ class Metrics(ClusterTest):
         def calls(method, code="OK", service="KV"):
             return (f'grpc_server_handled_total{{grpc_code="{code}",grpc_method="{method}",'
                     f'grpc_service="etcdserverpb.{service}",grpc_type="unary"}}')
+        self.assertEqual(grew("etcd_debugging_mvcc_current_revision"), 21)
         self.assertEqual(grew("etcd_mvcc_put_total"), 20)
         self.assertEqual(grew("etcd_mvcc_delete_total"), 1)
         self.assertEqual(grew("etcd_mvcc_range_total"), 1)
@@ -232,120 +342,6 @@ class Metrics(ClusterTest):
         with open(f"/proc/{pid}/statm", encoding="ascii") as f:
             resident = int(f.read().split()[1]) * 4096
         self.assertAlmostEqual(after["process_resident_memory_bytes"], resident, delta=resident / 4)
-
-    def test_hashes_backups_watches_and_compaction(self):
-        url = self.cluster.client_url(0)
-        for i in range(5):
-            self.cluster.etcdctl("put", "often", str(i), endpoints=url)
-        # The API server now follows CRDs and admission settings, which must not count as watches.
-        self.cluster.kubectl("create", "configmap", "followed", member=0)
-        before = read(self.page(0))
-        self.assertEqual(before["etcd_debugging_mvcc_watcher_total"], 0)
-        watch = subprocess.Popen(["etcdctl", "--endpoints=" + url, "watch", "often"], stdout=subprocess.PIPE, text=True,
-                                 env={**os.environ, "ETCDCTL_API": "3"})
-        self.addCleanup(watch.stdout.close)
-        self.addCleanup(watch.wait)
-        self.addCleanup(watch.kill)
-        self.eventually("the watch", lambda: read(self.page(0))["etcd_debugging_mvcc_watcher_total"] == 1)
-        revision = json.loads(self.cluster.etcdctl("put", "often", "last", "-w", "json", endpoints=url).stdout)["header"]["revision"]
-        self.assertEqual(watch.stdout.readline(), "PUT\n")
-        self.cluster.etcdctl("compaction", str(revision), "--physical", endpoints=url)
-        self.cluster.etcdctl("endpoint", "hashkv", endpoints=url)
-        self.cluster.etcdctl("snapshot", "save", os.path.join(self.folder, "backup.db"), endpoints=url)
-        after = self.eventually("the backup's end", lambda: (page := read(self.page(0)))[
-            "etcd_mvcc_db_open_read_transactions"] == 0 and page)
-        loop = "etcd_debugging_server_watch_send_loop_"
-        for name in (loop + "watch_stream_duration_seconds", loop + "watch_stream_duration_per_event_seconds",
-                     loop + "control_stream_duration_seconds", "etcd_mvcc_hash_rev_duration_seconds",
-                     "etcd_disk_backend_snapshot_duration_seconds"):
-            self.assertEqual(after[name + "_count"] - before[name + "_count"], 1, name)
-        keys = "etcd_debugging_mvcc_db_compaction_keys_total"
-        self.assertGreaterEqual(after[keys] - before[keys], 5)
-
-    def test_the_size_on_the_disk_is_that_of_the_files(self):
-        member = os.path.join(self.cluster.data_dir(1), "member")
-
-        def on_disk():
-            return sum(os.path.getsize(os.path.join(member, store, name)) for store in os.listdir(member)
-                       if store.startswith("store-") for name in os.listdir(os.path.join(member, store)))
-        # The store may write a segment between the two looks.
-        self.eventually("the same size", lambda: read(self.page(1))["pintle_store_disk_bytes"] == on_disk() > 0)
-
-    def test_a_failed_call_is_counted_by_its_code(self):
-        url = self.cluster.client_url(1)
-        name = ('grpc_server_handled_total{grpc_code="OutOfRange",grpc_method="Range",'
-                'grpc_service="etcdserverpb.KV",grpc_type="unary"}')
-        before = read(self.page(1))[name]
-        self.cluster.etcdctl("get", "a", "--rev=999999", endpoints=url, check=False)
-        self.assertEqual(read(self.page(1))[name], before + 1)
-
-    def test_prometheus_and_rules(self):
-        rules = os.path.join(MONITORING, "rules.yaml")
-        done = self.promtool("check", "rules", rules)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        port = deploy.free_ports(1)[0]
-        targets = ", ".join(u.removeprefix("http://") for u in self.cluster.client_urls())
-        config = os.path.join(self.folder, "prometheus.yml")
-        with open(config, "w", encoding="utf-8") as f:
-            f.write(f"global: {{scrape_interval: 500ms, evaluation_interval: 1s}}\nrule_files: [{rules}]\n"
-                    f"scrape_configs:\n- job_name: pintle\n  static_configs:\n  - targets: [{targets}]\n")
-        with open(os.path.join(self.folder, "prometheus.log"), "wb") as log:
-            prometheus = subprocess.Popen(
-                [os.path.join(self.tools, "prometheus"), "--config.file=" + config, f"--web.listen-address=127.0.0.1:{port}",
-                 "--storage.tsdb.path=" + os.path.join(self.folder, "tsdb")], stdout=log, stderr=log)
-        self.addCleanup(prometheus.wait)
-        self.addCleanup(prometheus.kill)
-
-        def ask(path, **query):
-            status, text = deploy.http_get(f"http://127.0.0.1:{port}/api/v1/{path}?" + urllib.parse.urlencode(query))
-            return json.loads(text)["data"] if status == 200 else None
-
-        def up():
-            targets = (ask("targets") or {}).get("activeTargets", [])
-            return len(targets) == 3 and all(t["health"] == "up" for t in targets)
-
-        def scrapes():
-            counted = (ask("query", query="min(count_over_time(up[1m]))") or {}).get("result")
-            return int(counted[0]["value"][1]) if counted else 0
-        wait_for("three scraped members", up, 30)
-        wait_for("a few scrapes", lambda: scrapes() >= 4, 30)
-        self.assertEqual(ask("query", query="sum(etcd_server_is_leader)")["result"][0]["value"][1], "1")
-        self.check_rules(ask)
-        self.check_dashboard(ask)
-
-    def check_rules(self, ask):
-        def evaluated():
-            groups = ask("rules")["groups"]
-            return groups if groups and all(r["health"] == "ok" for g in groups for r in g["rules"]) else None
-        groups = wait_for("all rules evaluated", evaluated, 30)
-        firing = [rule["name"] for group in groups for rule in group["rules"] if rule["state"] != "inactive"]
-        # These depend on how busy the machine is.
-        timed = {"etcdGRPCRequestsSlow", "etcdMemberCommunicationSlow", "etcdHighFsyncDurations", "etcdHighCommitDurations"}
-        self.assertEqual([name for name in firing if name not in {*timed, "pintleWarning"}], [],
-                         "nothing is wrong with the cluster")
-        warnings = wait_for("the warning that there is no archive", lambda: [
-            alert["labels"]["topic"] for alert in ask("alerts")["alerts"] if alert["labels"]["alertname"] == "pintleWarning"], 60)
-        self.assertEqual(warnings, ["offsite"])
-        # An alert whose series are not there can never fire.
-        missing = set()
-        for group in groups:
-            for rule in group["rules"]:
-                for name in re.findall(r"\b(?:etcd|grpc)_\w+(?=\{)", rule["query"]):
-                    if name != "etcd_debugging_server_alarms" and not ask("query", query=name)["result"]:
-                        missing.add(name)
-        self.assertEqual(missing, set())
-
-    def check_dashboard(self, ask):
-        with open(os.path.join(MONITORING, "dashboard.json"), encoding="utf-8") as f:
-            panels = json.load(f)["panels"]
-        for panel in panels:
-            for target in panel["targets"]:
-                query = target["expr"].replace("$job", "pintle").replace("$__rate_interval", "10s")
-                with self.subTest(panel=panel["title"], query=query):
-                    answer = ask("query", query=query)
-                    self.assertIsNotNone(answer)
-                    if not query.endswith("> 0"):
-                        self.assertTrue(answer["result"], "no such series")
 
 
 if __name__ == "__main__":

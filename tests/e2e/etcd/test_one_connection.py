@@ -5,8 +5,9 @@ import struct
 import zlib
 
 from tests.lib import http2
-from tests.e2e.harness import ClusterTest, main
+from tests.lib.cluster import EtcdTest
 from tests.lib.http2 import ACK, DATA, END_HEADERS, END_STREAM, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE, Connection, frame
+from tests.lib.processes import main
 
 STREAMS = 5
 MOST_STREAMS, FIRST_WINDOW = 3, 4  # names of SETTINGS
@@ -15,7 +16,7 @@ LARGE = 40
 BIG, SMALL = b"\x0a\x04big/\x12\x04big0", b"\x0a\x05small"  # fields of a RangeRequest: key, range_end
 
 
-class OneConnection(ClusterTest):
+class OneConnection(EtcdTest):
     members = 1
     extra = (f"--max-concurrent-streams={STREAMS}",)
 
@@ -37,8 +38,8 @@ class OneConnection(ClusterTest):
 
     def test_small_answers_pass_a_large_one_and_a_watch_that_catches_up(self) -> None:
         for i in range(LARGE):
-            self.cluster.etcdctl("put", f"big/{i}", stdin="x" * 1000000)
-        self.cluster.etcdctl("put", "small", "v")
+            self.cluster.gateway().put(f"big/{i}", "x" * 1000000)
+        self.cluster.gateway().put("small", "v")
         connection = self.connect()
         connection.call(1, "/etcdserverpb.KV/Range", BIG)
         self.watch(connection, 3, BIG)
@@ -85,7 +86,7 @@ class OneConnection(ClusterTest):
                 connection.send(frame(HEADERS, END_HEADERS, 1, http2.head("/etcdserverpb.KV/Put", [("grpc-encoding", encoding)]))
                                 + frame(DATA, END_STREAM, 1, struct.pack(">BI", 1, len(body)) + body))
                 self.assertNotIn(b"RST_STREAM", connection.answer(1))
-                self.assertEqual(self.cluster.etcdctl("get", encoding, "--print-value-only").stdout, "v\n")
+                self.assertEqual(self.cluster.gateway().get(encoding), b"v")
 
 
 if __name__ == "__main__":

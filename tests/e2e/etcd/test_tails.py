@@ -8,19 +8,20 @@ import subprocess
 import time
 import unittest
 
-from tests.e2e.harness import ROOT, ClusterTest, deploy, main, wait_for
+from tests.lib.cluster import EtcdTest
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import BINARY, BUILD, ROOT, main, run
 
-BENCH = os.path.join(os.path.dirname(deploy.BINARY), "pintle-bench")
+BENCH = os.path.join(BUILD, "pintle-bench")
 COMPARE = os.path.join(ROOT, "bench", "compare")
 
 
-class Troubles(ClusterTest):
+class Troubles(EtcdTest):
     members = 1
 
-    def measure(self, trouble, seconds=1):
-        done = subprocess.run([BENCH, "put", "--endpoints=" + self.cluster.client_url(0), "--json", "--warmup=0", "--rate=500",
-                               "--keys=500", "--fill=5000", f"--seconds={seconds}", f"--while={trouble}"],
-                              input="", capture_output=True, text=True, timeout=60, check=False)
+    def measure(self, trouble, duration=1):
+        done = run(BENCH, "put", "--endpoints=" + self.cluster.client_url(0), "--json", "--warmup=0", "--rate=500",
+                   "--keys=500", "--fill=5000", f"--seconds={duration}", f"--while={trouble}", stdin="", check=False)
         self.assertEqual(done.stdout.count("\n"), 2, done.stderr)
         alone, beside = map(json.loads, done.stdout.splitlines())
         self.assertEqual([alone["while"], beside["while"]], ["", trouble])
@@ -30,8 +31,12 @@ class Troubles(ClusterTest):
     def test_each_is_made_and_measured(self):
         for trouble in ("catching-up", "listing", "compacting"):
             with self.subTest(trouble):
-                # A busy machine may not finish a round in one second.
-                self.assertTrue(any(self.measure(trouble, seconds)[1]["rounds"] >= 1 for seconds in (1, 4, 16)))
+                # pintle-bench measures for a fixed time, in which a busy machine may not finish a round.
+                duration = 1
+                while self.measure(trouble, duration)[1]["rounds"] < 1:
+                    print(f"{trouble}: no whole round in {duration} s")
+                    self.assertLess(duration, 16)
+                    duration *= 4
 
     def test_ours_is_over_when_our_input_ends(self):
         alone, beside = self.measure("other")
@@ -57,21 +62,22 @@ def commands():
 
 
 @unittest.skipUnless(os.geteuid() == 0 and os.path.exists("/dev/loop-control"), "mounts need root and loop devices")
-@unittest.skipUnless(os.path.exists(os.path.join(ROOT, "build", "release", "pintle-bench")), "bench/compare has the preset release")
+@unittest.skipUnless(os.path.exists(os.path.join(ROOT, "build", "release", "pintle-bench")),
+                     "bench/compare has the preset release")
 class Interrupted(unittest.TestCase):
     def test_nothing_is_left(self):
         before = mounts()
         # Pintle beside itself: no etcd has to be fetched.
-        run = subprocess.Popen([COMPARE, "--rounds=1", "--seconds=1", "--etcd=" + deploy.BINARY, "tail-disk"],
-                               stdout=subprocess.DEVNULL)
-        self.addCleanup(run.wait)
-        self.addCleanup(run.terminate)
-        wait_for("mounts", lambda: len(mounts() - before) == 3, 60)
+        compare = subprocess.Popen([COMPARE, "--rounds=1", "--seconds=1", "--etcd=" + BINARY, "tail-disk"],
+                                   stdout=subprocess.DEVNULL)
+        self.addCleanup(compare.wait)
+        self.addCleanup(compare.terminate)
+        wait_for("mounts", lambda: len(mounts() - before) == 3)
         folder = os.path.dirname(min(mounts() - before))
-        wait_for("a frozen disk", lambda: any("--freeze" in c and folder in c for c in commands()), 120)
+        wait_for("a frozen disk", lambda: any("--freeze" in c and folder in c for c in commands()))
         time.sleep(0.2)
-        run.send_signal(signal.SIGTERM)
-        self.assertEqual(run.wait(60), 1)
+        compare.send_signal(signal.SIGTERM)
+        self.assertEqual(compare.wait(DEADLINE), 1)
         self.assertEqual(mounts() - before, set())
         self.assertEqual([c for c in commands() if folder in c], [])
         self.assertFalse(os.path.exists(os.path.dirname(folder)))

@@ -1,46 +1,51 @@
 """TLS on every listener and link, with stock etcdctl: who is let in, who is not, and new files without a restart."""
 
-import http.client
 import json
 import os
-import shutil
 import socket
-import ssl
-import subprocess
-import tempfile
 import unittest
-import urllib.request
 
-from tests.e2e.harness import deploy, main
-from tests.e2e.tls_cluster import Authority, TlsCluster
+from tests.lib import http1
+from tests.lib.api import CORE, Api, has_condition
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import Gateway, encoded, etcdctl
+from tests.lib.member import Member
+from tests.lib.pki import Authority, client_tls
+from tests.lib.processes import BINARY, BUILD, Process, fetch_etcd, main, pintle, run, temporary_directory
+from tests.lib.tls_cluster import TlsCluster
+
+# etcdctl retries a rejected handshake until its time is up.
+REJECTED_SECONDS = 1
 
 
 class TlsMembers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
+        cls.folder = temporary_directory(cls.addClassCleanup)
         cls.authority = Authority(cls.folder, "ca")
         cls.alice = cls.authority.sign("alice", "alice")
-        cls.authority.sign("gone", "gone")
+        cls.gone = cls.authority.sign("gone", "gone")
         cls.crl = cls.authority.revoke("gone")
         cls.cluster = TlsCluster(cls.folder, cls.authority, [f"--client-crl-file={cls.crl}"])
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
 
-    def ctl(self, *arguments, ca=None, pair="alice", member=0):
-        pair = (self.authority.path(pair + ".pem"), self.authority.path(pair + ".key")) if pair else None
-        return self.cluster.etcdctl(*arguments, ca=ca or self.authority.ca, pair=pair, member=member)
+    def ctl(self, *arguments, pair=None, member=0):
+        return self.cluster.etcdctl(*arguments, ca=self.authority.ca, pair=pair or self.alice, member=member)
 
-    def log_of(self, i):
-        with open(self.cluster.members[i].log_file, encoding="utf-8") as f:
-            return f.read()
+    def assert_rejected(self, pair, ca=None, logged=""):
+        ca = ca or self.authority.ca
+        self.assertNotEqual(self.cluster.etcdctl("get", "x", ca=ca, pair=pair, limit=REJECTED_SECONDS).returncode, 0, pair)
+
+        # On a busy machine, etcdctl may give up before its first handshake. And only a few rejections a second are logged.
+        def is_logged():
+            self.assertEqual(http1.get(self.cluster.client_url(0) + "/version", tls=client_tls(pair, ca)).status, 0, pair)
+            return logged in self.cluster.members[0].log()
+        wait_for(f"the log to say {logged!r}", is_logged)
 
     def serial(self, i):
-        context = ssl.create_default_context(cafile=self.authority.ca)
-        context.load_cert_chain(*self.alice)
-        with socket.create_connection(("127.0.0.1", self.cluster.client_ports[i]), timeout=10) as plain:
-            with context.wrap_socket(plain, server_hostname="localhost") as secure:
+        with socket.create_connection(("127.0.0.1", self.cluster.client_ports[i]), DEADLINE) as plain:
+            with client_tls(self.alice, self.authority.ca).wrap_socket(plain, server_hostname="localhost") as secure:
                 return secure.getpeercert()["serialNumber"]
 
     def test_etcdctl_reads_and_writes_on_every_member(self):
@@ -51,26 +56,16 @@ class TlsMembers(unittest.TestCase):
             self.assertEqual(done.stdout, "value\n", done.stderr)
 
     def test_http_over_tls(self):
-        context = ssl.create_default_context(cafile=self.authority.ca)
-        context.load_cert_chain(*self.alice)
-        context.set_alpn_protocols(["http/1.1"])
-        connection = http.client.HTTPSConnection("localhost", self.cluster.client_ports[0], timeout=10, context=context)
-        connection.request("GET", "/health")
-        self.assertEqual(connection.getresponse().status, 200)
-        connection.close()
+        tls = client_tls(self.alice, self.authority.ca, "http/1.1")
+        self.assertEqual(http1.get(f"https://localhost:{self.cluster.client_ports[0]}/health", tls=tls).status, 200)
 
     def test_who_is_refused(self):
         stranger = Authority(self.folder, "stranger")
-        stranger.sign("mallory", "alice")
-        self.authority.sign("late", "late", days=-1)
-        wrong = self.cluster.etcdctl("get", "x", ca=self.authority.ca,
-                                     pair=(stranger.path("mallory.pem"), stranger.path("mallory.key")))
-        self.assertNotEqual(wrong.returncode, 0)
-        self.assertNotEqual(self.ctl("get", "x", ca=stranger.ca).returncode, 0, "the client trusts another authority")
-        for who in (None, "late", "gone"):
-            self.assertNotEqual(self.ctl("get", "x", pair=who).returncode, 0, who)
-        for words in ("rejected connection on client endpoint", "expired", "revoked"):
-            self.assertIn(words, self.log_of(0))
+        self.assert_rejected(stranger.sign("mallory", "alice"), logged="rejected connection on client endpoint")
+        self.assert_rejected(self.alice, ca=stranger.ca)
+        self.assert_rejected(None)
+        self.assert_rejected(self.authority.sign("late", "late", days=-1), logged="expired")
+        self.assert_rejected(self.gone, logged="revoked")
         self.assertEqual(self.ctl("get", "x").returncode, 0)
 
     def tls_flags(self, pair="alice"):
@@ -78,17 +73,16 @@ class TlsMembers(unittest.TestCase):
                 "--key=" + self.authority.path(pair + ".key")]
 
     def run_tool(self, *arguments, environment=()):
-        return subprocess.run(arguments, env={**os.environ, **dict(environment)}, capture_output=True, text=True, timeout=60,
-                              check=False)
+        return run(*arguments, env={**os.environ, **dict(environment)}, check=False)
 
     def test_snapshot_save(self):
         self.assertEqual(self.ctl("put", "saved", "value").returncode, 0)
         file = os.path.join(self.folder, "saved.db")
         url = self.cluster.client_url(0)
-        save = [deploy.BINARY, "snapshot", "save", file]
+        save = [BINARY, "snapshot", "save", file]
         done = self.run_tool(*save, "--endpoints=" + url, *self.tls_flags())
         self.assertEqual(done.returncode, 0, done.stderr)
-        done = self.run_tool(deploy.BINARY, "snapshot", "status", file, "-w", "json")
+        done = self.run_tool(BINARY, "snapshot", "status", file, "-w", "json")
         self.assertGreater(json.loads(done.stdout)["revision"], 1, done.stderr)
         # etcdctl's variables; no scheme is needed where TLS is spoken of.
         variables = {"ETCDCTL_ENDPOINTS": url.removeprefix("https://"), "ETCDCTL_CACERT": self.authority.ca,
@@ -102,9 +96,9 @@ class TlsMembers(unittest.TestCase):
         self.assertIn("KeyFile and CertFile must both be present", done.stderr)
 
     def test_bench(self):
-        bench = os.path.join(os.path.dirname(deploy.BINARY), "pintle-bench")
-        done = self.run_tool(bench, "put", "--endpoints=" + self.cluster.client_url(1), "--clients=2", "--seconds=1",
-                             "--warmup=0", "--json", *self.tls_flags())
+        bench = os.path.join(BUILD, "pintle-bench")
+        done = self.run_tool(bench, "put", "--endpoints=" + self.cluster.client_url(1), "--clients=2", "--total=100",
+                             "--json", *self.tls_flags())
         self.assertEqual(done.returncode, 0, done.stderr)
         figures = json.loads(done.stdout)
         self.assertEqual(figures["errors"], 0)
@@ -113,24 +107,19 @@ class TlsMembers(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0, "of an unknown authority")
 
     def test_plain_text_is_told_so(self):
-        done = subprocess.run(["curl", "-sS", "-o", "-", f"http://127.0.0.1:{self.cluster.client_ports[0]}/health",
-                               "--max-time", "5"], capture_output=True, text=True, timeout=30, check=False)
-        self.assertIn("HTTP request to an HTTPS server", done.stdout + done.stderr)
+        response = http1.get(f"http://127.0.0.1:{self.cluster.client_ports[0]}/health")
+        self.assertIn("HTTP request to an HTTPS server", response.text)
 
     def test_pages_of_the_peer_port(self):
-        url = f"https://127.0.0.1:{self.cluster.peer_ports[0]}/members"
-        curl = ["curl", "-sS", "--max-time", "10", "--cacert", self.authority.ca, url]
-        pair = ["--cert", self.authority.path("peer.pem"), "--key", self.authority.path("peer.key")]
-        done = subprocess.run(curl + pair, capture_output=True, text=True, timeout=30, check=False)
-        self.assertEqual([member["name"] for member in sorted(json.loads(done.stdout), key=lambda each: each["name"])],
-                         ["m1", "m2", "m3"], done.stderr)
-        done = subprocess.run(curl, capture_output=True, text=True, timeout=30, check=False)
-        self.assertEqual(done.stdout, "", "without a certificate")
+        url = self.cluster.peer_url(0) + "/members"
+        peer = client_tls((self.authority.path("peer.pem"), self.authority.path("peer.key")), self.authority.ca)
+        # A member knows another's name once it has applied that one's first entry.
+        wait_for("all names", lambda: sorted(m.get("name", "") for m in http1.get(url, tls=peer).json) == ["m1", "m2", "m3"])
+        self.assertEqual(http1.get(url, tls=client_tls(ca=self.authority.ca)).status, 0, "without a certificate")
 
     def test_tls_1_1_is_refused(self):
-        done = subprocess.run(["openssl", "s_client", "-tls1_1", "-cipher", "ALL:@SECLEVEL=0", "-connect",
-                               f"127.0.0.1:{self.cluster.client_ports[0]}"], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=30, check=False)
+        done = run("openssl", "s_client", "-tls1_1", "-cipher", "ALL:@SECLEVEL=0", "-connect",
+                   f"127.0.0.1:{self.cluster.client_ports[0]}", check=False)
         self.assertIn("protocol version", done.stdout + done.stderr)
 
     def test_new_certificates_and_lists_count_without_a_restart(self):
@@ -138,33 +127,34 @@ class TlsMembers(unittest.TestCase):
         before = self.serial(1)
         self.authority.sign("server", "server", self.cluster.names)
         self.assertNotEqual(self.serial(1), before)
-        self.authority.sign("leaver", "leaver")
-        self.assertEqual(self.ctl("get", "x", pair="leaver").returncode, 0)
+        leaver = self.authority.sign("leaver", "leaver")
+        self.assertEqual(self.ctl("get", "x", pair=leaver).returncode, 0)
         self.authority.revoke("leaver")
-        self.assertNotEqual(self.ctl("get", "x", pair="leaver").returncode, 0)
+        self.assert_rejected(leaver)
         # A second authority, whose certificates are taken once it stands in the file.
         second = Authority(self.folder, "second")
         pair = second.sign("bob", "bob")
-        self.assertNotEqual(self.cluster.etcdctl("get", "x", ca=self.authority.ca, pair=pair).returncode, 0)
+        self.assert_rejected(pair)
         with open(second.ca, encoding="ascii") as new, open(self.authority.ca, "a", encoding="ascii") as trusted:
             trusted.write(new.read())
-        self.assertEqual(self.cluster.etcdctl("get", "x", ca=self.authority.ca, pair=pair).returncode, 0)
+        self.assertEqual(self.ctl("get", "x", pair=pair).returncode, 0)
         self.assertEqual(pids, [m.pid() for m in self.cluster.members])
 
     def test_zz_a_member_with_a_strangers_certificate_is_kept_out(self):
         outsider = Authority(self.folder, "outsider")
         outsider.sign("peer", "peer", self.cluster.names)
         self.cluster.members[2].stop()
-        impostor = deploy.Process("m3x", self.folder, self.cluster.arguments(2, outsider))
+        impostor = Process("m3x", self.folder, self.cluster.arguments(2, outsider))
         impostor.start()
         self.addCleanup(impostor.stop)
-        deploy.wait_for("a refusal", lambda: "rejected connection on peer endpoint" in self.log_of(0)
-                        or "rejected connection on peer endpoint" in self.log_of(1))
+        wait_for("a refusal", lambda: any("rejected connection on peer endpoint" in m.log() for m in self.cluster.members[:2]))
         self.assertFalse(self.cluster.healthy(2))
+        self.cluster.wait_ready(0)
         self.assertEqual(self.ctl("put", "without", "it").returncode, 0)
         impostor.stop()
         self.cluster.members[2].start()
-        deploy.wait_for("m3 to be back", lambda: self.cluster.healthy(2))
+        self.cluster.wait_ready(2)
+        self.assertTrue(self.cluster.healthy(2))
 
 
 class CertificateUsers(unittest.TestCase):
@@ -172,8 +162,7 @@ class CertificateUsers(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
+        cls.folder = temporary_directory(cls.addClassCleanup)
         cls.authority = Authority(cls.folder, "ca")
         for name in ("root", "alice", "bob"):
             cls.authority.sign(name, name)
@@ -196,11 +185,11 @@ class CertificateUsers(unittest.TestCase):
         self.assertIn(why, done.stderr)
 
     def test_who_may_what(self):
-        for etcdctl in ("etcdctl", os.path.join(deploy.fetch_etcd("3.5"), "etcdctl")):
+        for program in ("etcdctl", os.path.join(fetch_etcd("3.5"), "etcdctl")):
             for member in range(3):
-                with self.subTest(etcdctl=etcdctl, member=member):
+                with self.subTest(etcdctl=program, member=member):
                     def ctl(who, *arguments):
-                        return self.ctl(who, *arguments, member=member, etcdctl=etcdctl)
+                        return self.ctl(who, *arguments, member=member, etcdctl=program)
                     self.assertEqual(ctl("alice", "get", "a/1", "--print-value-only").stdout, "one\n")
                     self.denied(ctl("alice", "get", "b/1"))
                     self.denied(ctl("alice", "put", "a/1", "x"))
@@ -215,83 +204,60 @@ class CertificateUsers(unittest.TestCase):
         self.assertEqual(self.ctl("alice", "get", "a/1").returncode, 0)
 
     def test_through_the_gateway_no_certificate_counts(self):
-        done = subprocess.run(["curl", "-s", "--cacert", self.authority.ca, "--cert", self.authority.path("root.pem"), "--key",
-                               self.authority.path("root.key"), self.cluster.client_url(0) + "/v3/kv/range", "-d",
-                               '{"key": "YS8x"}'], capture_output=True, text=True, timeout=30, check=False)
-        self.assertIn("etcdserver: user name is empty", done.stdout)
+        tls = client_tls((self.authority.path("root.pem"), self.authority.path("root.key")), self.authority.ca)
+        _, response = Gateway(self.cluster.client_url(0), tls).request("kv/range", {"key": encoded("a/1")})
+        self.assertEqual(response["message"], "etcdserver: user name is empty")
 
     def test_snapshot_save_is_roots(self):
         file = os.path.join(self.folder, "saved.db")
         for who, code in (("alice", 1), ("root", 0)):
-            done = subprocess.run([deploy.BINARY, "snapshot", "save", file, "--endpoints=" + self.cluster.client_url(0),
-                                   "--cacert=" + self.authority.ca, "--cert=" + self.authority.path(who + ".pem"),
-                                   "--key=" + self.authority.path(who + ".key")],
-                                  capture_output=True, text=True, timeout=60, check=False)
+            done = pintle("snapshot", "save", file, "--endpoints=" + self.cluster.client_url(0), "--cacert=" + self.authority.ca,
+                          "--cert=" + self.authority.path(who + ".pem"), "--key=" + self.authority.path(who + ".key"),
+                          check=False)
             self.assertEqual(done.returncode, code, done.stderr)
         self.assertTrue(os.path.exists(file))
 
 
 class OneMember(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        self.port, self.peer, self.api = deploy.free_ports(3)
+        self.folder = temporary_directory(self.addCleanup)
+        self.member = Member(self.folder)
+        self.member.peer_url = f"https://127.0.0.1:{self.member.peer_port}"
+        self.https_url = f"https://127.0.0.1:{self.member.client_port}"
+        self.addCleanup(self.member.stop)
 
-    def start(self, urls, *extra):
-        member = deploy.Process("m1", self.folder, [
-            deploy.BINARY, f"--data-dir={self.folder}/d", f"--listen-client-urls={urls}",
-            f"--advertise-client-urls={urls}", f"--listen-peer-urls=https://127.0.0.1:{self.peer}",
-            f"--initial-advertise-peer-urls=https://127.0.0.1:{self.peer}",
-            f"--initial-cluster=default=https://127.0.0.1:{self.peer}", "--peer-auto-tls", *extra])
-        member.start()
-        self.addCleanup(member.stop)
-        return member
+    def start(self, urls, *extra, **options):
+        self.member.start(f"--listen-client-urls={urls}", f"--advertise-client-urls={urls}", "--peer-auto-tls", *extra, **options)
 
     def test_auto_tls_and_plain_text_on_one_port(self):
-        self.start(f"https://127.0.0.1:{self.port},http://127.0.0.1:{self.port}", "--auto-tls")
-        plain = f"http://127.0.0.1:{self.port}/health"
-        deploy.wait_for("health", lambda: deploy.http_get(plain)[0] == 200)
-        done = subprocess.run(["etcdctl", f"--endpoints=https://127.0.0.1:{self.port}", "--cacert",
-                               f"{self.folder}/d/fixtures/client/cert.pem", "put", "a", "b"], capture_output=True,
-                              text=True, timeout=30, check=False, env={**os.environ, "ETCDCTL_API": "3"})
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.start(f"{self.https_url},{self.member.client_url}", "--auto-tls")
+        etcdctl("--cacert", f"{self.member.data_dir}/fixtures/client/cert.pem", "put", "a", "b", endpoints=self.https_url)
 
     def test_controllers_over_tls(self):
         authority = Authority(self.folder, "ca")
         authority.sign("server", "server", "DNS:localhost,IP:127.0.0.1")
-        authority.sign("controllers", "controllers")
-        api = f"https://127.0.0.1:{self.api}"
-        self.start(f"http://127.0.0.1:{self.port}", f"--api-listen-url={api}", "--cert-file=" + authority.path("server.pem"),
+        tls = client_tls(authority.sign("controllers", "controllers"), authority.ca)
+        api = Api(f"https://127.0.0.1:{self.member.api_port}", tls)
+        self.start(self.member.client_url, f"--api-listen-url={api.url}", "--cert-file=" + authority.path("server.pem"),
                    "--key-file=" + authority.path("server.key"), "--trusted-ca-file=" + authority.ca, "--client-cert-auth")
-        deploy.wait_for("health", lambda: deploy.http_get(f"http://127.0.0.1:{self.port}/health")[0] == 200)
-        controllers = deploy.Process("controllers", self.folder, [
-            deploy.BINARY, "controllers", "--server=" + api, "--simulated-nodes=1",
+        controllers = Process("controllers", self.folder, [
+            BINARY, "controllers", "--server=" + api.url, "--simulated-nodes=1",
             "--certificate-authority=" + authority.ca, "--client-certificate=" + authority.path("controllers.pem"),
             "--client-key=" + authority.path("controllers.key")])
         controllers.start()
         self.addCleanup(controllers.stop)
-        context = ssl.create_default_context(cafile=authority.ca)
-        context.load_cert_chain(authority.path("controllers.pem"), authority.path("controllers.key"))
-
-        def items(of):
-            with urllib.request.urlopen(api + "/api/v1/" + of, timeout=10, context=context) as answer:
-                return json.load(answer)["items"]
-
-        def ready():
-            return [c for n in items("nodes") for c in n["status"]["conditions"]
-                    if (c["type"], c["status"]) == ("Ready", "True")]
-        deploy.wait_for("a node to be Ready", ready, 30)
+        api.wait_for("/api/v1/nodes", lambda nodes: any(has_condition(node, "Ready") for node in nodes["items"]))
         # What pods are told: where the API is, and whom to believe about it.
-        port = items("namespaces/default/services")[0]["spec"]["ports"][0]
-        self.assertEqual((port["name"], port["port"], port["targetPort"]), ("https", 443, self.api))
-        bundle = deploy.wait_for("the authorities", lambda: items("namespaces/default/configmaps"), 30)[0]
+        port = api.wait_for(CORE + "/services/kubernetes")["spec"]["ports"][0]
+        self.assertEqual((port["name"], port["port"], port["targetPort"]), ("https", 443, self.member.api_port))
+        bundle = wait_for("the authorities", lambda: api.items(CORE + "/configmaps"))[0]
         with open(authority.ca, encoding="ascii") as file:
             self.assertEqual((bundle["metadata"]["name"], bundle["data"]["ca.crt"]), ("kube-root-ca.crt", file.read()))
 
     def test_https_without_a_certificate_does_not_start(self):
-        member = self.start(f"https://127.0.0.1:{self.port}")
-        deploy.wait_for("the end", lambda: member.pid() is None)
-        self.assertIn("TLS key/cert (--cert-file, --key-file) must be provided for client url", member.log_tail())
+        self.start(self.https_url, wait=False)
+        self.member.process.child.wait(DEADLINE)
+        self.assertIn("TLS key/cert (--cert-file, --key-file) must be provided for client url", self.member.log())
 
 
 if __name__ == "__main__":

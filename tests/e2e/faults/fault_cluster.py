@@ -1,6 +1,7 @@
 """What the fault tests share: a fresh cluster for each test on a real disk (under build/), the load of load.cc, the
 check of its history by check_history, and peers through fault proxies."""
 
+import glob
 import os
 import signal
 import subprocess
@@ -15,15 +16,18 @@ LOAD = os.path.join(BUILD, "e2e_load")
 CHECK = os.path.join(BUILD, "check_history")
 
 
-def write_and_cut_logs(cluster, members, mib):
-    """Afterwards, a member that was away needs a snapshot of that size."""
-    endpoints = ",".join(cluster.client_url(i) for i in members)
+def write_and_cut_logs(cluster, members):
+    """Afterwards, a member that was away needs a snapshot of 96 MiB."""
+    def segments():
+        return {path for i in members for path in glob.glob(os.path.join(cluster.data_dir(i), "member", "log", "*.wal"))}
     for i in members:
         cluster.wait_ready(i)
-    run(os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + endpoints, "--clients=16", f"--total={64 * mib}",
-        "--keys=500", "--value-bytes=16384")
+    old = segments()
+    run(os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + ",".join(cluster.client_url(i) for i in members),
+        "--clients=16", "--total=6000", "--keys=500", "--value-bytes=16000")
     for i in members:
-        cluster.gateway(i).must("maintenance/defragment")  # flushes the store, and trims the log
+        cluster.gateway(i).must("maintenance/defragment")  # flushes the store
+    wait_for("the logs to be cut", lambda: not old & segments())
 
 
 class ProxiedCluster(EtcdCluster):

@@ -2,11 +2,12 @@
 
 import collections
 import contextlib
-import http.client
 import json
 import random
 import threading
-import urllib.request
+
+from tests.lib import http1
+from tests.lib.api import Api
 
 PATH = "/api/v1/namespaces/default/configmaps"
 # The query, and what it selects.
@@ -15,7 +16,8 @@ SELECTORS = {
     "labelSelector=color%3Dred": lambda metadata: metadata["labels"]["color"] == "red",
     "fieldSelector=metadata.name%3Dc0": lambda metadata: metadata["name"] == "c0",
 }
-CONNECTION_ERRORS = (OSError, http.client.HTTPException)
+PAUSE_SECONDS = 0.01  # between a client's steps
+MOVE_ON_SECONDS = 3  # from a paused member to another
 
 Event = collections.namedtuple("Event", "revision type name data")
 # The objects as of the revision `start`, then all events and bookmarks of the watches that continued from there.
@@ -61,25 +63,27 @@ class KubeWatchLoad:
 
     def repeat(self, step):
         try:
-            while not self.stopping.wait(0.01):
-                with contextlib.suppress(*CONNECTION_ERRORS):
+            while not self.stopping.wait(PAUSE_SECONDS):
+                with contextlib.suppress(*http1.ERRORS):
                     step()
         except Exception as error:
             self.errors.append(error)
 
-    def request(self, target, method="GET", body=None):
-        request = urllib.request.Request(random.choice(self.urls) + PATH + target, body and json.dumps(body).encode(),
-                                         {"Content-Type": "application/apply-patch+yaml"} if body else {}, method=method)
-        return urllib.request.urlopen(request, timeout=3)
+    @contextlib.contextmanager
+    def request(self, target):
+        with http1.stream("GET", random.choice(self.urls) + PATH + target, timeout=MOVE_ON_SECONDS) as response:
+            if response.status != 200:
+                raise ConnectionError(f"status {response.status}")
+            yield response
 
     def write(self):
-        name = f"c{random.randrange(4)}"
+        name, api = f"c{random.randrange(4)}", Api(random.choice(self.urls), timeout=MOVE_ON_SECONDS)
         if random.random() < 0.2:
-            self.request(f"/{name}", "DELETE").close()
+            api.response("DELETE", f"{PATH}/{name}")
             return
-        self.request(f"/{name}?fieldManager=load", "PATCH", {
-            "apiVersion": "v1", "kind": "ConfigMap", "data": {"n": str(random.random())},
-            "metadata": {"name": name, "labels": {"color": random.choice(["red", "blue"])}}}).close()
+        applied = {"apiVersion": "v1", "kind": "ConfigMap", "data": {"n": str(random.random())},
+                   "metadata": {"name": name, "labels": {"color": random.choice(["red", "blue"])}}}
+        api.response("PATCH", f"{PATH}/{name}?fieldManager=load", applied, {"Content-Type": "application/apply-patch+yaml"})
 
     def watch(self, query):
         return self.request(f"?watch=1&allowWatchBookmarks=true&timeoutSeconds=1&{query}")
@@ -104,7 +108,7 @@ class KubeWatchLoad:
         self.sessions.append(session)
         while random.random() < 0.9 and not self.stopping.is_set():
             cursor = session.events[-1].revision if session.events else session.start
-            with contextlib.suppress(*CONNECTION_ERRORS), self.watch(f"resourceVersion={cursor}&{session.selector}") as response:
+            with contextlib.suppress(*http1.ERRORS), self.watch(f"resourceVersion={cursor}&{session.selector}") as response:
                 for event in events_of(response):
                     if event.type == "ERROR":
                         return  # compacted: relist

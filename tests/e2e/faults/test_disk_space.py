@@ -1,34 +1,25 @@
 """Disk space: deleted data is given back, the WAL stays bounded, and a cluster survives and recovers from full disks."""
 
-import base64
 import contextlib
 import glob
 import json
 import os
 import re
-import urllib.error
-import urllib.request
 
-from tests.e2e.harness import deploy, main
-from tests.e2e.faults.test_faults_storage import NO_SPACE, FullDisk
+from tests.e2e.faults.full_disk import NO_SPACE, FullDisk
+from tests.lib import http1
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.processes import main
 
 MIB = 1 << 20
 RETRY_ELSEWHERE = "there is no connection available"
 
 
-def encoded(data):
-    return base64.b64encode(data).decode()
-
-
 class SpaceTest(FullDisk):
     def call(self, i, path, **request):
         """The response of member i's JSON gateway; an error has a "message"."""
-        try:
-            with urllib.request.urlopen(f"{self.cluster.client_url(i)}/v3/{path}", json.dumps(request).encode(), 60) as response:
-                return json.load(response)
-        except urllib.error.HTTPError as error:
-            with error:
-                return json.load(error)
+        return self.cluster.gateway(i).request(path, request)[1]
 
     def put_mib(self, i, n):
         """A quarter of it is kept, so that every table has to be rewritten rather than just removed. The error, if any."""
@@ -63,23 +54,23 @@ class SpaceTest(FullDisk):
 
     def restart_on_full_disks(self, folders):
         for i, folder in enumerate(folders):
-            self.kill9(i)
+            self.cluster.kill(i)
             self.fill(folder)
         for i in range(self.members):
             self.cluster.start_member(i)
         for i in range(self.members):
             url = self.cluster.client_url(i) + "/health?exclude=NOSPACE"
-            self.eventually("reads", lambda url=url: deploy.http_get(url)[0] == 200)
+            wait_for("reads", lambda url=url: http1.get(url).status == 200)
 
     def recover(self):
         """As docs/operations.md says."""
-        kept = self.eventually("a read", lambda: self.kept(0))
+        kept = wait_for("a read", lambda: self.kept(0))
         self.delete_and_compact()
-        self.cluster.etcdctl("defrag", "--cluster", "--command-timeout=60s")
+        self.cluster.etcdctl("defrag", "--cluster")
         self.cluster.etcdctl("alarm", "disarm")
         for i in range(self.members):
-            self.cluster.wait_healthy(i)
-            self.eventually("writes", lambda i=i: self.refused(i) == "")
+            self.cluster.wait_ready(i)
+            self.wait_for_writes(i)
             self.assertEqual(self.kept(i), kept)
 
 
@@ -89,7 +80,7 @@ class OneMemberTest(SpaceTest):
     def test_compacted_data_leaves_the_disk(self):
         self.write(0, 24)
         self.delete_and_compact()
-        self.eventually("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
+        wait_for("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
 
     def test_defragment_frees_what_is_too_little_to_go_by_itself(self):
         self.write(0, 16)
@@ -108,23 +99,21 @@ class OneMemberTest(SpaceTest):
         self.delete_and_compact()
         self.cluster.members[0].stop()
         self.restart(0)
-        self.eventually("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
+        wait_for("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
 
-    def stalled_backup(self):
-        backup = urllib.request.urlopen(self.cluster.client_url(0) + "/v3/maintenance/snapshot", b"{}", 60)
-        self.addCleanup(backup.close)
-        self.assertIn(b'"blob"', backup.readline())
-        return backup
+    def open_backup(self):
+        return self.enterContext(http1.stream("POST", self.cluster.client_url(0) + "/v3/maintenance/snapshot", {}))
 
     def test_deleted_keys_stay_deleted_beside_an_open_backup(self):
         self.write(0, 24)
-        backup = self.stalled_backup()
+        backup = self.open_backup()
+        self.assertIn(b'"blob"', backup.readline())
         self.delete_and_compact()
         self.assertEqual(self.call(0, "maintenance/defragment"), {})
         self.assertGreater(self.mib_of(0, "store-*/*"), 24)
         self.assertNotIn(b'"error"', backup.read())
-        self.eventually("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
-        self.kill9(0)
+        wait_for("small files", lambda: 6 <= self.mib_of(0, "store-*/*") < 7)
+        self.cluster.kill(0)
         self.restart(0)
         self.assertEqual(self.call(0, "kv/range", key=encoded(b"\0"), range_end=encoded(b"\0"), count_only=True)["count"], "24")
 
@@ -145,10 +134,12 @@ class OneMemberTest(SpaceTest):
         backups = []
         for _ in range(8):
             self.write(0, 32)
-            try:
-                backups.append(self.stalled_backup())
-            except urllib.error.HTTPError as ended:  # on a short disk, that can precede the first chunk
-                self.assertIn(b"kept too much disk space in use", ended.read())
+            backup = self.open_backup()
+            if backup.status == 200:
+                self.assertIn(b'"blob"', backup.readline())
+                backups.append(backup)
+            else:  # on a short disk, its end can precede the first chunk
+                self.assertIn(b"kept too much disk space in use", backup.read())
             self.delete_and_compact()
         self.assertIn(b"kept too much disk space in use", backups[0].read())
         self.assertNotIn("alarm raised", self.log(0))
@@ -180,8 +171,8 @@ class OneMemberTest(SpaceTest):
         for part in range(8):
             deleted = json.loads(self.cluster.etcdctl("del", "--prefix", f"drop/{part}", "-w", "json").stdout)
             self.cluster.etcdctl("compact", str(deleted["header"]["revision"]))
-            self.cluster.etcdctl("defrag", "--command-timeout=60s")
-        self.eventually("writes", lambda: self.refused(0) == "")
+            self.cluster.etcdctl("defrag")
+        self.wait_for_writes(0)
 
 
 class ThreeMembersTest(SpaceTest):
@@ -196,31 +187,31 @@ class ThreeMembersTest(SpaceTest):
         move = ("move-leader", f"{self.member_id(0):x}")
         self.cluster.etcdctl(*move)
         ballast = self.fill(folder)
-        self.eventually("another leader", lambda: self.leader() != 0)
+        wait_for("another leader", lambda: self.cluster.leader() != 0)
         self.write(1, 48)
-        self.eventually("it to send clients away", lambda: self.put_mib(0, 0) == RETRY_ELSEWHERE)
+        wait_for("it to send clients away", lambda: self.put_mib(0, 0) == RETRY_ELSEWHERE)
         for _ in range(10):
             self.cluster.etcdctl("put", "through", "any endpoint")
         self.assertIn("bad leader transferee", self.cluster.etcdctl(*move, check=False).stderr)
-        self.assertIn("\npintle_disk_full 1\n", deploy.http_get(self.cluster.client_url(0) + "/metrics")[1])
+        self.assertEqual(self.cluster.metrics(0)["pintle_disk_full"], 1)
         self.assertNotIn("alarm raised", self.log(1))
         os.remove(ballast)
-        self.eventually("it to catch up", lambda: self.kept(0) == "48", 60)
+        wait_for("it to catch up", lambda: self.kept(0) == "48")
 
     def test_a_member_whose_snapshot_does_not_fit_sends_clients_away(self):
         folder = self.on_small_disk(0, 200)
         self.cluster.members[0].stop()
-        self.eventually("writes", lambda: self.refused(1) == "")
+        self.wait_for_writes(1)
         self.write(1, 48)
         for i in (1, 2):
             self.assertEqual(self.call(i, "maintenance/defragment"), {})  # trims the log
         ballast = self.fill(folder)
         self.cluster.start_member(0)
-        self.eventually("it to listen", lambda: deploy.http_get(self.cluster.client_url(0) + "/metrics")[0] == 200)
-        self.eventually("it to send clients away",
-                        lambda: self.call(0, "kv/put", key="aw==").get("message") == RETRY_ELSEWHERE, 60)
+        wait_for("it to listen", lambda: http1.get(self.cluster.client_url(0) + "/metrics").status == 200)
+        wait_for("it to send clients away",
+                 lambda: self.call(0, "kv/put", key="aw==").get("message") == RETRY_ELSEWHERE)
         os.remove(ballast)
-        self.eventually("it to catch up", lambda: self.kept(0) == "48", 60)
+        wait_for("it to catch up", lambda: self.kept(0) == "48")
         self.assertIn("installed a snapshot", self.log(0))
 
 

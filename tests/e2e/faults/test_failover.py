@@ -8,11 +8,12 @@ import signal
 import statistics
 import time
 
-from tests.e2e.harness import main
-from tests.e2e.faults.test_failures import Writer, WriterTest
+from tests.e2e.faults.writer import Writer, WriterTest
+from tests.lib.deadline import DEADLINE
+from tests.lib.processes import main
 
 KILLS = int(os.environ.get("PINTLE_KILLS", "6"))
-# The goal is 300 ms at the median; three times that on a machine that others use, too.
+# The goal is 300 ms at the median. A busy machine gets three times that: more would pass by the election timeout of 1 s alone.
 MEDIAN_LIMIT = 0.9
 
 
@@ -25,14 +26,14 @@ class FailoverTest(WriterTest):
             self.cluster.members[leader].send(number)
             # What was acknowledged before the signal arrived may still be on its way to the file.
             settle = began + 0.02
-            while time.monotonic() < began + 30:
+            while time.monotonic() < began + DEADLINE:
                 line = lines.readline()
                 now = time.monotonic()
                 if line.startswith("ack") and now > settle:
                     return now - began
                 if not line:
                     time.sleep(0.001)
-        self.fail("writes did not go on within 30 s")
+        self.fail("writes did not go on")
 
     def run_round(self, number, rounds):
         writer = Writer(self.cluster, f"failover-{number}/")
@@ -40,11 +41,10 @@ class FailoverTest(WriterTest):
         gaps = []
         for _ in range(rounds):
             self.more_acks(writer, 20)
-            leader = self.leader()
+            leader = self.cluster.leader()
             gaps.append(self.gap_after(writer, leader, number))
             self.cluster.members[leader].stop(number)
-            self.cluster.start_member(leader)
-            self.cluster.wait_healthy(leader)
+            self.cluster.restart(leader)
         writer.stop()
         self.check_nothing_lost(writer, f"failover-{number}/")
         gaps.sort()

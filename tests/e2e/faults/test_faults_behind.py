@@ -5,28 +5,31 @@ import collections
 import concurrent.futures
 import os
 import signal
-import ssl
-import subprocess
-import tempfile
 import threading
 import time
 
-from tests.e2e.api_client import BINDINGS, BOXES, CORE, CRDS, box, box_crd, encoded, send
 from tests.e2e.faults.fault_cluster import FaultTest, Load
-from tests.e2e.harness import Cluster, main
+from tests.lib import http1
+from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, Api, box, box_crd
+from tests.lib.cluster import EtcdCluster
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import wait_ready
+from tests.lib.pki import client_tls, openssl
+from tests.lib.processes import main
 
 RETRY_ELSEWHERE = "there is no connection available"
 UNAVAILABLE = (0, 503, 504)
 
 
-class TokenCluster(Cluster):
+class TokenCluster(EtcdCluster):
     """Only the Kubernetes API has TLS, which its tokens need."""
 
     def member_arguments(self, i):
         certificate, key, tokens = (os.path.join(self.folder, name) for name in ("api.crt", "api.key", "tokens"))
         if not os.path.exists(key):
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
-                            "-subj", "/CN=api", "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
+            openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
+                    "-subj", "/CN=api", "-addext", "subjectAltName=IP:127.0.0.1")
             with open(tokens, "w", encoding="utf-8") as file:
                 file.write("admin,admin,1,system:masters\nbob,bob,2\n")
         return [*super().member_arguments(i), f"--api-tls-cert-file={certificate}", f"--api-tls-private-key-file={key}",
@@ -38,17 +41,19 @@ class TokenCluster(Cluster):
 
 
 class BehindTest(FaultTest):
+    cluster_type = TokenCluster
+
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(self.clean)
-        self.cluster = TokenCluster(self.folder)
-        self.cluster.start()
-        self.tls = ssl.create_default_context(cafile=os.path.join(self.folder, "api.crt"))
-        self.eventually("the last member to have joined",
-                        lambda: all("name" in each for each in self.etcd(2, "cluster/member/list")[1].get("members", [{}])))
+        super().setUp()
+        self.tls = client_tls(ca=os.path.join(self.folder, "api.crt"))
+
+    def start_api(self):
+        """Not for the tests of etcd's users, whose changes have to be the last entries of the log."""
+        for i in range(3):
+            wait_ready(self.cluster.members[i], api_url=self.cluster.api_url(i), api_token="admin")
 
     def api(self, i, method, path, body=None, token="admin", **headers):
-        return send(self.cluster.api_url(i), method, path, body, {"Authorization": f"Bearer {token}", **headers}, self.tls)
+        return Api(self.cluster.api_url(i), self.tls, token).request(method, path, body, headers)
 
     def must(self, method, path, body=None):
         status, response = self.api(0, method, path, body)
@@ -56,22 +61,20 @@ class BehindTest(FaultTest):
         return response
 
     def etcd(self, i, method, token="", **body):
-        return send(self.cluster.client_url(i), "POST", "/v3/" + method, body, {"Authorization": token} if token else {})
-
-    def signal_others(self, number):
-        for i in (0, 1):
-            self.cluster.members[i].send(number)
+        return self.cluster.gateway(i, token=token).request(method, body)
 
     def restart_alone(self):
-        self.kill9(2)
-        self.signal_others(signal.SIGSTOP)
+        self.cluster.kill(2)
+        for i in (0, 1):
+            self.cluster.members[i].pause()
         self.cluster.start_member(2)
-        self.eventually("it to listen", lambda: self.api(2, "GET", "/livez")[0] == 200)
+        wait_for("it to listen", lambda: self.api(2, "GET", "/livez")[0] == 200)
 
     def return_before_the_others(self):
         self.restart_alone()
-        time.sleep(1.5)
-        self.signal_others(signal.SIGCONT)
+        time.sleep(1.5)  # for the probes to reach it while it is behind
+        for i in (0, 1):
+            self.cluster.members[i].send(signal.SIGCONT)
 
     def grant(self):
         """Gives bob and a service account everything. Returns the account's token."""
@@ -85,7 +88,7 @@ class BehindTest(FaultTest):
         """Runs each probe in a loop, from before `event` until it has had 20 conclusive responses. Counts those."""
         def run(probe):
             statuses = collections.Counter()
-            deadline = time.monotonic() + 60
+            deadline = time.monotonic() + DEADLINE
             while statuses.total() < 20 and time.monotonic() < deadline:
                 status = probe()
                 if status in UNAVAILABLE:
@@ -99,6 +102,7 @@ class BehindTest(FaultTest):
             return {name: each.result() for name, each in running.items()}
 
     def test_a_returning_member_acts_on_nothing_that_it_remembers(self):
+        self.start_api()
         account = self.grant()
         self.must("POST", CRDS, box_crd("a"))
         self.must("POST", BOXES, box("x", a="1"))
@@ -130,7 +134,7 @@ class BehindTest(FaultTest):
     def test_a_returning_member_forgets_its_etcd_users_and_keys(self):
         for command in (["put", "k", "old"], ["user", "add", "root:pw"], ["user", "add", "old:pw"],
                         ["user", "grant-role", "root", "root"], ["user", "grant-role", "old", "root"], ["auth", "enable"]):
-            self.cluster.etcdctl(*command)
+            self.cluster.etcdctl(*command, endpoints=self.cluster.client_url(2))
         deleted = self.etcd(2, "auth/authenticate", name="old", password="pw")[1]["token"]
         self.cluster.members[2].stop()
         for command in (["user", "delete", "old"], ["put", "k", "new"]):
@@ -145,10 +149,11 @@ class BehindTest(FaultTest):
         self.assertEqual(history, {"deleted user": {400}, "root": {encoded("new")}})
 
     def test_a_paused_member_checks_requests_again(self):
+        self.start_api()
         account = self.grant()
-        self.eventually("bob's role", lambda: self.api(2, "GET", f"{CORE}/secrets", token="bob")[0] == 200)
-        self.cluster.members[2].send(signal.SIGSTOP)
-        self.eventually("a quorum without it", lambda: self.api(0, "DELETE", f"{BINDINGS}/bob")[0] in (200, 404))
+        wait_for("bob's role", lambda: self.api(2, "GET", f"{CORE}/secrets", token="bob")[0] == 200)
+        self.cluster.members[2].pause()
+        wait_for("a quorum without it", lambda: self.api(0, "DELETE", f"{BINDINGS}/bob")[0] in (200, 404))
         self.must("DELETE", f"{CORE}/serviceaccounts/ci")
         self.must("POST", CRDS, box_crd("a"))
 
@@ -163,14 +168,15 @@ class BehindTest(FaultTest):
         self.assertEqual(history, {"bob writes": {403}, "deleted account": {401}, "new CRD": {200}})
 
     def test_operators_keep_what_they_need_without_a_quorum(self):
+        self.start_api()
         self.must("POST", f"{CORE}/pods", {"metadata": {"name": "p"}, "spec": {"automountServiceAccountToken": False,
                                                                               "containers": [{"name": "c", "image": "i"}]}})
-        self.eventually("the pod", lambda: self.api(2, "GET", f"{CORE}/pods/p")[0] == 200)
+        wait_for("the pod", lambda: self.api(2, "GET", f"{CORE}/pods/p")[0] == 200)
         self.cluster.members[2].stop()
         self.restart_alone()
         own = self.cluster.client_url(2)
         for path in ("/metrics", "/livez", "/version", "/page/overview"):
-            self.assertEqual(send(own, "GET", path)[0], 200, path)
+            self.assertEqual(http1.get(own + path).status, 200, path)
             self.assertEqual(self.api(2, "GET", path)[0], 200, path)
         self.assertEqual(self.etcd(2, "maintenance/status")[0], 200)
         self.assertEqual(len(self.etcd(2, "cluster/member/list")[1]["members"]), 3)
@@ -192,6 +198,7 @@ class BehindTest(FaultTest):
             self.assertIn("error", str(self.etcd(2, method)[1]), method)
 
     def test_a_crd_is_cleaned_up_without_its_member_and_despite_a_writer(self):
+        self.start_api()
         self.must("POST", CRDS, box_crd("a"))
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda n: self.must("POST", BOXES, box(f"b{n}")), range(400)))
@@ -203,8 +210,8 @@ class BehindTest(FaultTest):
                 self.api(1, "PATCH", f"{BOXES}/b0", {"spec": {"a": str(time.monotonic())}})
         threading.Thread(target=write, daemon=True).start()
         self.assertEqual(self.api(2, "DELETE", f"{CRDS}/boxes.t.example")[0], 200)
-        self.kill9(2)
-        self.eventually("the CRD to be gone", lambda: self.api(0, "GET", f"{CRDS}/boxes.t.example")[0] == 404, 60)
+        self.cluster.kill(2)
+        wait_for("the CRD to be gone", lambda: self.api(0, "GET", f"{CRDS}/boxes.t.example")[0] == 404)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Directed links between members drop, refuse, stall and corrupt under clients whose whole history is checked."""
 
 from tests.e2e.faults.fault_cluster import FaultTest
-from tests.e2e.harness import main
+from tests.lib.processes import main
 
 
 class NetworkFaultTest(FaultTest):
@@ -16,18 +16,18 @@ class NetworkFaultTest(FaultTest):
     def test_the_leader_is_heard_by_nobody(self):
         load = self.start_load()
         for _ in range(2):
-            leader = self.leader()
+            leader = self.cluster.leader()
             self.links("drop", [(leader, j) for j in range(3) if j != leader])
-            load.more(100, 60)
+            load.more(100)
             self.heal()
             load.more(100)
         load.finish()
 
     def test_the_leader_hears_nobody(self):
         load = self.start_load()
-        leader = self.leader()
+        leader = self.cluster.leader()
         self.links("drop", [(j, leader) for j in range(3) if j != leader])
-        load.more(100, 60)
+        load.more(100)
         self.heal()
         load.more(100)
         load.finish()
@@ -35,9 +35,9 @@ class NetworkFaultTest(FaultTest):
     def test_a_follower_is_cut_off_in_each_way(self):
         load = self.start_load()
         for mode in ("refuse", "stall", "corrupt", "drop"):
-            follower = (self.leader() + 1) % 3
+            follower = (self.cluster.leader() + 1) % 3
             self.links(mode, [p for p in self.cluster.links() if follower in p])
-            load.more(100, 60)
+            load.more(100)
             self.heal()
             load.more(100)
         load.finish()
@@ -45,7 +45,7 @@ class NetworkFaultTest(FaultTest):
     def test_slow_links(self):
         load = self.start_load()
         self.links("delay", self.cluster.links(), 0.05)
-        load.more(50, 60)
+        load.more(50)
         self.heal()
         load.more(100)
         load.finish()

@@ -5,7 +5,7 @@ import os
 import statistics
 
 from tests.e2e.faults.fault_cluster import FaultTest
-from tests.e2e.harness import main
+from tests.lib.processes import main
 
 ROUNDS = int(os.environ.get("PINTLE_ROUNDS", "2"))
 
@@ -29,7 +29,7 @@ class RollingRestartTest(FaultTest):
     def test_no_request_fails_when_leadership_is_moved(self):
         load = self.start_load(clients=12)
         for _ in range(5 * ROUNDS):
-            leader = self.leader()
+            leader = self.cluster.leader()
             target = self.member_id((leader + 1) % 3)
             self.cluster.etcdctl("move-leader", f"{target:x}", endpoints=self.cluster.client_url(leader))
             load.more(100)

@@ -5,10 +5,10 @@ truth is read from every member."""
 import glob
 import os
 import signal
-import subprocess
 
-from tests.e2e.faults.fault_cluster import BUILD, FaultTest
-from tests.e2e.harness import main
+from tests.e2e.faults.fault_cluster import FaultTest, write_and_cut_logs
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main
 
 KEPT_ENTRIES = 200
 
@@ -18,29 +18,25 @@ class SnapshotFaultTest(FaultTest):
 
     def write_much(self, but=None):
         """More than a store holds in memory, so that the log is cut: by members other than `but`."""
-        endpoints = [url.removeprefix("http://") for i, url in enumerate(self.cluster.client_urls()) if i != but]
-        done = subprocess.run([os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + ",".join(endpoints),
-                               "--clients=16", "--seconds=4", "--warmup=0", "--keys=500", "--value-bytes=16000"],
-                              capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        write_and_cut_logs(self.cluster, [i for i in range(3) if i != but])
 
     def member_files(self, i, pattern):
         return sorted(glob.glob(os.path.join(self.cluster.data_dir(i), "member", pattern)))
 
     def expect_snapshot(self, i):
-        self.eventually(f"member {i} installs a snapshot", lambda: "installed a snapshot" in self.log(i))
+        wait_for(f"member {i} installs a snapshot", lambda: "installed a snapshot" in self.log(i))
 
     def test_a_member_that_was_away(self):
         load = self.start_load()
-        victim = (self.leader() + 1) % 3
-        self.kill9(victim)
+        victim = (self.cluster.leader() + 1) % 3
+        self.cluster.kill(victim)
         self.write_much(but=victim)
         load.more(50)
         self.restart(victim)
         self.expect_snapshot(victim)
         load.more(200)
         # Once more from what it has now: a store, and a log that begins behind it.
-        self.kill9(victim)
+        self.cluster.kill(victim)
         load.more(50)
         self.restart(victim)
         load.more(200)
@@ -48,13 +44,13 @@ class SnapshotFaultTest(FaultTest):
 
     def test_killed_while_it_gets_one(self):
         load = self.start_load()
-        victim = (self.leader() + 1) % 3
-        self.kill9(victim)
+        victim = (self.cluster.leader() + 1) % 3
+        self.cluster.kill(victim)
         self.write_much(but=victim)
         for _ in range(3):
             self.cluster.start_member(victim)
-            self.eventually("pieces arrive", lambda: self.member_files(victim, "store-2/*"))
-            self.kill9(victim)
+            wait_for("pieces arrive", lambda: self.member_files(victim, "store-2/*"))
+            self.cluster.kill(victim)
         self.restart(victim)
         self.expect_snapshot(victim)
         load.more(200)
@@ -62,14 +58,14 @@ class SnapshotFaultTest(FaultTest):
 
     def test_the_leader_is_killed_while_it_sends_one(self):
         load = self.start_load()
-        leader = self.leader()
+        leader = self.cluster.leader()
         victim = (leader + 1) % 3
-        self.kill9(victim)
+        self.cluster.kill(victim)
         self.write_much(but=victim)
         self.cluster.start_member(victim)
-        self.eventually("the snapshot has begun", lambda: "sending a snapshot" in self.log(leader))
-        self.kill9(leader)
-        self.cluster.wait_healthy(victim)
+        wait_for("the snapshot has begun", lambda: "sending a snapshot" in self.log(leader))
+        self.cluster.kill(leader)
+        self.cluster.wait_ready(victim)
         self.restart(leader)
         self.expect_snapshot(victim)
         load.more(200)
@@ -78,7 +74,7 @@ class SnapshotFaultTest(FaultTest):
     def test_a_store_that_is_lost_beside_a_cut_log(self):
         load = self.start_load()
         self.write_much()
-        victim = (self.leader() + 1) % 3
+        victim = (self.cluster.leader() + 1) % 3
         self.cluster.members[victim].stop(15)
         for path in self.member_files(victim, "store-*/manifest"):
             os.remove(path)
@@ -98,10 +94,10 @@ class SnapshotFaultTest(FaultTest):
             for i in range(3):
                 self.cluster.members[i].send(signal.SIGKILL)
             for i in range(3):
-                self.kill9(i)
+                self.cluster.kill(i)
             for i in range(3):
                 self.cluster.start_member(i)
-            load.more(100, 60)
+            load.more(100)
         load.finish()
 
 

@@ -1,21 +1,21 @@
 """The files of a stopped member are damaged; it comes back by itself, with its log or its peers, under clients whose whole
 history is checked. The truth is read from every member, so the mended one too must tell every revision right."""
 
-import errno
 import glob
 import os
 import re
 import shutil
-import subprocess
-import time
+import signal
 
 from tests.e2e.faults.fault_cluster import FaultTest
-from tests.e2e.harness import deploy, main
-
+from tests.e2e.faults.full_disk import FullDisk
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.processes import main
 
 MISSING_END = r"CORRUPT: segments \d+ to \d+ are missing at the end of the log"
 CANNOT_START = "no space left to start in"
-NO_SPACE = "etcdserver: mvcc: database space exceeded"
+DATA_LOSS = 15  # gRPC's code
 
 
 def flip_bit(path, offset):
@@ -50,9 +50,9 @@ class StorageFaultTest(FaultTest):
         """A follower is stopped under load, `damage(i)` done to its files, and it returns."""
         load = self.start_load()
         load.more(500)
-        victim = (self.leader() + 1) % 3
+        victim = (self.cluster.leader() + 1) % 3
         if stop is None:
-            self.kill9(victim)
+            self.cluster.kill(victim)
         else:
             self.cluster.members[victim].stop(stop)
         load.more(50)
@@ -99,7 +99,7 @@ class StorageFaultTest(FaultTest):
             for path in self.files(i, "log/*.wal")[1:]:
                 os.remove(path)
         for i in range(5):
-            self.cluster.etcdctl("put", f"large/{i}", stdin="x" * 1200000)
+            self.cluster.gateway().put(f"large/{i}", "x" * 1200000)
         victim = self.damaged(damage)
         self.assertRegex(self.log(victim), MISSING_END)
 
@@ -108,12 +108,12 @@ class StorageFaultTest(FaultTest):
         self.assertRegex(self.log(victim), MISSING_END)
 
     def test_the_log_and_its_witness_are_gone(self):
-        victim = (self.leader() + 1) % 3
-        self.kill9(victim)
+        victim = (self.cluster.leader() + 1) % 3
+        self.cluster.kill(victim)
         shutil.rmtree(self.files(victim, "log")[0])
         os.remove(self.files(victim, "log.witness")[0])
         self.cluster.start_member(victim)
-        self.eventually("it to end", lambda: self.cluster.members[victim].pid() is None, 10)
+        wait_for("it to end", lambda: self.cluster.members[victim].pid() is None)
         self.assertIn("has lost its votes", self.log(victim))
 
 
@@ -123,18 +123,18 @@ class AloneTest(FaultTest):
     members = 1
 
     def test_it_says_what_is_lost_and_refuses(self):
-        self.cluster.etcdctl("put", "a", "b")
-        self.kill9(0)
+        self.cluster.gateway().put("a", "b")
+        self.cluster.kill(0)
         log = os.path.join(self.cluster.data_dir(0), "member", "log")
         shutil.move(log, log + ".lost")
         for start in (1, 2):
             self.cluster.start_member(0)
-            self.eventually("it to end", lambda: self.cluster.members[0].pid() is None, 10)
+            wait_for("it to end", lambda: self.cluster.members[0].pid() is None)
             self.assertEqual(len(re.findall('"error":".*' + MISSING_END, self.log(0))), start)
         shutil.rmtree(log)
         shutil.move(log + ".lost", log)
         self.restart(0)
-        self.assertEqual(self.cluster.etcdctl("get", "a", "--print-value-only").stdout, "b\n")
+        self.assertEqual(self.cluster.gateway().get("a"), b"b")
 
 
 class DamagedAloneTest(FaultTest):
@@ -146,7 +146,7 @@ class DamagedAloneTest(FaultTest):
     def test_a_damaged_store_whose_log_was_cut(self):
         values = {f"k/{i}": str(i) * (150000 // len(str(i))) for i in range(40)}
         for key, value in values.items():
-            self.cluster.etcdctl("put", key, stdin=value)
+            self.cluster.gateway().put(key, value)
         self.cluster.members[0].stop()
         self.restart(0)  # nothing is in memory any more
         self.settle(0.5)
@@ -155,141 +155,64 @@ class DamagedAloneTest(FaultTest):
             flip_bit(table, os.path.getsize(table) // 2)
         refused = 0
         for key, value in values.items():
-            done = self.cluster.etcdctl("get", key, "--print-value-only", check=False)
-            if done.returncode == 0:
-                self.assertEqual(done.stdout.strip(), value)
+            status, response = self.cluster.gateway().request("kv/range", {"key": encoded(key)})
+            if status == 200:
+                self.assertEqual(response["kvs"][0]["value"], encoded(value))
             else:
                 refused += 1
-                self.assertIn("DataLoss", done.stderr)
+                self.assertEqual(response["code"], DATA_LOSS, response)
         self.assertGreater(refused, 0)
         self.assertLess(refused, len(values))
         self.assertRegex(self.log(0), "the store is corrupt and there is no source to rebuild it from.*[cC]orrupt")
         # It cannot start with it: the key index is read from it.
         self.cluster.members[0].stop()
         self.cluster.start_member(0)
-        self.eventually("it to end", lambda: self.cluster.members[0].pid() is None, 10)
+        wait_for("it to end", lambda: self.cluster.members[0].pid() is None)
         self.assertRegex(self.log(0), '"error":"the store in .* is corrupt .*, and its WAL only starts at entry')
-
-
-class FullDisk(FaultTest):
-    """What the tests on small disks share."""
-
-    def on_small_disk(self, i, megabytes, log_elsewhere=False):
-        """Member i goes on with its files on a file system of that size, all or without its log."""
-        folder, aside = self.cluster.data_dir(i), self.cluster.data_dir(i) + ".aside"
-        self.assertTrue(self.cluster.members[i].stop(), "SIGTERM ended it")
-        os.rename(folder, aside)
-        os.mkdir(folder)
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", folder],
-                                 capture_output=True, text=True, check=False)
-        if mounted.returncode != 0:
-            self.skipTest("no right to mount: " + mounted.stderr.strip())
-        self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=False)
-        if log_elsewhere:
-            os.rename(os.path.join(aside, "member", "log"), aside + ".log")
-            os.symlink(aside + ".log", os.path.join(aside, "member", "log"))
-        shutil.copytree(aside, folder, dirs_exist_ok=True, symlinks=True)
-        self.restart(i)
-        return folder
-
-    def fill(self, folder):
-        """To the last byte; the path of what fills it."""
-        ballast = os.path.join(folder, "ballast")
-        with open(ballast, "wb", buffering=0) as f:
-            for size in (1 << 20, 4096):
-                try:
-                    while True:
-                        f.write(bytes(size))
-                except OSError as error:
-                    self.assertEqual(error.errno, errno.ENOSPC)
-        return ballast
-
-    def make_start_wait(self, folder):
-        """A start needs no space unless it has a file to repair. Returns the ballast."""
-        for name in ("reserve", "identity.copy"):
-            os.remove(os.path.join(folder, "member", name))
-        return self.fill(folder)
-
-    def refused(self, i):
-        """What a put at member i is refused with."""
-        return self.cluster.etcdctl("put", "full/x", "y", check=False, endpoints=self.cluster.client_url(i)).stderr
-
-    def full_and_back(self, victim, log_elsewhere):
-        """The disk is filled under load: reads continue, and writes if there are other members; all recovers with space."""
-        load = self.start_load()
-        folder = self.on_small_disk(victim, 96, log_elsewhere)
-        load.more(50)
-        self.cluster.etcdctl("put", "full/before", "there")
-        pid = self.cluster.members[victim].pid()
-        ballast = self.fill(folder)
-        own = self.cluster.client_url(victim)
-        self.eventually("its report", lambda: "NOSPACE" in self.cluster.etcdctl("endpoint", "status", endpoints=own).stdout, 10)
-        self.assertEqual(deploy.http_get(own + "/health")[0], 503)
-        serving = [i for i in range(self.members) if i != victim] or [victim]
-        if self.members == 1:
-            alarm = f"memberID:{self.member_id(victim)} alarm:NOSPACE"
-            self.eventually("the alarm", lambda: alarm in self.cluster.etcdctl("alarm", "list").stdout, 10)
-        for i in serving:
-            self.assertRegex(self.refused(i), NO_SPACE if self.members == 1 else "^$")
-            for consistency in ("s", "l"):
-                done = self.cluster.etcdctl("get", "full/before", "--consistency=" + consistency,
-                                            endpoints=self.cluster.client_url(i))
-                self.assertIn("there", done.stdout)
-        deleted = self.cluster.etcdctl("del", "full/before", endpoints=self.cluster.client_url(serving[0]))
-        self.assertIn("1", deleted.stdout, "what takes no room goes on")
-        load.more(100)  # reads
-        os.remove(ballast)
-        self.eventually("writes", lambda: self.refused(victim) == "", 10)
-        self.cluster.wait_healthy(victim, 10)
-        self.assertEqual(self.cluster.etcdctl("alarm", "list").stdout, "")
-        load.more(200)
-        self.assertEqual(self.cluster.members[victim].pid(), pid, "without a restart")
-        load.finish()
 
 
 class FullDiskTest(FullDisk):
     def test_a_full_disk_under_the_store(self):
-        self.full_and_back((self.leader() + 1) % 3, log_elsewhere=True)
+        self.full_and_back((self.cluster.leader() + 1) % 3, log_elsewhere=True)
 
     def test_a_full_disk_under_store_and_log_of_the_leader(self):
-        self.full_and_back(self.leader(), log_elsewhere=False)
+        self.full_and_back(self.cluster.leader(), log_elsewhere=False)
 
     def test_a_start_on_a_full_disk_without_a_reserve(self):
         load = self.start_load()
-        victim = (self.leader() + 1) % 3
+        victim = (self.cluster.leader() + 1) % 3
         folder = self.on_small_disk(victim, 96)
         load.more(50)
         self.cluster.members[victim].stop()
         os.remove(os.path.join(folder, "member", "reserve"))
         ballast = self.fill(folder)
         self.cluster.start_member(victim)
-        self.eventually("its report", lambda: "NOSPACE" in self.cluster.etcdctl(
-            "endpoint", "status", check=False, endpoints=self.cluster.client_url(victim)).stdout, 10)
+        self.wait_for_report(victim)
         load.more(100)  # the others go on
         pid = self.cluster.members[victim].pid()
         os.remove(ballast)
-        self.cluster.wait_healthy(victim, 10)
-        self.eventually("writes", lambda: self.refused(victim) == "", 10)
+        self.cluster.wait_ready(victim)
+        self.wait_for_writes(victim)
         self.assertEqual(self.cluster.members[victim].pid(), pid, "without a restart")
         load.more(100)
         load.finish()
 
     def test_a_start_that_must_write_waits_for_space(self):
         load = self.start_load()
-        victim = (self.leader() + 1) % 3
+        victim = (self.cluster.leader() + 1) % 3
         folder = self.on_small_disk(victim, 96)
         load.more(50)
         self.cluster.members[victim].stop()
         ballast = self.make_start_wait(folder)
         self.cluster.start_member(victim)
-        self.eventually("it to say what it lacks", lambda: CANNOT_START in self.log(victim), 10)
+        wait_for("it to say what it lacks", lambda: CANNOT_START in self.log(victim))
         load.more(100)  # the others go on
         self.settle(2)
         pid = self.cluster.members[victim].pid()
         self.assertIsNotNone(pid, "it waits")
         self.assertEqual(self.log(victim).count(CANNOT_START), 1, "and does not say so all the time")
         os.remove(ballast)
-        self.cluster.wait_healthy(victim, 10)
+        self.cluster.wait_ready(victim)
         self.assertEqual(self.refused(victim), "")
         self.assertEqual(self.cluster.members[victim].pid(), pid, "without a restart")
         load.more(100)
@@ -309,10 +232,9 @@ class FullDiskAloneTest(FullDisk):
         self.cluster.members[0].stop()
         self.make_start_wait(folder)
         self.cluster.start_member(0)
-        self.eventually("it to wait", lambda: CANNOT_START in self.log(0), 10)
-        begun = time.monotonic()
+        wait_for("it to wait", lambda: CANNOT_START in self.log(0))
         self.cluster.members[0].stop()
-        self.assertLess(time.monotonic() - begun, 1.5)
+        self.assertNotEqual(self.cluster.members[0].child.returncode, -signal.SIGKILL, "SIGTERM did not end it")
 
 
 if __name__ == "__main__":

@@ -4,62 +4,39 @@ empty log: it says which flag is missing, and loses nothing."""
 import json
 import os
 import shutil
-import subprocess
-import tempfile
 import unittest
 
-from tests.e2e.harness import deploy, main, wait_for
-
-ETCDCTL = os.path.join(deploy.fetch_etcd("3.5"), "etcdctl")
+from tests.e2e.faults.full_disk import NO_SPACE, mount_small_disk
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import Member
+from tests.lib.processes import fetch_etcd, main, pintle, temporary_directory
 
 
 class WalDir(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="pintle-e2e-")
-        self.addCleanup(shutil.rmtree, self.folder)
-        self.data, self.wal = self.path("data"), self.path("fast/wal")
-        self.client, self.peer = deploy.free_ports(2)
+        self.folder = temporary_directory(self.addCleanup)
+        self.member = Member(self.folder)
+        self.addCleanup(self.member.stop)
+        self.data, self.wal, self.gateway = self.member.data_dir, self.path("fast/wal"), self.member.gateway
 
     def path(self, name):
         return os.path.join(self.folder, name)
 
-    def member(self, *extra, data=None, environment=None):
-        url, peer = f"http://127.0.0.1:{self.client}", f"http://127.0.0.1:{self.peer}"
-        process = deploy.Process("m", self.folder, [
-            deploy.BINARY, "--name=m", f"--data-dir={data or self.data}", f"--listen-client-urls={url}",
-            f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
-            f"--initial-cluster=m={peer}", *extra])
-        process.start({**os.environ, **(environment or {})})
-        self.addCleanup(process.stop)
-        return process
-
     def started(self, *extra, **options):
-        process = self.member(*extra, **options)
-
-        def healthy():
-            if process.pid() is None:
-                raise AssertionError(process.log_tail())
-            return deploy.http_get(f"http://127.0.0.1:{self.client}/health")[0] == 200
-        wait_for("the member to be healthy", healthy, 30)
-        return process
+        return self.member.start(*extra, **options).process
 
     def refused(self, words, *extra):
-        process = self.member(*extra)
-        wait_for("the member to refuse", lambda: process.pid() is None, 30)
-        last = json.loads(process.log_tail(1))
-        self.assertEqual(process.child.returncode, 1)
-        self.assertIn(words, last["error"])
-
-    def ctl(self, *arguments):
-        return subprocess.run([ETCDCTL, f"--endpoints=127.0.0.1:{self.client}", *arguments], capture_output=True, text=True,
-                              timeout=30, check=True, env={**os.environ, "ETCDCTL_API": "3"}).stdout
+        process = self.started(*extra, wait=False)
+        self.assertEqual(process.child.wait(DEADLINE), 1)
+        self.assertIn(words, json.loads(process.log_tail(1))["error"])
 
     def value(self):
-        return self.ctl("get", "k", "--print-value-only").strip()
+        return self.gateway.get("k").decode()
 
     def test_a_restart_with_it_and_without_it(self):
         process = self.started("--wal-dir=" + self.wal)
-        self.ctl("put", "k", "first")
+        self.gateway.put("k", "first")
         process.stop()
         self.assertTrue([name for name in os.listdir(self.wal) if name.endswith(".wal")])
         self.assertFalse(os.path.exists(os.path.join(self.data, "member", "log")))
@@ -70,31 +47,23 @@ class WalDir(unittest.TestCase):
         os.rename(self.wal, self.wal + ".away")
         self.refused("check that its disk is mounted", "--wal-dir=" + self.wal)
         os.rename(self.wal + ".away", self.wal)
-        process = self.started(environment={"ETCD_WAL_DIR": self.wal})
+        process = self.started(env={**os.environ, "ETCD_WAL_DIR": self.wal})
         self.assertEqual(self.value(), "first")
-        shown = subprocess.run([deploy.BINARY, "inspect", "wal", self.data], capture_output=True, text=True, timeout=30,
-                               check=False)
-        self.assertEqual(shown.returncode, 0, shown.stdout + shown.stderr)
-        self.assertIn("witness: segment", shown.stdout)
+        self.assertIn("witness: segment", pintle("inspect", "wal", self.data).stdout)
         process.stop()
 
     def test_a_disk_of_its_own_that_fills_up(self):
         os.makedirs(self.wal)
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", self.wal], capture_output=True, text=True,
-                                 check=False)
-        if mounted.returncode != 0:
-            self.skipTest("no right to mount: " + mounted.stderr.strip())
-        self.addCleanup(subprocess.run, ["umount", "--lazy", self.wal], check=False)
+        mount_small_disk(self, self.wal, 96)
         process = self.started("--wal-dir=" + self.wal)
-        self.ctl("put", "k", "before")
+        self.gateway.put("k", "before")
         ballast = os.path.join(self.wal, "ballast")
         room = os.statvfs(self.wal)
         with open(ballast, "wb") as f:
             os.posix_fallocate(f.fileno(), 0, room.f_bavail * room.f_frsize - (8 << 20))
-        wait_for("writes to be refused", lambda: "database space exceeded" in subprocess.run(
-            [ETCDCTL, f"--endpoints=127.0.0.1:{self.client}", "put", "k", "full"], capture_output=True, text=True, timeout=30,
-            check=False, env={**os.environ, "ETCDCTL_API": "3"}).stderr, 30)
-        self.assertIn(f"are free in {self.wal}", process.log_tail(20))
+        put = {"key": encoded("k"), "value": encoded("full")}
+        wait_for("writes to be refused", lambda: self.gateway.request("kv/put", put)[1].get("message") == NO_SPACE)
+        process.wait_for_log(f"are free in {self.wal}")
         self.assertIn(self.value(), ("before", "full"))
         os.remove(ballast)
         process.stop()
@@ -106,7 +75,7 @@ class WalDir(unittest.TestCase):
         os.makedirs(os.path.dirname(self.wal))
         shutil.move(home, self.wal)
         process = self.started("--wal-dir=" + self.wal)
-        self.ctl("put", "k", "second")
+        self.gateway.put("k", "second")
         process.stop()
         shutil.move(self.wal, home)
         process = self.started()
@@ -115,15 +84,14 @@ class WalDir(unittest.TestCase):
 
     def test_a_restored_member(self):
         process = self.started()
-        self.ctl("put", "k", "saved")
-        self.ctl("snapshot", "save", self.path("file"))
+        self.gateway.put("k", "saved")
+        self.member.etcdctl("snapshot", "save", self.path("file"), program=os.path.join(fetch_etcd("3.5"), "etcdctl"))
         process.stop()
-        peer = f"http://127.0.0.1:{self.peer}"
-        command = [deploy.BINARY, "snapshot", "restore", self.path("file"), "--data-dir=" + self.path("restored"),
-                   "--wal-dir=" + self.wal, "--name=m", f"--initial-cluster=m={peer}", f"--initial-advertise-peer-urls={peer}"]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=True)
+        peer, self.member.data_dir = self.member.peer_url, self.path("restored")
+        done = pintle("snapshot", "restore", self.path("file"), "--data-dir=" + self.member.data_dir, "--wal-dir=" + self.wal,
+                      "--name=m", f"--initial-cluster=m={peer}", f"--initial-advertise-peer-urls={peer}")
         self.assertIn("--wal-dir=" + self.wal, done.stdout)
-        process = self.started("--wal-dir=" + self.wal, data=self.path("restored"))
+        process = self.started("--wal-dir=" + self.wal)
         self.assertEqual(self.value(), "saved")
         process.stop()
 

@@ -10,10 +10,11 @@ import subprocess
 import tempfile
 import threading
 
-from tests.e2e.faults.fault_cluster import BUILD, FaultTest
+from tests.e2e.faults.fault_cluster import FaultTest
 from tests.e2e.faults.fault_proxy import FaultProxy
-from tests.e2e.harness import main
 from tests.e2e.faults.kube_watch_load import KubeWatchLoad
+from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.processes import BUILD, main
 
 LOAD = os.environ.get("PINTLE_WATCH_LOAD", os.path.join(BUILD, "e2e_watch_load"))
 FLAGS = ("--watch-progress-notify-interval=100ms", "--snapshot-catchup-entries=100", "--auto-compaction-retention=0")
@@ -24,12 +25,9 @@ class OneIoThread(FaultTest):
 
     def wait_for_writes(self, member, count):
         def revision():
-            # Under ThreadSanitizer, a member that catches up needs more than etcdctl's five seconds.
-            done = self.cluster.etcdctl("endpoint", "status", "-w", "json", "--command-timeout=25s",
-                                        endpoints=self.cluster.client_url(member))
-            return json.loads(done.stdout)[0]["Status"]["header"]["revision"]
+            return int(self.cluster.gateway(member).must("maintenance/status")["header"]["revision"])
         goal = revision() + count
-        self.eventually(f"revision {goal}", lambda: self.settle(0.3) or revision() >= goal, 120)
+        wait_for(f"revision {goal}", lambda: revision() >= goal)
 
     def start_pausing_proxies(self):
         """The ports of a proxy for each member. They read nothing for half of the time."""
@@ -52,13 +50,13 @@ class OneIoThread(FaultTest):
     def inject_faults(self):
         self.wait_for_writes(0, 3000)
         for offset in (0, 1):  # the leader, then a follower
-            victim = (self.leader() + offset) % 3
+            victim = (self.cluster.leader() + offset) % 3
             self.cluster.members[victim].send(signal.SIGSTOP)
             self.wait_for_writes((victim + 1) % 3, 300)
             self.cluster.members[victim].send(signal.SIGCONT)
             self.wait_for_writes(victim, 500)
-            victim = (self.leader() + offset) % 3
-            self.kill9(victim)
+            victim = (self.cluster.leader() + offset) % 3
+            self.cluster.kill(victim)
             self.wait_for_writes((victim + 1) % 3, 500)
             self.restart(victim)
             self.wait_for_writes(victim, 500)
@@ -74,7 +72,7 @@ class OneIoThread(FaultTest):
         for _ in range(int(os.environ.get("PINTLE_ROUNDS", "1"))):
             self.inject_faults()
         kube.stop()
-        load.communicate(timeout=120)
+        load.communicate(timeout=DEADLINE)
         output.seek(0)
         *changes, counts = map(json.loads, output)
         self.assertEqual(load.returncode, 0, counts)
