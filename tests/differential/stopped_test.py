@@ -51,6 +51,7 @@ class StoppedTest(unittest.TestCase):
             run.terminate()
             said, _ = run.communicate(timeout=DEADLINE)
             self.assertEqual(run.returncode, 1, said)
+            self.assertNotIn("Traceback", said)  # which ends with 1 too
             self.assertEqual([pid for pid in started if runs(pid)], [])
         finally:
             for pid in [run.pid, *started]:
