@@ -36,6 +36,13 @@ Json RootPaths(const ResourceList& resources) {
   return {{"paths", std::move(paths)}};
 }
 
+VersionPriorities PrioritiesOf(const RemoteApis::List& apis) {
+  VersionPriorities priorities;
+  for (const auto& api : apis)
+    priorities.push_back({api->group, api->version, api->version_priority, api->is_local});
+  return priorities;
+}
+
 }  // namespace
 
 bool MetaPages::Handle(const CallPtr& call) {
@@ -43,14 +50,10 @@ bool MetaPages::Handle(const CallPtr& call) {
          HandleIssuer(call->request, call->reply);
 }
 
-std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const RegistryPtr& registry,
-                                                             const RemoteApis::Kinds& remote,
+std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const Sources& sources,
                                                              const std::string& name,
                                                              absl::FunctionRef<Json()> make) {
-  const auto is_current = [&](const Documents& documents) {
-    return documents.registry == registry && documents.remote == remote;
-  };
-  if (const base::MutexLock lock(mutex_); is_current(documents_)) {
+  if (const base::MutexLock lock(mutex_); documents_.sources == sources) {
     const auto known = documents_.by_name.find(name);
     if (known != documents_.by_name.end()) return known->second;
   }
@@ -58,7 +61,7 @@ std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const RegistryPtr& 
   std::string etag = StrCat("\"", absl::BytesToHexString(crypto::Sha256(json)), "\"");
   auto document = std::make_shared<const Document>(Document{std::move(json), std::move(etag)});
   const base::MutexLock lock(mutex_);
-  if (!is_current(documents_)) documents_ = {registry, remote, {}};
+  if (documents_.sources != sources) documents_ = {sources, {}};
   return documents_.by_name[name] = std::move(document);
 }
 
@@ -66,8 +69,9 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
   if (request.method != "GET") return false;
   std::string_view path = request.path;
   if (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
-  const RegistryPtr registry = face_.kinds.registry();
-  const RemoteApis::Kinds remote = face_.apis.kinds();
+  const Sources sources{face_.kinds.registry(), face_.apis.kinds(), face_.apis.All()};
+  const RegistryPtr& registry = sources.registry;
+  const RemoteApis::Kinds& remote = sources.remote;
   ResourceList with_remote;
   if (!remote.empty()) {
     with_remote = registry->resources();
@@ -77,10 +81,12 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
   if (path == "/" || path == "/api" || path == "/apis") {
     const std::optional<std::string> version =
         path == "/" ? std::nullopt : AggregatedVersion(request.headers.Get("accept"));
-    const auto document = Cached(registry, remote, StrCat(path, version.value_or("")), [&] {
-      if (version) return AggregatedDiscovery(resources, path == "/api", *version);
+    const auto document = Cached(sources, StrCat(path, version.value_or("")), [&] {
+      const VersionPriorities priorities = PrioritiesOf(sources.apis);
+      if (version) return AggregatedDiscovery(resources, priorities, path == "/api", *version);
       if (path == "/") return RootPaths(resources);
-      return path == "/api" ? ApiVersions(face_.options.advertised_address) : ApiGroups(resources);
+      return path == "/api" ? ApiVersions(face_.options.advertised_address)
+                            : ApiGroups(resources, priorities);
     });
     version ? SendAggregated(request, reply, *version, document->json, document->etag)
             : reply.SendText(200, document->json);
@@ -95,7 +101,7 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
       return false;
     const std::optional<Json> document =
         slash == std::string_view::npos
-            ? ApiGroup(resources, path)
+            ? ApiGroup(resources, PrioritiesOf(sources.apis), path)
             : ApiResources(resources, path.substr(0, slash), path.substr(slash + 1));
     if (!document) return false;
     reply.Send(200, *document);

@@ -24,16 +24,21 @@ class MetaPages {
   struct Document {
     std::string json, etag;
   };
-  // The documents that list every group, as of one set of resources.
-  struct Documents {
+  // What discovery is made from.
+  struct Sources {
     RegistryPtr registry;
     RemoteApis::Kinds remote;
+    RemoteApis::List apis;
+    bool operator==(const Sources&) const = default;
+  };
+  // The documents that list every group.
+  struct Documents {
+    Sources sources;
     std::map<std::string, std::shared_ptr<const Document>> by_name;
   };
 
   // `make` runs without the lock.
-  std::shared_ptr<const Document> Cached(const RegistryPtr& registry,
-                                         const RemoteApis::Kinds& remote, const std::string& name,
+  std::shared_ptr<const Document> Cached(const Sources& sources, const std::string& name,
                                          absl::FunctionRef<Json()> make);
   bool HandleDiscovery(const net::HttpRequest& request, const Reply& reply);
   bool HandleIssuer(const net::HttpRequest& request, const Reply& reply);  // authentication/

@@ -44,6 +44,7 @@ pintle_test(kube_test
     openapi/transcoder_test.cc
     ownership/creator_test.cc
     ownership/ownership_test.cc
+    request/discovery_test.cc
     request/request_test.cc
     request/yaml_test.cc
     storage/face_stored_values_test.cc

@@ -1,18 +1,16 @@
 #include "server/kube/custom/custom_rows.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <cmath>
 #include <functional>
 #include <limits>
 #include <memory>
-#include <tuple>
 #include <utility>
 
 #include "object/text.h"
 #include "server/kube/custom/json_path.h"
 #include "server/kube/document/path.h"
+#include "server/kube/formats/version_rank.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/row_parts.h"
@@ -267,18 +265,6 @@ Resource MakeCustomRow(const Json& definition, const Json& version) {
   return row;
 }
 
-// v2 before v1 before v1beta2 before v1alpha1, and anything else behind them.
-std::tuple<int, int, int> VersionRank(const std::string& version) {
-  static const re2::RE2& released = *new re2::RE2("v(\\d{1,6})");
-  static const re2::RE2& early = *new re2::RE2("v(\\d{1,6})(alpha|beta)(\\d{1,6})");
-  int major = 0, minor = 0;
-  std::string stage;
-  if (re2::RE2::FullMatch(version, released, &major)) return {0, -major, 0};
-  if (re2::RE2::FullMatch(version, early, &major, &stage, &minor))
-    return {stage == "beta" ? 1 : 2, -major, -minor};
-  return {3, 0, 0};
-}
-
 void AddDeprecation(const Json& definition, const Json& version, Resource& row) {
   if (At(version, {"deprecated"}) != true) return;
   row.deprecation = StringAt(version, {"deprecationWarning"});
@@ -288,7 +274,7 @@ void AddDeprecation(const Json& definition, const Json& version, Resource& row) 
   for (const Json& other : At(definition, {"spec", "versions"})) {
     const std::string name = StringAt(other, {"name"});
     if (At(other, {"served"}) == true && At(other, {"deprecated"}) != true &&
-        VersionRank(name) < VersionRank(newest))
+        RankOfVersion(name) < RankOfVersion(newest))
       newest = name;
   }
   if (newest != row.version)
@@ -319,7 +305,7 @@ std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, in
     rows.push_back(std::move(row));
   }
   std::stable_sort(rows.begin(), rows.end(), [](const Resource& a, const Resource& b) {
-    return VersionRank(a.version) < VersionRank(b.version);
+    return RankOfVersion(a.version) < RankOfVersion(b.version);
   });
   return rows;
 }

@@ -5,4 +5,5 @@ pintle_sources(pintle_kube
     https_url.cc
     string_formats.cc
     times.cc
-    url.cc)
+    url.cc
+    version_rank.cc)

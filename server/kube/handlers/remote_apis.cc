@@ -16,6 +16,7 @@ std::shared_ptr<const RemoteApi> ApiOf(const Json& object) {
   api->name = StringAt(object, {"metadata", "name"});
   api->group = StringAt(spec, {"group"});
   api->version = StringAt(spec, {"version"});
+  api->version_priority = IntAt(spec, {"versionPriority"});
   api->is_local = At(spec, {"service"}).is_null();
   api->callee = Callee::Of(spec);
   return api;

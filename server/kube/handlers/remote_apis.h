@@ -5,6 +5,7 @@
 // Source: kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -20,6 +21,7 @@ namespace pintle::server::kube {
 struct RemoteApi {
   std::string name;  // "v1beta1.metrics.k8s.io"
   std::string group, version;
+  int64_t version_priority = 0;
   bool is_local = false;  // this server's own
   Callee callee;
 };

@@ -1,12 +1,14 @@
 #include "server/kube/request/discovery.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "base/architecture.h"
 #include "object/release.h"
 #include "object/text.h"
+#include "server/kube/formats/version_rank.h"
 #include "server/kube/request/build_commit.h"
 #include "server/kube/request/media.h"
 
@@ -15,22 +17,42 @@ namespace {
 
 constexpr std::string_view kDiscoveryGroup = "apidiscovery.k8s.io";
 
-// Groups and versions in the order of the table, which is the order of preference.
 struct GroupVersions {
   std::string group;
-  std::vector<std::string> versions;
+  std::vector<std::string> versions;  // the preferred one first
 };
 
-std::vector<GroupVersions> Groups(const ResourceList& resources) {
+// The versionPriority of the APIService that kube-apiserver registers for the resource by itself.
+int64_t DefaultVersionPriority(const Resource& row) {
+  if (row.crd != nullptr) return 100;
+  static constexpr std::pair<std::string_view, int64_t> kExceptions[] = {
+      {"autoscaling/v2", 30}, {"flowcontrol.apiserver.k8s.io/v1", 21}, {"resource.k8s.io/v1", 21}};
+  for (const auto& [group_version, priority] : kExceptions) {
+    if (group_version == row.group_version()) return priority;
+  }
+  return Contains(row.version, "beta") ? 9 : 15;
+}
+
+// Clients read and write a kind in the first version that has it, which drops the fields that this
+// version lacks. So the order must not depend on which CRD came first.
+std::vector<GroupVersions> Groups(const ResourceList& resources,
+                                  const VersionPriorities& priorities) {
   std::vector<GroupVersions> groups;
-  for (const Resource* resource : resources) {
-    const Resource& row = *resource;
-    auto found = std::find_if(groups.begin(), groups.end(),
-                              [&](const GroupVersions& each) { return each.group == row.group; });
-    if (found == groups.end()) found = groups.insert(groups.end(), {row.group, {}});
-    std::vector<std::string>& versions = found->versions;
-    if (std::find(versions.begin(), versions.end(), row.version) == versions.end())
-      versions.push_back(row.version);
+  std::map<std::string_view, std::map<std::string, int64_t>> priority_of;  // by group and version
+  for (const Resource* row : resources) {
+    auto& versions = priority_of[row->group];
+    if (versions.empty()) groups.push_back({row->group, {}});
+    if (!versions.contains(row->version)) versions[row->version] = DefaultVersionPriority(*row);
+  }
+  for (const VersionPriority& each : priorities) {
+    auto& versions = priority_of[each.group];
+    if (versions.contains(each.version)) versions[each.version] = each.priority;
+  }
+  for (GroupVersions& group : groups) {
+    std::map<std::pair<int64_t, VersionRank>, std::string> sorted;
+    for (const auto& [version, priority] : priority_of[group.group])
+      sorted[{-priority, RankOfVersion(version)}] = version;
+    for (auto& [place, version] : sorted) group.versions.push_back(std::move(version));
   }
   return groups;
 }
@@ -141,16 +163,17 @@ Json ApiVersions(std::string_view advertised_address) {
            Json::array({{{"clientCIDR", "0.0.0.0/0"}, {"serverAddress", advertised_address}}})}};
 }
 
-Json ApiGroups(const ResourceList& resources) {
+Json ApiGroups(const ResourceList& resources, const VersionPriorities& priorities) {
   Json groups = Json::array();
-  for (const GroupVersions& group : Groups(resources)) {
+  for (const GroupVersions& group : Groups(resources, priorities)) {
     if (!group.group.empty()) groups.push_back(GroupDocument(group));
   }
   return {{"kind", "APIGroupList"}, {"apiVersion", "v1"}, {"groups", std::move(groups)}};
 }
 
-std::optional<Json> ApiGroup(const ResourceList& resources, std::string_view name) {
-  for (const GroupVersions& group : Groups(resources)) {
+std::optional<Json> ApiGroup(const ResourceList& resources, const VersionPriorities& priorities,
+                             std::string_view name) {
+  for (const GroupVersions& group : Groups(resources, priorities)) {
     if (group.group != name || name.empty()) continue;
     Json document = GroupDocument(group);
     document["kind"] = "APIGroup";
@@ -178,9 +201,12 @@ std::optional<Json> ApiResources(const ResourceList& resources, std::string_view
   return list;
 }
 
-Json AggregatedDiscovery(const ResourceList& resources, bool core, std::string_view version) {
+Json AggregatedDiscovery(const ResourceList& resources, VersionPriorities priorities, bool core,
+                         std::string_view version) {
+  // As upstream, where only the plain form obeys a local APIService.
+  std::erase_if(priorities, [](const VersionPriority& each) { return each.is_local; });
   Json items = Json::array();
-  for (const GroupVersions& group : Groups(resources)) {
+  for (const GroupVersions& group : Groups(resources, priorities)) {
     if (group.group.empty() == core) items.push_back(AggregatedGroup(resources, group));
   }
   return {{"kind", "APIGroupDiscoveryList"},

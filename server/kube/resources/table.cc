@@ -28,7 +28,7 @@ constexpr Resource (*kCoreRows[])() = {BindingRow,
                                        ServiceRow};
 
 // The core group first, then groups in alphabetical order: kubectl's short names prefer the
-// earlier. Older versions come last, so that clients without a preference get the newest.
+// earlier. A kind's other versions come after the stored one, from which they are made.
 std::vector<Resource> MakeTable() {
   std::vector<Resource> rows;
   const auto add = [&rows](std::initializer_list<Resource (*)()> makers) {
