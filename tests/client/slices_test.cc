@@ -190,7 +190,7 @@ TEST(Slices, HeadlessServicesNeedNoPorts) {
 
 TEST(Slices, MirrorWhatSomebodyWroteIntoEndpoints) {
   const Json endpoints = *Parse(R"({"metadata":{"name":"db","namespace":"d","uid":"e1"},"subsets":[
-      {"addresses":[{"ip":"192.0.2.1"},{"ip":"2001:db8::1"}],
+      {"addresses":[{"ip":"192.0.2.1"},{"ip":"2001:DB8:0::1"}],
        "notReadyAddresses":[{"ip":"192.0.2.2","nodeName":"n"}],
        "ports":[{"port":5432,"protocol":"TCP"}]}]})");
   EXPECT_TRUE(IsMirrored(endpoints));

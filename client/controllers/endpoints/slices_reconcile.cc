@@ -1,5 +1,7 @@
 #include "client/controllers/endpoints/slices_reconcile.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -19,6 +21,17 @@ const char* TypeOfAddress(std::string_view ip) {
   return ip.find(':') == std::string_view::npos ? "IPv4" : "IPv6";
 }
 
+// Pods and Endpoints may spell an IPv6 address in any way, but an EndpointSlice may not (RFC 5952).
+std::string CanonicalAddress(std::string_view ip) {
+  std::string given(ip);
+  in6_addr bytes = {};
+  if (inet_pton(AF_INET6, given.c_str(), &bytes) != 1) return given;
+  char text[INET6_ADDRSTRLEN] = {};
+  const std::string printed = inet_ntop(AF_INET6, &bytes, text, sizeof text);
+  // glibc prints the deprecated IPv4-compatible range with dots, which is not canonical.
+  return printed.find('.') == std::string::npos ? printed : given;
+}
+
 Json GroupOf(std::string_view ip, const std::vector<Json>& ports) {
   Json group{{"addressType", TypeOfAddress(ip)}, {"ports", Json::array()}};
   for (Json port : ports) {
@@ -33,7 +46,7 @@ Json EndpointOf(const Json& service, const Json& pod, const ZoneOf& zone_of) {
   const bool terminating = Deleting(pod);
   const bool ready = Bool(service, "spec.publishNotReadyAddresses") || (serving && !terminating);
   Json endpoint{
-      {"addresses", Json::array({std::string(Str(pod, "status.podIP"))})},
+      {"addresses", Json::array({CanonicalAddress(Str(pod, "status.podIP"))})},
       {"conditions", {{"ready", ready}, {"serving", serving}, {"terminating", terminating}}},
       {"targetRef", ReferenceTo(pod)}};
   const std::string_view node = Str(pod, "spec.nodeName");
@@ -211,7 +224,7 @@ SliceSource SlicesFromEndpoints(const Json& endpoints) {
     for (const bool ready : {true, false}) {
       for (const Json& address : Array(subset, ready ? "addresses" : "notReadyAddresses")) {
         if (++taken > kMostMirrored) break;
-        const std::string ip(Str(address, "ip"));
+        const std::string ip = CanonicalAddress(Str(address, "ip"));
         Json endpoint{{"addresses", Json::array({ip})}, {"conditions", {{"ready", ready}}}};
         for (const char* field : {"hostname", "nodeName", "targetRef"}) {
           if (address.contains(field)) endpoint[field] = address[field];
