@@ -30,6 +30,7 @@ pintle_test(kube_test
     flowcontrol/heartbeats_test.cc
     handlers/face_access_test.cc
     handlers/face_delete_test.cc
+    handlers/face_endpoints_test.cc
     handlers/face_kinds_test.cc
     handlers/face_owners_test.cc
     handlers/face_read_test.cc

@@ -86,13 +86,32 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
   if (info.subresource->keep != nullptr) info.subresource->keep(object, old, now);
 }
 
+// `old`, without a list of addresses that the update changes. As upstream, a stored address that is
+// forbidden must not get a new port or become ready.
+Json WithoutChangedAddresses(const Resource& resource, const Json& object, Json old) {
+  static constexpr struct {
+    const char *kind, *parent, *list;  // no parent: the object itself
+  } kLists[] = {{"EndpointSlice", nullptr, "endpoints"},
+                {"Endpoints", nullptr, "subsets"},
+                {"Service", "spec", "externalIPs"}};
+  for (const auto& [kind, parent, list] : kLists) {
+    if (resource.kind != kind) continue;
+    const Json& now = parent == nullptr ? object : At(object, {parent});
+    Json& before = parent == nullptr ? old : MakeObject(old, parent);
+    if (At(now, {list}) != At(before, {list})) before.erase(list);
+  }
+  return old;
+}
+
 // What was stored before a rule was there, or by another server, can still be changed (or be freed
 // of its finalizers): only complaints that the change brings with it count.
-void DropOldComplaints(const Resource& resource, const Json& old, FieldErrors& errors) {
+void DropOldComplaints(const Resource& resource, const Json& object, const Json& old,
+                       FieldErrors& errors) {
   if (errors.empty() || errors.full()) return;  // an omitted error may be a new one
   FieldErrors before;
   ValidateObjectMeta(old, resource, before);
-  if (resource.shape == nullptr) resource.validate(old, nullptr, before);
+  if (resource.shape == nullptr)
+    resource.validate(WithoutChangedAddresses(resource, object, old), nullptr, before);
   for (const FieldError& error : std::exchange(errors, {})) {
     const bool is_old = std::any_of(before.begin(), before.end(), [&](const FieldError& each) {
       return each.field == error.field && each.message == error.message;
@@ -111,7 +130,7 @@ FieldErrors NewErrorsOf(const RequestInfo& info, const Json& object, const Json&
     resource.validate(object, &old, errors);
   if (info.subresource != nullptr && info.subresource->validate != nullptr)
     info.subresource->validate(object, old, errors);
-  DropOldComplaints(resource, old, errors);
+  DropOldComplaints(resource, object, old, errors);
   // A custom resource is excused value by value instead, and only where it is unchanged.
   if (resource.shape != nullptr) resource.validate(object, &old, errors);
   return errors;

@@ -39,6 +39,11 @@ void OfText(const Json& value, Text field, FieldErrors& errors) {
   kValidate(TextOf(value), field, errors);
 }
 
+void RoutableIp(Text ip, Text field, FieldErrors& errors) {
+  ValidateIpAddress(ip, field, errors);
+  ValidateRoutableIp(ip, field, errors);
+}
+
 Complaints PathSegment(std::string_view name) { return CheckName(NameRule::kPathSegment, name); }
 
 Complaints HostOrWildcard(std::string_view host) {
@@ -242,7 +247,7 @@ constexpr FieldFormat kFormats[] = {
     {"provisioner", Named<Provisioner>},
     {"qualified-name", Named<CheckQualifiedName>},
     {"relative-path", OfText<ValidateDescendingPath>},
-    {"routable-ip", OfText<ValidateRoutableIp>},
+    {"routable-ip", OfText<RoutableIp>},
     {"secret-reference", SecretReference},
     {"semver", Named<Semver>},
     {"signer-name", OfText<ValidateSignerName>},

@@ -9,6 +9,7 @@
 #include "object/names.h"
 #include "object/quantity.h"
 #include "server/kube/document/path.h"
+#include "server/kube/formats/ip_address.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"
 
@@ -20,6 +21,20 @@ constexpr size_t kMaxAnnotationsBytes = 256 * 1024;
 const std::string& Text(const Json& value) {
   static const std::string kEmpty;
   return value.is_string() ? value.get_ref<const std::string&>() : kEmpty;
+}
+
+// As Kubernetes reads a stored address: leading zeros are ignored, and ::ffff:1.2.3.4 is IPv4.
+std::optional<IpAddress> ParseLegacyIp(std::string_view text) {
+  std::string stripped;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool starts_number = stripped.empty() || stripped.back() == '.' || stripped.back() == ':';
+    const bool has_more_digits = i + 1 < text.size() && absl::ascii_isxdigit(text[i + 1]);
+    if (text[i] != '0' || !starts_number || !has_more_digits) stripped += text[i];
+  }
+  const std::optional<IpAddress> address = IpAddress::Parse(stripped);
+  if (!address || !address->is_v4_mapped()) return address;
+  const auto& bytes = address->bytes;
+  return IpAddress{{bytes[12], bytes[13], bytes[14], bytes[15]}};
 }
 
 void ValidateNames(const Json& metadata, const Resource& row, FieldErrors& errors) {
@@ -96,12 +111,7 @@ void ValidateFinalizerOwner(const std::string& name, const std::string& field,
              "name is neither a standard finalizer name nor is it fully qualified");
 }
 
-bool IsIpAddress(std::string_view value) {
-  const std::string text(value);
-  unsigned char bytes[16];
-  return inet_pton(AF_INET, text.c_str(), bytes) == 1 ||
-         inet_pton(AF_INET6, text.c_str(), bytes) == 1;
-}
+bool IsIpAddress(std::string_view value) { return IpAddress::Parse(value).has_value(); }
 
 bool IsCidr(std::string_view value) {
   const size_t slash = value.find('/');
@@ -274,12 +284,15 @@ void ValidateOneOf(const Json& object, const char* name, const std::string& pare
 }
 
 void ValidateIpAddress(const std::string& value, const std::string& field, FieldErrors& errors) {
-  in6_addr six = {};
-  if (inet_pton(AF_INET6, value.c_str(), &six) == 1 && IN6_IS_ADDR_V4MAPPED(&six)) {
-    return AddInvalid(errors, field, value, "must not be an IPv4-mapped IPv6 address");
+  const std::optional<IpAddress> address = IpAddress::Parse(value);
+  if (!address) {
+    AddInvalid(errors, field, value,
+               ParseLegacyIp(value)
+                   ? "must not have leading 0s"
+                   : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
+  } else if (address->is_v4_mapped()) {
+    AddInvalid(errors, field, value, "must not be an IPv4-mapped IPv6 address");
   }
-  if (IsIpAddress(value)) return;
-  AddInvalid(errors, field, value, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
 }
 
 void ValidateCidr(const std::string& value, const std::string& field, FieldErrors& errors) {
@@ -293,29 +306,15 @@ void ValidateCidr(const std::string& value, const std::string& field, FieldError
 }
 
 void ValidateRoutableIp(const std::string& value, const std::string& field, FieldErrors& errors) {
-  const size_t before = errors.size();
-  ValidateIpAddress(value, field, errors);
-  if (errors.size() > before) return;
-  unsigned char four[4] = {};
-  unsigned char six[16] = {};
-  const bool is_four = inet_pton(AF_INET, value.c_str(), four) == 1;
-  if (!is_four) inet_pton(AF_INET6, value.c_str(), six);
-  const bool zero = std::all_of(six, six + 15, [](unsigned char byte) { return byte == 0; });
-  const struct {
-    bool wrong;
-    std::string why;
-  } kChecks[] = {
-      {is_four ? four[0] + four[1] + four[2] + four[3] == 0 : zero && six[15] == 0,
-       "may not be unspecified (" + value + ")"},
-      {is_four ? four[0] == 127 : zero && six[15] == 1,
-       "may not be in the loopback range (127.0.0.0/8, ::1/128)"},
-      {is_four ? four[0] == 169 && four[1] == 254 : six[0] == 0xfe && (six[1] & 0xc0) == 0x80,
-       "may not be in the link-local range (169.254.0.0/16, fe80::/10)"},
-      {is_four ? four[0] == 224 && four[1] + four[2] == 0 : six[0] == 0xff && six[1] == 0x02,
-       "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"}};
-  for (const auto& check : kChecks) {
-    if (check.wrong) AddInvalid(errors, field, value, check.why);
-  }
+  const auto reject = [&](std::string_view why) { AddInvalid(errors, field, value, why); };
+  const std::optional<IpAddress> address = ParseLegacyIp(value);
+  if (!address) return reject("must be a valid IP address");
+  if (address->is_unspecified()) reject("may not be unspecified (" + value + ")");
+  if (address->is_loopback()) reject("may not be in the loopback range (127.0.0.0/8, ::1/128)");
+  if (address->is_link_local_unicast())
+    reject("may not be in the link-local range (169.254.0.0/16, fe80::/10)");
+  if (address->is_link_local_multicast())
+    reject("may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)");
 }
 
 void ValidateCountOrPercent(const Json& value, const std::string& field, FieldErrors& errors) {

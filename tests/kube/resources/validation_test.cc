@@ -316,7 +316,7 @@ TEST(Validation, OfOtherKinds) {
       {"EndpointSlice",
        R"({"addressType":"IPv4","endpoints":[{"addresses":["fd00::1"]}],
            "ports":[{"name":"a","port":1},{"name":"a","port":2}]})",
-       {"endpoints[0].addresses[0]: Invalid value: \"fd00::1\": must be an IPv4 address",
+       {"endpoints[0].addresses: Invalid value: \"fd00::1\": must be an IPv4 address",
         "ports[1].name: Duplicate value: \"a\""}},
       {"Secret",
        R"({"type":"kubernetes.io/dockerconfigjson","data":{".dockerconfigjson":"e30="}})",

@@ -97,6 +97,22 @@ void ValidateClusterIps(const Json& service, FieldErrors& errors) {
   }
 }
 
+// An address that the Service already has may keep a spelling that is no longer allowed.
+void ValidateExternalIps(const Json& service, const Json* old, FieldErrors& errors) {
+  std::set<std::string> known;
+  if (old != nullptr) {
+    for (const Json& ip : At(*old, {"spec", "externalIPs"})) known.insert(StringAt(ip, {}));
+  }
+  size_t index = 0;
+  for (const Json& each : At(service, {"spec", "externalIPs"})) {
+    const std::string ip = StringAt(each, {});
+    const std::string field = Indexed("spec.externalIPs", index++);
+    const size_t before = errors.size();
+    if (!known.contains(ip)) ValidateIpAddress(ip, field, errors);
+    if (errors.size() == before) ValidateRoutableIp(ip, field, errors);
+  }
+}
+
 // From where a load balancer takes traffic: the field, or the annotation that was there before it.
 void ValidateSourceRanges(const Json& service, FieldErrors& errors) {
   const Json& ranges = At(service, {"spec", "loadBalancerSourceRanges"});
@@ -187,6 +203,7 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
 }  // namespace
 
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors) {
+  ValidateExternalIps(service, old, errors);
   if (old != nullptr) {
     const size_t before = errors.size();
     ValidateServiceUpdate(service, *old, errors);

@@ -2,7 +2,9 @@
 #include <string>
 
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
+#include "server/kube/formats/ip_address.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
@@ -15,14 +17,35 @@ void SetEndpointSliceDefaults(Json& object) {
   ForEach(object, "endpoints", [](Json& endpoint) { MakeObject(endpoint, "conditions"); });
 }
 
-void ValidateSliceAddress(const std::string& type, const std::string& address,
-                          const std::string& field, FieldErrors& errors) {
-  const size_t before = errors.size();
-  ValidateIpAddress(address, field, errors);
-  const bool is_four = address.find(':') == std::string::npos;
-  if (errors.size() > before || is_four == (type == "IPv4")) return;
-  AddInvalid(errors, field, address,
-             is_four ? "must be an IPv6 address" : "must be an IPv4 address");
+// Proxies run on the node, so loopback and link-local addresses would lead a Service's clients to
+// what only the node may reach.
+void ValidateSliceIp(bool is_v6, const std::string& text, const std::string& list, size_t index,
+                     FieldErrors& errors) {
+  const std::string field = Indexed(list, index);
+  const std::optional<IpAddress> address = IpAddress::Parse(text);
+  if (!address || address->is_v4_mapped()) return ValidateIpAddress(text, field, errors);
+  if (is_v6 && address->ToString() != text) {
+    return AddInvalid(errors, field, text,
+                      StrCat("must be in canonical form (\"", address->ToString(), "\")"));
+  }
+  if (address->is_v6 != is_v6)
+    AddInvalid(errors, list, text, is_v6 ? "must be an IPv6 address" : "must be an IPv4 address");
+  ValidateRoutableIp(text, field, errors);
+}
+
+void ValidateSliceDomain(std::string name, const std::string& field, FieldErrors& errors) {
+  if (name.empty()) return AddRequired(errors, field);
+  if (name.ends_with('.')) name.pop_back();
+  if (const Complaints found = CheckDns1123Subdomain(name); !found.empty())
+    return AddInvalid(errors, field, name, Join(found, ","));
+  if (!Contains(name, ".")) {
+    return AddInvalid(errors, field, name,
+                      "should be a domain with at least two segments separated by dots");
+  }
+  for (const std::string_view label : Split(name, '.')) {
+    if (const Complaints found = CheckDns1123Label(label); !found.empty())
+      return AddInvalid(errors, field, label, Join(found, ","));
+  }
 }
 
 void ValidateSlicePorts(const Json& ports, FieldErrors& errors) {
@@ -39,8 +62,11 @@ void ValidateEndpointSlice(const Json& object, const Json*, FieldErrors& errors)
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const Json& addresses = At(endpoints[i], {"addresses"});
     const std::string field = Indexed("endpoints", i) + ".addresses";
-    for (size_t k = 0; k < addresses.size() && type.starts_with("IPv"); ++k) {
-      ValidateSliceAddress(type, addresses[k].get<std::string>(), Indexed(field, k), errors);
+    for (size_t k = 0; k < addresses.size(); ++k) {
+      const std::string address = StringAt(addresses[k], {});
+      if (type == "FQDN") ValidateSliceDomain(address, Indexed(field, k), errors);
+      if (type == "IPv4" || type == "IPv6")
+        ValidateSliceIp(type == "IPv6", address, field, k, errors);
     }
   }
   ValidateSlicePorts(At(object, {"ports"}), errors);
