@@ -53,7 +53,8 @@ class Cluster(deploy.Cluster):
     def administrator(self):
         """The stem of the certificate's files."""
         if not hasattr(self, "administrator_stem"):
-            pintle("certs", f"--out={self.folder}/certs", f"--keyring={self.keyring(0)}", "--user=tests", "--group=system:masters")
+            pintle("certs", f"--out={self.folder}/certs", f"--keyring={self.keyring(0)}", "--user=tests",
+                   "--group=system:masters")
             self.administrator_stem = f"{self.folder}/certs/tests"
         return self.administrator_stem
 
