@@ -48,14 +48,15 @@ class Fair(ClusterTest):
         for connection in connections:
             for stream in streams:
                 path = f"{MAPS}?watch=1&fieldSelector=metadata.name%3Dm{stream}&resourceVersion=0"
-                connection.send(frame(HEADERS, END_HEADERS | END_STREAM, stream, head(path, method="GET")))
+                connection.send(frame(HEADERS, END_HEADERS | END_STREAM, stream, head(path, (), "GET", "application/json")))
         for connection in connections:
-            opened = (stream for kind, _, stream, _ in connection.frames() if kind == HEADERS)
-            self.assertEqual({next(opened, None) for _ in streams}, set(streams))
+            responses = (each for each in connection.frames() if each[0] in (HEADERS, DATA))
+            for _ in streams:
+                kind, flags, _, payload = next(responses)
+                self.assertEqual((kind, flags & END_STREAM), (HEADERS, 0), payload)
         self.renew_lease()
         self.api.create(MAPS, {"metadata": {"name": f"m{streams[-1]}"}})
         for connection in connections:
-            # A rejected watch would have sent its error before.
             stream, event = next((stream, payload) for kind, _, stream, payload in connection.frames() if kind == DATA)
             self.assertEqual(stream, streams[-1], event)
             self.assertIn(b'"ADDED"', event)
