@@ -6,9 +6,9 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import subprocess
 
+from kube_apiserver import find_program
 from tests.lib.cluster import Cluster
 from tests.lib.processes import BINARY, Process, temporary_directory
 
@@ -20,9 +20,9 @@ CHANGING = re.compile(r'\b[0-9a-f]{8}-[0-9a-f-]{27}\b|\b\d+(\.\d+)?(ms|µs|s|m)?
 
 
 def find_programs(folder):
-    """The two programs' paths: in `folder`, or in PATH without one. None when one is missing."""
-    found = [shutil.which(name, path=folder) for name in PROGRAMS]
-    return found if all(found) else None
+    """The two programs' paths: in `folder`, or beside conda-forge's kube-apiserver without one."""
+    folder = folder or os.path.dirname(find_program())
+    return [find_program(os.path.join(folder, name)) for name in PROGRAMS]
 
 
 def insecure_port(program):

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
-"""deploy/up installs only what it needs, and does not send its own requests to a proxy."""
+"""deploy/up installs only what it needs, can use an installed binary, and does not send its own requests to a proxy."""
 
 import os
 import select
@@ -8,7 +8,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from tests.lib.processes import ROOT, run, temporary_directory
+from tests.lib.processes import BINARY, ROOT, run, temporary_directory
 
 DEPLOY = Path(ROOT, "deploy")
 
@@ -33,6 +33,21 @@ class UpTest(unittest.TestCase):
             self.assertLess(self.packages(scope), everything - test_tools, scope)
         self.assertEqual(self.packages("--tests") & test_tools, {"libgtest-dev"})
         self.assertLess({"g++", "libleveldb-dev", "etcd-client"}, self.packages("--cluster"))
+
+    def test_uses_and_remembers_an_installed_binary(self) -> None:
+        self.assertEqual(self.packages("--cluster", "--no-build"), {"python3", "etcd-client"})
+        installed = self.directory / "bin"
+        installed.mkdir()
+        (installed / "pintle").symlink_to(os.path.abspath(BINARY))
+        (installed / "cmake").symlink_to("/bin/false")  # a build would fail
+        environment = {**os.environ, "PATH": f"{installed}:{os.environ['PATH']}", "PINTLE_BINARY": "",
+                       "PINTLE_CLUSTER": str(self.directory / "cluster")}
+        self.addCleanup(run, DEPLOY / "down", env=environment)
+        for wrong in ("cmake", "nothing"):
+            self.assertIn("is not a pintle", run(DEPLOY / "up", "--binary", wrong, env=environment, check=False).stderr)
+        for flags in (["--binary", "pintle", "--members", "1"], []):
+            self.assertIn("[deploy/up] ready", run(DEPLOY / "up", "--no-example", *flags, env=environment).stdout)
+            run(DEPLOY / "down", env=environment)
 
     def test_bypasses_the_proxy(self) -> None:
         proxy = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -15,8 +15,8 @@ TABLE = tomllib.loads(Path(ROOT, ".ci/parts.toml").read_text())
 FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
-TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/judge/fetch-go", "tests/nodes/systemctl",
-         "tests/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
+TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/judge/fetch-go",
+         "tests/nodes/systemctl", "tests/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
 
 
 class EveryTestIsListed(unittest.TestCase):
@@ -26,8 +26,8 @@ class EveryTestIsListed(unittest.TestCase):
         directory = temporary_directory(cls.addClassCleanup)
         Path(directory, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")\n')
         cls.entries = json.loads(run("ctest", "--show-only=json-v1", cwd=directory).stdout)["tests"]
-        cls.labels = {entry["name"]: {label for each in entry["properties"] if each["name"] == "LABELS" for label in each["value"]}
-                      for entry in cls.entries}
+        cls.labels = {entry["name"]: {label for each in entry["properties"] if each["name"] == "LABELS"
+                                      for label in each["value"]} for entry in cls.entries}
         steps = re.findall(r"^step tests/run .*-L '?([\w|]+)'?$", Path(ROOT, ".ci/run").read_text(), re.M)
         cls.listed = {label for step in steps for label in step.split("|")} | set(TABLE["parts"])
 
@@ -46,7 +46,8 @@ class EveryTestIsListed(unittest.TestCase):
 
     def test_every_unit_test_is_compiled(self):
         compiled = Path(BUILD, "units.txt").read_text().split()
-        tests = [path for path in FILES if path.endswith(".cc") and re.search(r"^TEST(_F|_P)?\(", Path(ROOT, path).read_text(), re.M)]
+        tests = [path for path in FILES if path.endswith(".cc")
+                 and re.search(r"^TEST(_F|_P)?\(", Path(ROOT, path).read_text(), re.M)]
         self.assertGreater(len(tests), 100)
         self.assertEqual([path for path in tests if path not in compiled], [])
 

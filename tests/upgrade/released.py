@@ -1,6 +1,7 @@
-"""The binary of an earlier commit, built from the repository's own history."""
+"""The binary and the package of an earlier commit, built from the repository's own history."""
 
 import fcntl
+import glob
 import os
 import subprocess
 import sys
@@ -34,3 +35,15 @@ def binary(commit: str) -> str:
             with open(os.path.join(folder, "built"), "w", encoding="ascii"):
                 pass
     return os.path.join(folder, "build", "release", "pintle")
+
+
+def package(commit: str) -> str:
+    """The Debian package, by that commit's own deploy/package. Built once, in build/released/<commit>-package."""
+    clone = os.path.join(ROOT, "build", "released", commit + "-package")
+    pattern = os.path.join(glob.escape(clone), "build", "package", "pintle_*.deb")
+    if not os.path.exists(clone):
+        subprocess.run(["git", "clone", "--quiet", "--no-checkout", ROOT, clone], check=True)
+    if not glob.glob(pattern):
+        subprocess.run(["git", "-C", clone, "checkout", "--quiet", commit], check=True)
+        subprocess.run([os.path.join(clone, "deploy", "package")], check=True)
+    return glob.glob(pattern)[0]
