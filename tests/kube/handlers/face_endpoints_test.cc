@@ -137,6 +137,14 @@ TEST_F(EndpointAddressTest, ExcusesAStoredAddressOnlyWhileItsListIsUnchanged) {
   TryChange(422, kServices, R"({"spec":{"externalIPs":["127.0.0.1","192.0.2.9"]}})");
 }
 
+TEST_F(EndpointAddressTest, RemovesTheFinalizerOfAStoredSliceThatIsFullOfBadAddresses) {
+  Json slice = SliceWith("IPv6", "fd00:0:0:0:0:0:0:1");
+  slice["endpoints"] = std::vector<Json>(1000, slice["endpoints"][0]);
+  slice["metadata"]["finalizers"] = Json::array({"a.example/b"});
+  PutUnchecked("/registry/endpointslices", slice);
+  TryChange(200, kSlicePath, R"({"metadata":{"finalizers":null}})");
+}
+
 TEST_F(EndpointAddressTest, LetsAnExternalIpKeepItsStoredSpelling) {
   PutUnchecked("/registry/services/specs", ServiceWith("192.000.2.1"));
   TryChange(200, kServices, R"({"spec":{"externalIPs":["192.0.2.9","192.000.2.1"]}})");

@@ -56,10 +56,12 @@ void ValidateSlicePorts(const Json& ports, FieldErrors& errors) {
   }
 }
 
-void ValidateEndpointSlice(const Json& object, const Json*, FieldErrors& errors) {
+void ValidateEndpointSlice(const Json& object, const Json* old, FieldErrors& errors) {
   const std::string type = StringAt(object, {"addressType"});
   const Json& endpoints = At(object, {"endpoints"});
-  for (size_t i = 0; i < endpoints.size(); ++i) {
+  // A stored slice can have more errors than an update can excuse one by one.
+  const bool is_unchanged = old != nullptr && endpoints == At(*old, {"endpoints"});
+  for (size_t i = 0; i < endpoints.size() && !is_unchanged; ++i) {
     const Json& addresses = At(endpoints[i], {"addresses"});
     const std::string field = Indexed("endpoints", i) + ".addresses";
     for (size_t k = 0; k < addresses.size(); ++k) {
