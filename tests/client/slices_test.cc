@@ -190,14 +190,15 @@ TEST(Slices, HeadlessServicesNeedNoPorts) {
 
 TEST(Slices, MirrorWhatSomebodyWroteIntoEndpoints) {
   const Json endpoints = *Parse(R"({"metadata":{"name":"db","namespace":"d","uid":"e1"},"subsets":[
-      {"addresses":[{"ip":"192.0.2.1"},{"ip":"2001:DB8:0::1"}],
+      {"addresses":[{"ip":"192.0.2.1"},{"ip":"2001:DB8:0::1"},{"ip":"::1.2.3.4"}],
        "notReadyAddresses":[{"ip":"192.0.2.2","nodeName":"n"}],
        "ports":[{"port":5432,"protocol":"TCP"}]}]})");
   EXPECT_TRUE(IsMirrored(endpoints));
   SliceStore store;
   EXPECT_EQ(store.Settle(SlicesFromEndpoints(endpoints)), 2u) << "one for each family";
   EXPECT_EQ(store.Settle(SlicesFromEndpoints(endpoints)), 0u);
-  EXPECT_EQ(store.addresses(), (std::set<std::string>{"192.0.2.1", "192.0.2.2", "2001:db8::1"}));
+  EXPECT_EQ(store.addresses(),
+            (std::set<std::string>{"192.0.2.1", "192.0.2.2", "2001:db8::1", "::102:304"}));
   EXPECT_EQ(Str(ControllerRef(*store.slices[0]), "kind"), "Endpoints");
   Json emptied = endpoints;
   emptied["subsets"] = Json::array();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "client/controllers/endpoints/endpoint_parts.h"
 #include "client/controllers/framework/pod_util.h"
 
@@ -26,10 +27,11 @@ std::string CanonicalAddress(std::string_view ip) {
   std::string given(ip);
   in6_addr bytes = {};
   if (inet_pton(AF_INET6, given.c_str(), &bytes) != 1) return given;
-  char text[INET6_ADDRSTRLEN] = {};
-  const std::string printed = inet_ntop(AF_INET6, &bytes, text, sizeof text);
   // glibc prints the deprecated IPv4-compatible range with dots, which is not canonical.
-  return printed.find('.') == std::string::npos ? printed : given;
+  if (IN6_IS_ADDR_V4COMPAT(&bytes) && bytes.s6_addr16[6] != 0)
+    return absl::StrFormat("::%x:%x", ntohs(bytes.s6_addr16[6]), ntohs(bytes.s6_addr16[7]));
+  char text[INET6_ADDRSTRLEN] = {};
+  return inet_ntop(AF_INET6, &bytes, text, sizeof text);
 }
 
 Json GroupOf(std::string_view ip, const std::vector<Json>& ports) {
