@@ -24,7 +24,7 @@ set(short
   envtest undo_deletion)
 
 set(needs pintle pintle-bench e2e_writer)
-set(more_needs pintle-fleet e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter check_history)
+set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter check_history)
 file(GLOB files CONFIGURE_DEPENDS */test_*.py)
 foreach(file ${files})
   string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})
