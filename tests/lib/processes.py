@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import cluster as deploy
@@ -24,7 +25,10 @@ class Process(deploy.Process):
     def stop(self, number=signal.SIGTERM):
         if number != signal.SIGKILL:
             self.send(signal.SIGCONT)  # a paused process would not handle the signal
-        return super().stop(number, DEADLINE)
+        start = time.monotonic()
+        ran = super().stop(number, DEADLINE)
+        assert time.monotonic() - start < DEADLINE, f"{self.name} had to be killed:\n{self.log_tail()}"
+        return ran
 
     def pause(self):
         """Returns once all threads have stopped, which on a busy machine is some time after SIGSTOP."""
@@ -63,6 +67,9 @@ def temporary_directory(add_cleanup, parent=None):
 
 
 def main():
-    """Runs the tests of a file."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the cleanups run
-    unittest.main(verbosity=2)
+    """Runs the tests of a file. SIGTERM fails the current test, runs its cleanups, and starts no other."""
+    class Result(unittest.TextTestResult):
+        def startTestRun(self):
+            signal.signal(signal.SIGTERM, lambda *_: (self.stop(), sys.exit(1)))
+
+    unittest.main(testRunner=unittest.TextTestRunner(verbosity=2, resultclass=Result, warnings="default"))

@@ -1,5 +1,7 @@
 """Protobuf bodies without a schema: upstream encodes the object in a dry run, and what the server has set is cut out."""
 
+from tests.lib.protobuf import varint
+
 CONTENT_TYPE = "application/vnd.kubernetes.protobuf"
 MAGIC = b"k8s\0"
 RAW, METADATA, POD_STATUS = 2, 1, 3  # fields of the envelope, of every object, and of a Pod
@@ -12,10 +14,6 @@ def read_varint(data, at):
     while data[at] & 0x80:
         value, shift, at = value | (data[at] & 0x7f) << shift, shift + 7, at + 1
     return value | data[at] << shift, at + 1
-
-
-def varint(value):
-    return bytes([value]) if value < 0x80 else bytes([value & 0x7f | 0x80]) + varint(value >> 7)
 
 
 def rewrite(message, change):
