@@ -19,9 +19,11 @@ import urllib.error
 import urllib.request
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-BINARY = os.environ.get("PINTLE_BINARY", os.path.join(ROOT, "build", "release", "pintle"))
 KUBECTL = os.path.join(ROOT, "build", "tools", "kubernetes-client", "usr", "bin", "kubectl")
 FOLDER = os.environ.get("PINTLE_CLUSTER", os.path.join(ROOT, "build", "cluster"))  # of deploy/up
+BUILT = os.path.join(ROOT, "build", "release", "pintle")
+INSTALLED = os.path.join(FOLDER, "bin", "pintle")  # the link of deploy/up --binary
+BINARY = os.environ.get("PINTLE_BINARY") or (INSTALLED if os.path.exists(INSTALLED) and not os.path.exists(BUILT) else BUILT)
 
 
 # As whom etcdctl and the controllers come.

@@ -43,10 +43,15 @@ class UpTest(unittest.TestCase):
         environment = {**os.environ, "PATH": f"{installed}:{os.environ['PATH']}", "PINTLE_BINARY": "",
                        "PINTLE_CLUSTER": str(self.directory / "cluster")}
         self.addCleanup(run, DEPLOY / "down", env=environment)
-        for wrong in ("cmake", "nothing"):
+        for name, content in (("pintle-broken", "\x7fELF"), ("pintle-other", "#!/bin/sh\necho pintle\n")):
+            (installed / name).write_text(content)
+            (installed / name).chmod(0o755)
+        for wrong in ("cmake", "nothing", "pintle-broken"):
             self.assertIn("is not a pintle", run(DEPLOY / "up", "--binary", wrong, env=environment, check=False).stderr)
         for flags in (["--binary", "pintle", "--members", "1"], []):
             self.assertIn("[deploy/up] ready", run(DEPLOY / "up", "--no-example", *flags, env=environment).stdout)
+            other = run(DEPLOY / "up", "--binary", installed / "pintle-other", env=environment, check=False)
+            self.assertIn("run deploy/down first", other.stderr)
             run(DEPLOY / "down", env=environment)
 
     def test_bypasses_the_proxy(self) -> None:
