@@ -1,5 +1,5 @@
 // bbolt files: what is written is read, and nothing that a file may say can hurt the reader. That
-// bbolt itself takes them is tests/e2e/test_backup.py's.
+// bbolt itself takes them is tests/e2e/operations/test_backup.py's.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

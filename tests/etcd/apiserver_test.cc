@@ -1,6 +1,6 @@
 // What kube-apiserver asks, replayed: its transactions, lists, watches, compaction loop, leases and
 // version probe. Each row says what asks and what it relies on. Connections and pings:
-// tests/e2e/test_apiserver.py.
+// tests/e2e/etcd/test_apiserver.py.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The JSON gateway: paths, mapping, errors, streams. What real etcd answers to the same is compared
-// in tests/e2e/test_gateway.py.
+// in tests/e2e/etcd/test_gateway.py.
 #include "server/etcd/http/gateway.h"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // What the page's doors let through: who gets the page, what a signed-in browser may ask for, and
-// how long a link is good. The doors as a whole: tests/e2e/test_page.py.
+// how long a link is good. The doors as a whole: tests/e2e/web_ui/test_page.py.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,5 @@
-// KmsPlugin against a plugin in this process. tests/e2e/test_kms.py has the API's behaviour.
+// KmsPlugin against a plugin in this process. tests/e2e/security/test_kms.py has the API's
+// behaviour.
 #include "server/kube/storage/encryption/kms_plugin.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// The pure parts of the proxies. tests/e2e/test_node_connections.py has the connections.
+// The pure parts of the proxies. tests/e2e/api/test_node_connections.py has the connections.
 #include <gtest/gtest.h>
 
 #include "server/kube/handlers/proxy/forwarding.h"
