@@ -12,8 +12,8 @@
 //   3   kTakenOver
 //   4   kTakenOver keeps the auth revision; the Kubernetes API records cluster IPs as IPAddress
 //       objects alone
-//   5   the Kubernetes API has the kinds and fields with level=5 in its schema. The cluster's level
-//       stays at 4, so a member can still be downgraded; they are served while no member is older
+//   5   the Kubernetes API has the kinds and fields with level=5 in its schema, while no member is
+//       older. The cluster's level stays at 4, and members publish it as 0 (LevelToPublish)
 #pragma once
 
 #include <cstdint>

@@ -251,18 +251,15 @@ TEST_F(ReplicaNodeTest, AStoreOnDiskGoesOnWhereItWas) {
 // Member 2 is of an older version, is updated, and may not go back.
 TEST_F(ReplicaNodeTest, TheFeatureLevelWaitsForTheLastMember) {
   KeepStoresOnDisk();
-  feature_levels_ = {2, 3, 0};
+  feature_levels_ = {2, 3, 1};
   ASSERT_NO_FATAL_FAILURE(StartAll());
   const auto all_have = [this](uint32_t level) {
     return std::ranges::all_of(
         nodes_, [&](const auto& each) { return each->member().feature_level() == level; });
   };
-  ASSERT_TRUE(Eventually([this] {
-    return std::ranges::all_of(node(0).members(),
-                               [](auto& member) { return !member.name.empty(); });
-  }));
+  ASSERT_TRUE(Eventually([&] { return all_have(1); }));
   ASSERT_NO_FATAL_FAILURE(MustPut(0, "key"));
-  EXPECT_TRUE(all_have(0));
+  EXPECT_TRUE(all_have(1));
   nodes_[2].reset();
   feature_levels_[2] = 5;
   ASSERT_NO_FATAL_FAILURE(Start(2));
@@ -273,6 +270,23 @@ TEST_F(ReplicaNodeTest, TheFeatureLevelWaitsForTheLastMember) {
   ASSERT_FALSE(old.ok());
   EXPECT_THAT(std::string(old.status().message()),
               HasSubstr("uses feature level 2, but this version supports only up to 1"));
+}
+
+TEST_F(ReplicaNodeTest, PublishesLevelFiveAsZeroOnceTheClusterHasLevelFour) {
+  KeepStoresOnDisk();
+  feature_levels_ = {5, 5, 3};
+  ASSERT_NO_FATAL_FAILURE(StartAll());
+  const auto published_as = [this](uint32_t level) {
+    return std::ranges::count(node(0).members(), level, &ClusterMember::feature_level);
+  };
+  ASSERT_TRUE(Eventually([&] { return published_as(4) == 2 && published_as(3) == 1; }));
+  EXPECT_EQ(node(0).shared_feature_level(), 3U);
+  nodes_[2].reset();
+  feature_levels_[2] = 5;
+  ASSERT_NO_FATAL_FAILURE(Start(2));
+  ASSERT_TRUE(Eventually([&] { return published_as(0) == 3; }));
+  EXPECT_EQ(node(0).feature_level(), 4U);
+  EXPECT_EQ(node(0).shared_feature_level(), 5U);
 }
 
 // Member 2 does not know what a downgrade is: it would have to stop at the entry.

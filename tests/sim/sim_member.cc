@@ -110,7 +110,7 @@ MemberOptions SimMember::Options() {
   options.name = absl::StrCat("m", place_);
   // Some begin with an older version, and are updated when they start again.
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
-  options.feature_level = older ? 0 : server::replica::kFeatureLevel;
+  options.feature_level = older ? 1 : server::replica::kFeatureLevel;
   options.avoid_leadership = settings_.AvoidsLeadership(place_);
   options.force_new_cluster = options.raise_revision = std::exchange(recovers_, false);
   options.data_dir = kDataDir;

@@ -22,16 +22,19 @@ void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
 
 void MembershipDuties::PublishAttributes() {
   kLoopThread.Check();
-  if (published_ || deps_.cluster.timeline()->is_pending()) return;
+  if (deps_.cluster.timeline()->is_pending()) return;
   const MemberOptions& options = deps_.options;
+  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  const ClusterMember* listed = deps_.cluster.recorded() ? list->Find(options.member_id) : nullptr;
+  const uint32_t level = LevelToPublish(*list, options.member_id, options.feature_level);
+  if (listed == nullptr || (published_ && listed->feature_level == level)) return;
   const ClusterMember self{.id = options.member_id,
                            .name = options.name,
                            .client_urls = options.client_urls,
                            .data_dir = deps_.data_dir.id(),
-                           .feature_level = options.feature_level};
+                           .feature_level = level};
   published_ = deps_.cluster.Published(self);
-  const bool listed = deps_.cluster.recorded() && deps_.cluster.list()->Find(self.id) != nullptr;
-  if (published_ || !listed || deps_.clock.Now() < next_publish_) return;
+  if (published_ || deps_.clock.Now() < next_publish_) return;
   // Publishing twice does no harm, so a lost proposal is not waited for until it times out.
   next_publish_ = deps_.clock.Now() + options.election_timeout();
   deps_.intake.Propose(kv::auth::Caller::Cluster(), RequestKind::kMemberAttributes,
