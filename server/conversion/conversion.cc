@@ -17,7 +17,9 @@
 #include "server/backup/status_text.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/conversion/resurrected_records.h"
+#include "server/replica/cluster/downgrade_check.h"
 #include "server/replica/membership/member_list.h"
+#include "server/storage/log/wal.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/store/segment_store.h"
 
@@ -179,18 +181,44 @@ bool HoldsSegments(storage::FileSystem& files, const std::string& folder) {
   return files.Exists(absl::StrCat(folder, "/", storage::Manifest::kFileName));
 }
 
-absl::Status CheckLevelAllowsDowngrade(const kv::BackendReader& store) {
-  const absl::StatusOr<std::string> bytes = store.Get(kv::ServerKey(replica::kMembersMeta));
-  if (absl::IsNotFound(bytes.status())) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(bytes.status());
+// Empty: the store has no such key.
+absl::StatusOr<std::string> ValueIn(const kv::BackendReader& store, const std::string& key) {
+  absl::StatusOr<std::string> value = store.Get(key);
+  return absl::IsNotFound(value.status()) ? std::string() : value;
+}
+
+// With the entries that the store lacks.
+absl::StatusOr<storage::WalContents> ReadLogAfter(storage::OverlayFileSystem& files,
+                                                  const storage::DataDir& dir,
+                                                  const kv::StoredState& state) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string folder, storage::LogFolderOf(files, dir.path()));
+  const bool is_elsewhere = folder != dir.log_folder();
+  if (is_elsewhere && files.List(folder).value_or(std::vector<std::string>()).empty()) {
+    return base::WithAdvice(absl::NotFoundError("cannot read the member's WAL in " + folder),
+                            "Mount that directory, and run this command again.");
+  }
+  const raft::EntryId applied{raft::Term(state.term), raft::Index(state.sequence.value())};
+  const storage::WalOptions options{
+      .most_stored_entries = 0, .witness_path = dir.witness_path(), .prepare_inline = true};
+  storage::WalContents log;
+  PINTLE_RETURN_IF_ERROR(
+      storage::Wal::Open(files, folder, dir.identity(), options, applied, log).status());
+  std::erase_if(log.entries, [&](const auto& entry) { return entry.id.index <= applied.index; });
+  return log;
+}
+
+absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::DataDir& dir) {
+  storage::OverlayFileSystem overlay(files);
+  PINTLE_ASSIGN_OR_RETURN(const auto store, OpenAnyStore(overlay, dir.store_folder()));
+  PINTLE_ASSIGN_OR_RETURN(const std::string members,
+                          ValueIn(*store, kv::ServerKey(replica::kMembersMeta)));
+  PINTLE_ASSIGN_OR_RETURN(const std::string position, ValueIn(*store, kv::StateKey()));
   replica::MemberList list;
-  if (!replica::DecodeMemberList(*bytes, list))
+  if (!members.empty() && !replica::DecodeMemberList(members, list))
     return absl::DataLossError("the store's member list is corrupt");
-  if (list.feature_level <= kMaxLeveldbFeatureLevel) return absl::OkStatus();
-  return base::WithAdvice(absl::FailedPreconditionError(absl::StrCat(
-                              "the cluster uses feature level ", list.feature_level,
-                              ", and release 1.0.0 supports only ", kMaxLeveldbFeatureLevel)),
-                          "To return to that release, restore a backup with it.");
+  const kv::StoredState state = kv::ParseState(position).value_or(kv::StoredState());
+  PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
+  return replica::CheckDowngrade(dir.identity().member_id, list, log.entries);
 }
 
 absl::Status BuildSegmentStore(storage::FileSystem& files, storage::DataDir& dir,
@@ -208,7 +236,6 @@ absl::Status BuildLeveldbStore(storage::FileSystem& files, storage::DataDir& dir
                                const backup::StoppableProgress& progress) {
   storage::OverlayFileSystem overlay(files);
   PINTLE_ASSIGN_OR_RETURN(const auto old, OpenAnyStore(overlay, dir.store_folder()));
-  PINTLE_RETURN_IF_ERROR(CheckLevelAllowsDowngrade(*old));
   StoreCopy copy(files, dir, DataDirFormat::kLeveldb, progress);
   PINTLE_RETURN_IF_ERROR(copy.CheckSpace());
   return copy.Build(*old, ResurrectedRecords());
@@ -235,7 +262,11 @@ absl::Status Upgrade(storage::FileSystem& files, storage::DataDir& dir,
 
 absl::Status Downgrade(storage::FileSystem& files, storage::DataDir& dir,
                        const backup::StoppableProgress& progress) {
-  if (dir.format() == DataDirFormat::kLeveldb) return absl::OkStatus();
+  const absl::Status serves = CheckOldReleaseServes(files, dir);
+  // A store that is too corrupt to be upgraded must get back to 1.0.0, which can read part of it.
+  if (dir.format() == DataDirFormat::kLeveldb)
+    return absl::IsDataLoss(serves) ? absl::OkStatus() : serves;
+  PINTLE_RETURN_IF_ERROR(serves);
   if (!LeveldbStore::IsIn(files, dir.store_folder())) {
     PINTLE_RETURN_IF_ERROR(BuildLeveldbStore(files, dir, progress));
     PINTLE_RETURN_IF_ERROR(dir.UseNewStore());

@@ -11,8 +11,6 @@
 // FAILED_PRECONDITION, with advice, if space is lacking; those of `progress` and of the disk.
 #pragma once
 
-#include <cstdint>
-
 #include "absl/status/status.h"
 #include "server/backup/progress.h"
 #include "server/storage/data_dir.h"
@@ -20,14 +18,12 @@
 
 namespace pintle::server::conversion {
 
-// The highest that a release with format 2 supports (server/replica/feature_level.h).
-inline constexpr uint32_t kMaxLeveldbFeatureLevel = 4;
-
 // To format 3. Records that came back are set aside (resurrected_records.h).
 absl::Status Upgrade(storage::FileSystem& files, storage::DataDir& dir,
                      const backup::StoppableProgress& progress);
 
-// To format 2. FAILED_PRECONDITION if the cluster is above kMaxLeveldbFeatureLevel.
+// To format 2. FAILED_PRECONDITION, also in that format, if release 1.0.0 would not serve
+// (server/replica/cluster/downgrade_check.h).
 absl::Status Downgrade(storage::FileSystem& files, storage::DataDir& dir,
                        const backup::StoppableProgress& progress);
 

@@ -88,4 +88,6 @@ pintle_sources(pintle_member
     workers/peer_dispatcher.cc
     workers/snapshot_worker.cc
     workers/store_writer.cc
-    workers/succession.cc)
+    workers/succession.cc
+  COLD
+    cluster/downgrade_check.cc)

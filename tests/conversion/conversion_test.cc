@@ -6,12 +6,18 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
+#include "raft/membership.h"
+#include "server/replica/cluster/cluster.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/checked_text.h"
+#include "server/storage/log/wal.h"
 #include "tests/conversion/contents.h"
 #include "tests/sim/disk.h"
 #include "tests/storage/memory_file_system.h"
@@ -242,6 +248,7 @@ TEST_F(ConversionTest, ReportsDataLossOnlyOfTheActiveStore) {
     disk_.Remove(lost).IgnoreError();
     const Entries before = FilesIn(disk_, "/v/data");
     EXPECT_TRUE(absl::IsDataLoss(Convert(disk_, Upgrade)));
+    EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
     EXPECT_EQ(FilesIn(disk_, "/v/data"), before);
   }
 }
@@ -254,16 +261,78 @@ TEST_F(ConversionTest, UpgradesADirectoryWhoseStoreWasNeverCreated) {
 }
 
 TEST_F(ConversionTest, RejectsADowngradeAboveTheOldFeatureLevel) {
-  for (const uint32_t level : {kMaxLeveldbFeatureLevel, kMaxLeveldbFeatureLevel + 1}) {
+  for (const uint32_t level : {4, 5}) {
     store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList({.feature_level = level}));
     Put("/a");
     storage::MemoryFileSystem disk;
     MakeOldDirectory(disk, Live());
     ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
     const absl::Status status = Convert(disk, Downgrade);
-    EXPECT_EQ(status.ok(), level == kMaxLeveldbFeatureLevel) << status;
+    EXPECT_EQ(status.ok(), level == 4) << status;
     EXPECT_EQ(CopiesInFormat2(disk), status.ok() ? 2 : 0);
   }
+}
+
+TEST_F(ConversionTest, RejectsADowngradeOfAMemberThatHasPublishedLevelFive) {
+  for (const uint32_t level : {0, 4, 5}) {
+    const replica::MemberList list{
+        .members = {{.id = 0xa1, .feature_level = level}, {.id = 0xa2, .feature_level = 5}},
+        .feature_level = 4};
+    store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList(list));
+    Put("/a");
+    storage::MemoryFileSystem disk;
+    MakeOldDirectory(disk, Live());
+    EXPECT_EQ(Convert(disk, Downgrade).ok(), level != 5) << "already converted by 1.1.0";
+    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
+    EXPECT_EQ(Convert(disk, Downgrade).ok(), level != 5);
+    EXPECT_EQ(CopiesInFormat2(disk), level != 5 ? 2 : 0);
+  }
+}
+
+TEST_F(ConversionTest, RejectsADowngradeForEntriesThatOnlyTheWalHas) {
+  using replica::RequestKind;
+  const auto normal = [](RequestKind kind, const std::string& body) {
+    return raft::Entry{.payload = replica::EncodeProposal(1, kind, body)};
+  };
+  const auto published = [&](uint64_t id, uint32_t level) {
+    return normal(RequestKind::kMemberAttributes,
+                  replica::EncodeAttributes({.id = id, .feature_level = level}));
+  };
+  const raft::Entry timeline = normal(RequestKind::kTimeline, "");
+  const raft::Entry recovery{.kind = raft::EntryKind::kConfChange,
+                             .payload = raft::Payload(raft::EncodeConfChange(
+                                 {.voters = {raft::MemberId(0xa1)}}, timeline.bytes()))};
+  const std::pair<raft::Entry, std::string> cases[] = {
+      {published(0xa1, 0), ""},
+      {published(0xa2, 5), ""},
+      {published(0xa1, 5), "has published feature level 5"},
+      {normal(RequestKind::kFeatureLevel, replica::EncodeFeatureLevel(4)), ""},
+      {normal(RequestKind::kFeatureLevel, replica::EncodeFeatureLevel(5)), "uses feature level 5"},
+      {timeline, "a recovery or a restore"},
+      {recovery, "a recovery or a restore"}};
+  Put("/a");
+  for (const auto& [last, error] : cases) {
+    storage::MemoryFileSystem disk;
+    MakeOldDirectory(disk, Live());
+    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
+    std::vector<raft::Entry> entries = {timeline, last};  // the store has the first
+    entries[0].id = {raft::Term(1), raft::Index(1)};
+    entries[1].id = {raft::Term(1), raft::Index(2)};
+    storage::WalContents contents;
+    const auto wal = *storage::Wal::Open(disk, "/v/data/member/log", {0xc1, 0xa1, 1},
+                                         {.prepare_inline = true}, contents);
+    ASSERT_TRUE(wal->Append(raft::HardState{.term = raft::Term(1)}, entries, true).ok());
+    const absl::Status status = Convert(disk, Downgrade);
+    EXPECT_EQ(status.ok(), error.empty()) << status;
+    EXPECT_THAT(std::string(status.message()), HasSubstr(error));
+  }
+}
+
+TEST_F(ConversionTest, RejectsADowngradeWithoutTheWalDirectory) {
+  MakeOldDirectory(disk_, Live());
+  ASSERT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
+  disk_.Plant("/v/data/member/log.place", storage::WithChecksum("/unmounted\n"));
+  EXPECT_THAT(std::string(Convert(disk_, Downgrade).message()), HasSubstr("/unmounted"));
 }
 
 TEST_F(ConversionTest, SetsNothingAsideWithoutAnIntactIndexFile) {

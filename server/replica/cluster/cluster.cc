@@ -20,7 +20,28 @@ MemberList Sorted(std::vector<ClusterMember> members) {
   return {.members = std::move(members)};
 }
 
-// A member's own words about itself, in `member`.
+bool SaysTheSame(const ClusterMember& a, const ClusterMember& b) {
+  return a.name == b.name && a.client_urls == b.client_urls && a.data_dir == b.data_dir &&
+         a.feature_level == b.feature_level;
+}
+
+}  // namespace
+
+std::string EncodeAttributes(const ClusterMember& member) {
+  std::string attributes;
+  base::AppendBytesField(attributes, 1, member.name);
+  for (const auto& url : member.client_urls) base::AppendMessageField(attributes, 2, url);
+  std::string data_dir;
+  base::AppendFixed64(data_dir, member.data_dir.high);
+  base::AppendFixed64(data_dir, member.data_dir.low);
+  std::string out;
+  base::AppendVarintField(out, 1, member.id);
+  base::AppendMessageField(out, 2, attributes);
+  base::AppendMessageField(out, 3, data_dir);
+  base::AppendVarintField(out, 4, member.feature_level);
+  return out;
+}
+
 bool DecodeAttributes(std::string_view body, ClusterMember& member) {
   base::ByteReader reader(body);
   base::WireField field;
@@ -42,28 +63,6 @@ bool DecodeAttributes(std::string_view body, ClusterMember& member) {
     }
   }
   return reader.ok();
-}
-
-bool SaysTheSame(const ClusterMember& a, const ClusterMember& b) {
-  return a.name == b.name && a.client_urls == b.client_urls && a.data_dir == b.data_dir &&
-         a.feature_level == b.feature_level;
-}
-
-}  // namespace
-
-std::string EncodeAttributes(const ClusterMember& member) {
-  std::string attributes;
-  base::AppendBytesField(attributes, 1, member.name);
-  for (const auto& url : member.client_urls) base::AppendMessageField(attributes, 2, url);
-  std::string data_dir;
-  base::AppendFixed64(data_dir, member.data_dir.high);
-  base::AppendFixed64(data_dir, member.data_dir.low);
-  std::string out;
-  base::AppendVarintField(out, 1, member.id);
-  base::AppendMessageField(out, 2, attributes);
-  base::AppendMessageField(out, 3, data_dir);
-  base::AppendVarintField(out, 4, member.feature_level);
-  return out;
 }
 
 std::string EncodeFeatureLevel(uint32_t level) {

@@ -26,6 +26,7 @@ namespace pintle::server::replica {
 // The body of a kMemberAttributes proposal: etcd's ClusterMemberAttrSetRequest (member_ID 1,
 // attributes 2 {name 1, client_urls 2}), and data-dir id 3 (16 bytes) and feature level 4 of ours.
 std::string EncodeAttributes(const ClusterMember& member);
+bool DecodeAttributes(std::string_view body, ClusterMember& member);
 // The body of a kFeatureLevel proposal.
 std::string EncodeFeatureLevel(uint32_t level);
 // The body of a kTakenOver proposal: of each user with a password its name and its password's hash,
