@@ -107,19 +107,47 @@ std::string WalDirBefore(const std::string& given, const std::string& data_dir,
   return storage::AbsolutePath(unfinished) + wal_dir.substr(final_data_dir.size());
 }
 
+std::string StagingIn(const std::string& directory) {
+  return absl::StrCat(storage::AbsolutePath(directory), "/", kInPlaceStaging);
+}
+
+// Empty: the log lies in member/, and moves with it.
+std::string SeparateWalStaging(const RestoreOptions& options) {
+  const std::string member = storage::AbsolutePath(options.data_dir) + "/member/";
+  if (options.wal_dir.empty() || (storage::AbsolutePath(options.wal_dir) + "/").starts_with(member))
+    return "";
+  return StagingIn(options.wal_dir);
+}
+
+absl::Status ClearStaging(storage::FileSystem& files, const RestoreOptions& options) {
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(StagingIn(options.data_dir) + "/member"));
+  const std::string wal_staging = SeparateWalStaging(options);
+  return wal_staging.empty() ? absl::OkStatus() : files.RemoveFolder(wal_staging);
+}
+
+absl::Status MoveLogUp(storage::FileSystem& files, const std::string& wal_staging) {
+  const std::string wal_dir = storage::ParentOf(wal_staging);
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, [](std::string_view name) {
+    return name == kInPlaceStaging || storage::IsIgnoredEntry(name);
+  }));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(wal_staging));
+  for (const std::string& name : names) {
+    PINTLE_RETURN_IF_ERROR(
+        files.Rename(absl::StrCat(wal_staging, "/", name), absl::StrCat(wal_dir, "/", name)));
+  }
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(wal_staging));
+  return files.SyncFolder(wal_dir);
+}
+
 }  // namespace
 
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                  const RestoreOptions& options, const Progress& progress) {
   std::string path = options.data_dir;
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  const std::string unfinished =
-      options.in_place ? absl::StrCat(path, "/", kInPlaceStaging) : path + ".restoring";
-  const std::string renamed_part = options.in_place ? "/member" : "";
-  const std::string from = unfinished + renamed_part;
-  const std::string to = path + renamed_part;
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", to));
-  const std::string wal_dir = WalDirBefore(options.wal_dir, to, from);
+  const std::string unfinished = path + kRestoringSuffix;
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path));
+  const std::string wal_dir = WalDirBefore(options.wal_dir, path, unfinished);
   if (!wal_dir.empty())
     PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, storage::IsIgnoredEntry));
   // Of an attempt that was cut short.
@@ -127,18 +155,43 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
   absl::StatusOr<Restored> restored =
       MakeDataDir(files, unfinished, wal_dir, snapshot, options, progress);
   if (restored.ok()) {
-    if (const absl::Status renamed = files.Rename(from, to); !renamed.ok()) restored = renamed;
+    if (const absl::Status renamed = files.Rename(unfinished, path); !renamed.ok())
+      restored = renamed;
   }
   if (!restored.ok()) {
     RemoveLog(files, wal_dir).IgnoreError();
     files.RemoveFolder(unfinished).IgnoreError();
     return restored;
   }
-  PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(to)));
-  if (options.in_place) PINTLE_RETURN_IF_ERROR(files.RemoveFolder(unfinished));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(path)));
   // Notes where the log lies now, if it has moved along.
   PINTLE_RETURN_IF_ERROR(ClaimFor(files, path, options.wal_dir, options).status());
   return restored;
+}
+
+absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
+                                      const RestoreOptions& options, const Progress& progress) {
+  const std::string staging = StagingIn(options.data_dir);
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, staging));
+  PINTLE_RETURN_IF_ERROR(ClearStaging(files, options));
+  std::string wal_dir = SeparateWalStaging(options);
+  if (wal_dir.empty()) wal_dir = WalDirBefore(options.wal_dir, options.data_dir, staging);
+  absl::StatusOr<Restored> restored =
+      MakeDataDir(files, staging, wal_dir, snapshot, options, progress);
+  if (!restored.ok()) ClearStaging(files, options).IgnoreError();
+  return restored;
+}
+
+absl::Status ActivateRestore(storage::FileSystem& files, const RestoreOptions& options) {
+  const std::string path = storage::AbsolutePath(options.data_dir);
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path + "/member"));
+  if (const std::string wal_staging = SeparateWalStaging(options); !wal_staging.empty())
+    PINTLE_RETURN_IF_ERROR(MoveLogUp(files, wal_staging));
+  PINTLE_RETURN_IF_ERROR(files.Rename(StagingIn(path) + "/member", path + "/member"));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(path));
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(StagingIn(path)));
+  // Notes where the log lies now, as a start would.
+  return ClaimFor(files, path, options.wal_dir, options).status();
 }
 
 }  // namespace pintle::server::backup

@@ -37,11 +37,10 @@ struct RestoreOptions {
   bool mark_compacted = false;
   // The first leader raises the revision, and compacts (replica/membership/timeline.h).
   bool raise_revision = false;
-  // `data_dir` exists without a member/ and stays, as a mount point must. The work is done in
-  // kInPlaceStaging inside it, and only member/ is renamed.
-  bool in_place = false;
 };
 
+// While either exists, a member without data does not start (server/takeover/layout.h).
+inline constexpr char kRestoringSuffix[] = ".restoring";
 inline constexpr char kInPlaceStaging[] = "restoring";
 
 struct Restored {
@@ -55,5 +54,15 @@ struct Restored {
 
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                  const RestoreOptions& options, const Progress& progress);
+
+// A restore into directories that stay, as mount points must, and may still hold a member's data.
+//
+// StageRestore builds everything in kInPlaceStaging inside each, and touches nothing else. After a
+// failure, the data directory's is empty, but stays: an earlier attempt may have moved the data
+// away.
+absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
+                                      const RestoreOptions& options, const Progress& progress);
+// Once the previous member/ and WAL have been moved away. It only needs space for a short note.
+absl::Status ActivateRestore(storage::FileSystem& files, const RestoreOptions& options);
 
 }  // namespace pintle::server::backup

@@ -88,6 +88,8 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
   if (standby != nullptr)
     return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
   const takeover::Found found = takeover::Look(*files, etcd);
+  if (found != takeover::Found::kEtcd)
+    PINTLE_RETURN_IF_ERROR(takeover::CheckNoUnfinishedRestore(*files, etcd.data_dir));
   // Look cannot see into a directory that belongs to another user, so test the directory itself.
   if (!files->Exists(takeover::Beside(etcd).data_dir) &&
       !files->Exists(etcd.data_dir + takeover::kDirectory))

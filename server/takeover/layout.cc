@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
+#include "server/backup/restore.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -83,6 +84,20 @@ absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir
     return absl::FailedPreconditionError(
         absl::StrFormat("%s: %s/member. Run `pintle downgrade` of the release that wrote it",
                         status.message(), data_dir));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir) {
+  if (IdentityIn(files, data_dir) || IdentityIn(files, data_dir + kOurs)) return absl::OkStatus();
+  const std::string path = storage::AbsolutePath(data_dir);
+  for (const std::string& staging :
+       {absl::StrCat(path, "/", backup::kInPlaceStaging), path + backup::kRestoringSuffix}) {
+    if (!files.Exists(staging)) continue;
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "a restore into %s has not finished: run `pintle snapshot restore` again. To start "
+        "without data instead, delete %s",
+        data_dir, staging));
   }
   return absl::OkStatus();
 }

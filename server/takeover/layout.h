@@ -34,6 +34,9 @@ std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
                                                    const std::string& data_dir);
 // FAILED_PRECONDITION if that is because a later release wrote it: the data is not lost.
 absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir);
+// FAILED_PRECONDITION if a restore has begun and there is no member's data: a start would found an
+// empty cluster.
+absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir);
 
 // For kNothingOfEtcd. Earlier releases let etcd start inside Pintle's own member/ directory, and a
 // restore may be copied into it. FAILED_PRECONDITION, naming both choices, if such files hold keys.

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
@@ -25,11 +26,13 @@
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"
+#include "server/takeover/layout.h"
 #include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::backup {
 namespace {
 
+using Names = std::vector<std::string>;
 using Records = std::vector<std::pair<std::string, std::string>>;
 
 const Progress kSilent = [](const char*, uint64_t, uint64_t) {};
@@ -310,9 +313,59 @@ TEST_F(RestoreTest, StartsAnewWhereAnEarlierAttemptWasCutShort) {
   ASSERT_TRUE(files_->MakeFolder(unfinished).ok());
   ASSERT_TRUE(files_->MakeFolder(unfinished + "/member").ok());
   ASSERT_TRUE(files_->OpenForWrite(unfinished + "/member/x").ok());
+  EXPECT_FALSE(takeover::CheckNoUnfinishedRestore(*files_, options.data_dir).ok());
   ASSERT_TRUE(RestoreFile(source.File(), options).ok());
   EXPECT_FALSE(files_->Exists(unfinished));
   EXPECT_FALSE(files_->Exists(options.data_dir + "/member/x"));
+}
+
+TEST_F(RestoreTest, StagesBesideThePreviousDataAndKeepsAnEmptyDirectoryFromStarting) {
+  Source source;
+  source.Fill(1, 20);
+  const auto snapshot =
+      *EtcdSnapshot::Open(*files_, Keep(source.File()), HashCheck::kRequired, kSilent);
+  for (const std::string wal : {"", "/wal", "/m1/wal", "/m1/member/wal"}) {
+    SCOPED_TRACE(wal);
+    RestoreOptions options = Options();
+    if (!wal.empty()) options.wal_dir = folder_ + wal;
+    const auto start = [&]() -> absl::StatusOr<uint64_t> {
+      PINTLE_RETURN_IF_ERROR(takeover::CheckNoUnfinishedRestore(*files_, options.data_dir));
+      PINTLE_ASSIGN_OR_RETURN(const auto dir, storage::DataDir::Claim(*files_, options.data_dir,
+                                                                      {9, 1}, {}, options.wal_dir));
+      return dir->id().high;
+    };
+    ASSERT_TRUE(Restore(*files_, *snapshot, options, kSilent).ok());
+    options.data_dir_id.high = 2;
+    ASSERT_TRUE(StageRestore(*files_, *snapshot, options, kSilent).ok());
+    EXPECT_FALSE(ActivateRestore(*files_, options).ok());
+    EXPECT_EQ(start().value_or(0), 1U);
+
+    std::filesystem::remove_all(options.data_dir + "/member");
+    for (const std::string& name : files_->List(options.wal_dir).value_or(Names()))
+      if (name != kInPlaceStaging) std::filesystem::remove(options.wal_dir + "/" += name);
+    EXPECT_THAT(std::string(start().status().message()), testing::HasSubstr("has not finished"));
+
+    ASSERT_TRUE(StageRestore(*files_, *snapshot, options, kSilent).ok()) << "once more";
+    ASSERT_EQ(ActivateRestore(*files_, options), absl::OkStatus());
+    EXPECT_EQ(start().value_or(0), 2U);
+    EXPECT_EQ(KeysOf(*OpenStore(options)), KeysOf(source.backend()));
+    for (const char* directory : {"/m1", "/wal"}) std::filesystem::remove_all(folder_ + directory);
+  }
+}
+
+TEST_F(RestoreTest, FreesTheSpaceAndKeepsAnEmptyDirectoryFromStartingWhenStagingFails) {
+  Source source;
+  const auto snapshot =
+      *EtcdSnapshot::Open(*files_, Keep(source.File()), HashCheck::kRequired, kSilent);
+  RestoreOptions options = Options();
+  options.data_dir = "/data";
+  options.wal_dir = "/wal";
+  storage::MemoryFileSystem disk;
+  disk.SetRoom(10'000);
+  EXPECT_TRUE(absl::IsResourceExhausted(StageRestore(disk, *snapshot, options, kSilent).status()));
+  EXPECT_EQ(*disk.List("/data/restoring"), Names());
+  EXPECT_EQ(*disk.List("/wal"), Names());
+  EXPECT_FALSE(takeover::CheckNoUnfinishedRestore(disk, "/data").ok());
 }
 
 TEST_F(RestoreTest, FindsEveryFlippedByteByTheHash) {

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <utility>
@@ -88,8 +89,10 @@ absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
 
 absl::Status SetAsideEntries(const Config& config, const std::string& directory,
                              const std::string& name) {
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> entries, OldEntries(config, directory));
   if (entries.empty()) return absl::OkStatus();
+  // After a migration, member/ is etcd's outdated data, which must not remain without pintle/.
+  std::ranges::partition(entries, [](const std::string& entry) { return entry == "member"; });
   const auto files = storage::MakePosixFileSystem();
   const std::string target = takeover::UnusedPath(*files, absl::StrCat(directory, "/", name));
   PINTLE_RETURN_IF_ERROR(files->MakeFolder(target));
@@ -107,23 +110,6 @@ absl::Status CheckNotEtcd(const Config& config) {
                     "Stop etcd and move its data away, or choose another data-dir.");
   }
   return absl::OkStatus();
-}
-
-absl::Status CreateDirectories(const Installation& installation) {
-  const FileOwner owner = OwnerOfMember(installation);
-  for (const std::string& directory : DirectoriesOf(installation.config)) {
-    std::error_code error;
-    std::filesystem::create_directories(storage::ParentOf(directory), error);
-    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*storage::MakePosixFileSystem(), directory));
-    PINTLE_RETURN_IF_ERROR(SetOwner(std::filesystem::canonical(directory, error), owner));
-  }
-  // After a migration, the fence and this directory make systemd start Pintle, and not etcd.
-  const auto files = storage::MakePosixFileSystem();
-  const std::string& data_dir = installation.config.data_dir;
-  if (!takeover::IsFenced(*files, data_dir)) return absl::OkStatus();
-  const std::string own = takeover::Beside({data_dir, ""}).data_dir;
-  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, own));
-  return SetOwner(own, owner);
 }
 
 std::string FormatGuardIn(const std::string& directory) {
@@ -220,20 +206,23 @@ std::string SetAsideName() {
          absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
 }
 
-absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan) {
+absl::Status PlanStop(const Installation& installation, Plan& plan) {
   const Config& config = installation.config;
   const std::vector<std::string> directories = DirectoriesOf(config);
   for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
   if (directories.size() > 1 && (directories[0] + "/").starts_with(directories[1] + "/"))
     return Obstacle("wal-dir is or contains data-dir", "Give the WAL a directory of its own.");
   PINTLE_RETURN_IF_ERROR(CheckNotEtcd(config));
-  if (installation.supervisor != nullptr) {
-    plan.steps.push_back(StopStep(installation));
-  } else {
-    PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  }
+  if (installation.supervisor == nullptr) return CheckStopped(config);
+  plan.steps.push_back(StopStep(installation));
+  return absl::OkStatus();
+}
+
+// The data directory comes first: without its WAL, the previous data would not start.
+absl::Status PlanSettingAside(const Installation& installation, Plan& plan) {
+  const Config& config = installation.config;
   const std::string name = SetAsideName();
-  for (const std::string& directory : directories) {
+  for (const std::string& directory : DirectoriesOf(config)) {
     PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> entries, OldEntries(config, directory));
     // A member that its supervisor keeps restarting can create files until it is stopped.
     if (entries.empty() && installation.supervisor == nullptr) continue;
@@ -247,8 +236,32 @@ absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan) 
       plan.notes.push_back(absl::StrCat("The previous files are in ", target,
                                         "; delete them when you no longer need them."));
   }
-  plan.steps.push_back({"prepare the member's empty directories",
-                        [&installation] { return CreateDirectories(installation); }});
+  return absl::OkStatus();
+}
+
+absl::Status CreateDirectories(const Installation& installation) {
+  const FileOwner owner = OwnerOfMember(installation);
+  for (const std::string& directory : DirectoriesOf(installation.config)) {
+    std::error_code error;
+    std::filesystem::create_directories(storage::ParentOf(directory), error);
+    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*storage::MakePosixFileSystem(), directory));
+    PINTLE_RETURN_IF_ERROR(SetOwner(std::filesystem::canonical(directory, error), owner));
+  }
+  // After a migration, the fence and this directory make systemd start Pintle, and not etcd.
+  const auto files = storage::MakePosixFileSystem();
+  const std::string& data_dir = installation.config.data_dir;
+  if (!takeover::IsFenced(*files, data_dir)) return absl::OkStatus();
+  const std::string own = takeover::Beside({data_dir, ""}).data_dir;
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, own));
+  return SetOwner(own, owner);
+}
+
+absl::Status RemoveUnfinishedRestore(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  for (const std::string& directory : DirectoriesOf(config)) {
+    PINTLE_RETURN_IF_ERROR(
+        files->RemoveFolder(absl::StrCat(directory, "/", backup::kInPlaceStaging)));
+  }
   return absl::OkStatus();
 }
 

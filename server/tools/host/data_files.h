@@ -40,9 +40,15 @@ absl::Status CheckWritable(std::string path);
 
 // For what is set aside now.
 std::string SetAsideName();
-// Checks that the directories can be replaced, and adds the steps that stop the member and leave
-// them empty and writable by it.
-absl::Status PlanEmptyDirectories(const Installation& installation, Plan& plan);
+// Checks that the directories can be replaced, and adds the step that stops the member.
+absl::Status PlanStop(const Installation& installation, Plan& plan);
+// After PlanStop. Adds the steps that move the member's files aside. An earlier step must keep a
+// start on the empty directories from founding a cluster.
+absl::Status PlanSettingAside(const Installation& installation, Plan& plan);
+// Those that are missing. All are then the member's user's.
+absl::Status CreateDirectories(const Installation& installation);
+// Removes what a restore has built and not activated. That lets a member without data start.
+absl::Status RemoveUnfinishedRestore(const Config& config);
 // Gives what this process has created in the directories to the member's user.
 absl::Status GiveToMember(const Installation& installation);
 

@@ -146,7 +146,16 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
     if (!was_founded_again) cluster.lineage = timelines.front().lineage();
     cluster.is_running = !was_founded_again;
   }
-  return PlanSettingAside(installation, connector, cluster, request.saves_backup, plan).status();
+  PINTLE_RETURN_IF_ERROR(
+      PlanStopAndSave(installation, connector, cluster, request.saves_backup, plan).status());
+  // With an empty data directory and "new", a start would found a cluster.
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, "existing", plan));
+  PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));
+  plan.steps.push_back({"prepare the member's empty directories", [&installation] {
+                          PINTLE_RETURN_IF_ERROR(RemoveUnfinishedRestore(installation.config));
+                          return CreateDirectories(installation);
+                        }});
+  return absl::OkStatus();
 }
 
 // The member to remove; null: none.
@@ -304,10 +313,8 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
   if (old != nullptr && old->member.is_learner && !old->member.promotes_itself)
     plan.notes.push_back(absl::StrCat(old->label(), " was a learner, but its replacement votes."));
   plan.is_dangerous = old != nullptr || (!has_data && IdentityOf(installation.config));
-  if (!has_data)
-    PINTLE_RETURN_IF_ERROR(PlanNewData(installation, connector, survey, request, plan));
-  // Before the keyring: with an empty data directory and "new", a start would found a cluster.
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, "existing", plan));
+  PINTLE_RETURN_IF_ERROR(has_data ? PlanStartMode(installation, "existing", plan)
+                                  : PlanNewData(installation, connector, survey, request, plan));
   PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));
   PINTLE_RETURN_IF_ERROR(PlanNewKeyring(installation, survey, self, old, plan));
   if (installation.supervisor == nullptr || installation.config_file.empty()) {

@@ -137,12 +137,11 @@ std::optional<replica::Timeline> StoredTimeline(const Config& config) {
   return timeline;
 }
 
-absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
-                                         const Connector& connector, const Successor& successor,
-                                         bool saves_backup, Plan& plan) {
+absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
+                                        const Connector& connector, const Successor& successor,
+                                        bool saves_backup, Plan& plan) {
   const Config& config = installation.config;
-  const size_t first_step = plan.steps.size();
-  PINTLE_RETURN_IF_ERROR(PlanEmptyDirectories(installation, plan));
+  PINTLE_RETURN_IF_ERROR(PlanStop(installation, plan));
   if (!IdentityOf(config)) return 0;
   if (!saves_backup) {  // without a look at the data, which may be too corrupt for one
     plan.warnings.push_back(absl::StrCat("this machine's data may have writes that ",
@@ -168,9 +167,7 @@ absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
       count.writes == 0 ? " lacks. If so, it" : " lacks, which may have been acknowledged. It",
       " is saved first, as the backup ", path, "."));
   plan.is_dangerous = true;
-  const size_t after_stop = first_step + (installation.supervisor == nullptr ? 0 : 1);
-  plan.steps.insert(
-      plan.steps.begin() + static_cast<std::ptrdiff_t>(after_stop),
+  plan.steps.push_back(
       {"save this machine's data as " + path,
        [&config, &connector, successor, was_running = !CheckStopped(config).ok(), path] {
          return SaveIfNeeded(config, connector, successor, was_running, path);

@@ -23,10 +23,10 @@ struct Successor {
 // As of the stopped member's store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(const Config& config);
 
-// PlanEmptyDirectories, with the warning and the backup if the successor may lack writes. Returns
-// the data's revision; 0: there is none, or it cannot be read.
-absl::StatusOr<int64_t> PlanSettingAside(const Installation& installation,
-                                         const Connector& connector, const Successor& successor,
-                                         bool saves_backup, Plan& plan);
+// PlanStop, with the warning and the backup if the successor may lack writes. Returns the data's
+// revision; 0: there is none, or it cannot be read.
+absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
+                                        const Connector& connector, const Successor& successor,
+                                        bool saves_backup, Plan& plan);
 
 }  // namespace pintle::server::tools

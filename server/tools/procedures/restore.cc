@@ -1,5 +1,8 @@
 // Restoring a backup into this machine's member. The member stays stopped: members of the old
 // cluster that still run would reject it.
+//
+// The previous data is moved aside only once the restored data is complete. Between that and the
+// activation, the staging directory keeps the member from starting.
 #include <unistd.h>
 
 #include <algorithm>
@@ -88,13 +91,29 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
                           backup::StatusOf(snapshot, request.progress));
   Successor successor{.name = "the backup"};
   if (origin) successor.lineage = origin->timeline.LineageAt(status.revision);
-  PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanSettingAside(installation, connector, successor,
-                                                               request.saves_backup, plan));
+  PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanStopAndSave(installation, connector, successor,
+                                                              request.saves_backup, plan));
   if (!request.raises_revision) return absl::OkStatus();
   PlanForUsedRevisions(used, status.revision, request.bump_revision, plan);
   plan.notes.emplace_back(
       "When the cluster starts, it raises the revision and compacts the history, so that clients "
       "list again.");
+  return absl::OkStatus();
+}
+
+absl::Status BuildRestoredData(const Installation& installation, storage::FileSystem& files,
+                               const backup::EtcdSnapshot& snapshot,
+                               const backup::RestoreOptions& options,
+                               const backup::Progress& progress) {
+  PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
+  const absl::StatusOr<backup::Restored> restored =
+      backup::StageRestore(files, snapshot, options, progress);
+  if (!restored.ok()) {
+    if (IdentityOf(installation.config)) RemoveUnfinishedRestore(installation.config).IgnoreError();
+    return restored.status();
+  }
+  PrintProgress(absl::StrCat("revision ", restored->revision, ", ", restored->records, " records, ",
+                             restored->leases, " leases"));
   return absl::OkStatus();
 }
 
@@ -155,21 +174,23 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   Plan plan{.is_dangerous = true};
   PINTLE_RETURN_IF_ERROR(ReportOrigin(*snapshot));
   PINTLE_RETURN_IF_ERROR(PlanReplacedData(installation, connector, *snapshot, request, plan));
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
   const std::string names =
       absl::StrJoin(config.initial_cluster, ", ",
                     [](std::string* out, const InitialMember& each) { *out += each.name; });
+  const backup::RestoreOptions options = RestoreOptionsFor(config, request);
   plan.steps.push_back(
       {absl::StrCat("restore ", request.name, " as member ", config.name, " of ", names),
-       [&installation, files, snapshot, request] {
-         backup::RestoreOptions options = RestoreOptionsFor(installation.config, request);
-         options.in_place = true;
-         PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
-                                 backup::Restore(*files, *snapshot, options, request.progress));
-         PrintProgress(absl::StrCat("revision ", restored.revision, ", ", restored.records,
-                                    " records, ", restored.leases, " leases"));
-         return GiveToMember(installation);
+       [&installation, files, snapshot, options, progress = request.progress] {
+         return BuildRestoredData(installation, *files, *snapshot, options, progress);
        }});
+  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
+  PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));
+  plan.steps.push_back({"put the restored data in place", [&installation, files, options] {
+                          // Also before, so that the member can open it if this is killed.
+                          PINTLE_RETURN_IF_ERROR(GiveToMember(installation));
+                          PINTLE_RETURN_IF_ERROR(backup::ActivateRestore(*files, options));
+                          return GiveToMember(installation);
+                        }});
   const std::string start =
       installation.supervisor == nullptr
           ? "."
