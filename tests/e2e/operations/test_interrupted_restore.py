@@ -1,0 +1,84 @@
+"""A restore that fails or is killed leaves the previous data, the restored data, or a member that does not start."""
+
+import itertools
+import os
+import resource
+import shutil
+import signal
+import unittest
+
+from tests.lib.deadline import wait_for
+from tests.lib.member import Member, is_ready
+from tests.lib.processes import BINARY, main, pintle, run, temporary_directory
+
+PREVIOUS, RESTORED, REJECTED = b"previous", b"restored", "rejected"
+
+
+class InterruptedRestoreTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = temporary_directory(self.addCleanup)
+        self.disk, self.backup = f"{self.directory}/disk", f"{self.directory}/backup.db"
+        self.member = Member(self.directory)
+        self.addCleanup(self.member.stop)
+        self.flags = [f"--data-dir={self.disk}/data", f"--wal-dir={self.disk}/wal"]
+        self.member.data_dir = f"{self.disk}/data"
+        self.member.start(*self.flags)
+        self.member.gateway.put("key", RESTORED)
+        self.member.etcdctl("snapshot", "save", self.backup)
+        self.member.gateway.put("key", PREVIOUS)
+        self.member.stop()
+        os.remove(f"{self.disk}/data/member/reserve")  # 64 MiB
+        config = f"{self.directory}/pintle.yaml"
+        with open(config, "w", encoding="utf-8") as file:
+            file.writelines(flag[2:].replace("=", ": ", 1) + "\n" for flag in self.member.command(*self.flags)[1:])
+        self.restore = ["snapshot", "restore", self.backup, "--no-backup", f"--config-file={config}"]
+
+    def outcome_of_a_start(self):
+        self.member.start(*self.flags, wait=False)
+        wait_for("the member to serve or exit", lambda: not self.member.process.pid() or is_ready(self.member.client_url))
+        if not self.member.process.pid():
+            self.assertIn("has not finished", self.member.log().splitlines()[-1])
+            return REJECTED
+        value = self.member.gateway.get("key")
+        self.member.stop()
+        return value
+
+    def restore_without_space(self):
+        def limit_file_size():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100))
+        self.assertIn("File too large", pintle(*self.restore, check=False, preexec_fn=limit_file_size).stderr)
+
+    def test_a_failure_leaves_the_previous_data(self):
+        self.restore_without_space()
+        self.assertEqual(os.listdir(f"{self.disk}/data"), ["member"])
+        self.assertEqual(self.outcome_of_a_start(), PREVIOUS)
+
+    def test_a_failure_on_an_empty_disk_keeps_the_member_from_starting(self):
+        shutil.rmtree(self.disk)
+        self.restore_without_space()
+        self.assertEqual(self.outcome_of_a_start(), REJECTED)
+        pintle(*self.restore)
+        self.assertEqual(self.outcome_of_a_start(), RESTORED)
+
+    @unittest.skipUnless(shutil.which("strace"), "needs strace")
+    def test_a_kill_at_every_rename(self):
+        original = shutil.copytree(self.disk, f"{self.directory}/original")
+        outcomes = []
+        for count in itertools.count(1):
+            shutil.rmtree(self.disk)
+            shutil.copytree(original, self.disk)
+            done = run("strace", "-o", os.devnull, "-e", "trace=/^rename", "-e", f"inject=/^rename:signal=KILL:when={count}",
+                       BINARY, *self.restore, check=False)
+            self.assertIn(done.returncode, (0, -signal.SIGKILL), done.stderr)
+            outcomes.append(self.outcome_of_a_start())
+            if outcomes[-1] == REJECTED:
+                pintle(*self.restore)
+                self.assertEqual(self.outcome_of_a_start(), RESTORED)
+            if done.returncode == 0:
+                break
+        self.assertEqual([outcome for outcome, _ in itertools.groupby(outcomes)], [PREVIOUS, REJECTED, RESTORED])
+
+
+if __name__ == "__main__":
+    main()
