@@ -343,14 +343,11 @@ class Hostile(EtcdTest):
         with Connection(self.port) as c:  # not gRPC at all: HTTP
             c.send(frame(HEADERS, END_HEADERS | END_STREAM, 1, http2.head("/etcdserverpb.KV/Put", content_type="x/y")))
             self.assertNotIn(b"CLOSED", c.answer(1))
-        with Connection(self.port) as c:  # metadata without end
-            many = [(f"k{i}", "v" * 50) for i in range(1000)]
-            c.send(frame(HEADERS, 0, 1, http2.head("/etcdserverpb.KV/Put", many[:100])))
-            for i in range(100, 1000, 100):
-                c.send(frame(CONTINUATION, END_HEADERS if i == 900 else 0, 1,
-                             b"".join(http2.field(n, v) for n, v in many[i:i + 100])))
-            answer = c.answer(1)
-            self.assertTrue(b"RST_STREAM" in answer or b"GOAWAY" in answer or b"CLOSED" in answer)
+        with Connection(self.port) as c:  # metadata without end: more than the 1 MiB that a header may have
+            c.send(frame(HEADERS, 0, 1, http2.head("/etcdserverpb.KV/Put")))
+            for i in range(0, 25000, 200):
+                c.send(frame(CONTINUATION, 0, 1, b"".join(http2.field(f"k{n}", "v" * 50) for n in range(i, i + 200))))
+            self.assertTrue(c.is_closed(BEFORE_HEADER_TIMEOUT))
 
     @staticmethod
     def status(c):
