@@ -1,6 +1,7 @@
 """Users who take much CPU time queue last, and large writes survive a restart of their request."""
 
 import collections
+import json
 import threading
 import unittest
 
@@ -9,7 +10,8 @@ from tests.lib.api_server import ApiServer, pintle_only
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
-LABELS = {f"l{i}": "v" for i in range(30_000)}
+# Encoded once: a user counts as heavy above a quarter of a core, which a slow client on a busy machine does not reach.
+LARGE = json.dumps({"metadata": {"name": "large", "labels": {f"l{i}": "v" for i in range(30_000)}}}).encode()
 
 
 @pintle_only
@@ -22,8 +24,7 @@ class HeavyUsers(unittest.TestCase):
                                        "subjects": [{"kind": "User", "name": user}]})
 
     def work(self, user):
-        body = {"metadata": {"name": "large", "labels": LABELS}}
-        self.assertEqual(self.api.request("POST", CORE + "/configmaps?dryRun=All", body, user)[0], 201)
+        self.assertEqual(self.api.client(user).response("POST", CORE + "/configmaps?dryRun=All", LARGE).status, 201)
 
     def start_workers(self, count, step):
         stop = threading.Event()
