@@ -237,7 +237,7 @@ absl::Status DataDir::LoadPointer() {
   if (const absl::StatusOr<std::string> text = files_.ReadWhole(member_ + "/store"); text.ok())
     named = ParsePointer(*text);
   if (named.ok()) {
-    store_ = *named;
+    store_ = pointer_ = *named;
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
@@ -246,13 +246,25 @@ absl::Status DataDir::LoadPointer() {
     const uint64_t number = StoreNumber(name);
     if (number > 0 && (lowest == 0 || number < lowest)) lowest = number;
   }
-  store_ = std::max<uint64_t>(lowest, 1);
-  return WriteDurably(files_, member_ + "/store", PointerText(store_));
+  return WritePointer(std::max<uint64_t>(lowest, 1));
+}
+
+absl::Status DataDir::WritePointer(uint64_t number) {
+  base::FaultPoint("data_dir.before_pointer");
+  PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member_ + "/store", PointerText(number)));
+  store_ = pointer_ = number;
+  base::FaultPoint("data_dir.after_pointer");
+  return absl::OkStatus();
 }
 
 std::string DataDir::store_folder() const {
   const std::lock_guard lock(mutex_);
   return StoreFolder(store_);
+}
+
+absl::Status DataDir::MarkDiverged() {
+  return WriteDurably(files_, diverged_path(),
+                      WithChecksum("this store differs from the majority's\n"));
 }
 
 absl::StatusOr<std::string> DataDir::NewStoreFolder() {
@@ -272,11 +284,17 @@ absl::Status DataDir::DropNewStore() {
 
 absl::Status DataDir::UseNewStore() {
   const std::lock_guard lock(mutex_);
-  base::FaultPoint("data_dir.before_pointer");
-  PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member_ + "/store", PointerText(store_ + 1)));
+  return WritePointer(store_ + 1);
+}
+
+void DataDir::UseNewStoreProvisionally() {
+  const std::lock_guard lock(mutex_);
   ++store_;
-  base::FaultPoint("data_dir.after_pointer");
-  return absl::OkStatus();
+}
+
+absl::Status DataDir::ConfirmStore() {
+  const std::lock_guard lock(mutex_);
+  return WritePointer(store_);
 }
 
 uint64_t DataDir::StoreBytes() const {
@@ -304,7 +322,8 @@ absl::Status DataDir::RemoveStores(bool newer) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
   for (const auto& name : names) {
     const uint64_t number = StoreNumber(name);
-    if (number == 0 || number == store_ || (number > store_ && !newer)) continue;
+    if (number == 0 || number == store_ || number == pointer_) continue;
+    if (number > store_ && !newer) continue;
     base::FaultPoint("data_dir.before_remove_store");
     PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(StoreFolder(number)));
   }

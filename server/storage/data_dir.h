@@ -12,6 +12,7 @@
 //
 // Layout in bytes: docs/formats/data-dir.md. A new store is built beside the old one in a folder of
 // its own; one rename makes it count (UseStore), so that a crash leaves the old one or the new one.
+// A store that is filled while in use is provisional until then: a restart removes it.
 //
 // Claim refuses, with one line that says what to do, and touches nothing: a folder with foreign
 // files, one that another process holds, one of another member or cluster, and a --wal-dir that is
@@ -74,20 +75,27 @@ class DataDir {
   std::string witness_path() const { return log_.witness(); }
   std::string peers_path() const { return member_ + "/peers"; }
   std::string forced_path() const { return member_ + "/forced"; }
-  // The store that counts; the folder need not be there yet.
+  // The store in use; the folder need not be there yet.
   std::string store_folder() const;
+  // If this file exists, the store in use differs from the majority's and must not be opened.
+  std::string diverged_path() const { return store_folder() + "/diverged"; }
+  absl::Status MarkDiverged();
 
-  // The rest from any thread. An empty folder for a new store, beside the one that counts. One at
+  // The rest from any thread. An empty folder for a new store, beside the one in use. One at
   // a time: what was begun before and never used is removed.
   absl::StatusOr<std::string> NewStoreFolder();
   // The new store, complete and synced, counts from now on.
   absl::Status UseNewStore();
+  // The new store is incomplete, but in use from now on. The one that counts stays on disk.
+  void UseNewStoreProvisionally();
+  // The provisional store, complete and synced, counts from now on.
+  absl::Status ConfirmStore();
   // The new store will not be used.
   absl::Status DropNewStore();
   // What the files of all stores take, of those that do not count, too.
   uint64_t StoreBytes() const;
-  // Those that counted earlier, when nobody reads them any more. Claim leaves only the one that
-  // counts.
+  // Those that were in use earlier, when nobody reads them any more, but never the one that counts.
+  // Claim leaves only that one.
   absl::Status RemoveOldStores();
 
  private:
@@ -101,6 +109,7 @@ class DataDir {
   absl::Status LoadIdentity(const WalIdentity& wanted, DataDirId fresh);
   absl::Status CheckLog();
   absl::Status LoadPointer();
+  absl::Status WritePointer(uint64_t number);
   absl::Status RemoveStores(bool newer);
 
   FileSystem& files_;
@@ -113,7 +122,8 @@ class DataDir {
   DataDirFormat format_ = DataDirFormat::kSegments;
   bool created_ = false;
   mutable std::mutex mutex_;
-  uint64_t store_ = 1;
+  uint64_t store_ = 1;    // in use
+  uint64_t pointer_ = 1;  // the store that counts; lower than store_ if that is provisional
 };
 
 // Below member/.

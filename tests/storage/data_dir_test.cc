@@ -217,6 +217,31 @@ TEST_F(DataDirTest, ADamagedPointerLeadsToTheLowestStore) {
   EXPECT_FALSE(files_->Exists(path + "/member/store-3"));
 }
 
+TEST_F(DataDirTest, AProvisionalStoreCountsOnlyOnceItIsConfirmed) {
+  const std::string path = root_ + "/data";
+  const auto exists = [&](const char* name) { return files_->Exists(path + "/member/" + name); };
+  Write(DataDir::Claim(*files_, path, kClaimant, kFresh).value()->store_folder() + "/manifest", "");
+  for (const bool confirms : {false, true}) {
+    auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+    EXPECT_EQ(dir->store_folder(), path + "/member/store-1");
+    EXPECT_FALSE(exists("store-3"));
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      const std::string folder = *dir->NewStoreFolder();
+      dir->UseNewStoreProvisionally();
+      EXPECT_EQ(dir->store_folder(), folder);
+    }
+    if (confirms) {
+      ASSERT_TRUE(dir->ConfirmStore().ok());
+    }
+    ASSERT_TRUE(dir->RemoveOldStores().ok());
+    EXPECT_EQ(exists("store-1/manifest"), !confirms);
+    EXPECT_FALSE(exists("store-2"));
+    EXPECT_TRUE(exists("store-3"));
+  }
+  EXPECT_EQ(DataDir::Claim(*files_, path, kClaimant, kFresh).value()->store_folder(),
+            path + "/member/store-3");
+}
+
 // Power fails at each sync and write of a change of stores: the old one counts, whole, or the new.
 TEST(DataDirCrashTest, AChangeOfStoresIsAllOrNothing) {
   int changed = 0;
