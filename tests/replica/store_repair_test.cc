@@ -1,4 +1,5 @@
 // Stores that cannot be used as they are, in whole clusters: found out, filled again, served again.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,6 +14,9 @@ namespace pintle::server::replica {
 namespace {
 
 using State = VirtualCluster::Write::State;
+using ::testing::ElementsAre;
+
+constexpr LogRetention kShortLog{.entries = 5, .bytes = 1, .most_bytes = 1};
 
 class StoreRepairTest : public ::testing::Test {
  protected:
@@ -26,11 +30,33 @@ class StoreRepairTest : public ::testing::Test {
   static std::vector<kv::Alarm> AlarmsAt(VirtualCluster& cluster, size_t place) {
     return cluster.member(place).store().view()->Alarms();
   }
+  // Reads fail until the member restarts. Values are cached, but a scan of history has to read.
+  static void FailARead(VirtualMember& member) {
+    member.DamageStore();
+    (void)member.store().view()->Events({std::string(1, '\0'), std::string(1, '\0')}, 1, 1 << 20);
+  }
+  // Fills the stores of a cluster with kShortLog, so that no log can rebuild them.
+  size_t PutBeyondTheLog(VirtualCluster& cluster) {
+    const size_t leader = cluster.RunUntilLeader();
+    cluster.Run(20);
+    Put(cluster, leader, 100);
+    for (size_t place = 0; place < VirtualCluster::kMembers; ++place) {
+      if (!cluster.member(place).running()) continue;
+      cluster.member(place).FlushStore();
+      cluster.Run(1);
+      EXPECT_GT(cluster.member(place).replica().log().FirstIndex(), raft::Index(1));
+    }
+    return leader;
+  }
+  static std::vector<std::string> StoresOf(VirtualMember& member) {
+    std::vector<std::string> names = *member.disk().List("/disk/data/member");
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("store-"); });
+    return names;
+  }
   // It finds out that its store is damaged, and has an empty one. The log waits to be applied to
   // it.
   static void MakeAnew(VirtualMember& member) {
-    member.DamageStore();
-    (void)member.store().view()->Events({std::string(1, '\0'), std::string(1, '\0')}, 1, 1 << 20);
+    FailARead(member);
     ASSERT_TRUE(member.ApplyBatch());
     ASSERT_TRUE(member.MoveSnapshots());
     ASSERT_TRUE(member.ApplyBatch());
@@ -73,6 +99,13 @@ void ChangeTheChain(kv::MemoryBackend& store) {
   state.hash ^= 1;
   kv::BackendBatch batch;
   batch.Put(kv::StateKey(), kv::EncodeState(state));
+  ASSERT_TRUE(store.Apply(batch).ok());
+}
+
+// The store can no longer be opened.
+void CorruptTheState(kv::MemoryBackend& store) {
+  kv::BackendBatch batch;
+  batch.Put(kv::StateKey(), "?");
   ASSERT_TRUE(store.Apply(batch).ok());
 }
 
@@ -273,6 +306,128 @@ TEST_F(StoreRepairTest, AChangedValueIsFoundByTheContentCheck) {
   EXPECT_TRUE(cluster.member(odd).usable());
   EXPECT_EQ(ContentOf(cluster.member(odd)), ContentOf(cluster.member(leader)));
   cluster.CheckAgreement();
+}
+
+TEST_F(StoreRepairTest, TheOnlyVoterKeepsServingWhenItsPeerCannotSendASnapshot) {
+  for (const bool learner : {true, false}) {
+    SCOPED_TRACE(learner ? "a learner that has started" : "a voter that has not");
+    VirtualCluster cluster(42, kShortLog);
+    cluster.RunUntilLeader();
+    cluster.Run(20);
+    for (size_t place = 0; place < VirtualCluster::kMembers; ++place) cluster.Crash(place);
+    VirtualMember& voter = cluster.member(0);
+    voter.ForceAlone();
+    voter.Start();
+    PutBeyondTheLog(cluster);
+    voter.Change({.id = 9, .peer_urls = {"http://new:2380"}, .learner = learner},
+                 [](const auto&) {});
+    cluster.Run(5);
+    if (learner) {
+      voter.Propose(RequestKind::kMemberAttributes, EncodeAttributes({.id = 9, .name = "new"}),
+                    [](const auto&) {});
+      cluster.Run(5);
+      ASSERT_EQ(voter.members().back().name, "new");
+    }
+    FailARead(voter);
+    cluster.Run(30);
+    EXPECT_TRUE(voter.usable());
+    EXPECT_THAT(StoresOf(voter), ElementsAre("store-1"));
+  }
+}
+
+TEST_F(StoreRepairTest, NothingIsLostWhenReadsFailOnAllMembersAtOnce) {
+  VirtualCluster cluster(43, kShortLog);
+  PutBeyondTheLog(cluster);
+  for (size_t place = 0; place < VirtualCluster::kMembers; ++place)
+    FailARead(cluster.member(place));
+  cluster.Run(60);
+  for (size_t place = 0; place < VirtualCluster::kMembers; ++place) {
+    EXPECT_THAT(StoresOf(cluster.member(place)), ElementsAre("store-1", "store-2"));
+    cluster.Crash(place);
+    cluster.member(place).Start();
+  }
+  cluster.Run(60);
+  cluster.CheckAgreement();
+}
+
+TEST_F(StoreRepairTest, TheFirstStoreOutlastsRepeatedRepairsAndGoesWhenOneIsComplete) {
+  VirtualCluster cluster(44);
+  const size_t leader = cluster.RunUntilLeader();
+  const size_t damaged = (leader + 1) % VirtualCluster::kMembers;
+  VirtualMember& member = cluster.member(damaged);
+  Put(cluster, leader, 50);
+  member.FlushStore();
+  cluster.CutOff(damaged);
+  for (const char* newest : {"store-2", "store-3", "store-4"}) {
+    FailARead(member);
+    cluster.Run(20);
+    EXPECT_THAT(StoresOf(member), ElementsAre("store-1", newest));
+  }
+  cluster.Heal();
+  cluster.Run(60);
+  EXPECT_THAT(StoresOf(member), ElementsAre("store-4"));
+  cluster.Crash(damaged);
+  member.Start();
+  EXPECT_THAT(StoresOf(member), ElementsAre("store-4"));
+  EXPECT_EQ(ContentOf(member), ContentOf(cluster.member(leader))) << "it was durable";
+}
+
+TEST_F(StoreRepairTest, TheLogIsKeptUntilTheRefilledStoreIsComplete) {
+  VirtualCluster cluster(45, {.entries = 60});
+  const size_t leader = cluster.RunUntilLeader();
+  VirtualMember& member = cluster.member((leader + 1) % VirtualCluster::kMembers);
+  Put(cluster, leader, 30);
+  ASSERT_NO_FATAL_FAILURE(MakeAnew(member));
+  for (int i = 0; i < 100; ++i) cluster.Put(leader);
+  cluster.Run(0);
+  member.FlushStore();
+  cluster.Run(1);
+  EXPECT_EQ(member.replica().log().FirstIndex(), raft::Index(1));
+  cluster.Run(30);
+  EXPECT_GT(member.replica().log().FirstIndex(), raft::Index(1));
+}
+
+TEST_F(StoreRepairTest, AStoreThatCannotBeOpenedStaysUntilASnapshotIsInstalled) {
+  for (const bool loses_log : {false, true}) {
+    SCOPED_TRACE(loses_log ? "without its WAL" : "with its WAL");
+    VirtualCluster cluster(46, kShortLog);
+    const size_t damaged = (PutBeyondTheLog(cluster) + 1) % VirtualCluster::kMembers;
+    VirtualMember& member = cluster.member(damaged);
+    member.RewriteStore(CorruptTheState);
+    cluster.CutOff(damaged);
+    for (int start = 0; start < 2; ++start) {
+      cluster.Crash(damaged);
+      if (loses_log) {
+        ASSERT_TRUE(member.disk().RemoveFolder("/disk/data/member/log").ok());
+      }
+      member.Start();
+      cluster.Run(20);
+      EXPECT_THAT(StoresOf(member), ElementsAre("store-1", "store-2"));
+    }
+    cluster.Heal();
+    cluster.Run(100);
+    EXPECT_THAT(StoresOf(member), ElementsAre("store-3"));
+    cluster.CheckAgreement();
+  }
+}
+
+TEST_F(StoreRepairTest, ADivergedStoreIsKeptButNotServedAfterARestart) {
+  VirtualCluster cluster(47, kShortLog);
+  const size_t leader = PutBeyondTheLog(cluster);
+  const size_t odd = (leader + 1) % VirtualCluster::kMembers;
+  VirtualMember& member = cluster.member(odd);
+  member.RewriteStore(ChangeAValue);
+  member.SetRoom(false);  // for a snapshot
+  cluster.RunFor(absl::Seconds(30));
+  ASSERT_FALSE(member.usable());
+  cluster.Crash(odd);
+  member.SetRoom(true);
+  member.Start();
+  EXPECT_FALSE(member.usable());
+  EXPECT_THAT(StoresOf(member), ElementsAre("store-1", "store-2"));
+  cluster.RunFor(absl::Seconds(20));
+  EXPECT_THAT(StoresOf(member), ElementsAre("store-3"));
+  EXPECT_EQ(ContentOf(member), ContentOf(cluster.member(leader)));
 }
 
 }  // namespace

@@ -346,7 +346,7 @@ bool SimMember::whole() const {
   if (!up()) return was_whole_;
   const server::replica::Replica& replica = member_->replica();
   return replica.node().vote_floor() == raft::EntryId{} && !replica.node().store_behind_log() &&
-         member_->store_usable();
+         !member_->repair_unfinished();
 }
 
 server::storage::WalContents SimMember::LogOnDisk() {

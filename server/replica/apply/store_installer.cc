@@ -49,7 +49,7 @@ absl::Status StoreInstaller::InstallSnapshot(ReceivedStore received) {
 absl::Status StoreInstaller::InstallEmpty(std::unique_ptr<kv::Backend> backend) {
   if (!deps_.repair.corrupt()) return Discard(std::move(backend));  // a snapshot came first
   base::FaultPoint("member.before_empty_store");
-  PINTLE_RETURN_IF_ERROR(SwitchDirectory());
+  deps_.data_dir.UseNewStoreProvisionally();
   deps_.peers.KeepListWithoutStore();
   absl::Status loaded = deps_.store.Replace(std::move(backend), deps_.data_dir.store_folder());
   if (!storage::DieUnlessOk(loaded, "opening an empty store")) return loaded;

@@ -40,10 +40,12 @@ class SnapshotMailbox {
   };
   // An empty store instead of the present one (SnapshotReceiver::StartAnew).
   struct StartAnew {};
+  // The rebuilt store is complete, so the one that it replaces can be removed.
+  struct StoreConfirmed {};
   // Something else that reads the disk, and can wait (content_check.h).
   using Task = std::function<void()>;
   using Event = std::variant<Need, raft::Message, Ticked, LostLeadership, StoreInDoubt, Installed,
-                             StartAnew, Task>;
+                             StartAnew, StoreConfirmed, Task>;
 
   void Push(Event event) { queue_.Push(std::move(event)); }
   void Post(Task task) { queue_.Push(std::move(task)); }

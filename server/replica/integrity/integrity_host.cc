@@ -21,7 +21,7 @@ void IntegrityHost::Broadcast(const std::string& report) {
 }
 
 void IntegrityHost::ReportCorruption(const absl::Status& why) {
-  deps_.repair.ReportCorruption(why);
+  deps_.repair.ReportDivergence(why);
 }
 void IntegrityHost::Raise(const kv::Alarm& alarm) { deps_.alarms.Raise(alarm); }
 void IntegrityHost::Clear(const kv::Alarm& alarm) { deps_.alarms.Clear(alarm); }

@@ -150,6 +150,7 @@ class Member final : public LocalMember {
   const TimelineKeeper& timelines() const { return timelines_; }
   // For checkers and tests.
   const kv::Store& store() const { return store_; }
+  bool repair_unfinished() const { return repair_.unfinished(); }
   RaftStatus raft_status() const { return raft_status_.Get(); }
   StoreInstaller& installer() { return installer_; }
   const Replica& replica() const { return driver_.replica(); }

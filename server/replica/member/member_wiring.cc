@@ -11,9 +11,8 @@ namespace {
 constexpr size_t kMaxWaitingReads = 100'000;
 
 std::optional<raft::Index> RefillTarget(const Recovered& recovered) {
-  const raft::Index committed = recovered.raft_state.hard_state.commit_index;
-  if (!recovered.store_replaced || committed == raft::Index{}) return std::nullopt;
-  return committed;
+  if (!recovered.store_replaced) return std::nullopt;
+  return recovered.raft_state.hard_state.commit_index;
 }
 
 }  // namespace
@@ -53,12 +52,15 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                   .proposer = proposer_},
                  recovered.recovered_as),
       index_keeper_(environment.files, options_->index),
-      repair_({.store = store_,
+      repair_({.self = options_->self(),
+               .data_dir = *files_.data_dir,
+               .store = store_,
                .cluster = cluster_,
                .raft_status = raft_status_,
                .lifecycle = lifecycle_,
                .apply_progress = apply_progress_,
                .apply_mailbox = apply_mailbox_,
+               .store_mailbox = store_mailbox_,
                .snapshot_mailbox = snapshot_mailbox_},
               recovered.log_is_whole, RefillTarget(recovered)),
       quota_(options_->quota_bytes, store_),
@@ -91,6 +93,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                       .clock = environment.clock,
                       .counters = *counters_,
                       .store = store_,
+                      .repair = repair_,
                       .wal = *files_.wal,
                       .disk_space = disk_space_,
                       .defragmenter = defragmenter_,

@@ -35,7 +35,7 @@ class Recovery {
   absl::StatusOr<Recovered> Run() {
     PINTLE_RETURN_IF_ERROR(ClaimDirectory());
     store_status_ = environment_.host.UpgradeStore(*files_.data_dir);
-    if (store_status_.ok()) store_status_ = files_.store->Open(files_.data_dir->store_folder());
+    if (store_status_.ok()) store_status_ = OpenStore();
     if (!store_status_.ok() && !absl::IsDataLoss(store_status_)) return store_status_;
     PINTLE_RETURN_IF_ERROR(OpenWal());
     PINTLE_RETURN_IF_ERROR(DecodeMembership());
@@ -71,6 +71,13 @@ class Recovery {
     files_.peer_notes = std::make_unique<storage::PeerNotes>(disk, files_.data_dir->peers_path());
     files_.store = std::make_unique<ActiveStore>(options_, disk, environment_.host);
     return absl::OkStatus();
+  }
+
+  // Checksums do not reveal a divergence, so the store would be served until the next comparison.
+  absl::Status OpenStore() {
+    if (const std::string mark = files_.data_dir->diverged_path(); environment_.files.Exists(mark))
+      return absl::DataLossError(absl::StrCat(mark, " marks it as different from the majority's"));
+    return files_.store->Open(files_.data_dir->store_folder());
   }
 
   absl::Status OpenWal() {
@@ -147,17 +154,16 @@ class Recovery {
     return absl::OkStatus();
   }
 
-  // The log refills the empty store if it is whole; otherwise a snapshot does.
+  // The log refills the empty store if it is whole; otherwise a snapshot does. The corrupt store
+  // stays until then (store_repair.h).
   absl::Status ReplaceStore() {
     base::LogWarning("rebuilding the store: {}", store_status_.ToString());
     PINTLE_ASSIGN_OR_RETURN(const std::string folder, files_.data_dir->NewStoreFolder());
     PINTLE_RETURN_IF_ERROR(files_.store->Open(folder));
     // The corrupt store may be of the previous format.
     PINTLE_RETURN_IF_ERROR(files_.data_dir->SetFormat(storage::DataDirFormat::kSegments));
-    base::FaultPoint("member.before_new_store_counts");
-    PINTLE_RETURN_IF_ERROR(files_.data_dir->UseNewStore());
-    base::FaultPoint("member.after_new_store_counts");
-    return files_.data_dir->RemoveOldStores();
+    files_.data_dir->UseNewStoreProvisionally();
+    return absl::OkStatus();
   }
 
   Recovered Result() {

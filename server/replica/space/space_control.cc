@@ -38,8 +38,11 @@ void SpaceControl::BoundLog(RaftControl& control) {
   const raft::Index applied = deps_.apply_progress.applied_index();
   const uint64_t written = deps_.wal.stats().bytes_written;
   if (std::exchange(last_durable_, durable) != durable) wal_bytes_at_flush_ = written;
-  const uint64_t excess = BytesAwaitingStore(replica.log(), durable, retention);
   const bool store_blocked = deps_.store_mailbox.waits_for_room();
+  // A repair keeps the whole log, and cannot finish without space.
+  const bool keeps_log = store_blocked && deps_.repair.unfinished();
+  const uint64_t excess =
+      BytesAwaitingStore(replica.log(), keeps_log ? raft::Index{} : durable, retention);
   const uint64_t max_excess =
       store_blocked ? retention.max_unflushed_bytes : retention.max_backlog_bytes;
   // Uncommitted entries alone must not stop replication: it takes a further entry to commit them.

@@ -21,6 +21,7 @@
 #include "server/replica/space/defragmenter.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/peer_space.h"
+#include "server/replica/store/store_repair.h"
 
 namespace pintle::server::replica {
 
@@ -31,6 +32,7 @@ class SpaceControl {
     const Clock& clock;
     MemberCounters& counters;
     const kv::Store& store;
+    const StoreRepair& repair;
     const storage::Wal& wal;
     const DiskSpace& disk_space;
     const Defragmenter& defragmenter;

@@ -1,5 +1,8 @@
 #include "server/replica/store/store_repair.h"
 
+#include <algorithm>
+#include <memory>
+
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
@@ -22,13 +25,30 @@ void StoreRepair::ReportCorruption(const absl::Status& why) {
   });
 }
 
+void StoreRepair::ReportDivergence(const absl::Status& why) {
+  if (deps_.lifecycle.repairing()) return;
+  deps_.apply_mailbox.Post([this, why] {
+    if (!usable()) return;
+    if (!CanRebuild()) return LogUnrepairable(why);
+    // Without the mark, the store is served after a restart until the next comparison.
+    if (const absl::Status marked = deps_.data_dir.MarkDiverged(); !marked.ok())
+      base::LogWarning("failed to mark the store as diverged: {}", marked.ToString());
+    Rebuild(why);
+  });
+}
+
 void StoreRepair::WriteFailed(const absl::Status& why) {
   if (absl::IsDataLoss(why) && CanRebuild()) return Rebuild(why);
   storage::DieUnlessOk(why, "writing to the store");
 }
 
+// Only a leader sends snapshots. A learner cannot become one, and a member that has not published
+// its name may never have had the data.
 bool StoreRepair::CanRebuild() const {
-  return log_is_whole_ || deps_.cluster.list()->members.size() > 1;
+  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  return log_is_whole_ || std::ranges::any_of(list->members, [this](const ClusterMember& member) {
+           return member.id != deps_.self.value() && !member.is_learner && !member.name.empty();
+         });
 }
 
 void StoreRepair::Rebuild(const absl::Status& why) {
@@ -38,6 +58,8 @@ void StoreRepair::Rebuild(const absl::Status& why) {
                  why.ToString());
   base::FaultPoint("repair.unsound");
   content_ = Content::kCorrupt;
+  unfinished_ = true;
+  caught_up_at_.reset();
   deps_.lifecycle.RepairBegan(deps_.store.auth_enabled());
   refill_to_ = deps_.raft_status.Get().commit_index;
   deps_.apply_progress.Stop();
@@ -55,12 +77,26 @@ void StoreRepair::LogUnrepairable(const absl::Status& why) {
       why.ToString());
 }
 
-void StoreRepair::ScheduleRetry() {
-  if (!retry_.Claim()) return;
+void StoreRepair::ScheduleStep() {
+  if (!step_.Claim()) return;
   deps_.apply_mailbox.Post([this] {
-    retry_.Release();
+    step_.Release();
     if (corrupt()) deps_.snapshot_mailbox.Push(SnapshotMailbox::StartAnew{});
+    if (usable() && unfinished_) ConfirmIfComplete();
   });
+}
+
+// Reaching refill_to_ is not enough: a WAL that is corrupt too has forgotten the commit index.
+void StoreRepair::ConfirmIfComplete() {
+  kApplyThread.Check();
+  if (!caught_up_at_ && deps_.lifecycle.state() == MemberState::kServing)
+    caught_up_at_ = deps_.store.sequence();
+  if (!caught_up_at_) return;
+  if (deps_.store.durable_sequence() < *caught_up_at_) return deps_.store_mailbox.RequestFlush();
+  if (!storage::DieUnlessOkOrFull(deps_.data_dir.ConfirmStore(), "switching to the new store").ok())
+    return;
+  unfinished_ = false;
+  deps_.snapshot_mailbox.Push(SnapshotMailbox::StoreConfirmed{});
 }
 
 void StoreRepair::Emptied() {
@@ -72,7 +108,8 @@ void StoreRepair::Emptied() {
 
 void StoreRepair::SnapshotInstalled() {
   LogTruncated();
-  if (!usable()) Finish();
+  unfinished_ = false;
+  if (!usable()) MakeUsable();
 }
 
 void StoreRepair::AppliedUpTo(raft::Index index) {
@@ -80,11 +117,11 @@ void StoreRepair::AppliedUpTo(raft::Index index) {
   PINTLE_CHECK(!corrupt(), "an entry was applied to a corrupt store");
   if (usable() || index < refill_to_) return;
   base::FaultPoint("repair.filled");
-  Finish();
+  MakeUsable();
   base::LogInfo("the store has been rebuilt");
 }
 
-void StoreRepair::Finish() {
+void StoreRepair::MakeUsable() {
   kApplyThread.Check();
   content_ = Content::kUsable;
   deps_.lifecycle.RepairEnded();

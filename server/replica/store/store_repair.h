@@ -10,6 +10,11 @@
 // (lifecycle.h). Raft keeps voting and acknowledging, because the WAL is intact. A store that can
 // be neither written nor rebuilt stops the process.
 //
+// No store is deleted before its replacement is complete, because the other members may be corrupt
+// too. The empty store is provisional (storage/data_dir.h): the corrupt one and the log stay, and a
+// restart returns to them. The repair is finished when a snapshot is installed, or when the
+// refilled store has caught up with a quorum and is durable.
+//
 // Thread: apply; exceptions are marked.
 #pragma once
 
@@ -27,19 +32,24 @@
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/raft_status.h"
 #include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
+#include "server/storage/data_dir.h"
 
 namespace pintle::server::replica {
 
 class StoreRepair {
  public:
   struct Dependencies {
+    raft::MemberId self;
+    storage::DataDir& data_dir;
     const kv::Store& store;
     const Cluster& cluster;
     const PublishedRaftStatus& raft_status;
     Lifecycle& lifecycle;
     ApplyProgress& apply_progress;
     ApplyMailbox& apply_mailbox;
+    StoreMailbox& store_mailbox;
     SnapshotMailbox& snapshot_mailbox;
   };
   // `refill_to`: set if the recovery has emptied the store.
@@ -47,16 +57,23 @@ class StoreRepair {
               std::optional<raft::Index> refill_to)
       : deps_(dependencies),
         log_is_whole_(log_is_whole),
-        content_(refill_to ? Content::kFilling : Content::kUsable),
+        unfinished_(refill_to.has_value()),
+        content_(refill_to > raft::Index{} ? Content::kFilling : Content::kUsable),
         refill_to_(refill_to.value_or(raft::Index{})) {}
 
   bool usable() const { return content() == Content::kUsable; }
   bool corrupt() const { return content() == Content::kCorrupt; }
 
+  // Any thread. A restart would return to the corrupt store, although the new one may be usable.
+  bool unfinished() const { return unfinished_; }
+
   // Any thread.
   void ReportCorruption(const absl::Status& why);
-  // Any thread. Asks for an empty store again, in case the last attempt failed.
-  void ScheduleRetry();
+  // Any thread. The store can be read, but differs from the majority's.
+  void ReportDivergence(const absl::Status& why);
+  // Any thread. Asks for an empty store again, in case the last attempt failed, or confirms the new
+  // store if it is complete.
+  void ScheduleStep();
   // Any thread.
   void LogTruncated() { log_is_whole_ = false; }
 
@@ -75,13 +92,17 @@ class StoreRepair {
   bool CanRebuild() const;
   void Rebuild(const absl::Status& why);
   void LogUnrepairable(const absl::Status& why);
-  void Finish();
+  void MakeUsable();
+  void ConfirmIfComplete();
 
   const Dependencies deps_;
   std::atomic<bool> log_is_whole_;
-  TaskSlot retry_;
+  std::atomic<bool> unfinished_;
+  TaskSlot step_;
   Content content_ ABSL_GUARDED_BY(kApplyThread);
   raft::Index refill_to_ ABSL_GUARDED_BY(kApplyThread);
+  // The position of the refilled store when it had caught up with a quorum.
+  std::optional<kv::Sequence> caught_up_at_ ABSL_GUARDED_BY(kApplyThread);
   std::set<std::string> logged_ ABSL_GUARDED_BY(kApplyThread);
 };
 

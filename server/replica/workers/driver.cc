@@ -365,9 +365,10 @@ void Driver::DropOldEntries() {
   DropLogBefore(first);
 }
 
-// Without a record of the members there is no snapshot, so the whole log must stay.
+// Without a record of the members there is no snapshot, so the whole log must stay. So it must
+// during a repair: a restart discards the new store, and needs the log to build another.
 raft::Index Driver::DurableIndex() const {
-  if (!deps_.cluster.recorded()) return {};
+  if (!deps_.cluster.recorded() || deps_.repair.unfinished()) return {};
   return raft::Index(deps_.store.durable_sequence().value());
 }
 

@@ -24,7 +24,7 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   deps_.lease_expiry.Tick(replica);
   TickStorage(leads, control);
   if (ticks_ % kRetryTicks != 0) return;
-  if (deps_.lifecycle.repairing()) RetryRepair(leads);
+  if (deps_.repair.unfinished()) ContinueRepair(leads);
   deps_.peers.ScheduleSave();
 }
 
@@ -55,10 +55,11 @@ void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   deps_.integrity.Tick(now, leads);
 }
 
-void Housekeeping::RetryRepair(bool leads) {
-  deps_.repair.ScheduleRetry();
+void Housekeeping::ContinueRepair(bool leads) {
+  deps_.repair.ScheduleStep();
   // Without its store, a leader can neither renew leases nor send snapshots.
-  if (leads) deps_.loop_mailbox.TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
+  if (leads && deps_.lifecycle.repairing())
+    deps_.loop_mailbox.TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
 }
 
 }  // namespace pintle::server::replica

@@ -70,7 +70,7 @@ class Housekeeping {
 
  private:
   void TickStorage(bool leads, RaftControl& control);
-  void RetryRepair(bool leads);
+  void ContinueRepair(bool leads);
 
   const Dependencies deps_;
   uint64_t ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;

@@ -27,6 +27,7 @@ void SnapshotWorker::Handle(SnapshotMailbox::Event& event) {
       self.OnInstalled(installed.result);
     }
     void operator()(SnapshotMailbox::StartAnew) const { self.receiver_.StartAnew(); }
+    void operator()(SnapshotMailbox::StoreConfirmed) const { self.ScheduleRemoval(); }
     void operator()(const SnapshotMailbox::Task& task) const { task(); }
   };
   std::visit(Visitor{*this}, event);
@@ -46,8 +47,12 @@ void SnapshotWorker::BeginTransfer(SnapshotMailbox::Need& need) {
 }
 
 void SnapshotWorker::OnInstalled(const absl::Status& result) {
-  kSnapshotThread.Check();
   receiver_.Installed(result);
+  ScheduleRemoval();
+}
+
+void SnapshotWorker::ScheduleRemoval() {
+  kSnapshotThread.Check();
   has_old_stores_ = true;
 }
 

@@ -57,6 +57,7 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
   void Take(const raft::Message& message);
   void Tick();
   void OnInstalled(const absl::Status& result);
+  void ScheduleRemoval();
   void BeginTransfer(SnapshotMailbox::Need& need);
 
   void SendChunk(raft::MemberId follower, raft::InstallSnapshot chunk) override;
