@@ -39,6 +39,8 @@ foreach(file ${files})
   endif()
   pintle_process_test(e2e_${name} ${options} COMMAND ${PINTLE_PYTHON} ${file})
 endforeach()
+# Their subjects are the election timeout, and a user's share of a core.
+set_tests_properties(e2e_failover e2e_heavy_users PROPERTIES RUN_SERIAL TRUE)
 
 pintle_process_test(watch_history_rounds LABELS watch NEEDS ${needs} ${more_needs} TIMEOUT 1800
   COMMAND env PINTLE_ROUNDS=5 ${PINTLE_PYTHON} ${here}/faults/test_watch_history.py)
