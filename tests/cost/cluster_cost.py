@@ -13,7 +13,7 @@ from typing import NamedTuple
 import cluster as deploy
 from cluster import ClusterError, clean_up_on_signals
 from tests.cost.callgrind import Profile
-from tests.lib.cluster import Cluster
+from tests.lib.cluster import EtcdCluster
 from tests.lib.processes import BUILD, run
 
 BENCH = os.path.join(BUILD, "pintle-bench")
@@ -50,7 +50,7 @@ class Cost(NamedTuple):
                          for stage, count in instructions.items())
 
 
-def wal_bytes(servers: Cluster) -> float:
+def wal_bytes(servers: EtcdCluster) -> float:
     return sum(servers.metrics(i)["etcd_disk_wal_write_bytes_total"] for i in range(servers.size))
 
 
@@ -59,7 +59,7 @@ def control(servers: deploy.Cluster, *command: str) -> None:
         run("vgdb", f"--pid={member.pid()}", *command)
 
 
-def run_workload(servers: Cluster, workload: list[str]) -> tuple[int, float]:
+def run_workload(servers: EtcdCluster, workload: list[str]) -> tuple[int, float]:
     """Returns the number of operations, and the bytes that they added to the WALs."""
     command = [BENCH, *workload, "--wait", "--json", "--endpoints=" + ",".join(servers.client_urls())]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as bench:
@@ -77,7 +77,7 @@ def run_workload(servers: Cluster, workload: list[str]) -> tuple[int, float]:
 
 def measure(name: str, keep: str | None = None) -> Cost:
     with tempfile.TemporaryDirectory() as directory:
-        servers = Cluster(os.path.join(directory, "cluster"), 3, extra=PATIENT)
+        servers = EtcdCluster(os.path.join(directory, "cluster"), 3, extra=PATIENT)
         for member in servers.members:
             member.arguments = [*CALLGRIND, f"--callgrind-out-file={directory}/{name}.{member.name}", *member.arguments]
         try:

@@ -15,7 +15,7 @@ import tempfile
 
 from cluster import clean_up_on_signals
 from tests.cost import api_cost, cluster_cost
-from tests.lib.cluster import Cluster
+from tests.lib.cluster import EtcdCluster
 from tests.lib.processes import BUILD, ROOT
 
 EXPECTED = os.path.join(ROOT, "tests", "cost", "expected.json")
@@ -53,7 +53,7 @@ def api_request(operation: str) -> Counts:
 def lone_put() -> Counts:
     """Over three members, with a client that waits for each answer."""
     with tempfile.TemporaryDirectory() as folder:
-        servers = Cluster(os.path.join(folder, "cluster"), 3)
+        servers = EtcdCluster(os.path.join(folder, "cluster"), 3)
         try:
             servers.start()
             pids = ",".join(str(one.pid()) for one in servers.members)
