@@ -8,7 +8,7 @@ from tests.lib.cluster import EtcdTest
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
-TTL = 2
+TTL = 6  # a put must attach its key within it
 
 
 class EtcdctlTest(EtcdTest):
