@@ -87,6 +87,15 @@ uint64_t StoreNumber(std::string_view name) {
   return error == std::errc() && end == name.data() + name.size() ? number : 0;
 }
 
+// A switch whose directory sync failed has replaced the pointer all the same. If the store that it
+// names were removed, a restart would remove the previous one too.
+absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint64_t number) {
+  const std::string path = member + "/store";
+  const absl::StatusOr<std::string> text = files.ReadWhole(path);
+  if (text.ok() && *text == PointerText(number)) return absl::OkStatus();
+  return WriteDurably(files, path, PointerText(number));
+}
+
 }  // namespace
 
 absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text) {
@@ -270,6 +279,7 @@ absl::Status DataDir::MarkDiverged() {
 absl::StatusOr<std::string> DataDir::NewStoreFolder() {
   const std::lock_guard lock(mutex_);
   const std::string folder = StoreFolder(store_ + 1);
+  PINTLE_RETURN_IF_ERROR(UndoFailedSwitch(files_, member_, pointer_));
   PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(folder));
   PINTLE_RETURN_IF_ERROR(files_.MakeFolder(folder));
   PINTLE_RETURN_IF_ERROR(files_.SyncFolder(member_));
@@ -279,6 +289,7 @@ absl::StatusOr<std::string> DataDir::NewStoreFolder() {
 
 absl::Status DataDir::DropNewStore() {
   const std::lock_guard lock(mutex_);
+  PINTLE_RETURN_IF_ERROR(UndoFailedSwitch(files_, member_, pointer_));
   return files_.RemoveFolder(StoreFolder(store_ + 1));
 }
 

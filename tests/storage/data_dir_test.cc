@@ -242,6 +242,23 @@ TEST_F(DataDirTest, AProvisionalStoreCountsOnlyOnceItIsConfirmed) {
             path + "/member/store-3");
 }
 
+TEST_F(DataDirTest, KeepsTheOldStoreIfASwitchFailsAfterItsRename) {
+  const std::string path = root_ + "/data", other = root_ + "/other";
+  const auto switched = *DataDir::Claim(*files_, other, kClaimant, kFresh);
+  ASSERT_TRUE(switched->NewStoreFolder().ok() && switched->UseNewStore().ok());
+  for (const bool begins_another : {false, true}) {
+    auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+    Write(dir->store_folder() + "/manifest", "");
+    ASSERT_TRUE(dir->NewStoreFolder().ok());
+    Write(path + "/member/store", *files_->ReadWhole(other + "/member/store"));
+    ASSERT_TRUE(begins_another ? dir->NewStoreFolder().ok() : dir->DropNewStore().ok());
+    dir.reset();
+    dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+    EXPECT_EQ(dir->store_folder(), path + "/member/store-1");
+    EXPECT_TRUE(files_->Exists(path + "/member/store-1/manifest"));
+  }
+}
+
 // Power fails at each sync and write of a change of stores: the old one counts, whole, or the new.
 TEST(DataDirCrashTest, AChangeOfStoresIsAllOrNothing) {
   int changed = 0;
