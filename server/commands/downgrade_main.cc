@@ -72,9 +72,10 @@ absl::Status ConvertBack(const std::string& data_dir) {
                           storage::DataDir::ClaimStores(reserve.files(), data_dir));
   absl::Status converted = conversion::Downgrade(reserve.files(), *dir, DowngradeProgress());
   if (!absl::IsDataLoss(converted)) return converted;
-  return base::WithAdvice(converted,
-                          "The member's files are corrupt. Replace the member, or restore a "
-                          "backup with the older release.");
+  return base::WithAdvice(
+      converted,
+      "The member's files are corrupt. Run it with this release until it has repaired itself. "
+      "If it cannot, replace the member, or restore a backup with the older release.");
 }
 
 // As a member leaves it that has never joined, also after an earlier downgrade.

@@ -193,9 +193,10 @@ absl::StatusOr<storage::WalContents> ReadLogAfter(storage::OverlayFileSystem& fi
                                                   const kv::StoredState& state) {
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, storage::LogFolderOf(files, dir.path()));
   const bool is_elsewhere = folder != dir.log_folder();
+  // The conversion itself needs no WAL, so existing init containers do not mount it.
   if (is_elsewhere && files.List(folder).value_or(std::vector<std::string>()).empty()) {
-    return base::WithAdvice(absl::NotFoundError("cannot read the member's WAL in " + folder),
-                            "Mount that directory, and run this command again.");
+    base::LogWarning("cannot read the member's WAL in {}; only the store was checked", folder);
+    return storage::WalContents();
   }
   const raft::EntryId applied{raft::Term(state.term), raft::Index(state.sequence.value())};
   const storage::WalOptions options{
@@ -213,12 +214,17 @@ absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::Da
   PINTLE_ASSIGN_OR_RETURN(const std::string members,
                           ValueIn(*store, kv::ServerKey(replica::kMembersMeta)));
   PINTLE_ASSIGN_OR_RETURN(const std::string position, ValueIn(*store, kv::StateKey()));
+  PINTLE_ASSIGN_OR_RETURN(const std::string stored_timeline,
+                          ValueIn(*store, kv::ServerKey(replica::kTimelineMeta)));
+  replica::Timeline timeline;
+  if (!stored_timeline.empty() && !replica::DecodeTimeline(stored_timeline, timeline))
+    return absl::DataLossError("the store's timeline is corrupt");
   replica::MemberList list;
   if (!members.empty() && !replica::DecodeMemberList(members, list))
     return absl::DataLossError("the store's member list is corrupt");
   const kv::StoredState state = kv::ParseState(position).value_or(kv::StoredState());
   PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
-  return replica::CheckDowngrade(dir.identity().member_id, list, log.entries);
+  return replica::CheckDowngrade(dir.identity().member_id, list, timeline, log.entries);
 }
 
 absl::Status BuildSegmentStore(storage::FileSystem& files, storage::DataDir& dir,
@@ -262,12 +268,16 @@ absl::Status Upgrade(storage::FileSystem& files, storage::DataDir& dir,
 
 absl::Status Downgrade(storage::FileSystem& files, storage::DataDir& dir,
                        const backup::StoppableProgress& progress) {
+  if (files.Exists(dir.diverged_path()))
+    return absl::DataLossError(
+        "the store differs from the majority's, and its repair is unfinished");
   const absl::Status serves = CheckOldReleaseServes(files, dir);
+  const bool is_converted =
+      dir.format() == DataDirFormat::kLeveldb || LeveldbStore::IsIn(files, dir.store_folder());
   // A store that is too corrupt to be upgraded must get back to 1.0.0, which can read part of it.
-  if (dir.format() == DataDirFormat::kLeveldb)
-    return absl::IsDataLoss(serves) ? absl::OkStatus() : serves;
-  PINTLE_RETURN_IF_ERROR(serves);
-  if (!LeveldbStore::IsIn(files, dir.store_folder())) {
+  if (!is_converted || !absl::IsDataLoss(serves)) PINTLE_RETURN_IF_ERROR(serves);
+  if (dir.format() == DataDirFormat::kLeveldb) return absl::OkStatus();
+  if (!is_converted) {
     PINTLE_RETURN_IF_ERROR(BuildLeveldbStore(files, dir, progress));
     PINTLE_RETURN_IF_ERROR(dir.UseNewStore());
     PINTLE_RETURN_IF_ERROR(dir.RemoveOldStores());

@@ -328,11 +328,29 @@ TEST_F(ConversionTest, RejectsADowngradeForEntriesThatOnlyTheWalHas) {
   }
 }
 
-TEST_F(ConversionTest, RejectsADowngradeWithoutTheWalDirectory) {
+TEST_F(ConversionTest, DowngradesWithoutTheWalDirectory) {
   MakeOldDirectory(disk_, Live());
   ASSERT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
   disk_.Plant("/v/data/member/log.place", storage::WithChecksum("/unmounted\n"));
-  EXPECT_THAT(std::string(Convert(disk_, Downgrade).message()), HasSubstr("/unmounted"));
+  EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
+}
+
+TEST_F(ConversionTest, RejectsADowngradeOfADivergedStore) {
+  MakeOldDirectory(disk_, Live());
+  ASSERT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
+  ASSERT_TRUE((*storage::DataDir::ClaimStores(disk_, "/v/data"))->MarkDiverged().ok());
+  EXPECT_THAT(std::string(Convert(disk_, Downgrade).message()),
+              HasSubstr("differs from the majority's"));
+}
+
+TEST_F(ConversionTest, DowngradesACorruptOldStoreWhoseRepairIsUnfinished) {
+  Put("/a");
+  MakeOldDirectory(disk_, Live());
+  disk_.Plant("/v/data/member/store-1/CURRENT", "garbage");
+  const auto claim = [&] { return *storage::DataDir::ClaimStores(disk_, "/v/data"); };
+  ASSERT_TRUE(claim()->SetFormat(storage::DataDirFormat::kSegments).ok());
+  EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
+  EXPECT_EQ(claim()->format(), storage::DataDirFormat::kLeveldb);
 }
 
 TEST_F(ConversionTest, SetsNothingAsideWithoutAnIntactIndexFile) {

@@ -71,6 +71,9 @@ spec:
           capabilities: {drop: [ALL]}
         volumeMounts:
         - {name: data, mountPath: /var/lib/etcd}
+        {{- range $.Values.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
       {{- end }}
       containers:
       - name: pintle

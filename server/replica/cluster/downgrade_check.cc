@@ -43,7 +43,7 @@ absl::Status MustServeFirst(const std::string& why) {
 
 }  // namespace
 
-absl::Status CheckDowngrade(uint64_t self, const MemberList& list,
+absl::Status CheckDowngrade(uint64_t self, const MemberList& list, const Timeline& timeline,
                             std::span<const raft::Entry> unapplied) {
   DowngradeFacts facts{.cluster_level = list.feature_level};
   if (const ClusterMember* own = list.Find(self)) facts.own_level = own->feature_level;
@@ -64,6 +64,9 @@ absl::Status CheckDowngrade(uint64_t self, const MemberList& list,
     return MustServeFirst(absl::StrCat("this member has published feature level ", facts.own_level,
                                        ", which would stop release 1.0.0 once it leads"));
   }
+  if (timeline.is_pending() && timeline.raises_revision)
+    return MustServeFirst(
+        "the restore has not raised the revision yet, and release 1.0.0 would not");
   if (!facts.begins_timeline) return absl::OkStatus();
   return MustServeFirst(
       "the WAL has the entry of a recovery or a restore, which release 1.0.0 cannot apply");

@@ -8,15 +8,16 @@
 #include "absl/status/status.h"
 #include "raft/entry.h"
 #include "server/replica/membership/member_list.h"
+#include "server/replica/membership/timeline.h"
 
 namespace pintle::server::replica {
 
 // The highest that release 1.0.0 supports (server/replica/feature_level.h).
 inline constexpr uint32_t kMaxDowngradeFeatureLevel = 4;
 
-// `list` is the store's, and `unapplied` the log after the store's position. FAILED_PRECONDITION,
-// with advice, if the release would stop.
-absl::Status CheckDowngrade(uint64_t self, const MemberList& list,
+// `list` and `timeline` are the store's, and `unapplied` the log after the store's position.
+// FAILED_PRECONDITION, with advice, if the release would stop, or reuse revisions.
+absl::Status CheckDowngrade(uint64_t self, const MemberList& list, const Timeline& timeline,
                             std::span<const raft::Entry> unapplied);
 
 }  // namespace pintle::server::replica

@@ -41,6 +41,10 @@ class ChartValues(unittest.TestCase):
             self.assertIn(expected, text)
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 
+    def test_the_downgrade_sees_a_separate_wal_dir(self):
+        text = self.text(image={"downgradeFrom": "1.1.0"}, extraVolumeMounts=[{"name": "wal", "mountPath": "/wal"}])
+        self.assertIn('{"mountPath":"/wal","name":"wal"}', text.partition("- name: downgrade")[2].partition("containers:")[0])
+
     def test_the_monitor_and_the_policy(self):
         text = self.text(podMonitor={"enabled": True, "labels": {"release": "prometheus"}}, networkPolicy={"enabled": True})
         self.assertRegex(text, r'kind: PodMonitor\nmetadata:\n.*\n.*"release":"prometheus"')
