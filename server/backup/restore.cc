@@ -146,7 +146,8 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
   std::string path = options.data_dir;
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   const std::string unfinished = path + kRestoringSuffix;
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path));
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(
+      files, "data-dir", path, [](std::string_view name) { return name == kInPlaceStaging; }));
   const std::string wal_dir = WalDirBefore(options.wal_dir, path, unfinished);
   if (!wal_dir.empty())
     PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, storage::IsIgnoredEntry));
@@ -155,6 +156,7 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
   absl::StatusOr<Restored> restored =
       MakeDataDir(files, unfinished, wal_dir, snapshot, options, progress);
   if (restored.ok()) {
+    files.RemoveFolder(StagingIn(path)).IgnoreError();  // of a restore in place that failed
     if (const absl::Status renamed = files.Rename(unfinished, path); !renamed.ok())
       restored = renamed;
   }

@@ -262,7 +262,8 @@ absl::Status RemoveUnfinishedRestore(const Config& config) {
     PINTLE_RETURN_IF_ERROR(
         files->RemoveFolder(absl::StrCat(directory, "/", backup::kInPlaceStaging)));
   }
-  return absl::OkStatus();
+  const std::string beside = storage::AbsolutePath(config.data_dir) + backup::kRestoringSuffix;
+  return files->Exists(beside) ? files->RemoveFolder(beside) : absl::OkStatus();
 }
 
 absl::Status GiveToMember(const Installation& installation) {

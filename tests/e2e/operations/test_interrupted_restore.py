@@ -50,8 +50,10 @@ class InterruptedRestoreTest(unittest.TestCase):
         self.assertIn("File too large", pintle(*self.restore, check=False, preexec_fn=limit_file_size).stderr)
 
     def test_a_failure_leaves_the_previous_data(self):
+        os.mkdir(f"{self.disk}/data.restoring")  # it would keep this member from ever being replaced
         self.restore_without_space()
         self.assertEqual(os.listdir(f"{self.disk}/data"), ["member"])
+        self.assertEqual(sorted(os.listdir(self.disk)), ["data", "wal"])
         self.assertEqual(self.outcome_of_a_start(), PREVIOUS)
 
     def test_a_failure_on_an_empty_disk_keeps_the_member_from_starting(self):
@@ -60,6 +62,20 @@ class InterruptedRestoreTest(unittest.TestCase):
         self.assertEqual(self.outcome_of_a_start(), REJECTED)
         pintle(*self.restore)
         self.assertEqual(self.outcome_of_a_start(), RESTORED)
+
+    def test_a_failure_does_not_block_a_restore_with_data_dir(self):
+        shutil.rmtree(self.disk)
+        self.restore_without_space()
+        pintle("snapshot", "restore", self.backup, *self.flags, "--name=m", f"--initial-cluster=m={self.member.peer_url}",
+               f"--initial-advertise-peer-urls={self.member.peer_url}")
+        self.assertEqual(self.outcome_of_a_start(), RESTORED)
+
+    def test_a_restored_member_must_serve_before_a_downgrade(self):
+        pintle(*self.restore)
+        downgrade = ("downgrade", f"--data-dir={self.disk}/data")
+        self.assertIn("has not raised the revision", pintle(*downgrade, check=False).stderr)
+        self.assertEqual(self.outcome_of_a_start(), RESTORED)
+        pintle(*downgrade)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_kill_at_every_rename(self):
