@@ -12,9 +12,8 @@ from typing import Any
 
 from tests.lib.api import CORE
 from tests.lib.cluster import ClusterTest
-from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.deadline import DEADLINE
 from tests.lib.https_server import HttpsServer
-from tests.lib.metrics import scrape
 from tests.lib.processes import free_ports, main
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/{}webhookconfigurations"
@@ -183,27 +182,26 @@ class Webhooks(ClusterTest):
         used = self.api.get(limited + "/resourcequotas/q")["status"]["used"]
         self.assertEqual(used, {"configmaps": "2", "secrets": "4"})
 
-    def test_a_member_stops_cleanly_while_writes_queue_behind_a_webhook(self) -> None:
-        entered, stopped = threading.Event(), threading.Event()
+    def test_a_member_stops_cleanly_while_writes_wait_for_a_webhook(self) -> None:
+        entered, stopped = threading.Semaphore(0), threading.Event()
 
         def hang(_: dict) -> dict:
-            entered.set()
+            entered.release()
             stopped.wait(DEADLINE)
             return {"allowed": True}
         member, services = self.cluster.members[0], CORE + "/services"
         self.addCleanup(self.cluster.restart, 0)
         self.addCleanup(stopped.set)
         self.api.create(services, service("there"))
-        self.configure("Mutating", "/hang", ["CREATE"], hang,
-                       rules=[{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["services"]}])
+        self.configure("Mutating", "/hang", ["*"], hang,
+                       rules=[{"operations": ["*"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["services"]}])
         with ThreadPoolExecutor() as pool:
             pool.submit(self.api.request, "POST", services, service("first"))
-            self.assertTrue(entered.wait(DEADLINE))
+            self.assertTrue(entered.acquire(timeout=DEADLINE))
             # A JSON patch runs on a worker thread.
             pool.submit(self.api.request, "PATCH", services + "/there", [{"op": "add", "path": "/metadata/labels", "value": {}}],
                         {"Content-Type": "application/json-patch+json"})
-            wait_for("the patch to queue", lambda: scrape(self.api.url).total(
-                "apiserver_current_inflight_requests", request_kind="mutating") >= 2)
+            self.assertTrue(entered.acquire(timeout=DEADLINE))
             member.send(signal.SIGTERM)
             self.assertEqual(member.child.wait(STOP_SECONDS), -signal.SIGTERM)
 
