@@ -16,9 +16,11 @@ def is_ready(client_url=None, api_url=None, tls=None, data_dir=None, api_token=N
     if client_url:
         if http1.get(client_url + "/health", tls=tls).status != 200:
             return False
-        # A member that rejects the request has authentication enabled, or no gateway.
+        # A member that rejects the request is a learner, or has authentication enabled or no gateway.
         status, listed = etcd.Gateway(client_url, tls).request("cluster/member/list")
-        if status == 0 or status >= 500 or status == 200 and not any(
+        if status == 0 or status >= 500 and "not supported for learner" not in str(listed):
+            return False
+        if status == 200 and not any(
                 member["ID"] == listed["header"]["member_id"] and "clientURLs" in member for member in listed["members"]):
             return False
     if data_dir and not glob.glob(glob.escape(data_dir) + "/**/member/peers", recursive=True):
