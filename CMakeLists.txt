@@ -24,11 +24,11 @@ endif()
 enable_testing()
 
 # Ninja starts units in this order. The largest come first, so that no core is idle at the end.
+add_subdirectory(proto)  # the server waits for its headers
 add_subdirectory(server)
 add_subdirectory(client)
 add_subdirectory(net)
 add_subdirectory(kv)
-add_subdirectory(proto)
 add_subdirectory(raft)
 add_subdirectory(watch)
 add_subdirectory(object)
