@@ -92,7 +92,8 @@ absl::Status SetAsideEntries(const Config& config, const std::string& directory,
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> entries, OldEntries(config, directory));
   if (entries.empty()) return absl::OkStatus();
   // After a migration, member/ is etcd's outdated data, which must not remain without pintle/.
-  std::ranges::partition(entries, [](const std::string& entry) { return entry == "member"; });
+  std::partition(entries.begin(), entries.end(),
+                 [](const std::string& entry) { return entry == "member"; });
   const auto files = storage::MakePosixFileSystem();
   const std::string target = takeover::UnusedPath(*files, absl::StrCat(directory, "/", name));
   PINTLE_RETURN_IF_ERROR(files->MakeFolder(target));
