@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal_witness.h"
@@ -94,6 +95,20 @@ absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint
   const absl::StatusOr<std::string> text = files.ReadWhole(path);
   if (text.ok() && *text == PointerText(number)) return absl::OkStatus();
   return WriteDurably(files, path, PointerText(number));
+}
+
+// For a pointer that cannot be trusted: any store but the one in use may be the only good copy.
+absl::Status SetAsideOtherStores(FileSystem& files, const std::string& member, uint64_t in_use) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(member));
+  for (const std::string& name : names) {
+    if (const uint64_t number = StoreNumber(name); number == 0 || number == in_use) continue;
+    const std::string target = UnusedPath(files, absl::StrCat(member, "/", kSetAsidePrefix, name));
+    PINTLE_RETURN_IF_ERROR(files.Rename(absl::StrCat(member, "/", name), target));
+    base::LogWarning("{}/store names no existing store; using store-{}, and keeping {} as {}",
+                     member, in_use, name, target);
+    PINTLE_RETURN_IF_ERROR(files.SyncFolder(member));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -247,7 +262,8 @@ absl::Status DataDir::LoadPointer() {
     named = ParsePointer(*text);
   if (named.ok()) {
     store_ = pointer_ = *named;
-    return absl::OkStatus();
+    if (files_.Exists(StoreFolder(store_))) return absl::OkStatus();
+    return SetAsideOtherStores(files_, member_, store_);
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
   uint64_t lowest = 0;
@@ -255,6 +271,7 @@ absl::Status DataDir::LoadPointer() {
     const uint64_t number = StoreNumber(name);
     if (number > 0 && (lowest == 0 || number < lowest)) lowest = number;
   }
+  PINTLE_RETURN_IF_ERROR(SetAsideOtherStores(files_, member_, lowest));
   return WritePointer(std::max<uint64_t>(lowest, 1));
 }
 

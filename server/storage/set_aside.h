@@ -1,7 +1,11 @@
 // Entries of a data or WAL directory that are not the member's, and do not keep it from starting.
 #pragma once
 
+#include <string>
 #include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "server/storage/file_system.h"
 
 namespace pintle::server::storage {
 
@@ -14,6 +18,13 @@ inline constexpr char kFormatGuard[] = "format-3";
 
 inline bool IsIgnoredEntry(std::string_view name) {
   return name == "lost+found" || name == kFormatGuard || name.starts_with(kSetAsidePrefix);
+}
+
+// `stem`, or `stem`-2, `stem`-3, …
+inline std::string UnusedPath(FileSystem& files, const std::string& stem) {
+  std::string path = stem;
+  for (int number = 2; files.Exists(path); ++number) path = absl::StrCat(stem, "-", number);
+  return path;
 }
 
 }  // namespace pintle::server::storage

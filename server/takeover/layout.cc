@@ -10,6 +10,7 @@
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -116,16 +117,10 @@ absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string
   PINTLE_RETURN_IF_ERROR(CheckNoEtcdData(files, data_dir));
   if (!HasSnapDirectory(files, data_dir)) return absl::OkStatus();
   const auto set_aside = [&files](const std::string& path) {
-    return MoveIfPresent(files, path, UnusedPath(files, path + ".unused"));
+    return MoveIfPresent(files, path, storage::UnusedPath(files, path + ".unused"));
   };
   if (HasEtcdLog(files, data_dir)) PINTLE_RETURN_IF_ERROR(set_aside(data_dir + "/member/wal"));
   return set_aside(data_dir + "/member/snap");
-}
-
-std::string UnusedPath(storage::FileSystem& files, const std::string& stem) {
-  std::string path = stem;
-  for (int number = 2; files.Exists(path); ++number) path = absl::StrCat(stem, "-", number);
-  return path;
 }
 
 absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,

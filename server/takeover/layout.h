@@ -44,8 +44,6 @@ absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data
 // The same check; then moves etcd files without keys out of the guard's way.
 absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string& data_dir);
 
-// `stem`, or `stem`-2, `stem`-3, …
-std::string UnusedPath(storage::FileSystem& files, const std::string& stem);
 // A durable rename.
 absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,
                            const std::string& to);

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/storage/log/checked_text.h"
+#include "server/storage/set_aside.h"
 #include "server/takeover/etcd_writer.h"
 #include "server/takeover/export_member.h"
 #include "server/takeover/guard.h"
@@ -70,7 +71,7 @@ absl::Status ReplaceSeparateWal(storage::FileSystem& files, const std::string& r
   PINTLE_ASSIGN_OR_RETURN(const std::string log,
                           files.ReadWhole(ready + kNewWal + "/" + kFirstEtcdWalName));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(wal_dir));
-  const std::string previous = UnusedPath(files, wal_dir + "/before-rollback");
+  const std::string previous = storage::UnusedPath(files, wal_dir + "/before-rollback");
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, previous));
   for (const std::string& name : names) {
     if (!name.ends_with(".wal") && !name.ends_with(".tmp") && name != "pintle" && name != "lock")
@@ -94,7 +95,7 @@ absl::StatusOr<std::string> SwitchToEtcd(storage::FileSystem& files, const std::
     PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, ready + kNewMember, data_dir + "/member"));
   }
   PINTLE_RETURN_IF_ERROR(RemoveMigratedGuard(files, data_dir));
-  std::string previous = UnusedPath(files, data_dir + "/before-rollback");
+  std::string previous = storage::UnusedPath(files, data_dir + "/before-rollback");
   PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, ready, previous));
   return previous;
 }

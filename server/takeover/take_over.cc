@@ -11,6 +11,7 @@
 #include "raft/membership.h"
 #include "server/backup/store_filler.h"
 #include "server/storage/log/wal.h"
+#include "server/storage/set_aside.h"
 #include "server/storage/store/segment_store.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/origin.h"
@@ -104,9 +105,10 @@ absl::Status RemoveUnfinished(storage::FileSystem& files, const Place& unfinishe
   const std::string& log = unfinished.wal_dir;
   if (!log.empty()) {
     // Without an unfinished attempt, the log belongs to data that the operator has moved away.
-    PINTLE_RETURN_IF_ERROR(files.Exists(unfinished.data_dir)
-                               ? files.RemoveFolder(log)
-                               : MoveIfPresent(files, log, UnusedPath(files, log + ".previous")));
+    PINTLE_RETURN_IF_ERROR(
+        files.Exists(unfinished.data_dir)
+            ? files.RemoveFolder(log)
+            : MoveIfPresent(files, log, storage::UnusedPath(files, log + ".previous")));
   }
   return files.RemoveFolder(unfinished.data_dir);
 }

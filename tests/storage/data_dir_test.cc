@@ -217,6 +217,29 @@ TEST_F(DataDirTest, ADamagedPointerLeadsToTheLowestStore) {
   EXPECT_FALSE(files_->Exists(path + "/member/store-3"));
 }
 
+TEST_F(DataDirTest, KeepsTheNewerStoreWhenThePointerIsUnreadable) {
+  const std::string path = root_ + "/data";
+  for (const char* content : {"first", "second"}) {
+    const auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+    Write(dir->store_folder() + "/manifest", "corrupt");
+    Write(*dir->NewStoreFolder() + "/manifest", content);
+    ASSERT_TRUE(dir->UseNewStore().ok());
+    Write(path + "/member/store", "garbage");
+  }
+  ASSERT_TRUE(DataDir::Claim(*files_, path, kClaimant, kFresh).ok());
+  const std::string kept = path + "/member/set-aside-store-2";
+  EXPECT_EQ(files_->ReadWhole(kept + "/manifest").value_or(""), "first");
+  EXPECT_EQ(files_->ReadWhole(kept + "-2/manifest").value_or(""), "second");
+}
+
+TEST_F(DataDirTest, KeepsTheOnlyStoreWhenThePointerNamesAnother) {
+  const std::string path = root_ + "/data";
+  ASSERT_TRUE(Claim(path).ok());
+  Write(path + "/member/store-3/manifest", "data");
+  ASSERT_TRUE(Claim(path).ok());
+  EXPECT_EQ(files_->ReadWhole(path + "/member/set-aside-store-3/manifest").value_or(""), "data");
+}
+
 TEST_F(DataDirTest, AProvisionalStoreCountsOnlyOnceItIsConfirmed) {
   const std::string path = root_ + "/data";
   const auto exists = [&](const char* name) { return files_->Exists(path + "/member/" + name); };

@@ -95,7 +95,7 @@ absl::Status SetAsideEntries(const Config& config, const std::string& directory,
   std::partition(entries.begin(), entries.end(),
                  [](const std::string& entry) { return entry == "member"; });
   const auto files = storage::MakePosixFileSystem();
-  const std::string target = takeover::UnusedPath(*files, absl::StrCat(directory, "/", name));
+  const std::string target = storage::UnusedPath(*files, absl::StrCat(directory, "/", name));
   PINTLE_RETURN_IF_ERROR(files->MakeFolder(target));
   for (const std::string& entry : entries) {
     PINTLE_RETURN_IF_ERROR(takeover::MoveIfPresent(*files, absl::StrCat(directory, "/", entry),
