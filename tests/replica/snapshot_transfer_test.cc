@@ -238,6 +238,23 @@ TEST_F(TransferTest, WithoutRoomItFailsAndALaterOneIsTaken) {
   ExpectCounts(1, 1, 1, 1);
 }
 
+TEST_F(TransferTest, PausesAfterATransferHasFilledTheDisk) {
+  sender_.Begin(kFollower, frozen_, 1);
+  DeliverAll();
+  receiver_.Installed(absl::ResourceExhaustedError("the disk is full"));
+  for (const uint64_t id : {2U, 3U}) {  // a tick for each whole piece
+    EXPECT_TRUE(receiver_.busy()) << "or it gets no ticks";
+    sender_.Begin(kFollower, frozen_, id);
+    DeliverAll();
+    EXPECT_EQ(stores_, 1);
+    Tick(1);
+  }
+  sender_.Begin(kFollower, frozen_, 4);
+  DeliverAll();
+  EXPECT_EQ(stores_, 2);
+  ExpectInstalled();
+}
+
 TEST_F(TransferTest, WhatALostLeaderHadUnderWayHasFailed) {
   sender_.Begin(kFollower, frozen_, 1);
   sender_.Begin(kFollower, frozen_, 2);

@@ -1,5 +1,6 @@
 #include "server/replica/snapshots/snapshot_receiver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/fault_point.h"
@@ -14,6 +15,8 @@ void SnapshotReceiver::Take(raft::MemberId from, const raft::InstallSnapshot& pi
     // Asked again when that is over; whoever is still needed then gets an answer.
     if (transfer_ && transfer_->installing) return;
     if (piece.offset != 0) return output_.Respond(from, {.transfer_id = piece.transfer_id});
+    if (pause_ticks_ > 0)
+      return output_.Respond(from, {.transfer_id = piece.transfer_id, .failed = true});
     if (const absl::Status begun = Begin(from, piece.transfer_id); !begun.ok()) return Fail(begun);
   }
   transfer_->silent_ticks = 0;
@@ -94,6 +97,8 @@ void SnapshotReceiver::Installed(const absl::Status& result) {
 
 void SnapshotReceiver::Fail(const absl::Status& why) {
   base::LogError("failed to install a snapshot: {}", why.ToString());
+  if (absl::IsResourceExhausted(why))
+    pause_ticks_ = std::min(transfer_->next_offset / kBytesPerPauseTick, kMaxPauseTicks);
   output_.Respond(transfer_->from, {.transfer_id = transfer_->id, .failed = true});
   Drop();
 }
@@ -108,6 +113,7 @@ void SnapshotReceiver::Drop() {
 }
 
 void SnapshotReceiver::Tick() {
+  if (pause_ticks_ > 0) --pause_ticks_;
   if (!transfer_ || transfer_->installing) return;
   if (++transfer_->silent_ticks >= kForgetTicks) Drop();
 }

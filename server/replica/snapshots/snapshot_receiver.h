@@ -35,6 +35,10 @@ class SnapshotReceiver {
  public:
   // Without a piece for so long, what has come is dropped.
   static constexpr uint32_t kForgetTicks = 300;
+  // A transfer that filled the disk would fill it again at once, and leave the WAL no space. So the
+  // next ones are rejected for a time that grows with the bytes that were wasted.
+  static constexpr uint64_t kBytesPerPauseTick = uint64_t{256} << 10;
+  static constexpr uint64_t kMaxPauseTicks = 1000;
 
   class Output {
    public:
@@ -59,7 +63,7 @@ class SnapshotReceiver {
   void Installed(const absl::Status& result);
   void Tick();
 
-  bool busy() const { return transfer_ != nullptr; }
+  bool busy() const { return transfer_ != nullptr || pause_ticks_ > 0; }
 
  private:
   struct Transfer {
@@ -82,6 +86,7 @@ class SnapshotReceiver {
   const Clock& clock_;
   MemberCounters& counters_;
   bool in_background_ = false;
+  uint64_t pause_ticks_ = 0;
   std::unique_ptr<Transfer> transfer_;
 };
 
