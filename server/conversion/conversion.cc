@@ -21,6 +21,7 @@
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/overlay_file_system.h"
+#include "server/storage/set_aside.h"
 #include "server/storage/store/segment_store.h"
 
 namespace pintle::server::conversion {
@@ -194,7 +195,8 @@ absl::StatusOr<storage::WalContents> ReadLogAfter(storage::OverlayFileSystem& fi
   PINTLE_ASSIGN_OR_RETURN(const std::string folder, storage::LogFolderOf(files, dir.path()));
   const bool is_elsewhere = folder != dir.log_folder();
   // The conversion itself needs no WAL, so existing init containers do not mount it.
-  if (is_elsewhere && files.List(folder).value_or(std::vector<std::string>()).empty()) {
+  const std::vector<std::string> names = files.List(folder).value_or(std::vector<std::string>());
+  if (is_elsewhere && std::ranges::all_of(names, storage::IsIgnoredEntry)) {
     base::LogWarning("cannot read the member's WAL in {}; only the store was checked", folder);
     return storage::WalContents();
   }
@@ -224,6 +226,10 @@ absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::Da
     return absl::DataLossError("the store's member list is corrupt");
   const kv::StoredState state = kv::ParseState(position).value_or(kv::StoredState());
   PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
+  // With other voters, the leader sends the lost entries again.
+  if (log.damaged &&
+      std::ranges::count(list.members, false, &replica::ClusterMember::is_learner) == 1)
+    return absl::DataLossError("the only voter's WAL is corrupt: " + log.findings.back());
   return replica::CheckDowngrade(dir.identity().member_id, list, timeline, log.entries);
 }
 

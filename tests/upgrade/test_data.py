@@ -14,8 +14,10 @@ import subprocess
 import tempfile
 import unittest
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
+from tests.lib.member import Member
 from tests.lib.processes import (
     BINARY,
     main,
@@ -231,6 +233,23 @@ class DataTest(unittest.TestCase):
             for _ in range(2):
                 self.assertEqual(downgrade(data_dir).returncode, 0)
                 self.assertEqual(os.listdir(data_dir), [])
+
+    def test_downgrade_of_a_single_member_whose_wal_is_unreadable(self) -> None:
+        one = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(one.stop)
+        wal = Path(one.directory, "wal")
+        one.start(f"--wal-dir={wal}").stop()
+        one.start(f"--wal-dir={wal}")
+        for value in ("only in the WAL", "later", "last"):
+            one.gateway.put("key", value)
+        one.stop(signal.SIGKILL)
+        for segment in wal.glob("*.wal"):
+            segment.write_bytes(segment.read_bytes().replace(b"only in", b"Only in"))
+        self.assertIn("the only voter's WAL is corrupt", downgrade(one.data_dir).stderr)
+        self.assertEqual(format_of(one.data_dir), "format 3")
+        shutil.rmtree(wal)
+        (wal / "lost+found").mkdir(parents=True)
+        self.assertIn("only the store was checked", downgrade(one.data_dir).stderr)
 
     def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
         folder, told = self.unpack("9b2948c", "three")

@@ -64,9 +64,12 @@ absl::Status CheckDowngrade(uint64_t self, const MemberList& list, const Timelin
     return MustServeFirst(absl::StrCat("this member has published feature level ", facts.own_level,
                                        ", which would stop release 1.0.0 once it leads"));
   }
-  if (timeline.is_pending() && timeline.raises_revision)
+  // A later leader of this release would begin the timeline, and so stop the members of 1.0.0.
+  if (timeline.is_pending()) {
     return MustServeFirst(
-        "the restore has not raised the revision yet, and release 1.0.0 would not");
+        "the restore has not raised the revision or begun its timeline yet, and release 1.0.0 "
+        "would not");
+  }
   if (!facts.begins_timeline) return absl::OkStatus();
   return MustServeFirst(
       "the WAL has the entry of a recovery or a restore, which release 1.0.0 cannot apply");
