@@ -148,10 +148,11 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
   const std::string unfinished = path + kRestoringSuffix;
   PINTLE_RETURN_IF_ERROR(CheckAbsent(
       files, "data-dir", path, [](std::string_view name) { return name == kInPlaceStaging; }));
+  if (files.Exists(StagingIn(path))) PINTLE_RETURN_IF_ERROR(ClearStaging(files, options));
   const std::string wal_dir = WalDirBefore(options.wal_dir, path, unfinished);
   if (!wal_dir.empty())
     PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "wal-dir", wal_dir, storage::IsIgnoredEntry));
-  // Of an attempt that was cut short.
+  const bool was_begun = files.Exists(unfinished);  // by an attempt that failed or was cut short
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(unfinished));
   absl::StatusOr<Restored> restored =
       MakeDataDir(files, unfinished, wal_dir, snapshot, options, progress);
@@ -163,6 +164,8 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
   if (!restored.ok()) {
     RemoveLog(files, wal_dir).IgnoreError();
     files.RemoveFolder(unfinished).IgnoreError();
+    if (was_begun || !absl::IsDataLoss(restored.status()))
+      storage::MakeFolders(files, unfinished).IgnoreError();
     return restored;
   }
   PINTLE_RETURN_IF_ERROR(files.SyncFolder(storage::ParentOf(path)));

@@ -6,9 +6,9 @@
 // cluster's members, alarms and versions are not.
 //
 // Everything is made in "<data-dir>.restoring", but for a log with a folder of its own, and renamed
-// at the end: a data-dir that is there is whole. What an attempt that failed has made is removed;
-// one that was cut short leaves that log. One thread; memory: a batch. Errors are one line and say
-// what to do.
+// at the end: a data-dir that is there is whole. An attempt that fails leaves that directory
+// empty, unless it rejects the snapshot as corrupt; one that was cut short also leaves that log.
+// One thread; memory: a batch. Errors are one line and say what to do.
 #pragma once
 
 #include <cstdint>

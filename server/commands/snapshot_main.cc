@@ -191,6 +191,7 @@ absl::Status RunRestore(SnapshotArguments& arguments) {
                                 .skip_hash_check = arguments.skip_hash_check,
                                 .bump_revision = arguments.bump_revision,
                                 .saves_backup = !arguments.no_backup,
+                                .dry_run = arguments.options.run.dry_run,
                                 .progress = tools::TerminalProgress()};
   tools::MemberHints& hints = arguments.options.member;
   hints.may_be_stopped = true;

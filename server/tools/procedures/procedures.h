@@ -59,6 +59,7 @@ struct RestoreRequest {
   int64_t bump_revision = 0;     // above 0, older revisions are also marked as compacted
   bool raises_revision = false;  // by the clock, when the cluster starts
   bool saves_backup = true;      // of the data that is replaced
+  bool dry_run = false;
   backup::Progress progress;
 };
 // Replaces this machine's data with a backup.

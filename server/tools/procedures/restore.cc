@@ -49,12 +49,21 @@ absl::Status CheckListIsCurrent(const Installation& installation, const Connecto
   return absl::OkStatus();
 }
 
-absl::Status CheckFreeSpace(storage::FileSystem& files, const std::string& file,
-                            std::string directory) {
+// Enlarging the disk often takes a reboot, at which a member without data must not start.
+absl::Status CheckFreeSpace(const Installation& installation, storage::FileSystem& files,
+                            const RestoreRequest& request) {
+  std::string directory = storage::AbsolutePath(installation.config.data_dir);
+  const std::string staging = absl::StrCat(directory, "/", backup::kInPlaceStaging);
+  // An interrupted attempt has passed this check, and its space is about to be reused.
+  if (files.Exists(staging + "/member")) return absl::OkStatus();
   while (!files.Exists(directory)) directory = storage::ParentOf(directory);
-  PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(file));
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(request.file));
   PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(directory));
   if (free >= needed) return absl::OkStatus();
+  if (!request.dry_run && !IdentityOf(installation.config)) {
+    PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
+    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, staging));
+  }
   return Obstacle(absl::StrCat("the backup has ", backup::HumanBytes(needed), ", but ", directory,
                                " has only ", backup::HumanBytes(free), " free"),
                   "The current data is kept beside the restored data. Free space, or move the "
@@ -167,8 +176,6 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   if (access(request.file.c_str(), R_OK) != 0) return absl::ErrnoToStatus(errno, request.file);
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<backup::EtcdSnapshot> snapshot,
                           OpenBackup(*files, request));
-  PINTLE_RETURN_IF_ERROR(
-      CheckFreeSpace(*files, request.file, storage::AbsolutePath(config.data_dir)));
   PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector));
 
   Plan plan{.is_dangerous = true};
@@ -185,10 +192,13 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
        }});
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
   PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));
+  // Last, when the directories are known to be the member's.
+  PINTLE_RETURN_IF_ERROR(CheckFreeSpace(installation, *files, request));
   plan.steps.push_back({"put the restored data in place", [&installation, files, options] {
                           // Also before, so that the member can open it if this is killed.
                           PINTLE_RETURN_IF_ERROR(GiveToMember(installation));
                           PINTLE_RETURN_IF_ERROR(backup::ActivateRestore(*files, options));
+                          RemoveUnfinishedRestore(installation.config).IgnoreError();
                           return GiveToMember(installation);
                         }});
   const std::string start =

@@ -1,5 +1,6 @@
 """A restore that fails or is killed leaves the previous data, the restored data, or a member that does not start."""
 
+import glob
 import itertools
 import os
 import resource
@@ -7,6 +8,7 @@ import shutil
 import signal
 import unittest
 
+from tests.e2e.faults.full_disk import mount_small_disk
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member, is_ready
 from tests.lib.processes import BINARY, main, pintle, run, temporary_directory
@@ -32,6 +34,9 @@ class InterruptedRestoreTest(unittest.TestCase):
         with open(config, "w", encoding="utf-8") as file:
             file.writelines(flag[2:].replace("=", ": ", 1) + "\n" for flag in self.member.command(*self.flags)[1:])
         self.restore = ["snapshot", "restore", self.backup, "--no-backup", f"--config-file={config}"]
+        self.restore_with_data_dir = ["snapshot", "restore", self.backup, *self.flags, "--name=m",
+                                      f"--initial-cluster=m={self.member.peer_url}",
+                                      f"--initial-advertise-peer-urls={self.member.peer_url}"]
 
     def outcome_of_a_start(self):
         self.member.start(*self.flags, wait=False)
@@ -43,39 +48,58 @@ class InterruptedRestoreTest(unittest.TestCase):
         self.member.stop()
         return value
 
-    def restore_without_space(self):
+    def restore_without_space(self, command):
         def limit_file_size():
             signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
             resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100))
-        self.assertIn("File too large", pintle(*self.restore, check=False, preexec_fn=limit_file_size).stderr)
+        self.assertIn("File too large", pintle(*command, check=False, preexec_fn=limit_file_size).stderr)
 
     def test_a_failure_leaves_the_previous_data(self):
         os.mkdir(f"{self.disk}/data.restoring")  # it would keep this member from ever being replaced
-        self.restore_without_space()
+        self.restore_without_space(self.restore)
         self.assertEqual(os.listdir(f"{self.disk}/data"), ["member"])
         self.assertEqual(sorted(os.listdir(self.disk)), ["data", "wal"])
         self.assertEqual(self.outcome_of_a_start(), PREVIOUS)
 
     def test_a_failure_on_an_empty_disk_keeps_the_member_from_starting(self):
-        shutil.rmtree(self.disk)
-        self.restore_without_space()
+        for failing, repeated in itertools.product((self.restore, self.restore_with_data_dir), repeat=2):
+            with self.subTest(failing=failing[3], repeated=repeated[3]):
+                shutil.rmtree(self.disk)
+                self.restore_without_space(failing)
+                self.assertEqual(self.outcome_of_a_start(), REJECTED)
+                pintle(*repeated)
+                self.assertEqual(self.outcome_of_a_start(), RESTORED)
+                self.assertEqual(glob.glob(f"{self.disk}/**/*restoring", recursive=True), [])
+
+    def test_an_empty_disk_that_is_too_small_keeps_the_member_from_starting(self):
+        mount_small_disk(self, self.disk, 1)
+        run("mount", "-o", "remount,size=4k", self.disk)
+        self.assertIn("has only", pintle(*self.restore, "--dry-run", check=False).stderr)
+        self.assertEqual(os.listdir(self.disk), [])
+        self.assertIn("has only", pintle(*self.restore, check=False).stderr)
+        run("mount", "-o", "remount,size=400m", self.disk)
         self.assertEqual(self.outcome_of_a_start(), REJECTED)
         pintle(*self.restore)
         self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
-    def test_a_failure_does_not_block_a_restore_with_data_dir(self):
-        shutil.rmtree(self.disk)
-        self.restore_without_space()
-        pintle("snapshot", "restore", self.backup, *self.flags, "--name=m", f"--initial-cluster=m={self.member.peer_url}",
-               f"--initial-advertise-peer-urls={self.member.peer_url}")
-        self.assertEqual(self.outcome_of_a_start(), RESTORED)
+    def test_the_files_of_a_killed_restore_do_not_block_the_next(self):
+        for repeated in (self.restore, self.restore_with_data_dir):
+            with self.subTest(repeated[3]):
+                mount_small_disk(self, self.disk, 200)
+                for staging in ("wal/restoring", "data/restoring/member"):
+                    os.makedirs(f"{self.disk}/{staging}")
+                run("fallocate", "--length=200M", f"{self.disk}/data/restoring/member/staged")
+                pintle(*repeated)
+                self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
     def test_a_restored_member_must_serve_before_a_downgrade(self):
-        pintle(*self.restore)
         downgrade = ("downgrade", f"--data-dir={self.disk}/data")
-        self.assertIn("has not raised the revision", pintle(*downgrade, check=False).stderr)
-        self.assertEqual(self.outcome_of_a_start(), RESTORED)
-        pintle(*downgrade)
+        for flags in ([], ["--keep-revisions"]):
+            with self.subTest(flags):
+                pintle(*self.restore, *flags)
+                self.assertIn("has not raised the revision", pintle(*downgrade, check=False).stderr)
+                self.assertEqual(self.outcome_of_a_start(), RESTORED)
+                pintle(*downgrade)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_kill_at_every_rename(self):
