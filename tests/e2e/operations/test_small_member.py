@@ -14,6 +14,17 @@ from tests.lib.processes import BINARY, Process, main, run
 
 
 class SmallMemberTest(KeyringMachines):
+    def setUp(self):
+        super().setUp()
+        self.etcd = self.certs("--etcd-client", "operator")
+        # `pintle status` passes earlier, when the others may not know m3 by name yet.
+        for number in (3, 1, 2):
+            self.wait_for_member(number)
+        wait_for("a healthy cluster", lambda: "The cluster is healthy" in self.on_the_small_one("status"))
+
+    def wait_for_member(self, number):
+        wait_ready(self.members[number], self.gateway(number).url, tls=issued_tls(self.etcd))
+
     def member(self, machine, *more):
         if machine.number != 3:
             return super().member(machine, *more)
@@ -43,8 +54,6 @@ class SmallMemberTest(KeyringMachines):
         return done.stdout + done.stderr
 
     def test_each_machine_can_be_lost(self):
-        self.etcd = self.certs("--etcd-client", "operator")
-        wait_for("a healthy cluster", lambda: "The cluster is healthy" in self.on_the_small_one("status"))
         self.assertNotIn("warning", self.on_the_small_one("snapshot", "save", f"{self.folder}/fresh.db"))
 
         small = self.gateway(3).must("maintenance/status")["header"]["member_id"]
@@ -57,7 +66,7 @@ class SmallMemberTest(KeyringMachines):
             leader = self.large_leader([number for number in (1, 2) if number != lost])
             self.gateway(leader).put(f"without-{lost}", "x")
             self.members[lost].start()
-            wait_ready(self.members[lost], self.gateway(lost).url, tls=issued_tls(self.etcd))
+            self.wait_for_member(lost)
             self.assertEqual(self.gateway(lost).get(f"without-{lost}"), b"x")
 
         for number in (1, 2):
@@ -67,9 +76,8 @@ class SmallMemberTest(KeyringMachines):
         self.assertIn("may lack acknowledged writes", saved)
 
     def test_the_small_machine_is_replaced_at_another_address(self):
-        self.etcd = self.certs("--etcd-client", "operator")
-        wait_for("a healthy cluster", lambda: "The cluster is healthy" in self.on_the_small_one("status"))
         self.members[3].stop(signal.SIGKILL)
+        self.large_leader()
         for directory in ("m3", "m3.etcd"):
             shutil.rmtree(f"{self.folder}/{directory}")
         new = self.machines[2] = self.machine(4)
