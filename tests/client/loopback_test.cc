@@ -15,6 +15,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/server.h"
+#include "tests/base/deadline.h"
 #include "tests/client/fake_api_server.h"
 
 namespace pintle::client::controllers {
@@ -103,16 +104,12 @@ class LoopbackTest : public ::testing::Test {
     done.get_future().wait();
   }
 
-  // The limit is there for a test that fails; one that passes takes a second or two.
   bool Eventually(const std::function<bool()>& condition) {
-    const absl::Time limit = absl::Now() + absl::Seconds(90);
-    while (absl::Now() < limit) {
+    return base::Eventually([&] {
       bool holds = false;
       OnLoop([&] { holds = condition(); });
-      if (holds) return true;
-      absl::SleepFor(absl::Milliseconds(20));
-    }
-    return false;
+      return holds;
+    });
   }
 
   net::IoThreads threads_;

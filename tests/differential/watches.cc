@@ -6,12 +6,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "tests/base/deadline.h"
 #include "tests/differential/comparison.h"
 
 namespace pintle::tests {
 namespace {
 
-constexpr absl::Duration kLimit = absl::Seconds(20);
 constexpr absl::Duration kPoll = absl::Milliseconds(10);
 
 bool IsEnd(const std::string& told) { return absl::StrContains(told, "canceled: true"); }
@@ -78,7 +78,7 @@ void Watches::Cancel(int64_t watch_id) {
 
 template <typename Condition>
 void Watches::ReadUntil(Condition condition) {
-  const absl::Time end = absl::Now() + kLimit;
+  const absl::Time end = absl::Now() + base::kDeadline;
   for (Half* half : {&pintle_, &etcd_}) {
     while (!condition(*half) && !half->ended && absl::Now() < end) Read(*half, kPoll);
   }
@@ -123,7 +123,7 @@ std::optional<std::string> Watches::Differences() const {
 }
 
 std::optional<std::string> Watches::Compare() {
-  const absl::Time end = absl::Now() + kLimit;
+  const absl::Time end = absl::Now() + base::kDeadline;
   while (true) {
     Read(pintle_, absl::ZeroDuration());
     Read(etcd_, absl::ZeroDuration());

@@ -23,6 +23,7 @@
 #include "bench/load/messages.h"
 #include "net/client/grpc_client.h"
 #include "net/server.h"
+#include "tests/base/deadline.h"
 
 namespace pintle::tests {
 namespace {
@@ -175,7 +176,7 @@ int Main(int argc, char** argv) {
     writer.Stop();
     stopped = true;
   });
-  const absl::Time deadline = absl::Now() + absl::Seconds(10);
+  const absl::Time deadline = absl::Now() + pintle::base::kDeadline;
   while (absl::Now() < deadline &&
          (!stopped || (watcher && watcher->seen() < writer.last_acknowledged()))) {
     absl::SleepFor(absl::Milliseconds(20));

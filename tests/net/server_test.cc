@@ -135,7 +135,7 @@ TEST(Server, HandlerLearnsThatTheClientLeftAnIdleStream) {
   EXPECT_THAT(socket.ReadUntil("first\r\n"), HasSubstr("5\r\nfirst\r\n"));
   EXPECT_FALSE(closed.HasBeenNotified());
   socket.Close();
-  EXPECT_TRUE(closed.WaitForNotificationWithTimeout(absl::Seconds(5)));
+  EXPECT_TRUE(closed.WaitForNotificationWithTimeout(base::kDeadline));
 }
 
 // Trap 7: a producer that heeds unsent_bytes holds little, however slow the reader.

@@ -3,12 +3,11 @@
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <nghttp2/nghttp2.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 namespace pintle::net {
 
@@ -213,7 +212,7 @@ Headers HeaderDecoder::Decode(std::string_view block) {
 
 RawSocket::RawSocket(uint16_t port, int receive_buffer_bytes) {
   fd_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const timeval patience{.tv_sec = 5, .tv_usec = 0};
+  const timeval patience = absl::ToTimeval(base::kDeadline);
   ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
   ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
   if (receive_buffer_bytes > 0) {
@@ -267,12 +266,12 @@ std::string RawSocket::ReadToEnd() {
 }
 
 bool RawSocket::AtEnd() {
-  char buffer[16384];
-  while (true) {
-    const ssize_t count = ::recv(fd_, buffer, sizeof(buffer), 0);
-    if (count == 0) return true;
-    if (count < 0) return errno != EAGAIN && errno != EWOULDBLOCK;
+  constexpr int kBeforePrefaceTimeoutMs = 9'000;
+  pollfd readable{.fd = fd_, .events = POLLIN, .revents = 0};
+  while (::poll(&readable, 1, kBeforePrefaceTimeoutMs) == 1) {
+    if (ReadSome().empty()) return true;
   }
+  return false;
 }
 
 std::vector<ReceivedFrame> RawSocket::ReadFrames(
@@ -323,14 +322,6 @@ void RunOn(Executor& executor, absl::AnyInvocable<void()> work) {
     finished.Notify();
   });
   finished.WaitForNotification();
-}
-
-bool Eventually(const std::function<bool()>& condition) {
-  for (int i = 0; i < 1000; ++i) {
-    if (condition()) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return condition();
 }
 
 }  // namespace pintle::net

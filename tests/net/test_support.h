@@ -16,6 +16,7 @@
 #include "net/grpc/grpc.h"
 #include "net/io/session.h"
 #include "net/server.h"
+#include "tests/base/deadline.h"
 
 namespace pintle::net {
 
@@ -169,7 +170,7 @@ class HeaderDecoder {
 
 // ---- a server on loopback ----
 
-// A blocking socket whose reads give up after five seconds.
+// A blocking socket whose reads give up after base::kDeadline.
 class RawSocket {
  public:
   explicit RawSocket(uint16_t port, int receive_buffer_bytes = 0);
@@ -180,10 +181,10 @@ class RawSocket {
   bool Send(std::string_view bytes);  // false: the connection is gone
   void EndSending();
   void Close();
-  std::string ReadSome();  // empty: end, reset or nothing for five seconds
+  std::string ReadSome();  // empty: end, reset or nothing until the deadline
   std::string ReadUntil(std::string_view marker);
   std::string ReadToEnd();
-  bool AtEnd();  // the server closed: waits up to five seconds
+  bool AtEnd();  // the server closed, and not by one of its timeouts
   // Frames until one satisfies `last` (included), or the end.
   std::vector<ReceivedFrame> ReadFrames(const std::function<bool(const ReceivedFrame&)>& last);
 
@@ -239,7 +240,7 @@ class TestServer {
 
 // Runs `work` on the executor's thread and waits for it.
 void RunOn(Executor& executor, absl::AnyInvocable<void()> work);
-// Polls, for what no callback tells; false after five seconds.
-bool Eventually(const std::function<bool()>& condition);
+
+using base::Eventually;
 
 }  // namespace pintle::net

@@ -21,6 +21,7 @@
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/asio_peer_transport.h"
 #include "server/storage/store/segment_store.h"
+#include "tests/base/deadline.h"
 #include "tests/replica/reserved_port.h"
 #include "tests/replica/test_host.h"
 
@@ -31,7 +32,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 constexpr size_t kMembers = 3;
-constexpr absl::Duration kStartPatience = absl::Seconds(60);
 
 template <typename T>
 using Answer = std::future<absl::StatusOr<T>>;
@@ -66,15 +66,7 @@ bool Has(const kv::ReadView& view, const std::string& key) {
   return view.Range({.range = {key, ""}})->count == 1;
 }
 
-template <typename Condition>
-bool Eventually(Condition condition) {
-  const absl::Time deadline = absl::Now() + kStartPatience;
-  while (!condition()) {
-    if (absl::Now() > deadline) return false;
-    absl::SleepFor(absl::Milliseconds(10));
-  }
-  return true;
-}
+using base::Eventually;
 
 class ReplicaNodeTest : public ::testing::Test {
  protected:

@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
 #include "server/kube/storage/stored_form.h"
+#include "tests/base/deadline.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -447,9 +448,7 @@ TEST_F(EncryptedFace, KindsComeBackWithTheirKeys) {
   StartWith(Rule("'*.*'", Provider("aesgcm", "k", kOther) + ", {identity: {}}"));
   EXPECT_EQ(Do("GET", tabs)->status(), 404);
   encryption_->Replace(RulesOf(good));
-  const absl::Time limit = absl::Now() + absl::Seconds(20);
-  while (Do("GET", tabs)->status() != 200 && absl::Now() < limit)
-    absl::SleepFor(absl::Milliseconds(50));
+  ASSERT_TRUE(base::Eventually([&] { return Do("GET", tabs)->status() == 200; }));
   EXPECT_EQ(Must(200, "GET", tabs)["items"].size(), 1U);
 }
 

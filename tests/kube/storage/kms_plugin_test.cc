@@ -22,6 +22,7 @@
 #include "absl/time/time.h"
 #include "base/byte_codec.h"
 #include "net/server.h"
+#include "tests/base/deadline.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -88,17 +89,9 @@ class KmsPluginTest : public ::testing::Test {
 
   KmsPluginTest() { writer_.SetPolling(true); }
 
-  static bool Becomes(const std::function<bool()>& condition) {
-    const absl::Time deadline = absl::Now() + absl::Seconds(60);
-    while (!condition()) {
-      if (absl::Now() > deadline) return false;
-      absl::SleepFor(absl::Milliseconds(1));
-    }
-    return true;
-  }
   std::string Sealed(const std::string& value) {
     absl::StatusOr<std::string> sealed;
-    EXPECT_TRUE(Becomes([&] { return (sealed = writer_.Seal(value, "place")).ok(); }));
+    EXPECT_TRUE(base::Eventually([&] { return (sealed = writer_.Seal(value, "place")).ok(); }));
     return sealed.value_or("");
   }
   // As a request does.
@@ -121,22 +114,22 @@ class KmsPluginTest : public ::testing::Test {
 TEST_F(KmsPluginTest, WritesEndSomeTimeAfterTheLastStatusAndReadsGoOn) {
   const std::string sealed = Sealed("value");
   kms_.fails = true;
-  EXPECT_TRUE(Becomes([&] { return !writer_.Seal("value", "place").ok(); }));
-  EXPECT_TRUE(Becomes([&] { return !writer_.CheckHealth().ok(); }));
+  EXPECT_TRUE(base::Eventually([&] { return !writer_.Seal("value", "place").ok(); }));
+  EXPECT_TRUE(base::Eventually([&] { return !writer_.CheckHealth().ok(); }));
   EXPECT_TRUE(writer_.Open(sealed, "place").ok());
   EXPECT_TRUE(IsSeedMissing(Read(sealed).status()));
   kms_.fails = false;
-  EXPECT_TRUE(Becomes([&] { return Read(sealed).ok() && writer_.CheckHealth().ok(); }));
+  EXPECT_TRUE(base::Eventually([&] { return Read(sealed).ok() && writer_.CheckHealth().ok(); }));
 }
 
 TEST_F(KmsPluginTest, ANewKeyMakesValuesStaleOnceEncryptUsesIt) {
   const std::string sealed = Sealed("value");
   kms_.reports_other_key = true;
   ++kms_.key;
-  EXPECT_TRUE(Becomes([&] { return !writer_.CheckHealth().ok(); }));
+  EXPECT_TRUE(base::Eventually([&] { return !writer_.CheckHealth().ok(); }));
   EXPECT_FALSE(writer_.Open(sealed, "place")->is_stale);
   kms_.reports_other_key = false;
-  EXPECT_TRUE(Becomes([&] {
+  EXPECT_TRUE(base::Eventually([&] {
     const absl::StatusOr<KmsPlugin::Opened> opened = writer_.Open(sealed, "place");
     return opened.ok() && opened->is_stale;
   }));

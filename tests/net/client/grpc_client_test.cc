@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "net/client/grpc_client_session.h"
+#include "tests/base/deadline.h"
 #include "tests/net/test_support.h"
 
 namespace pintle::net {
@@ -54,7 +55,7 @@ class GrpcClientTest : public ::testing::Test {
     RunOn(client_.executor(0), [this] { channel_.reset(); });
   }
   absl::StatusOr<std::string> Call(std::string path, std::string request,
-                                   absl::Duration timeout = absl::Seconds(20),
+                                   absl::Duration timeout = base::kDeadline,
                                    std::string token = {}) {
     absl::StatusOr<std::string> answer;
     Notification done;
@@ -123,7 +124,7 @@ TEST_F(GrpcClientTest, UnaryCallsAndTheirErrors) {
 }
 
 TEST_F(GrpcClientTest, TokensGoAlong) {
-  EXPECT_EQ(Call("/t.T/Token", "", absl::Seconds(20), "abc.12").value(), "abc.12");
+  EXPECT_EQ(Call("/t.T/Token", "", base::kDeadline, "abc.12").value(), "abc.12");
   EXPECT_EQ(Call("/t.T/Token", "", absl::InfiniteDuration(), "abc.12").value(), "abc.12");
   EXPECT_EQ(Call("/t.T/Token", "").value(), "none");
 }
@@ -250,7 +251,7 @@ TEST_F(GrpcClientTest, FiveThousandUnaryCallsOnOneConnection) {
   std::atomic<int> good = 0;
   client_.executor(0).Post([&] {
     for (int i = 0; i < kCalls; ++i) {
-      channel_->Unary("/t.T/Echo", std::to_string(i), absl::Seconds(60),
+      channel_->Unary("/t.T/Echo", std::to_string(i), base::kDeadline,
                       [&, i](absl::StatusOr<std::string> answer) {
                         good += answer.ok() && *answer == std::to_string(i) ? 1 : 0;
                         left.DecrementCount();
@@ -325,11 +326,11 @@ TEST_F(GrpcClientTest, DestroyedChannelCancelsItsCalls) {
       [&] { channel_->Unary("/t.T/Hold", "", absl::InfiniteDuration(), count); });
   ASSERT_TRUE(Eventually([this] { return holding_ == 1; }));
   RunOn(client_.executor(0), [&] {
-    channel_->Unary("/t.T/Hold", "", absl::Seconds(60), count);
+    channel_->Unary("/t.T/Hold", "", base::kDeadline, count);
     channel_.reset();
     EXPECT_EQ(cancelled, 2);
     channel_ = std::make_unique<GrpcChannel>(client_.executor(0), "127.0.0.1", server_->port());
-    channel_->Unary("/t.T/Hold", "", absl::Seconds(60), count);  // still dialling
+    channel_->Unary("/t.T/Hold", "", base::kDeadline, count);  // still dialling
     channel_.reset();
     EXPECT_EQ(cancelled, 3);
   });
@@ -377,7 +378,7 @@ TEST_F(GrpcClientTest, ManyLargeRequestsOnOneConnectionAreAllServed) {
   BlockingCounter done(kCalls);
   RunOn(client_.executor(0), [&] {
     for (int i = 0; i < kCalls; ++i) {
-      channel_->Unary("/t.T/Token", std::string(1'200'000, 'x'), absl::Seconds(120),
+      channel_->Unary("/t.T/Token", std::string(1'200'000, 'x'), base::kDeadline,
                       [&](const absl::StatusOr<std::string>& response) {
                         EXPECT_TRUE(response.ok()) << response.status();
                         done.DecrementCount();

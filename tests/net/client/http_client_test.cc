@@ -11,6 +11,7 @@
 #include <mutex>
 #include <thread>
 
+#include "tests/base/deadline.h"
 #include "tests/net/test_support.h"
 
 namespace pintle::net {
@@ -183,7 +184,7 @@ TEST_F(HttpClientTest, StreamsPieceByPiece) {
   };
   RunOn(executor(), [&] {
     HttpClientRequest request;
-    request.timeout = absl::Seconds(10);
+    request.timeout = base::kDeadline;
     handles_.push_back(
         client_->Stream(std::move(request), {.on_head =
                                                  [&](int code, const Headers& headers) {

@@ -5,6 +5,7 @@
 #include "net/client/endpoint.h"
 #include "net/client/grpc_client.h"
 #include "net/client/http_client.h"
+#include "tests/base/deadline.h"
 #include "tests/net/test_support.h"
 #include "tests/net/tls_support.h"
 
@@ -48,7 +49,7 @@ class TlsClientTest : public ::testing::Test {
     RunOn(client_.executor(0), [&] {
       channel = std::make_unique<GrpcChannel>(client_.executor(0), endpoint.host, endpoint.port,
                                               endpoint.tls);
-      channel->Unary("/t.T/Name", "", absl::Seconds(20), [&](absl::StatusOr<std::string> result) {
+      channel->Unary("/t.T/Name", "", base::kDeadline, [&](absl::StatusOr<std::string> result) {
         answer = std::move(result);
         done.Notify();
       });
