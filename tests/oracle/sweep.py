@@ -98,6 +98,7 @@ def compare(pair, method, path, body):
         for _ in range(5):  # a server's own controllers write to some objects
             if (response := server.request(method, path + "?dryRun=All", body(server))).status != 409:
                 break
+            print(f"{server.name}: {method} {path} met a conflict")
         return response
     responses = [send(server) for server in pair]
     found = comparison.compare_statuses("status", *responses)

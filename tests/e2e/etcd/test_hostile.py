@@ -77,7 +77,7 @@ class Hostile(EtcdTest):
             return int(next(line for line in f if line.startswith("VmRSS")).split()[1])
 
     def assert_others_are_served(self):
-        with Connection(self.port, timeout=BEFORE_BODY_TIMEOUT) as victim:
+        with Connection(self.port, timeout=BEFORE_HEADER_TIMEOUT) as victim:
             victim.call(1, "/etcdserverpb.KV/Put", put(b"victim"))
             self.assertEqual(self.status(victim), b"0")
 

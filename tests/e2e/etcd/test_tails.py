@@ -39,7 +39,8 @@ class Troubles(EtcdTest):
                     duration *= 4
 
     def test_ours_is_over_when_our_input_ends(self):
-        alone, beside = self.measure("other")
+        """The subject is --seconds, which the second measurement must not wait for."""
+        alone, beside = self.measure("other", duration=10)
         self.assertLess(beside["seconds"], alone["seconds"])
 
 

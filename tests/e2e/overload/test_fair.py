@@ -16,10 +16,12 @@ from tests.lib.processes import main, pintle
 
 MAPS = CORE + "/configmaps"
 CONNECTIONS, WATCHES_OF_A_CONNECTION = 100, 100
+# A kubelet gives up on a renewal after this long, so a slower one has been starved.
+RENEWAL_TIMEOUT = 10
 
 
 class Fair(ClusterTest):
-    members = 1
+    members = 3
     secure = True
 
     @classmethod
@@ -33,8 +35,9 @@ class Fair(ClusterTest):
         return issued_tls(self.folder + "/noisy")
 
     def renew_lease(self):
+        node = self.cluster.api(timeout=RENEWAL_TIMEOUT)
         for transitions in range(10):
-            self.api.patch(LEASES + "/node-1", {"spec": {"leaseTransitions": transitions}})
+            node.patch(LEASES + "/node-1", {"spec": {"leaseTransitions": transitions}})
 
     def statuses_beside_writes(self, clients, *request):
         """Each noisy client repeats the request until another user has made 30 writes, none of which may fail."""

@@ -75,8 +75,10 @@ class ReviewRetries(unittest.TestCase):
         def calls():
             self.hooks.specs.pop("slow", None)
             self.assertEqual(self.api.status(CORE, "bob"), 200)
-            return len(self.hooks.specs["slow"])
-        wait_for("a request that makes one call", lambda: calls() == 1)
+            count = len(self.hooks.specs["slow"])
+            print(f"calls for one request: {count}")
+            return count
+        self.assertIn(1, (calls() for _ in range(5)), "every request made several calls")
 
     def test_other_failures_are_final(self):
         self.check({"400": (False, 1), "403": (False, 1), "404": (False, 1), "503": (False, 1), "500-400": (False, 2)})
