@@ -1,5 +1,7 @@
 """Every test is run by .ci/run or by a part of .ci/full, and .ci/full chooses and reports its parts correctly."""
 
+import ast
+import functools
 import json
 import os
 import re
@@ -7,16 +9,38 @@ import shutil
 import tomllib
 import unittest
 from fnmatch import fnmatchcase
+from importlib.util import resolve_name
 from pathlib import Path
 
 from tests.lib.processes import BUILD, ROOT, main, run, temporary_directory
+from tests.tidy.python_rules import is_python
 
 TABLE = tomllib.loads(Path(ROOT, ".ci/parts.toml").read_text())
+PATTERNS = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values() for pattern in part["paths"])}
 FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
 TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/judge/fetch-go",
          "tests/nodes/systemctl", "tests/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
+
+
+@functools.cache
+def imports_of(path):
+    text, modules = Path(ROOT, path).read_text(), []
+    for node in ast.walk(ast.parse(text if is_python(path, text) else "")):
+        if isinstance(node, ast.Import):
+            modules += [each.name for each in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            parent = resolve_name("." * node.level + (node.module or ""), os.path.dirname(path).replace("/", "."))
+            modules += [parent, *(f"{parent}.{each.name}" for each in node.names)]
+    return {f"{top}{module.replace('.', '/')}.py" for module in modules for top in ("", "deploy/", "bench/")} & set(FILES)
+
+
+def with_imports(paths):
+    found = set(paths) & set(FILES)
+    while more := set().union(*map(imports_of, found)) - found:
+        found |= more
+    return found
 
 
 class EveryTestIsListed(unittest.TestCase):
@@ -56,8 +80,19 @@ class EveryTestIsListed(unittest.TestCase):
                          {name for name, labels in self.labels.items() if "corpus" in labels})
 
     def test_every_pattern_of_a_part_matches_a_file(self):
-        patterns = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values() for pattern in part["paths"])}
-        self.assertEqual([each for each in patterns if not any(fnmatchcase(path, each) for path in FILES)], [])
+        self.assertEqual([each for each in PATTERNS if not any(fnmatchcase(path, each) for path in FILES)], [])
+
+    def test_a_part_is_called_for_by_every_module_that_its_tests_import(self):
+        def matches(path, patterns):
+            return any(fnmatchcase(path, pattern) for pattern in patterns)
+        missed = set()
+        for entry in self.entries:
+            for part in self.labels[entry["name"]] & set(TABLE["parts"]):
+                used = with_imports(os.path.relpath(word, ROOT) for word in entry.get("command", []))
+                # A file that no pattern names calls for every part.
+                missed |= {(part, path) for path in used
+                           if matches(path, PATTERNS) and not matches(path, TABLE["parts"][part]["paths"])}
+        self.assertFalse(sorted(missed))
 
 
 class FullCheck(unittest.TestCase):
