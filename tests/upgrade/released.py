@@ -8,7 +8,11 @@ import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Oldest first. Their data opens in every later version, and their clusters can be upgraded in place.
-RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477")
+RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30")
+
+
+def includes(commit: str, release: str) -> bool:
+    return subprocess.run(["git", "-C", ROOT, "merge-base", "--is-ancestor", release, commit], check=False).returncode == 0
 
 
 def build(folder: str, *targets: str, options: tuple[str, ...] = ()) -> None:
