@@ -9,14 +9,13 @@
 import json
 import os
 import re
-import subprocess
 import sys
 import tempfile
 
 from cluster import clean_up_on_signals
 from tests.cost import api_cost, cluster_cost
 from tests.lib.cluster import EtcdCluster
-from tests.lib.processes import BUILD, ROOT
+from tests.lib.processes import BUILD, ROOT, run
 
 EXPECTED = os.path.join(ROOT, "tests", "cost", "expected.json")
 MOST_GROWTH = 1.1
@@ -25,17 +24,10 @@ MOST_GROWTH_UNDER_LOAD = 1.25  # the size of a batch depends on timing
 Counts = dict[str, float]
 
 
-def run(command: list[str]) -> subprocess.CompletedProcess[str]:
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(command)}: {done.stderr}{done.stdout}")
-    return done
-
-
 def instructions(program: list[str], count: int) -> float:
     with tempfile.TemporaryDirectory() as folder:
-        counted = run(["valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=Measured",
-                       f"--callgrind-out-file={folder}/out", *program])
+        counted = run("valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=Measured",
+                      f"--callgrind-out-file={folder}/out", *program, timeout=None)  # callgrind can take minutes
     collected = re.search(r"Collected : (\d+)", counted.stderr)
     if collected is None:
         sys.exit(f"callgrind has counted nothing: {counted.stderr}")
@@ -58,8 +50,8 @@ def lone_put() -> Counts:
             servers.start()
             pids = ",".join(str(one.pid()) for one in servers.members)
             urls = ",".join(url.removeprefix("http://") for url in servers.client_urls())
-            done = run([os.path.join(BUILD, "pintle-bench"), "put", "--clients=1", "--connections=1", "--keys=1000",
-                        "--seconds=3", "--json", f"--endpoints={urls}", f"--server-pids={pids}"])
+            done = run(os.path.join(BUILD, "pintle-bench"), "put", "--clients=1", "--connections=1", "--keys=1000",
+                       "--seconds=3", "--json", f"--endpoints={urls}", f"--server-pids={pids}")
         finally:
             servers.stop()
     return {"context_switches": json.loads(done.stdout)["server_switches_per_op"]}

@@ -1,5 +1,6 @@
 """The programs under test, and how to run them. PINTLE_BINARY chooses the build."""
 
+import functools
 import os
 import shutil
 import signal
@@ -13,7 +14,7 @@ import cluster as deploy
 from cluster import BINARY, KUBECTL, ROOT, fetch_etcd, free_ports
 from tests.lib.deadline import DEADLINE, wait_for
 
-__all__ = ["BINARY", "BUILD", "KUBECTL", "ROOT", "Process", "fetch_etcd", "free_ports", "main", "pintle", "run",
+__all__ = ["BINARY", "BUILD", "KUBECTL", "ROOT", "Process", "fetch_conda", "fetch_etcd", "free_ports", "main", "pintle", "run",
            "temporary_directory"]
 
 BUILD = os.path.dirname(BINARY)
@@ -54,6 +55,13 @@ def run(*command, check=True, stdin=None, env=None, text=True, timeout=DEADLINE,
 
 def pintle(*arguments, **options):
     return run(BINARY, *arguments, **options)
+
+
+@functools.cache
+def fetch_conda(package, version):
+    """The directory of a package's programs. Exits with 77 (skipped) without micromamba or conda."""
+    done = subprocess.run([f"{ROOT}/deploy/fetch-conda", package, version], stdout=subprocess.PIPE, text=True, check=False)
+    return done.stdout.strip() if done.returncode == 0 else sys.exit(done.returncode)
 
 
 def temporary_directory(add_cleanup, parent=None):

@@ -16,7 +16,7 @@ from tests.lib import http1, machines, member
 from tests.lib.api import has_condition
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import Gateway
-from tests.lib.processes import ROOT, temporary_directory
+from tests.lib.processes import ROOT, fetch_conda, temporary_directory
 from upstream_controllers import PACKAGE, VERSION
 
 CONDA = {"kubernetes-helm": "4.2.0", PACKAGE: VERSION, "kubernetes-client": VERSION, "coredns": requirements.COREDNS_VERSION}
@@ -28,13 +28,8 @@ PROBE_LIMIT = 2
 REPORT_LIMIT = 10
 
 
-@functools.cache
 def conda(package):
-    """The directory of a package's programs. Exits with 77 (skipped) without micromamba or conda."""
-    done = subprocess.run([f"{ROOT}/deploy/fetch-conda", package, CONDA[package]], stdout=subprocess.PIPE, text=True)
-    if done.returncode != 0:
-        sys.exit(done.returncode)
-    return done.stdout.strip()
+    return fetch_conda(package, CONDA[package])
 
 
 @functools.cache

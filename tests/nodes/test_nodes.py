@@ -14,6 +14,7 @@ from pathlib import Path
 from cluster import ClusterError
 from nodes import images, load_balancer, network
 from tests.lib import machines
+from tests.lib.deadline import DEADLINE
 from tests.lib.processes import ROOT, run
 from tests.nodes.nodes_stream_cases import StreamCases, python_client
 from tests.nodes.real_nodes import PROBE_LIMIT, NodesTest, is_ready, main, page, tools
@@ -106,7 +107,7 @@ class Nodes(StreamCases, NodesTest):
         threading.Thread(target=outside.serve_forever, daemon=True).start()
         self.addCleanup(outside.server_close)
         self.addCleanup(outside.shutdown)
-        curl = ("curl", "-s", "--max-time", "30", "http://%s:%d" % outside.server_address)
+        curl = ("curl", "-s", "--max-time", str(DEADLINE), "http://%s:%d" % outside.server_address)
         self.deploy("node", "run", "node1", *curl, status=7)
         daemons = self.daemons()
         self.deploy("up.py", "--egress", "--no-example")

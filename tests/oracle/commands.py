@@ -4,11 +4,10 @@ owners of their fields must be the same."""
 import json
 import os
 import random
-import subprocess
 
 from kube_apiserver import TOKEN
 from tests.lib import processes
-from tests.lib.processes import ROOT
+from tests.lib.processes import ROOT, fetch_conda
 from tests.oracle import comparison
 from tests.oracle.sequences import owners
 
@@ -29,12 +28,6 @@ THEN = [
     "kubectl create deployment extra --image=i --port=80", "kubectl create service nodeport extra --tcp=80",
     "kubectl autoscale deployment extra --max=3", "kubectl delete service --all",
 ]
-
-
-def fetch_program(package, version, name):
-    directory = subprocess.run([os.path.join(ROOT, "deploy", "fetch-conda"), package, version],
-                               stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-    return os.path.join(directory, name)
 
 
 def client_environment(server, directory):
@@ -62,8 +55,8 @@ def compare_namespace(pair):
 
 def run(pair, seed, directory):
     """Prints the first command after which the servers differ. Returns 1 if there is one."""
-    programs = {"kubectl": fetch_program("kubernetes-client", "1.34.3", "kubectl"),
-                "helm": fetch_program("kubernetes-helm", "4.2.0", "helm")}
+    programs = {"kubectl": fetch_conda("kubernetes-client", "1.34.3") + "/kubectl",
+                "helm": fetch_conda("kubernetes-helm", "4.2.0") + "/helm"}
     environments = [client_environment(server, directory) for server in pair]
     for server in pair:
         server.request("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})

@@ -51,12 +51,6 @@ class Server:
             response = raw.getresponse()
             return Response(response.status, response.read(), response.getheader("Audit-Id"))
 
-    def is_ready(self):
-        try:
-            return self.request("GET", "/readyz").ok and self.request("GET", "/api/v1/namespaces/default").ok
-        except http1.ERRORS:
-            return False
-
 
 def signing_request(directory):
     return encoded(pki.certificate_request("/CN=somebody", os.path.join(directory, "csr.key")))

@@ -6,10 +6,12 @@ import os
 import signal
 import ssl
 
-from kube_apiserver import write_token_file
+from kube_apiserver import TOKEN, write_token_file
 from tests.e2e.security.oidc_provider import Provider
+from tests.lib.api import CORE, Api
 from tests.lib.deadline import wait_for
 from tests.lib.https_server import HttpsServer
+from tests.lib.member import is_ready
 from tests.lib.pki import Authority
 from tests.lib.processes import BINARY, Process, free_ports
 from tests.oracle import audit_events, servers
@@ -70,10 +72,10 @@ class SharedStore:
         for process in (self.member, upstream):
             stack.callback(process.stop, signal.SIGKILL)
             process.start()
-        for process, server in zip((upstream, self.member), self.clients()):  # the store is kube-apiserver's at first
-            def ready(process=process, server=server):
+        for process, port in zip((upstream, self.member), self.ports):  # the store is kube-apiserver's at first
+            def ready(process=process, url=f"https://127.0.0.1:{port}"):
                 assert process.pid() and self.member.pid(), process.log_tail() + self.member.log_tail()
-                return server.is_ready()
+                return is_ready(api_url=url, api_token=TOKEN) and Api(url, token=TOKEN).status(CORE) == 200
             wait_for(process.name, ready)
 
     def clients(self, certificate=None):

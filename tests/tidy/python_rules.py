@@ -10,7 +10,7 @@ LIBRARY_CALLS = {
 LIMIT_NAMES = re.compile(r"timeout|seconds|limit|patience|deadline")
 # Functions that take a time limit by position.
 LIMIT_POSITIONS = {"wait": 0, "join": 0, "result": 0, "settimeout": 0, "create_connection": 1, "wait_for": 2, "select": 3}
-LIMIT_FLAG = re.compile(r"--(command-|dial-|request-)?timeout=\d")
+LIMIT_FLAG = re.compile(r"--((command-|dial-|request-)?timeout|max-time)[= ]\d")
 
 
 def is_python(path, text):
@@ -37,7 +37,7 @@ def has_literal_limit(node):
     if isinstance(node, ast.BinOp):  # time.monotonic() + 30
         return (isinstance(node.op, ast.Add) and isinstance(node.left, ast.Call) and called_name(node.left) == "monotonic"
                 and is_number(node.right))
-    return isinstance(node, ast.Constant) and isinstance(node.value, str) and LIMIT_FLAG.match(node.value) is not None
+    return isinstance(node, ast.Constant) and isinstance(node.value, str) and LIMIT_FLAG.search(node.value) is not None
 
 
 def complaint_about(path, node):
@@ -45,7 +45,7 @@ def complaint_about(path, node):
         return "sys.path: import by package, and run the file with tests/python"
     if not path.startswith("tests/"):
         return None
-    if has_literal_limit(node):
+    if has_literal_limit(node) and not path.startswith("tests/tidy/"):  # its tests quote such limits
         return "a literal time limit: use DEADLINE (tests/lib/deadline.py), or name a limit that is the test's subject"
     if isinstance(node, ast.ImportFrom) and re.search(r"(^|\.)test_\w+$", node.module or ""):
         return "imports a test: move what is shared into a module of its own"

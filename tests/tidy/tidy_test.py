@@ -91,7 +91,8 @@ class RulesCanFail(unittest.TestCase):
         for text in ("sys.path.insert(0, here)", "http.client.HTTPSConnection(host)", "urlopen(url)", "ssl.create_default_context()",
                      "class Local(http.client.HTTPConnection): pass", "run(command, timeout=10)", "child.wait(5)",
                      "def ask(path, seconds=0.5): pass", "def ask(*, timeout=5): pass", "end = time.monotonic() + 30",
-                     "etcdctl('--command-timeout=3s')", "from tests.e2e.api.test_kubectl import Helper"):
+                     "etcdctl('--command-timeout=3s')", "shell('kubectl wait --timeout 2m')",
+                     "from tests.e2e.api.test_kubectl import Helper"):
             self.fails(rules.check_python, "tests/e2e/api/test_x.py", text)
         self.fails(rules.check_python, "bench/x", "#!/usr/bin/env python3\nsys.path[:0] = [here]")
         self.fails(rules.check_python, "tests/lib/x.py", "child.wait(5)")

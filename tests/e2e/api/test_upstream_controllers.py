@@ -3,16 +3,14 @@
 Exit status 77: skipped, as there is neither micromamba nor conda."""
 
 import base64
-import functools
 import os
-import sys
 
 from cluster import ClusterError
 from tests.lib.api import CRDS, Api
 from tests.lib.cluster import Cluster, ClusterTest
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.pki import certificate_request, client_tls
-from tests.lib.processes import ROOT, main, pintle, run
+from tests.lib.processes import ROOT, fetch_conda, main, pintle, run
 from upstream_controllers import PACKAGE, VERSION, UpstreamControllers, find_programs
 
 CHART = os.path.join(ROOT, "deploy", "examples", "chart")
@@ -20,17 +18,8 @@ SHOP, APPS = "/api/v1/namespaces/shop/", "/apis/apps/v1/namespaces/shop/"
 SLICES = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices"
 
 
-@functools.cache
-def fetch(package, version):
-    fetched = run(os.path.join(ROOT, "deploy", "fetch-conda"), package, version, check=False, timeout=None)  # a download
-    if fetched.returncode != 0:
-        sys.stderr.write(fetched.stderr)
-        sys.exit(fetched.returncode)
-    return fetched.stdout.strip()
-
-
 def helm_program():
-    return os.path.join(fetch("kubernetes-helm", "4.2.0"), "helm")
+    return os.path.join(fetch_conda("kubernetes-helm", "4.2.0"), "helm")
 
 
 class Upstream(ClusterTest):
@@ -147,6 +136,6 @@ class Upstream(ClusterTest):
 
 
 if __name__ == "__main__":
-    fetch(PACKAGE, VERSION)
+    fetch_conda(PACKAGE, VERSION)
     helm_program()
     main()

@@ -1,25 +1,19 @@
 """SeaweedFS as an S3 server with the bucket "backups". Its ports are fixed, so it needs a network namespace."""
 
-import functools
 import json
 import os
 import signal
-import subprocess
-import sys
 from pathlib import Path
 
 from tests.lib.deadline import wait_for
 from tests.lib.pki import Authority
-from tests.lib.processes import ROOT, Process, run
+from tests.lib.processes import Process, fetch_conda, run
 
 KEY_ID, SECRET = "pintle", "s3cr/et+with=signs"
 
 
-@functools.cache
 def find_weed():
-    """Exits with 77 (skipped) without micromamba or conda."""
-    done = subprocess.run([f"{ROOT}/deploy/fetch-conda", "seaweedfs", "4.18"], stdout=subprocess.PIPE, text=True, check=False)
-    return f"{done.stdout.strip()}/weed" if done.returncode == 0 else sys.exit(done.returncode)
+    return fetch_conda("seaweedfs", "4.18") + "/weed"
 
 
 class S3Server:
