@@ -289,6 +289,21 @@ TEST_F(ConversionTest, RejectsADowngradeOfAMemberThatHasPublishedLevelFive) {
   }
 }
 
+TEST_F(ConversionTest, DowngradesARestoredStoreOnlyIfItHasServed) {
+  store_->PutMeta(replica::kTimelineMeta,
+                  replica::EncodeTimeline({.kind = replica::Timeline::Kind::kRestored}));
+  for (const bool has_served : {false, true}) {  // with release 1.0.0, which begins no timeline
+    replica::MemberList list{.members = {{.id = 0xa1}}};
+    if (has_served) list.members[0].data_dir = {1, 2};
+    store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList(list));
+    Put("/a");
+    storage::MemoryFileSystem disk;
+    MakeOldDirectory(disk, Live());
+    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
+    EXPECT_EQ(Convert(disk, Downgrade).ok(), has_served);
+  }
+}
+
 TEST_F(ConversionTest, RejectsADowngradeForEntriesThatOnlyTheWalHas) {
   using replica::RequestKind;
   const auto normal = [](RequestKind kind, const std::string& body) {

@@ -237,16 +237,16 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
   return raises;
 }
 
-// Members publish themselves only once the timeline has begun, unless they run release 1.0.0, which
-// serves a restored store without one.
-std::shared_ptr<const Timeline> Cluster::timeline() const {
-  const std::lock_guard lock(mutex_);
+bool WasSkipped(const Timeline& timeline, const MemberList& list) {
   const auto has_published = [](const ClusterMember& member) {
     return member.data_dir != storage::DataDirId{};
   };
-  const bool was_skipped =
-      timeline_->is_pending() && std::ranges::any_of(list_->members, has_published);
-  return was_skipped ? first_timeline_ : timeline_;
+  return timeline.is_pending() && std::ranges::any_of(list.members, has_published);
+}
+
+std::shared_ptr<const Timeline> Cluster::timeline() const {
+  const std::lock_guard lock(mutex_);
+  return WasSkipped(*timeline_, *list_) ? first_timeline_ : timeline_;
 }
 
 bool Cluster::Change(uint64_t request_id, std::string_view body, bool joint) {

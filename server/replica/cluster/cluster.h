@@ -99,4 +99,8 @@ class Cluster {
   std::string downgrade_target_;
 };
 
+// Members publish themselves only once the timeline has begun, unless they run release 1.0.0, which
+// serves a restored store without one.
+bool WasSkipped(const Timeline& timeline, const MemberList& list);
+
 }  // namespace pintle::server::replica

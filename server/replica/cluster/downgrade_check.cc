@@ -65,7 +65,7 @@ absl::Status CheckDowngrade(uint64_t self, const MemberList& list, const Timelin
                                        ", which would stop release 1.0.0 once it leads"));
   }
   // A later leader of this release would begin the timeline, and so stop the members of 1.0.0.
-  if (timeline.is_pending()) {
+  if (timeline.is_pending() && !WasSkipped(timeline, list)) {
     return MustServeFirst(
         "the restore has not raised the revision or begun its timeline yet, and release 1.0.0 "
         "would not");
