@@ -69,6 +69,12 @@ void SpaceControl::SnapshotOffered(raft::Index committed) {
   committed_at_snapshot_offer_ = committed;
 }
 
+// The snapshot of a repair does not move the commit index.
+void SpaceControl::SnapshotInstalled() {
+  kLoopThread.Check();
+  committed_at_snapshot_offer_.reset();
+}
+
 bool SpaceControl::MaySendSnapshot(raft::MemberId follower) {
   kLoopThread.Check();
   if (!deps_.peer_space.IsFull(follower)) return true;

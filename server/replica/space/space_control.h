@@ -45,6 +45,7 @@ class SpaceControl {
 
   void Tick(bool leads, RaftControl& control);
   void SnapshotOffered(raft::Index committed);
+  void SnapshotInstalled();
   // A snapshot fits on a full disk only if the store has shrunk, so those are sent rarely.
   bool MaySendSnapshot(raft::MemberId follower);
 

@@ -96,6 +96,7 @@ void Driver::Handle(Event& event) {
     void operator()(LoopMailbox::StoreRestored& restored) const {
       driver.apply_epoch_ = restored.epoch;
       driver.replica_->node().Restore(restored.meta);
+      driver.deps_.space_control.SnapshotInstalled();
     }
     void operator()(LoopMailbox::StoreRewound& rewound) const {
       driver.apply_epoch_ = rewound.epoch;

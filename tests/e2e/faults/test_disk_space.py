@@ -5,6 +5,7 @@ import glob
 import json
 import os
 import re
+from pathlib import Path
 
 from tests.e2e.faults.full_disk import NO_SPACE, FullDisk
 from tests.lib import http1
@@ -213,6 +214,21 @@ class ThreeMembersTest(SpaceTest):
         os.remove(ballast)
         wait_for("it to catch up", lambda: self.kept(0) == "48")
         self.assertIn("installed a snapshot", self.log(0))
+
+    def test_a_repair_that_lacked_space_ends_without_another_write(self):
+        folder = self.on_small_disk(0, 200)
+        self.write(1, 48)
+        wait_for("it to catch up", lambda: self.kept(0) == "48")
+        for i in range(3):
+            self.assertEqual(self.call(i, "maintenance/defragment"), {})  # trims the log
+        self.cluster.members[0].stop()
+        Path(folder, "member/store-1/diverged").touch()
+        ballast = self.fill(folder)
+        self.cluster.start_member(0)
+        self.cluster.members[0].wait_for_log("failed to install a snapshot")
+        os.remove(ballast)
+        self.cluster.wait_ready(0)
+        self.assertEqual(self.kept(0), "48")
 
 
 if __name__ == "__main__":
