@@ -179,6 +179,7 @@ absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnap
   const std::string staging = StagingIn(options.data_dir);
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, staging));
   PINTLE_RETURN_IF_ERROR(ClearStaging(files, options));
+  files.RemoveFolder(storage::AbsolutePath(options.data_dir) + kRestoringSuffix).IgnoreError();
   std::string wal_dir = SeparateWalStaging(options);
   if (wal_dir.empty()) wal_dir = WalDirBefore(options.wal_dir, options.data_dir, staging);
   absl::StatusOr<Restored> restored =

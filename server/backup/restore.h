@@ -57,9 +57,9 @@ absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot&
 
 // A restore into directories that stay, as mount points must, and may still hold a member's data.
 //
-// StageRestore builds everything in kInPlaceStaging inside each, and touches nothing else. After a
-// failure, the data directory's is empty, but stays: an earlier attempt may have moved the data
-// away.
+// StageRestore builds everything in kInPlaceStaging inside each, and removes only what earlier
+// attempts have left. After a failure, the data directory's is empty, but stays: an earlier attempt
+// may have moved the data away.
 absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                       const RestoreOptions& options, const Progress& progress);
 // Once the previous member/ and WAL have been moved away. It only needs space for a short note.

@@ -54,8 +54,10 @@ absl::Status CheckFreeSpace(const Installation& installation, storage::FileSyste
                             const RestoreRequest& request) {
   std::string directory = storage::AbsolutePath(installation.config.data_dir);
   const std::string staging = absl::StrCat(directory, "/", backup::kInPlaceStaging);
-  // An interrupted attempt has passed this check, and its space is about to be reused.
-  if (files.Exists(staging + "/member")) return absl::OkStatus();
+  // The space of an interrupted attempt is about to be reused.
+  if (files.Exists(staging + "/member") ||
+      files.Exists(directory + backup::kRestoringSuffix + "/member"))
+    return absl::OkStatus();
   while (!files.Exists(directory)) directory = storage::ParentOf(directory);
   PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(request.file));
   PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(directory));
@@ -198,7 +200,6 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                           // Also before, so that the member can open it if this is killed.
                           PINTLE_RETURN_IF_ERROR(GiveToMember(installation));
                           PINTLE_RETURN_IF_ERROR(backup::ActivateRestore(*files, options));
-                          RemoveUnfinishedRestore(installation.config).IgnoreError();
                           return GiveToMember(installation);
                         }});
   const std::string start =
