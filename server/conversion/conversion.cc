@@ -226,6 +226,8 @@ absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::Da
     return absl::DataLossError("the store's member list is corrupt");
   const kv::StoredState state = kv::ParseState(position).value_or(kv::StoredState());
   PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
+  if (log.base.index.value() > state.sequence.value())
+    return absl::DataLossError("the store was lost or is outdated, and the WAL cannot refill it");
   // With other voters, the leader sends the lost entries again.
   if (log.damaged &&
       std::ranges::count(list.members, false, &replica::ClusterMember::is_learner) == 1)

@@ -151,6 +151,13 @@ class Recovery {
                                               "), and its WAL only starts at entry ",
                                               contents_.base.index.value() + 1, ". ", kRestore));
     }
+    if (applied().index < contents_.base.index) {
+      return absl::DataLossError(
+          absl::StrCat("the store ", files_.data_dir->store_folder(),
+                       " was lost or is outdated: it ends at entry ", applied().index.value(),
+                       ", and the WAL only starts at entry ", contents_.base.index.value() + 1,
+                       ". Look for a set-aside-store-* beside it first. ", kRestore));
+    }
     return absl::OkStatus();
   }
 

@@ -83,12 +83,13 @@ class InterruptedRestoreTest(unittest.TestCase):
         self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
     def test_the_files_of_a_killed_restore_do_not_block_the_next(self):
-        for repeated in (self.restore, self.restore_with_data_dir):
-            with self.subTest(repeated[3]):
+        leftovers = (["data/restoring/member", "wal/restoring"], ["data.restoring/member"])
+        for staging, repeated in itertools.product(leftovers, (self.restore, self.restore_with_data_dir)):
+            with self.subTest(staging=staging[0], repeated=repeated[3]):
                 mount_small_disk(self, self.disk, 200)
-                for staging in ("wal/restoring", "data/restoring/member"):
-                    os.makedirs(f"{self.disk}/{staging}")
-                run("fallocate", "--length=200M", f"{self.disk}/data/restoring/member/staged")
+                for directory in staging:
+                    os.makedirs(f"{self.disk}/{directory}")
+                run("fallocate", "--length=200M", f"{self.disk}/{staging[0]}/staged")
                 pintle(*repeated)
                 self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
@@ -100,6 +101,18 @@ class InterruptedRestoreTest(unittest.TestCase):
                 self.assertIn("has not raised the revision", pintle(*downgrade, check=False).stderr)
                 self.assertEqual(self.outcome_of_a_start(), RESTORED)
                 pintle(*downgrade)
+
+    def test_a_member_whose_store_has_another_name_keeps_it_and_exits(self):
+        pintle(*self.restore)  # the WAL cannot refill a restored store
+        self.assertEqual(self.outcome_of_a_start(), RESTORED)
+        files = f"{self.disk}/data/member"
+        os.rename(f"{files}/store-1", f"{files}/store-3")
+        self.assertIn("lost or is outdated", pintle("downgrade", f"--data-dir={self.disk}/data", check=False).stderr)
+        with self.assertRaisesRegex(AssertionError, "lost or is outdated"):
+            self.member.start(*self.flags)
+        shutil.rmtree(f"{files}/store-1")
+        os.rename(f"{files}/set-aside-store-3", f"{files}/store-1")
+        self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
     @unittest.skipUnless(shutil.which("strace"), "needs strace")
     def test_a_kill_at_every_rename(self):
