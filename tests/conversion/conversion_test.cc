@@ -293,7 +293,7 @@ TEST_F(ConversionTest, DowngradesARestoredStoreOnlyIfItHasServed) {
   store_->PutMeta(replica::kTimelineMeta,
                   replica::EncodeTimeline({.kind = replica::Timeline::Kind::kRestored}));
   for (const bool has_served : {false, true}) {  // with release 1.0.0, which begins no timeline
-    replica::MemberList list{.members = {{.id = 0xa1}}};
+    replica::MemberList list{.members = {{.id = 0xa1}, {.id = 0xa2}}};
     if (has_served) list.members[0].data_dir = {1, 2};
     store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList(list));
     Put("/a");
