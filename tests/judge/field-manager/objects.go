@@ -22,7 +22,7 @@ var kinds = []kind{
 		is: schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "Deployment"}},
 	{path: "/api/v1/namespaces/default/configmaps", random: configMap,
 		is: schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"}},
-	{path: "/api/v1/namespaces/default/services", random: service, decided: []string{"ipFamilies", "ipFamilyPolicy"},
+	{path: "/api/v1/namespaces/default/services", random: service, decided: []string{"clusterIPs", "ipFamilies", "ipFamilyPolicy"},
 		is: schema.GroupVersionKind{Version: "v1", Kind: "Service"}},
 }
 
