@@ -208,7 +208,8 @@ bool Client::MayAskAgain(const Call& call, const absl::Status& status) const {
   constexpr absl::Duration kTooLate = absl::Milliseconds(100);
   if (run_.timeout - absl::Nanoseconds(Now() - call.began) < kTooLate) return false;
   const bool never_sent = absl::StrContains(status.message(), "Error while dialing") ||
-                          absl::StrContains(status.message(), "REFUSED_STREAM");
+                          absl::StrContains(status.message(), "REFUSED_STREAM") ||
+                          status.message() == "there is no connection available";
   const bool reads = call.kind == kRead || call.kind == kLocalRead;
   return never_sent || (reads && absl::IsUnavailable(status));
 }
