@@ -167,7 +167,7 @@ class DataTest(unittest.TestCase):
                 check(commit, *arguments)
 
     def test_a_member_alone(self) -> None:
-        self.for_every_release(self.check_data_dirs, "single", until="ecc4a477")
+        self.for_every_release(self.check_data_dirs, "single", until="e7457e30")
 
     def test_three_members(self) -> None:
         self.for_every_release(self.check_data_dirs, "three")
@@ -176,7 +176,7 @@ class DataTest(unittest.TestCase):
         self.for_every_release(self.check_backup)
 
     def test_index_file(self) -> None:
-        self.for_every_release(self.check_indexed, since="e2d60fe", until="ecc4a477")
+        self.for_every_release(self.check_indexed, since="e2d60fe", until="e7457e30")
 
     def test_migrated_from_etcd(self) -> None:
         self.for_every_release(self.check_migrated, since="e2d60fe")
