@@ -3,11 +3,11 @@
 //
 // A client has one call under way: a put, a guarded put, a delete, a linearizable or a serializable
 // read of one of a few keys. As etcd's own client does, and no more: a call that surely never
-// reached a server (dialing failed, REFUSED_STREAM) goes to the next member, and so does a read
-// that was answered UNAVAILABLE, within the call's five seconds. Any other failure is one, and of
-// unknown outcome. Ends on SIGTERM: then the calls under way are waited for, and the event streams
-// of all members are read from revision 2 up to the last revision: the truth. Prints a line of
-// figures each second
+// reached a server (dialing failed, REFUSED_STREAM), or that a member sent elsewhere, goes to the
+// next member, and so does a read that was answered UNAVAILABLE, within the call's five seconds.
+// Any other failure is one, and of unknown outcome. Ends on SIGTERM: then the calls under way are
+// waited for, and the event streams of all members are read from revision 2 up to the last
+// revision: the truth. Prints a line of figures each second
 // ("acks <count> failed <count> longest <ms>": the longest time between two acknowledgements since
 // the last line), and exits 1 when the truth could not be read within 30 seconds.
 //
