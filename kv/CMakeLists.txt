@@ -26,6 +26,7 @@ pintle_library(pintle_kv
     mvcc/store_view_events.cc
     mvcc/txn.cc
     mvcc/write_txn.cc
+    record/gap.cc
     record/memory_backend.cc
     record/parts.cc
     record/record.cc

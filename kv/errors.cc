@@ -55,6 +55,10 @@ absl::Status ErrNoSpace() {
 absl::Status ErrCorrupt() { return absl::DataLossError("etcdserver: corrupt cluster"); }
 absl::Status ErrTooManyAlarms() { return absl::ResourceExhaustedError("pintle: too many alarms"); }
 
+absl::Status ErrApplyMustWait(const absl::Status& cause) {
+  return absl::AbortedError(cause.message());
+}
+
 bool IsCompacted(const absl::Status& status) { return Is(status, kCompacted); }
 bool IsFutureRevision(const absl::Status& status) { return Is(status, kFutureRevision); }
 

@@ -25,6 +25,11 @@ absl::Status ErrNoSpace();        // RESOURCE_EXHAUSTED  etcdserver: mvcc: datab
 absl::Status ErrCorrupt();        // DATA_LOSS           etcdserver: corrupt cluster
 absl::Status ErrTooManyAlarms();  // RESOURCE_EXHAUSTED  pintle: too many alarms
 
+// ABORTED, and never a command's outcome: apply needs a record that it cannot read now. Nothing has
+// changed, and the same command must be applied again.
+absl::Status ErrApplyMustWait(const absl::Status& cause);
+inline bool ApplyMustWait(const absl::Status& status) { return absl::IsAborted(status); }
+
 bool IsCompacted(const absl::Status& status);
 bool IsFutureRevision(const absl::Status& status);
 

@@ -19,6 +19,7 @@
 #include "base/counters.h"
 #include "kv/command.h"
 #include "kv/types.h"
+#include "server/replica/damage_report.h"
 #include "server/replica/local_member.h"
 #include "server/replica/snapshot_counts.h"
 
@@ -102,6 +103,7 @@ struct MemberCounters {
   std::atomic<int64_t> compaction_ended_ns{0};  // by the member's clock; 0: none has
   base::Counter compacted_records;
   std::atomic<bool> installing{false};  // a snapshot that has come
+  std::atomic<bool> apply_waits_for_repair{false};
   // The replica thread.
   base::Counter leases_expired;
   base::Counter late_heartbeats;  // of a leader, behind their time by more than one interval
@@ -113,7 +115,11 @@ struct MemberCounters {
   SnapshotCounts snapshots_sent;
   SnapshotCounts snapshots_received;
   base::Histogram<14> snapshot_syncs{0.001, 2};
+  base::Counter repaired_records;       // unreadable ones, for which a copy was found
+  base::Counter repair_bytes_received;  // from peers
+  std::atomic<int64_t> scrubbed_ns{0};  // the last scrub's end, by the member's clock; 0: never
   // Any.
+  PublishedDamage damage;
   base::Counter leases_renewed;
   std::atomic<bool> disk_full{false};
   std::atomic<bool> defragmenting{false};

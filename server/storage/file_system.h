@@ -44,6 +44,8 @@ class File {
   virtual absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const = 0;
   // Has the system start reading these bytes into its cache. A hint.
   virtual void Prefetch(uint64_t /*offset*/, size_t /*size*/) const {}
+  // Has the system forget its cached copy, so that the next read tests the disk. A hint.
+  virtual void DropCache() const {}
   virtual absl::StatusOr<uint64_t> Size() const = 0;
   // Cuts, or makes longer with zeros. FAILED_PRECONDITION on a file opened for reading.
   virtual absl::Status Truncate(uint64_t size) = 0;

@@ -76,6 +76,8 @@ struct MemberOptions {
   AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).
   absl::Duration content_check_interval = absl::InfiniteDuration();
+  // How often the member reads its own store's files through (damage/scrubber.h).
+  absl::Duration scrub_interval = absl::Hours(12);
   // With less free the disk counts as full, before anything fails (room_watch.h). 0: free space is
   // not watched, and the log is not trimmed to gain any.
   uint64_t least_room_bytes = 0;
