@@ -55,6 +55,7 @@ absl::StatusOr<CommandResult> StoreImpl::Apply(const auth::Caller& caller, const
 absl::StatusOr<CommandResult> StoreImpl::Execute(const PutRequest& request, WriteTxn& txn) {
   PINTLE_RETURN_IF_ERROR(txn.CheckLease(request));
   PINTLE_RETURN_IF_ERROR(txn.CheckPrevious(request));
+  if (request.ignore_value) PINTLE_RETURN_IF_ERROR(txn.HoldValue(request));
   return txn.Put(request);
 }
 

@@ -115,11 +115,13 @@ absl::Status CheckOps(const TxnRequest& request, const TxnPath& path, size_t& at
 
 // Everything that can still fail, on the state at the start. As in etcd what is wrong with a put
 // is told before what is wrong with a range, wherever they stand.
-absl::Status CheckOps(const WorkingState& state, const WriteTxn& txn, const TxnRequest& request,
+absl::Status CheckOps(const WorkingState& state, WriteTxn& txn, const TxnRequest& request,
                       const TxnPath& path) {
+  bool keeps_values = false;
   const auto check_put = [&](const TxnOp& op) {
     const auto* put = std::get_if<PutRequest>(&op);
     if (put == nullptr) return absl::OkStatus();
+    keeps_values |= put->ignore_value;
     absl::Status status = txn.CheckPrevious(*put);
     if (status.ok()) status = txn.CheckLease(*put);
     return status;
@@ -132,7 +134,14 @@ absl::Status CheckOps(const WorkingState& state, const WriteTxn& txn, const TxnR
   size_t at = 0;
   PINTLE_RETURN_IF_ERROR(CheckOps(request, path, at, check_put));
   at = 0;
-  return CheckOps(request, path, at, check_range);
+  PINTLE_RETURN_IF_ERROR(CheckOps(request, path, at, check_range));
+  if (!keeps_values) return absl::OkStatus();
+  // Last, so that a transaction that fails anyway waits for no value.
+  at = 0;
+  return CheckOps(request, path, at, [&](const TxnOp& op) {
+    const auto* put = std::get_if<PutRequest>(&op);
+    return put != nullptr && put->ignore_value ? txn.HoldValue(*put) : absl::OkStatus();
+  });
 }
 
 void Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request, const TxnPath& path,
@@ -176,8 +185,7 @@ absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& requ
                       TxnResult& result) {
   TxnPath path;
   if (absl::Status chosen = Choose(state.Source(state.revision), request, path); !chosen.ok()) {
-    state.Fail(chosen);
-    return chosen;
+    return ErrApplyMustWait(chosen);
   }
   PINTLE_RETURN_IF_ERROR(CheckOps(state, txn, request, path));
   size_t executed = 0;

@@ -23,7 +23,8 @@ absl::StatusOr<TxnPath> ChooseBranches(const RangeSource& source, const TxnReque
 absl::Status CheckRangeInTxn(const RangeRequest& request, int64_t revision,
                              int64_t compact_revision);
 
-// Applies a transaction. On an error nothing has changed.
+// Applies a transaction. On an error nothing has changed. ErrApplyMustWait: a value that a
+// compare or ignore_value needs cannot be read.
 absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& request,
                       TxnResult& result);
 

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/check.h"
 #include "kv/errors.h"
 #include "kv/mvcc/range.h"
 #include "kv/record/record.h"
@@ -18,6 +19,20 @@ absl::Status WriteTxn::CheckPrevious(const PutRequest& request) const {
   if (!request.ignore_value && !request.ignore_lease) return absl::OkStatus();
   const KeyEntry* entry = state_.keys.Find(request.key);
   return entry == nullptr || !entry->live() ? ErrKeyNotFound() : absl::OkStatus();
+}
+
+absl::Status WriteTxn::HoldValue(const PutRequest& request) {
+  auto pair = state_.records.Get(state_.keys.Find(request.key)->revision());
+  if (!pair.ok()) return ErrApplyMustWait(pair.status());
+  held_.push_back(*std::move(pair));
+  return absl::OkStatus();
+}
+
+std::string_view WriteTxn::HeldValue() {
+  PINTLE_CHECK(next_held_ < held_.size(), "HoldValue comes before Put");
+  KeyValueView pair;
+  ParseKeyValue(*held_[next_held_++], pair);  // the reader has validated it
+  return pair.value;
 }
 
 EncodedKeyValue WriteTxn::Load(const KeyEntry& entry) {
@@ -59,7 +74,7 @@ PutResult WriteTxn::Put(const PutRequest& request) {
   const KeyEntry* current = state_.keys.Find(request.key);
   const bool exists = current != nullptr && current->live();
   EncodedKeyValue previous;
-  if (exists && (request.prev_kv || request.ignore_value)) previous = Load(*current);
+  if (exists && request.prev_kv) previous = Load(*current);
 
   const LeaseId old_lease = exists ? current->lease() : LeaseId();
   KeyValueView pair{.key = request.key,
@@ -68,9 +83,9 @@ PutResult WriteTxn::Put(const PutRequest& request) {
                     .mod_revision = revision.main,
                     .version = exists ? current->version() + 1 : 1,
                     .lease = request.ignore_lease ? old_lease : request.lease};
-  if (request.ignore_value && previous != nullptr) {
-    KeyValueView kept;
-    if (ParseKeyValue(*previous, kept)) pair.value = kept.value;
+  if (request.ignore_value) {
+    const std::string_view kept = HeldValue();
+    if (exists) pair.value = kept;  // or this transaction has deleted it
   }
   if (old_lease != pair.lease) {
     if (old_lease) state_.leases.Detach(old_lease, request.key);
@@ -78,7 +93,7 @@ PutResult WriteTxn::Put(const PutRequest& request) {
   }
 
   Store(pair, current);
-  return {.revision = revision.main, .prev_kv = request.prev_kv ? std::move(previous) : nullptr};
+  return {.revision = revision.main, .prev_kv = std::move(previous)};
 }
 
 void WriteTxn::Delete(std::string_view key) {

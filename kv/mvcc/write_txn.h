@@ -29,6 +29,9 @@ class WriteTxn {
   // be kept exists. etcd looks first at the lease in a put of its own, last in a transaction.
   absl::Status CheckLease(const PutRequest& request) const;
   absl::Status CheckPrevious(const PutRequest& request) const;
+  // Before the first change: reads the value that a put with ignore_value keeps, once CheckPrevious
+  // has passed. Errors: ErrApplyMustWait.
+  absl::Status HoldValue(const PutRequest& request);
 
   // The checks have passed.
   PutResult Put(const PutRequest& request);
@@ -41,6 +44,7 @@ class WriteTxn {
  private:
   Revision NextRevision() const { return {begin_revision_ + 1, changes_}; }
   EncodedKeyValue Load(const KeyEntry& entry);
+  std::string_view HeldValue();
   // A tombstone has version 0.
   void Store(const KeyValueView& pair, const KeyEntry* current);
 
@@ -48,6 +52,8 @@ class WriteTxn {
   const int64_t begin_revision_;
   std::vector<Event>& events_;
   int64_t changes_ = 0;
+  std::vector<EncodedKeyValue> held_;  // in the order of their puts
+  size_t next_held_ = 0;
 };
 
 }  // namespace pintle::kv

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "kv/errors.h"
+#include "kv/record/record.h"
 #include "tests/kv/store_fixture.h"
 
 namespace pintle::kv::testing {
@@ -263,6 +264,37 @@ TEST_F(TxnTest, KubernetesShapes) {
                            .success = {DeleteOf({"pod"}, true)},
                            .failure = {RangeOf({"pod"})}}),
             "txn@3 yes{deleted@3 1 were [pod=1 c2 m2 v1]}");
+}
+
+TEST_F(TxnTest, WaitsWithNothingChangedWhenTheOutcomeNeedsAnUnreadableValue) {
+  options_.value_cache_bytes = 0;
+  Put("a", "1");
+  Put("b", "2");
+  Reopen();
+  const auto store_record = [&](base::SharedBytes bytes) {
+    BackendBatch batch;
+    batch.PutShared(RecordKey({2, 0}, false), std::move(bytes));
+    ASSERT_TRUE(backend_->Apply(batch).ok());
+  };
+  const base::SharedBytes intact(*backend_->Get(RecordKey({2, 0}, false)));
+  const PutRequest keep{.key = "a", .ignore_value = true};
+  const TxnRequest compare{.compares = {Value({"a", "z"}, Result::kNotEqual, "")}};
+  const TxnRequest keep_both{
+      .success = {PutRequest{.key = "b", .ignore_value = true}, Nested({.success = {keep}})}};
+  for (const base::SharedBytes& bad : {base::SharedBytes("no pair"), base::SharedBytes()}) {
+    store_record(bad);
+    for (const Command& command : std::vector<Command>{
+             keep, compare, keep_both, TxnRequest{.success = {PutOf("c", ""), Nested(compare)}}}) {
+      const ApplyResult applied = Do(command);
+      EXPECT_TRUE(ApplyMustWait(applied.result.status()));
+      EXPECT_THAT(applied.events, IsEmpty());
+    }
+    EXPECT_EQ(Do(TxnRequest{.success = {keep, PutOf("c", "", 9)}}).result.status(),
+              ErrLeaseNotFound());
+  }
+  store_record(intact);
+  Do(keep_both);
+  EXPECT_EQ(Range(All()), "range@4[a=1 c2 m4 v2, b=2 c3 m4 v2] of 2");
 }
 
 }  // namespace
