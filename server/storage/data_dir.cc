@@ -97,16 +97,23 @@ absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint
   return WriteDurably(files, path, PointerText(number));
 }
 
+// Returns the new path.
+absl::StatusOr<std::string> SetAsideStore(FileSystem& files, const std::string& member,
+                                          const std::string& name) {
+  std::string target = UnusedPath(files, absl::StrCat(member, "/", kSetAsidePrefix, name));
+  PINTLE_RETURN_IF_ERROR(files.Rename(absl::StrCat(member, "/", name), target));
+  PINTLE_RETURN_IF_ERROR(files.SyncFolder(member));
+  return target;
+}
+
 // For a pointer that cannot be trusted: any store but the one in use may be the only good copy.
 absl::Status SetAsideOtherStores(FileSystem& files, const std::string& member, uint64_t in_use) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(member));
   for (const std::string& name : names) {
     if (const uint64_t number = StoreNumber(name); number == 0 || number == in_use) continue;
-    const std::string target = UnusedPath(files, absl::StrCat(member, "/", kSetAsidePrefix, name));
-    PINTLE_RETURN_IF_ERROR(files.Rename(absl::StrCat(member, "/", name), target));
+    PINTLE_ASSIGN_OR_RETURN(const std::string target, SetAsideStore(files, member, name));
     base::LogWarning("{}/store names no existing store; using store-{}, and keeping {} as {}",
                      member, in_use, name, target);
-    PINTLE_RETURN_IF_ERROR(files.SyncFolder(member));
   }
   return absl::OkStatus();
 }
@@ -289,6 +296,10 @@ std::string DataDir::store_folder() const {
 }
 
 absl::Status DataDir::MarkDiverged() {
+  {
+    const std::lock_guard lock(mutex_);
+    diverged_ = store_;
+  }
   return WriteDurably(files_, diverged_path(),
                       WithChecksum("this store differs from the majority's\n"));
 }
@@ -353,7 +364,13 @@ absl::Status DataDir::RemoveStores(bool newer) {
     if (number == 0 || number == store_ || number == pointer_) continue;
     if (number > store_ && !newer) continue;
     base::FaultPoint("data_dir.before_remove_store");
-    PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(StoreFolder(number)));
+    if (number != diverged_ && !files_.Exists(StoreFolder(number) + kDivergedMark)) {
+      PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(StoreFolder(number)));
+      continue;
+    }
+    // The majority may have been wrong.
+    PINTLE_ASSIGN_OR_RETURN(const std::string target, SetAsideStore(files_, member_, name));
+    base::LogWarning("keeping the store that differed from the majority's as {}", target);
   }
   return absl::OkStatus();
 }

@@ -78,7 +78,7 @@ class DataDir {
   // The store in use; the folder need not be there yet.
   std::string store_folder() const;
   // If this file exists, the store in use differs from the majority's and must not be opened.
-  std::string diverged_path() const { return store_folder() + "/diverged"; }
+  std::string diverged_path() const { return store_folder() + kDivergedMark; }
   absl::Status MarkDiverged();
 
   // The rest from any thread. An empty folder for a new store, beside the one in use. One at
@@ -95,10 +95,12 @@ class DataDir {
   // What the files of all stores take, of those that do not count, too.
   uint64_t StoreBytes() const;
   // Those that were in use earlier, when nobody reads them any more, but never the one that counts.
-  // Claim leaves only that one.
+  // Claim leaves only that one. A diverged store is set aside instead.
   absl::Status RemoveOldStores();
 
  private:
+  static constexpr char kDivergedMark[] = "/diverged";
+
   DataDir(FileSystem& files, const std::string& path, const std::string& wal_dir)
       : files_(files), path_(path), member_(path + "/member"), log_(files, member_, wal_dir) {}
 
@@ -122,8 +124,9 @@ class DataDir {
   DataDirFormat format_ = DataDirFormat::kSegments;
   bool created_ = false;
   mutable std::mutex mutex_;
-  uint64_t store_ = 1;    // in use
-  uint64_t pointer_ = 1;  // the store that counts; lower than store_ if that is provisional
+  uint64_t store_ = 1;     // in use
+  uint64_t pointer_ = 1;   // the store that counts; lower than store_ if that is provisional
+  uint64_t diverged_ = 0;  // in case its mark could not be written
 };
 
 // Below member/.

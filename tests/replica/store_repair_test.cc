@@ -427,6 +427,7 @@ TEST_F(StoreRepairTest, ADivergedStoreIsKeptButNotServedAfterARestart) {
   EXPECT_THAT(StoresOf(member), ElementsAre("store-1", "store-2"));
   cluster.RunFor(absl::Seconds(20));
   EXPECT_THAT(StoresOf(member), ElementsAre("store-3"));
+  EXPECT_TRUE(member.disk().Exists("/disk/data/member/set-aside-store-1/diverged"));
   EXPECT_EQ(ContentOf(member), ContentOf(cluster.member(leader)));
 }
 

@@ -62,6 +62,14 @@ class MemoryFileSystem final : public FileSystem {
 
   absl::Status Rename(const std::string& from, const std::string& to) override {
     const std::lock_guard lock(mutex_);
+    if (folders_.erase(from) == 1) {  // durable at once, like MakeFolder
+      folders_.insert(to);
+      for (auto* names : {&names_, &synced_names_}) {
+        for (auto& [path, content] : std::exchange(*names, {}))
+          (*names)[Parent(path) == from ? to + path.substr(from.size()) : path] = content;
+      }
+      return absl::OkStatus();
+    }
     auto node = names_.extract(from);
     if (node.empty()) return absl::NotFoundError(from);
     names_[to] = node.mapped();
@@ -170,6 +178,10 @@ class MemoryFileSystem final : public FileSystem {
     const std::lock_guard lock(mutex_);
     syncs_left_ = after;
   }
+  void FailNextReads(uint64_t count) {
+    const std::lock_guard lock(mutex_);
+    failing_reads_ = count;
+  }
   uint64_t writes() const {
     const std::lock_guard lock(mutex_);
     return writes_;
@@ -211,6 +223,8 @@ class MemoryFileSystem final : public FileSystem {
 
     absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {
       const std::lock_guard lock(disk_.mutex_);
+      if (disk_.failing_reads_ > 0 && disk_.failing_reads_-- > 0)
+        return absl::InternalError("read " + path_);
       const std::string& now = content_->now;
       if (offset >= now.size()) return size_t{0};
       const size_t got = std::min<size_t>(size, now.size() - offset);
@@ -277,6 +291,7 @@ class MemoryFileSystem final : public FileSystem {
   uint64_t room_ = kNever;
   uint64_t writes_left_ = kNever;
   uint64_t syncs_left_ = kNever;
+  uint64_t failing_reads_ = 0;
   uint64_t writes_ = 0;
   uint64_t syncs_ = 0;
 };
