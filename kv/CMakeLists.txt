@@ -23,8 +23,10 @@ pintle_library(pintle_kv
     mvcc/store_impl.cc
     mvcc/store_load.cc
     mvcc/store_view.cc
+    mvcc/store_view_damage.cc
     mvcc/store_view_events.cc
     mvcc/txn.cc
+    mvcc/unknown_keys.cc
     mvcc/write_txn.cc
     record/gap.cc
     record/memory_backend.cc

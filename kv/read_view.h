@@ -23,8 +23,10 @@
 
 namespace pintle::kv {
 
-class ContentHash;  // hash/content_hash.h
-class KvHash;       // hash/kv_hash.h
+class ContentHash;     // hash/content_hash.h
+class KvHash;          // hash/kv_hash.h
+struct RecordOutline;  // record/gap.h
+struct RevisionSpan;   // record/gap.h
 
 struct KvHashSpan {
   int64_t compact_revision = -1;
@@ -112,6 +114,18 @@ class ReadView {
 
   // Users, roles and whether they count. Lives as long as the view.
   virtual const auth::AuthState& auth() const = 0;
+
+  // Above 0: the key index was loaded around unreadable records of unknown keys, up to this
+  // revision. Reads that they could affect fail (mvcc/unknown_keys.h), and LeaseKeys may be
+  // incomplete.
+  virtual int64_t unknown_through() const = 0;
+  // Reads the values that could decide the command's outcome. RESOURCE_EXHAUSTED: that takes more
+  // than about `max_bytes`.
+  virtual absl::Status CheckNeededValues(const Command& command, uint64_t max_bytes) const = 0;
+  // From the key index, ascending. The time grows with the keys that have changed since.
+  virtual std::vector<RecordOutline> RecordsIn(const RevisionSpan& span) const = 0;
+  // Null: it is not in memory.
+  virtual EncodedKeyValue CachedRecord(Revision revision) const = 0;
 };
 
 }  // namespace pintle::kv

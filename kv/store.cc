@@ -20,8 +20,13 @@ class ReloadableStore final : public Store {
   explicit ReloadableStore(const StoreOptions& options) : options_(options) {}
 
   absl::Status Reload(std::shared_ptr<Backend> backend, const ByteSource& index_file) override {
-    auto content = std::make_unique<StoreImpl>(std::move(backend), options_);
+    auto content = std::make_unique<StoreImpl>(
+        std::make_shared<SharedState>(std::move(backend), options_.value_cache_bytes,
+                                      options_.on_damage),
+        options_);
     PINTLE_RETURN_IF_ERROR(content->Load(index_file));
+    content->shared()->opened_sequence = content->sequence();
+    content->Publish();
     base::FaultPoint("kv.reload_loaded");
     shared_.With([&](auto& shared) {
       if (shared != nullptr) shared->replaced = true;
@@ -30,6 +35,18 @@ class ReloadableStore final : public Store {
     std::swap(content_, content);
     Show();
     return absl::OkStatus();
+  }
+
+  bool has_unknown_keys() const override { return unknown_keys_.load(std::memory_order_relaxed); }
+
+  // The shared state stays, so that older views still learn of compactions.
+  absl::Status ReloadIndex(const ByteSource& index_file) override {
+    auto content = std::make_unique<StoreImpl>(content_->shared(), options_);
+    absl::Status loaded = content->Load(index_file);
+    if (loaded.ok()) std::swap(content_, content);
+    content.reset();  // takes the views out of the shared state
+    Publish();
+    return loaded;
   }
 
   Sequence sequence() const override { return content_->sequence(); }
@@ -101,6 +118,7 @@ class ReloadableStore final : public Store {
   void Show() {
     auto view = content_->view();
     auth_enabled_.store(view->auth().enabled(), std::memory_order_relaxed);
+    unknown_keys_.store(view->unknown_through() > 0, std::memory_order_relaxed);
     size_bytes_.store(content_->size_bytes(), std::memory_order_relaxed);
     newest_.Write([&](auto& newest) { std::swap(newest, view); });  // the old one goes outside
     content_->FenceOlderViews();
@@ -112,6 +130,7 @@ class ReloadableStore final : public Store {
   base::ReadMostly<std::shared_ptr<const ReadView>> newest_;
   std::atomic<int64_t> size_bytes_ = 0;
   std::atomic<bool> auth_enabled_ = false;
+  std::atomic<bool> unknown_keys_ = false;
 };
 
 }  // namespace

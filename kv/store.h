@@ -40,6 +40,8 @@ namespace pintle::kv {
 struct StoreOptions {
   size_t value_cache_bytes = size_t{88} << 20;
   int compaction_slice = 1000;  // versions visited per CompactSlice()
+  // Unreadable records (record/gap.h) do not keep the store from opening.
+  bool opens_with_gaps = false;
   // A reader came upon bytes that are not what the store wrote (it gets DATA_LOSS). Any thread; not
   // called for a content that has been replaced.
   std::function<void(const absl::Status&)> on_damage = [](const absl::Status&) {};
@@ -67,6 +69,12 @@ class Store {
   // applied and not written is forgotten. watch::Hub::Reset follows.
   [[nodiscard]] virtual absl::Status Reload(std::shared_ptr<Backend> backend,
                                             const ByteSource& index_file) = 0;
+
+  // ReadView::unknown_through is above 0. Nothing is compacted then, and a command that the gap
+  // could affect must wait (errors.h). Any thread, costs one load.
+  virtual bool has_unknown_keys() const = 0;
+  // Loads the key index again, once that gap is repaired. Between batches.
+  [[nodiscard]] virtual absl::Status ReloadIndex(const ByteSource& index_file) = 0;
 
   virtual Sequence sequence() const = 0;  // of the last Write(), or what Open found
   virtual uint64_t term() const = 0;      // of the entry at sequence(); 0 when none

@@ -24,10 +24,10 @@ constexpr size_t kMostOpsExpected = 1000;  // of the next batch
 
 }  // namespace
 
-StoreImpl::StoreImpl(std::shared_ptr<Backend> backend, const StoreOptions& options)
-    : backend_(std::move(backend)),
-      shared_(
-          std::make_shared<SharedState>(backend_, options.value_cache_bytes, options.on_damage)),
+StoreImpl::StoreImpl(std::shared_ptr<SharedState> shared, const StoreOptions& options)
+    : backend_(shared->backend),
+      shared_(std::move(shared)),
+      opens_with_gaps_(options.opens_with_gaps),
       state_(shared_->records, shared_->cache),
       compaction_(*backend_, shared_->cache, options.compaction_slice) {}
 
@@ -40,6 +40,12 @@ StoreImpl::~StoreImpl() {
 
 absl::Status StoreImpl::Check(const auth::Caller& caller, const Command& command) const {
   PINTLE_RETURN_IF_ERROR(state_.alarms.Check(command));
+  if (state_.unknown_through > 0) [[unlikely]] {
+    const UnknownKeys unknown{state_.keys.root(), state_.unknown_through,
+                              state_.auth.now().enabled()};
+    if (const absl::Status known = unknown.Check(command); !known.ok())
+      return ErrApplyMustWait(known);
+  }
   return Authorize(state_.auth.now(), caller, command,
                    [this](LeaseId id) { return KeysOf(state_.leases.roots(), id); });
 }
@@ -203,7 +209,8 @@ void StoreImpl::Publish() {
                              .sequence = written_.sequence,
                              .alarms = state_.alarms.list(),
                              .auth = state_.auth.state(),
-                             .retired_bytes = retired};
+                             .retired_bytes = retired,
+                             .unknown_through = state_.unknown_through};
   std::shared_ptr<const StoreView> view =
       std::make_shared<const StoreView>(shared_, std::move(content), state_.reclaimer.Seal());
   std::vector<std::shared_ptr<const StoreView>> dropped;  // with `view` freed outside the lock
@@ -224,7 +231,8 @@ void StoreImpl::FenceOlderViews() { shared_->compact_revision = state_.compact_r
 absl::StatusOr<bool> StoreImpl::CompactSlice() {
   PINTLE_RETURN_IF_ERROR(state_.failure);
   PINTLE_CHECK(state_.batch.ops.empty(), "a compaction runs between batches");
-  if (compacted()) return false;
+  // A tombstone must not go before its key's older versions, which the index may lack.
+  if (compacted() || state_.unknown_through > 0) return false;
   // A waiting snapshot needs what its own compaction leaves, so no walk may pass that one.
   const int64_t target = waiting_snapshots_.empty() ? shared_->compact_revision.load()
                                                     : waiting_snapshots_.front().compact_revision;
@@ -255,7 +263,7 @@ void StoreImpl::FinishWaitingSnapshots() {
 }
 
 IndexSource StoreImpl::IndexFile() const {
-  if (compaction_.under_way()) return {};
+  if (compaction_.under_way() || state_.unknown_through > 0) return {};
   return [view = shared_->views.With([](const SharedState::Views& views) { return views.newest; }),
           forgotten = compaction_.finished()](int64_t since) {
     return since > 0 && since < forgotten ? ByteSource() : view->IndexFile(since);

@@ -22,12 +22,12 @@ namespace pintle::kv {
 
 class StoreImpl {
  public:
-  StoreImpl(std::shared_ptr<Backend> backend, const StoreOptions& options);
+  StoreImpl(std::shared_ptr<SharedState> shared, const StoreOptions& options);
   ~StoreImpl();
   StoreImpl(const StoreImpl&) = delete;
   StoreImpl& operator=(const StoreImpl&) = delete;
 
-  // Fills the state from the backend, or from the file and what is newer, and publishes it.
+  // Fills the state from the backend, or from the file and what is newer.
   absl::Status Load(const ByteSource& index_file);
 
   Sequence sequence() const { return written_.sequence; }
@@ -84,6 +84,7 @@ class StoreImpl {
 
   const std::shared_ptr<Backend> backend_;
   const std::shared_ptr<SharedState> shared_;
+  const bool opens_with_gaps_;
   WorkingState state_;
   StoredState written_;    // what the backend has
   StoredState ended_;      // as of the last EndEntry

@@ -12,6 +12,7 @@
 #include "kv/index/index_file.h"
 #include "kv/index/key_loader.h"
 #include "kv/mvcc/store_impl.h"
+#include "kv/record/gap.h"
 #include "kv/record/record.h"
 
 namespace pintle::kv {
@@ -97,25 +98,46 @@ absl::Status LoadRecord(std::string_view key, std::string_view value, int64_t ne
   return right && add(pair.key, version) ? absl::OkStatus() : Damaged(key);
 }
 
+struct RecordsToLoad {
+  const Backend& backend;
+  bool with_gaps = false;
+};
+
+absl::Status LoadGap(const Gap& gap, WorkingState& state, const AddVersion& add) {
+  if (!gap.record) {
+    state.unknown_through = gap.span.last.main;
+    return absl::OkStatus();
+  }
+  const RecordOutline& record = *gap.record;
+  state.size_bytes += static_cast<int64_t>(RecordKeyBytes(record.tombstone) + record.record_bytes);
+  const NewVersion version{record.revision, record.create_revision, record.version, record.lease,
+                           record.record_bytes};
+  if (record.revision.main <= state.revision && add(record.key, version)) return absl::OkStatus();
+  return Damaged(RecordKey(record.revision, record.tombstone));
+}
+
 // Those of revision `from` and later ones.
-absl::Status LoadRecords(const Backend& backend, int64_t from, WorkingState& state,
+absl::Status LoadRecords(RecordsToLoad records, int64_t from, WorkingState& state,
                          const AddVersion& add) {
   absl::Status status;
-  int64_t bytes = 0;
-  PINTLE_RETURN_IF_ERROR(backend.Scan(FirstRecordKey(from), FirstRecordKey(-1),
-                                      [&](std::string_view key, std::string_view value) {
-                                        bytes += static_cast<int64_t>(key.size() + value.size());
-                                        status = LoadRecord(key, value, state.revision, add);
-                                        return status.ok();
-                                      }));
-  state.size_bytes += bytes;
+  PINTLE_RETURN_IF_ERROR(ScanAroundGaps(
+      records.backend, {{from, 0}, kLastRevision},
+      [&](std::string_view key, std::string_view value) {
+        state.size_bytes += static_cast<int64_t>(key.size() + value.size());
+        status = LoadRecord(key, value, state.revision, add);
+        return status.ok();
+      },
+      [&](const Gap& gap, const absl::Status& error) {
+        status = records.with_gaps ? LoadGap(gap, state, add) : error;
+        return status.ok();
+      }));
   return status;
 }
 
-absl::Status LoadAllRecords(const Backend& backend, WorkingState& state, bool& has_leases) {
+absl::Status LoadAllRecords(RecordsToLoad records, WorkingState& state, bool& has_leases) {
   KeyLoader keys;
   PINTLE_RETURN_IF_ERROR(LoadRecords(
-      backend, 0, state,
+      records, 0, state,
       [&](std::string_view key, const NewVersion& version) { return keys.Add(key, version); }));
   has_leases = keys.has_leases();
   keys.Finish(state.keys);
@@ -138,7 +160,7 @@ void ForgetCompacted(int64_t compact_revision, WorkingState& state,
 
 // From what a file says of the index, and the records that are newer. False: it says nothing that
 // holds, and nothing has changed.
-absl::StatusOr<bool> LoadWithIndexFile(const Backend& backend, const ByteSource& file,
+absl::StatusOr<bool> LoadWithIndexFile(RecordsToLoad records, const ByteSource& file,
                                        int64_t finished_compaction, WorkingState& state,
                                        bool& has_leases) {
   if (!file) return false;
@@ -151,7 +173,7 @@ absl::StatusOr<bool> LoadWithIndexFile(const Backend& backend, const ByteSource&
   state.size_bytes += index.record_bytes();
   index.Fill(state.keys);
   PINTLE_RETURN_IF_ERROR(LoadRecords(
-      backend, *revision + 1, state, [&](std::string_view key, const NewVersion& version) {
+      records, *revision + 1, state, [&](std::string_view key, const NewVersion& version) {
         const KeyEntry* const current = state.keys.Find(key);
         if (current != nullptr && version.revision <= current->revision()) return false;
         state.keys.Add(key, current, version);
@@ -180,7 +202,6 @@ absl::Status StoreImpl::LoadMeta(BackendBatch& first) {
                           ReadMeta(*backend_, FinishedCompactionKey(), &ParseNumber));
   written_ = stored.value_or(StoredState());
   ended_ = written_;
-  shared_->opened_sequence = written_.sequence;
   state_.revision = written_.revision;
   state_.compact_revision = scheduled.value_or(-1);
   compaction_.Resume(finished.value_or(-1));
@@ -204,12 +225,13 @@ absl::Status StoreImpl::Load(const ByteSource& index_file) {
   BackendBatch first;
   PINTLE_RETURN_IF_ERROR(LoadMeta(first));
   PINTLE_RETURN_IF_ERROR(LoadLeases(*backend_, state_));
+  const RecordsToLoad records{*backend_, opens_with_gaps_};
   bool has_leases = false;
   PINTLE_ASSIGN_OR_RETURN(
       const bool with_file,
-      LoadWithIndexFile(*backend_, index_file, compaction_.finished(), state_, has_leases));
-  if (!with_file) {
-    PINTLE_RETURN_IF_ERROR(LoadAllRecords(*backend_, state_, has_leases));
+      LoadWithIndexFile(records, index_file, compaction_.finished(), state_, has_leases));
+  if (!with_file) PINTLE_RETURN_IF_ERROR(LoadAllRecords(records, state_, has_leases));
+  if (!with_file && state_.unknown_through == 0) {
     // An imported store may hold versions that its compaction should have removed. A later start
     // with the index file would forget them, and they would outlive their key's tombstone.
     auto overdue = std::make_shared<std::deque<DeadRecord>>();
@@ -218,7 +240,6 @@ absl::Status StoreImpl::Load(const ByteSource& index_file) {
   }
   if (has_leases) AttachLeases(state_);
   if (!first.ops.empty() || first.dead != nullptr) PINTLE_RETURN_IF_ERROR(backend_->Apply(first));
-  Publish();
   return absl::OkStatus();
 }
 

@@ -8,6 +8,7 @@
 #include "kv/errors.h"
 #include "kv/mvcc/range.h"
 #include "kv/mvcc/txn.h"
+#include "kv/record/gap.h"
 #include "kv/record/record.h"
 
 namespace pintle::kv {
@@ -91,6 +92,7 @@ absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request) co
 }
 
 absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const {
+  PINTLE_RETURN_IF_ERROR(CheckKnown(request));
   const StoreView* view = this;
   std::shared_ptr<const StoreView> held;
   for (int i = 0; i < kMaxOvertaken; ++i) {
@@ -108,6 +110,7 @@ absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const 
 }
 
 absl::StatusOr<TxnResult> StoreView::ReadOnlyTxn(const TxnRequest& request) const {
+  PINTLE_RETURN_IF_ERROR(CheckKnown(request));
   std::shared_ptr<const StoreView> view = shared_from_this();
   for (int i = 0; i < kMaxOvertaken; ++i) {
     auto result = ReadTxn(view->Source(), request);
@@ -152,6 +155,7 @@ std::unique_ptr<ContentHash> StoreView::StartContentHash() const {
 }
 
 absl::StatusOr<std::unique_ptr<KvHash>> StoreView::StartKvHash(KvHash::Span span) const {
+  if (unknown_through() > 0) return UnknownKeysError(unknown_through());
   std::shared_ptr<const BackendReader> content = Freeze();
   // Records are deleted only after a newer view has said up to where.
   if (shared_->compact_revision > content_.compact_revision) return ErrCompacted();

@@ -19,6 +19,7 @@
 #include "kv/index/reclaimer.h"
 #include "kv/mvcc/lease_table.h"
 #include "kv/mvcc/range.h"
+#include "kv/mvcc/unknown_keys.h"
 #include "kv/read_view.h"
 #include "kv/record/record.h"
 #include "kv/record/record_reader.h"
@@ -75,6 +76,7 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
     std::vector<Alarm> alarms;
     std::shared_ptr<const auth::AuthState> auth;
     uint64_t retired_bytes = 0;  // Reclaimer's, at publication
+    int64_t unknown_through = 0;
   };
   StoreView(std::shared_ptr<SharedState> shared, Content content, Pin pin)
       : shared_(std::move(shared)), content_(std::move(content)), pin_(std::move(pin)) {}
@@ -106,8 +108,19 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   }
   std::vector<Alarm> Alarms() const override { return content_.alarms; }
   const auth::AuthState& auth() const override { return *content_.auth; }
+  int64_t unknown_through() const override { return content_.unknown_through; }
+  absl::Status CheckNeededValues(const Command& command, uint64_t max_bytes) const override;
+  std::vector<RecordOutline> RecordsIn(const RevisionSpan& span) const override;
+  EncodedKeyValue CachedRecord(Revision revision) const override {
+    return shared_->cache.Get(revision);
+  }
 
  private:
+  template <typename Request>
+  absl::Status CheckKnown(const Request& request) const {
+    if (content_.unknown_through == 0) return absl::OkStatus();
+    return UnknownKeys{content_.keys, unknown_through(), auth().enabled()}.Check(request);
+  }
   std::shared_ptr<const BackendReader> Freeze() const;
   int64_t ReadableFrom() const;
   RangeSource Source() const;

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "kv/errors.h"
 #include "kv/mvcc/store_view.h"
+#include "kv/record/gap.h"
 #include "kv/record/record.h"
 
 namespace pintle::kv {
@@ -62,6 +63,8 @@ Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
 absl::StatusOr<ReadView::History> StoreView::Events(const KeyRange& range, int64_t from,
                                                     size_t max_bytes) const {
   if (from < ReadableFrom()) return ErrCompacted();
+  // Even a later event may have its previous version in the gap.
+  if (unknown_through() > 0) return UnknownKeysError(unknown_through());
   auto history = ScanEvents(range, from, max_bytes);
   // Deletion of records begins only after the new compact revision is known: unchanged now means
   // nothing is missing.
@@ -107,6 +110,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanEvents(const KeyRange& range, i
 ReadView::ChangeList StoreView::Changes(const ChangeFilter& filter, int64_t from,
                                         size_t limit) const {
   PINTLE_CHECK(from > content_.compact_revision, "the index is complete only above a compaction");
+  if (unknown_through() > 0) return {.revisions = {}, .next = from};
   OldestChanges oldest(content_.revision + 1, limit);
   const auto visit = [&](const KeyEntry& entry) {
     if (entry.mod_revision() < from) return true;

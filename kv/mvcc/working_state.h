@@ -46,6 +46,7 @@ struct WorkingState {
   int64_t revision = 1;
   int64_t compact_revision = -1;
   int64_t size_bytes = 0;
+  int64_t unknown_through = 0;                             // unknown_keys.h
   std::map<std::string, std::string, std::less<>> server;  // PutMeta
   AlarmSet alarms;
   auth::AuthTable auth;

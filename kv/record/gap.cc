@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
 #include "base/check.h"
 #include "kv/record/record.h"
@@ -72,6 +73,13 @@ absl::Status UnreadableError(std::string_view message, const Gap& gap) {
   absl::Status status = absl::DataLossError(std::string(message));
   status.SetPayload(kGapPayload, absl::Cord(EncodeGap(gap)));
   return status;
+}
+
+absl::Status UnknownKeysError(int64_t through) {
+  return UnreadableError(
+      absl::StrCat("pintle: the store is corrupt: records of unknown keys up to revision ", through,
+                   " are unreadable, and the request may depend on them"),
+      {.span = {{}, {through, kMaxSubRevision}}});
 }
 
 bool IsUnreadable(const absl::Status& status) { return status.GetPayload(kGapPayload).has_value(); }

@@ -49,6 +49,8 @@ struct Gap {
 };
 
 absl::Status UnreadableError(std::string_view message, const Gap& gap);
+// For a request that a gap of unknown keys, up to that revision, could affect.
+absl::Status UnknownKeysError(int64_t through);
 bool IsUnreadable(const absl::Status& status);
 
 // Like BackendReader::Scan over the records in `span`, but it passes each gap to `visit_gap`, in

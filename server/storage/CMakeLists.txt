@@ -16,6 +16,7 @@ pintle_sources(pintle_member
     peer_notes.cc
     posix_file_system.cc
     store/dead_set.cc
+    store/key_list.cc
     store/leveldb_overrides.cc
     store/manifest.cc
     store/manifest_format.cc
@@ -24,9 +25,14 @@ pintle_sources(pintle_member
     store/segment_files.cc
     store/segment_store.cc
     store/segment_store_disk.cc
+    store/segment_table.cc
     store/segment_writer.cc
     store/state_table.cc
     store/store_contents.cc
+    store/store_invariants.cc
     store/write_behind.cc
   COLD
-    overlay_file_system.cc)
+    overlay_file_system.cc
+    store/segment_damage.cc
+    store/segment_store_repair.cc
+    store/table_index.cc)

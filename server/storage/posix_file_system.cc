@@ -130,6 +130,8 @@ class PosixFile final : public File {
                   POSIX_FADV_WILLNEED);
   }
 
+  void DropCache() const override { posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED); }
+
   absl::StatusOr<uint64_t> Size() const override {
     struct stat info {};
     if (fstat(fd_.get(), &info) != 0) return FromErrno("stat", path_);

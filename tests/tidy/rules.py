@@ -27,7 +27,7 @@ MAY_INCLUDE = [
                           "server/takeover/", "server/conversion/", "net/io/listen.h", "net/tls/"]),
     ("server/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/backup/", "server/conversion/"]),
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
-                         "kv/backend.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
+                         "kv/backend.h", "kv/record/gap.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
                          "net/io/lookup.h",
                          "net/tls/tls_policy.h",
@@ -78,7 +78,7 @@ LAYERS = {
     "server/": ["storage", "replica", "crypto", "backup", "archive", "conversion", "inspect", "takeover", "etcd", "health",
                 "admin", "kube", "page", "keyring", "config", "logging", "startup", "tools", "envtest", "commands", "."],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
-                        "integrity", "snapshots", "requests", "leases", "apply", "workers", "member"],
+                        "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
     "server/tools/": [".", "host", "client", "migration", "api_switch", "past", "undo", "procedures"],
     # After k8s.io/apiserver.

@@ -7,6 +7,7 @@
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/auth/authorize.h"
+#include "kv/record/gap.h"
 #include "net/grpc/grpc_framing.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
@@ -100,6 +101,8 @@ class KeepAlives : public std::enable_shared_from_this<KeepAlives> {
     if (!service_->member.auth_enabled()) return absl::OkStatus();
     const auto view = service_->member.view();
     PINTLE_RETURN_IF_ERROR(view->auth().CheckUser(caller));
+    if (view->unknown_through() > 0 && !view->auth().CheckRoot(caller).ok())
+      return kv::UnknownKeysError(view->unknown_through());
     return AuthorizeLease(view->auth(), caller, id,
                           [&](kv::LeaseId lease) { return view->LeaseKeys(lease); });
   }

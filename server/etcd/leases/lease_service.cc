@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/status_macros.h"
+#include "kv/record/gap.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/kv/replies.h"
@@ -70,6 +71,7 @@ void Revoke(const ServicePtr& service, const etcdserverpb::LeaseRevokeRequest&, 
 
 // A lease's keys are told to those who may read them all.
 absl::Status CheckLeaseKeys(const kv::ReadView& view, const Caller& caller, kv::LeaseId id) {
+  if (view.unknown_through() > 0) return kv::UnknownKeysError(view.unknown_through());
   const kv::auth::AuthState& auth = view.auth();
   if (auth.CheckRoot(caller).ok()) return absl::OkStatus();
   for (std::string& key : view.LeaseKeys(id)) {

@@ -54,6 +54,12 @@ DeadSet DeadSet::Union(std::span<const DeadSet* const> parts) {
   return {revisions, record_bytes};
 }
 
+std::vector<kv::Revision> DeadSet::revisions() const {
+  std::vector<kv::Revision> all;
+  DecodeDeltas(deltas_, all);
+  return all;
+}
+
 void DeadSet::AppendTo(std::string& out) const {
   base::AppendVarint(out, record_bytes_);
   base::AppendVarint(out, deltas_.size());

@@ -27,6 +27,7 @@ class DeadSet {
   void AppendTo(std::string& out) const;
   static std::optional<DeadSet> Take(base::ByteReader& reader);
 
+  std::vector<kv::Revision> revisions() const;
   uint64_t count() const { return count_; }
   uint64_t record_bytes() const { return record_bytes_; }
 

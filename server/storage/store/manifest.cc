@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "server/storage/fatal.h"
 #include "server/storage/log/checked_text.h"
+#include "server/storage/store/read_with_retries.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -93,7 +94,7 @@ absl::StatusOr<Committed> Manifest::Load() {
   PINTLE_ASSIGN_OR_RETURN(const uint64_t size, files_.FileSize(path_));
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files_.OpenForWrite(path_));
   std::string bytes(size, '\0');
-  if (const auto read = file->ReadAt(0, size, bytes.data()); !read.ok())
+  if (const auto read = ReadWithRetries(*file, 0, size, bytes.data()); !read.ok())
     return corrupt(std::string(read.status().message()));
   std::vector<std::string_view> edits;
   for (bytes_ = kManifestPageBytes; bytes_ < size; bytes_ += FramedBytes(edits.back().size())) {
@@ -121,6 +122,21 @@ absl::StatusOr<Committed> Manifest::Load() {
   PINTLE_RETURN_IF_ERROR(DieUnlessOkOrFull(file->Sync(), "opening the store"));
   PINTLE_RETURN_IF_ERROR(DieUnlessOkOrFull(files_.SyncFolder(directory_), "opening the store"));
   return *std::move(committed);
+}
+
+absl::Status Manifest::Verify() {
+  std::string bytes(bytes_, '\0');
+  const absl::StatusOr<std::unique_ptr<File>> file = files_.OpenForRead(path_);
+  if (file.ok()) (*file)->DropCache();
+  uint64_t checksum = 0;
+  if (file.ok() && ReadWithRetries(**file, 0, bytes.size(), bytes.data()).ok()) {
+    std::string_view rest = std::string_view(bytes).substr(kManifestPageBytes);
+    while (const auto edit = FirstFrame(rest, checksum))
+      rest.remove_prefix(FramedBytes(edit->size()));
+  }
+  if (checksum == checksum_ && DurableBytesOf(bytes) > 0) return absl::OkStatus();
+  max_bytes_ = 0;
+  return absl::DataLossError(path_ + " is corrupt");
 }
 
 absl::Status Manifest::Commit(const ManifestEdit& edit, const Committed& next) {

@@ -32,6 +32,9 @@ class Manifest {
   // added segments.
   absl::Status Commit(const ManifestEdit& edit, const Committed& next);
 
+  // Reads the file from the disk again. After an error, the next commit replaces it.
+  absl::Status Verify();
+
   // A commit that failed may be found after a crash, so its segments must stay until the next.
   bool in_doubt() const { return in_doubt_; }
   uint64_t bytes() const { return bytes_; }

@@ -8,6 +8,8 @@
 namespace pintle::server::storage {
 namespace {
 
+constexpr uint64_t kMaxSegmentFileBytes = uint64_t{1} << 40;
+
 void AppendSegmentInfo(std::string& out, const SegmentInfo& info) {
   for (const uint64_t number : {info.number, info.file_bytes, info.records, info.record_bytes})
     base::AppendVarint(out, number);
@@ -68,6 +70,7 @@ class EditReplay {
     }
     for (uint64_t left = TakeNumber(reader); left > 0 && reader.ok(); --left) {
       const SegmentInfo info = TakeSegmentInfo(reader);
+      if (info.first > info.last || info.file_bytes > kMaxSegmentFileBytes) return false;
       if (!segments_.try_emplace(info.number, Listed{info, {}}).second) return false;
     }
     for (uint64_t left = TakeNumber(reader); left > 0 && reader.ok(); --left) {

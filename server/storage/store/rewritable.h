@@ -44,6 +44,8 @@ struct RewritePass {
   absl::Status result;                        // why one is left at the end
 };
 
+class Repairable;
+
 class Rewritable {
  public:
   virtual ~Rewritable() = default;
@@ -53,6 +55,8 @@ class Rewritable {
   virtual absl::StatusOr<bool> RewriteNext(RewritePass& pass) = 0;
   // Removes the retired files that no reader pins any more.
   virtual void RemoveRetired() = 0;
+  // Null: its records cannot become unreadable.
+  virtual Repairable* repairable() { return nullptr; }
 };
 
 }  // namespace pintle::server::storage

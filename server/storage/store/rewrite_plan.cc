@@ -90,7 +90,7 @@ SegmentUsage UsageOf(const Segments& segments, uint64_t segment_bytes) {
 std::span<const Segment> PlanRewrite(const Segments& segments, uint64_t segment_bytes,
                                      const RewritePass& pass, bool spare_frozen) {
   const MayRewrite may_rewrite = [&](const Segment& segment) {
-    return !pass.skipped.contains(segment.file->number) &&
+    return !pass.skipped.contains(segment.file->number) && !segment.lacks_records() &&
            !(spare_frozen && segment.file->frozen_readers > 0);
   };
   const SegmentUsage usage = UsageOf(segments, segment_bytes);

@@ -5,13 +5,16 @@
 // Any thread may read one.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
+#include "base/mutex.h"
 #include "kv/types.h"
 #include "server/storage/store/dead_set.h"
+#include "server/storage/store/segment_damage.h"
 
 namespace pintle::server::storage {
 
@@ -33,6 +36,24 @@ struct SegmentFile : SegmentInfo {
   // What the store would free now if nobody held it: all of it once it has left the store, or its
   // garbage while its rewrite is put off.
   mutable std::atomic<uint64_t> unneeded_bytes = 0;
+  // A read has failed, and no survey has found the file intact since.
+  mutable std::atomic<bool> suspect = false;
+
+  // As of the last survey; null: none is known.
+  std::shared_ptr<const SegmentDamage> damage() const {
+    if (!suspect) return nullptr;
+    const base::MutexLock lock(mutex_);
+    return damage_;
+  }
+  template <typename Update>
+  void UpdateDamage(const Update& update) const {
+    const base::MutexLock lock(mutex_);
+    update(damage_);
+  }
+
+ private:
+  mutable base::Mutex mutex_;
+  mutable std::shared_ptr<const SegmentDamage> damage_ ABSL_GUARDED_BY(mutex_);
 };
 
 struct Segment {
@@ -40,6 +61,12 @@ struct Segment {
 
   uint64_t garbage_bytes() const { return dead->record_bytes(); }
   uint64_t live_bytes() const { return file->record_bytes - garbage_bytes(); }
+  uint64_t live_records() const { return file->records - std::min(file->records, dead->count()); }
+  // Live records are unreadable and have no copy.
+  bool lacks_records() const {
+    const std::shared_ptr<const SegmentDamage> damage = file->damage();
+    return damage != nullptr && damage->Missing(*dead) > 0;
+  }
   double garbage_share() const {
     return static_cast<double>(garbage_bytes()) / static_cast<double>(file->record_bytes);
   }

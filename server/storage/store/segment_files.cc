@@ -1,70 +1,30 @@
 #include "server/storage/store/segment_files.h"
 
 #include <leveldb/cache.h>
-#include <leveldb/env.h>
-#include <leveldb/iterator.h>
-#include <leveldb/options.h>
-#include <leveldb/table.h>
 
-#include <array>
+#include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
-#include "base/hash64.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/storage/store/leveldb_overrides.h"
+#include "server/storage/store/segment_damage.h"
+#include "server/storage/store/segment_table.h"
 
 namespace pintle::server::storage {
 namespace {
 
 constexpr std::string_view kTableSuffix = ".ldb";
-
-std::string_view ViewOf(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+constexpr int kMaxSurveysPerScan = 2;
 
 leveldb::Slice CacheKeyOf(const uint64_t& number) {
   return {reinterpret_cast<const char*>(&number), sizeof number};
 }
 
 }  // namespace
-
-// Read, not mapped: mapped pages would count as this process's memory.
-struct SegmentFiles::OpenTable final : leveldb::RandomAccessFile {
-  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result,
-                       char* scratch) const override {
-    const absl::StatusOr<size_t> got = file->ReadAt(offset, size, scratch);
-    *result = leveldb::Slice(scratch, got.value_or(0));
-    if (got.ok()) return leveldb::Status::OK();
-    return leveldb::Status::IOError(std::string(got.status().message()));
-  }
-
-  std::unique_ptr<File> file;
-  std::unique_ptr<leveldb::Table> table;
-};
-
-// An iterator that keeps its table in the cache.
-class SegmentFiles::TableCursor {
- public:
-  explicit TableCursor(leveldb::Cache& tables) : tables_(tables) {}
-  TableCursor(const TableCursor&) = delete;
-  TableCursor& operator=(const TableCursor&) = delete;
-  ~TableCursor() {
-    iterator_.reset();
-    if (handle_ != nullptr) tables_.Release(handle_);
-  }
-
-  void Begin(leveldb::Cache::Handle* handle, const leveldb::ReadOptions& options) {
-    handle_ = handle;
-    iterator_.reset(static_cast<OpenTable*>(tables_.Value(handle))->table->NewIterator(options));
-  }
-  leveldb::Iterator* operator->() const { return iterator_.get(); }
-
- private:
-  leveldb::Cache& tables_;
-  leveldb::Cache::Handle* handle_ = nullptr;
-  std::unique_ptr<leveldb::Iterator> iterator_;
-};
 
 SegmentFiles::SegmentFiles(FileSystem& files, std::string directory, int max_open_files,
                            size_t block_cache_bytes)
@@ -90,92 +50,136 @@ std::optional<uint64_t> SegmentFiles::NumberOf(std::string_view name) {
   return number;
 }
 
-absl::Status SegmentFiles::Corrupt(const SegmentInfo& info, std::string_view what) const {
-  return absl::DataLossError(absl::StrFormat("%s is corrupt: %s", PathOf(info.number), what));
+absl::Status SegmentFiles::Unreadable(const SegmentInfo& info, std::string_view why,
+                                      const kv::Gap& gap) const {
+  return kv::UnreadableError(absl::StrFormat("%s is corrupt: %s", PathOf(info.number), why), gap);
 }
 
-absl::StatusOr<std::unique_ptr<SegmentFiles::OpenTable>> SegmentFiles::Open(
-    const SegmentInfo& info) const {
+// Null: the file is missing.
+absl::StatusOr<std::unique_ptr<File>> SegmentFiles::Open(const SegmentInfo& info) const {
   absl::StatusOr<std::unique_ptr<File>> file = files_.OpenForRead(PathOf(info.number));
-  if (absl::IsNotFound(file.status())) return Corrupt(info, "the file is missing");
-  PINTLE_RETURN_IF_ERROR(file.status());  // such as a lack of descriptors, which is no corruption
-  std::array<char, kFooterBytes> footer{};
-  const absl::StatusOr<size_t> got =
-      (*file)->ReadAt(info.file_bytes - footer.size(), footer.size(), footer.data());
-  if (!got.ok()) return Corrupt(info, std::string(got.status().message()));
-  if (base::Hash64({footer.data(), *got}, 0) != info.footer_hash)
-    return Corrupt(info, "its footer does not match the manifest");
-  auto open = std::make_unique<OpenTable>();
-  open->file = *std::move(file);
-  leveldb::Options options;
-  options.paranoid_checks = true;
-  options.block_cache = blocks_.get();
-  leveldb::Table* table = nullptr;
-  const leveldb::Status status = leveldb::Table::Open(options, open.get(), info.file_bytes, &table);
-  open->table.reset(table);
-  if (!status.ok()) return Corrupt(info, status.ToString());
-  return open;
+  if (absl::IsNotFound(file.status())) return nullptr;
+  return file;
 }
 
-absl::Status SegmentFiles::Position(const SegmentInfo& info, bool fill_cache,
-                                    TableCursor& cursor) const {
-  leveldb::Cache::Handle* handle = tables_->Lookup(CacheKeyOf(info.number));
+void SegmentFiles::Suspect(const SegmentFile& file) const {
+  file.suspect = true;
+  noticed_ = true;
+}
+
+absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> opened, Open(file));
+  if (opened != nullptr) opened->DropCache();
+  std::unique_ptr<SegmentDamage> found = SegmentTable(std::move(opened), file, nullptr).Survey();
+  // The open table may stem from a passing error, or from a file that has been replaced.
+  if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
+  file.UpdateDamage([&](std::shared_ptr<const SegmentDamage>& damage) {
+    file.suspect = found != nullptr;
+    if (found && (!damage || found->lost_count > damage->lost_count)) noticed_ = true;
+    if (found && damage) {
+      found->copies = damage->copies;
+      std::erase_if(found->copies, [&](const auto& copy) { return !found->InHole(copy.first); });
+    }
+    damage = std::move(found);
+  });
+  return absl::OkStatus();
+}
+
+template <typename VisitRecord>
+absl::Status SegmentFiles::ScanTable(const SegmentFile& file, kv::RevisionSpan span,
+                                     bool fill_cache, const VisitRecord& visit) const {
+  leveldb::Cache::Handle* handle = tables_->Lookup(CacheKeyOf(file.number));
   if (handle == nullptr) {
-    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<OpenTable> open, Open(info));
+    PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> opened, Open(file));
+    auto table = std::make_unique<SegmentTable>(std::move(opened), file, blocks_.get());
+    if (!table->has_own_index() && !file.suspect) Suspect(file);
     handle = tables_->Insert(
-        CacheKeyOf(info.number), open.release(), /*charge=*/1,
-        [](const leveldb::Slice&, void* value) { delete static_cast<OpenTable*>(value); });
+        CacheKeyOf(file.number), table.release(), /*charge=*/1,
+        [](const leveldb::Slice&, void* value) { delete static_cast<SegmentTable*>(value); });
   }
-  leveldb::ReadOptions options;
-  options.verify_checksums = true;
-  options.fill_cache = fill_cache;
-  cursor.Begin(handle, options);
-  return absl::OkStatus();
+  const absl::Cleanup release = [&] { tables_->Release(handle); };
+  return static_cast<SegmentTable*>(tables_->Value(handle))->Scan(span, fill_cache, visit);
 }
 
-// A block's checksum does not cover its position, so the order of the records is checked too.
-absl::Status SegmentFiles::Scan(const Segment& segment, std::string_view first,
-                                const Visit& visit) const {
-  const SegmentInfo& info = *segment.file;
-  TableCursor at(*tables_);
-  PINTLE_RETURN_IF_ERROR(Position(info, /*fill_cache=*/false, at));
+// Moves the start of `rest` behind what it has passed.
+absl::Status SegmentFiles::ScanAroundHoles(const Segment& segment, kv::RevisionSpan& rest,
+                                           const Visit& visit) const {
+  const SegmentFile& file = *segment.file;
   DeadSet::Cursor dead(*segment.dead);
-  const bool whole = first <= kv::RecordKey(info.first, /*tombstone=*/false);
-  kv::Revision previous;
-  uint64_t records = 0;
-  // The iterator skips a corrupt block, and only its status tells.
-  for (at->Seek({first.data(), first.size()}); at->Valid() && at->status().ok(); at->Next()) {
-    const std::optional<kv::RecordId> id = kv::ParseRecordKey(ViewOf(at->key()));
-    if (!id || id->revision <= previous || id->revision < info.first || id->revision > info.last)
-      return Corrupt(info, "a record is out of place");
-    previous = id->revision;
-    ++records;
-    if (!dead.Contains(id->revision) && !visit(ViewOf(at->key()), ViewOf(at->value())))
-      return absl::OkStatus();
+  bool more = true;
+  const auto pass = [&](kv::Revision revision, std::string_view key, std::string_view value) {
+    rest.first = kv::RevisionAfter(revision);
+    return more = dead.Contains(revision) || visit(key, value);
+  };
+  const auto scan_up_to = [&](kv::Revision last) {
+    if (!more || rest.first > last) return absl::OkStatus();
+    return ScanTable(file, {rest.first, last}, /*fill_cache=*/false, pass);
+  };
+  const std::shared_ptr<const SegmentDamage> damage = file.damage();
+  if (damage == nullptr) return scan_up_to(rest.last);
+  for (const kv::RevisionSpan& hole : damage->holes) {
+    const kv::RevisionSpan part{std::max(hole.first, rest.first), std::min(hole.last, rest.last)};
+    if (part.first > part.last) continue;
+    PINTLE_RETURN_IF_ERROR(scan_up_to(kv::RevisionBefore(part.first)));
+    const std::optional<kv::Gap> gap = more ? damage->FirstGap(*segment.dead, part) : std::nullopt;
+    const kv::Revision end = gap ? gap->span.first : kv::RevisionAfter(part.last);
+    for (auto copy = damage->copies.lower_bound(part.first);
+         more && copy != damage->copies.end() && copy->first < end; ++copy)
+      pass(copy->first, copy->second.key().view(), *copy->second.value);
+    if (!more) break;
+    if (gap) return Unreadable(file, damage->error, *gap);
+    rest.first = end;
   }
-  if (!at->status().ok()) return Corrupt(info, at->status().ToString());
-  if (whole && records != info.records) return Corrupt(info, "records are missing");
-  return absl::OkStatus();
+  return scan_up_to(rest.last);
+}
+
+absl::Status SegmentFiles::Scan(const Segment& segment, kv::RevisionSpan span,
+                                const Visit& visit) const {
+  const SegmentFile& file = *segment.file;
+  span = {std::max(span.first, file.first), std::min(span.last, file.last)};
+  const kv::Revision begin = span.first;
+  for (int surveys = 0;; ++surveys) {
+    absl::Status status = ScanAroundHoles(segment, span, visit);
+    if (!absl::IsDataLoss(status) || kv::IsUnreadable(status)) return status;
+    Suspect(file);
+    if (surveys == kMaxSurveysPerScan)
+      return Unreadable(file, std::string(status.message()), {span});
+    // Only a survey tells whether the unreadable block has any live records.
+    PINTLE_RETURN_IF_ERROR(Survey(file));
+    // If blocks are misplaced within the file, records may have been skipped before this one.
+    const std::shared_ptr<const SegmentDamage> damage = file.damage();
+    if (span.first > begin && damage && damage->lost_count == file.records)
+      return Unreadable(file, damage->error, {{begin, span.last}});
+  }
 }
 
 absl::StatusOr<std::string> SegmentFiles::Get(const Segment& segment, std::string_view key,
                                               kv::Revision revision) const {
   if (DeadSet::Cursor(*segment.dead).Contains(revision)) return kv::KeyNotFound(key);
-  TableCursor at(*tables_);
-  PINTLE_RETURN_IF_ERROR(Position(*segment.file, /*fill_cache=*/true, at));
-  at->Seek({key.data(), key.size()});
-  if (!at->status().ok()) return Corrupt(*segment.file, at->status().ToString());
-  if (!at->Valid() || ViewOf(at->key()) != key) return kv::KeyNotFound(key);
-  return at->value().ToString();
+  const SegmentFile& file = *segment.file;
+  const std::shared_ptr<const SegmentDamage> damage = file.damage();
+  std::optional<std::string> found;
+  const auto take = [&](kv::Revision, std::string_view found_key, std::string_view value) {
+    if (found_key == key) found = value;
+    return false;
+  };
+  absl::Status status;
+  if (damage != nullptr && damage->copies.contains(revision)) {
+    const RecordBuffer::Record& copy = damage->copies.at(revision);
+    take(revision, copy.key().view(), *copy.value);
+  } else {
+    status = ScanTable(file, {revision, revision}, /*fill_cache=*/true, take);
+  }
+  if (found) return *std::move(found);
+  if (!absl::IsDataLoss(status)) return status.ok() ? kv::KeyNotFound(key) : status;
+  if (damage == nullptr || !damage->InHole(revision)) Suspect(file);
+  return Unreadable(file, std::string(status.message()), {{revision, revision}});
 }
 
 void SegmentFiles::Prefetch(const Segment& segment, std::string_view key) const {
-  constexpr size_t kUsualBlockBytes = size_t{8} << 10;  // Get reads the rest of a larger one
   leveldb::Cache::Handle* const handle = tables_->Lookup(CacheKeyOf(segment.file->number));
   if (handle == nullptr) return;
-  const auto* const open = static_cast<OpenTable*>(tables_->Value(handle));
-  open->file->Prefetch(open->table->ApproximateOffsetOf({key.data(), key.size()}),
-                       kUsualBlockBytes);
+  static_cast<SegmentTable*>(tables_->Value(handle))->Prefetch(key);
   tables_->Release(handle);
 }
 

@@ -1,4 +1,4 @@
-// SegmentStore in memory: applying batches, and reading. segment_store_disk.cc has the rest.
+// SegmentStore in memory: applying batches, and reading. segment_store_*.cc have the rest.
 #include "server/storage/store/segment_store.h"
 
 #include <algorithm>
@@ -115,12 +115,14 @@ absl::StatusOr<std::string> SegmentStore::Get(std::string_view key) const {
   return on_disk.Get(key);
 }
 
+std::shared_ptr<const Segments> SegmentStore::segments() const {
+  const base::MutexLock lock(mutex_);
+  return contents_.segments;
+}
+
 void SegmentStore::Prefetch(std::string_view key) const {
   StoreContents on_disk(segment_files_);
-  {
-    const base::MutexLock lock(mutex_);
-    on_disk.segments = contents_.segments;
-  }
+  on_disk.segments = segments();
   on_disk.Prefetch(key);
 }
 

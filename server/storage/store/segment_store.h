@@ -5,11 +5,13 @@
 // deleted by key: a compaction marks records as dead, a segment without live records is unlinked,
 // and RewriteNext copies the live records of the others.
 //
-// Threads: as kv/backend.h and rewritable.h say; it has none of its own. The caller keeps other
-// processes out of the directory.
+// Threads: as kv/backend.h, rewritable.h and repairable.h say; it has none of its own. The caller
+// keeps other processes out of the directory.
 //
 // Errors:
-//   DATA_LOSS           files are corrupt or missing; the directory is left as it is
+//   DATA_LOSS           of Open: the manifest is corrupt or missing; the directory is left as it
+//   is.
+//                       Of a read: records are unreadable (kv/record/gap.h)
 //   RESOURCE_EXHAUSTED  the disk is full. Nothing is lost, and Flush may be called again
 //   any other           the disk has failed; nothing more is written
 #pragma once
@@ -31,9 +33,11 @@
 #include "kv/backend.h"
 #include "server/storage/file_system.h"
 #include "server/storage/store/manifest.h"
+#include "server/storage/store/repairable.h"
 #include "server/storage/store/rewritable.h"
 #include "server/storage/store/segment_files.h"
 #include "server/storage/store/store_contents.h"
+#include "server/storage/store/store_invariants.h"
 
 namespace pintle::server::storage {
 
@@ -52,7 +56,7 @@ struct SegmentStoreOptions {
   bool flush_on_close = true;
 };
 
-class SegmentStore final : public kv::Backend, public Rewritable {
+class SegmentStore final : public kv::Backend, public Rewritable, public Repairable {
  public:
   // Creates the store if the directory is empty or absent.
   static absl::StatusOr<std::unique_ptr<SegmentStore>> Open(const SegmentStoreOptions& options);
@@ -72,6 +76,15 @@ class SegmentStore final : public kv::Backend, public Rewritable {
   SpaceUsage usage() const override;
   absl::StatusOr<bool> RewriteNext(RewritePass& pass) override;
   void RemoveRetired() override;
+  Repairable* repairable() override { return this; }
+
+  bool TakeNoticed() override { return segment_files_.TakeNoticed(); }
+  std::vector<uint64_t> SuspectSegments() const override;
+  absl::StatusOr<DamagedSegment> Examine(uint64_t number, bool reread) override;
+  absl::StatusOr<uint64_t> ScrubSegment(kv::Revision& from) override;
+  uint64_t AddCopies(uint64_t number, std::vector<RecordBuffer::Record> copies) override;
+  absl::StatusOr<bool> RewriteDamaged(uint64_t number) override;
+  absl::Status ScrubManifest() override;
 
  private:
   // Those with the most garbage come first, so further ones would not fit either.
@@ -93,6 +106,7 @@ class SegmentStore final : public kv::Backend, public Rewritable {
 
   // A copy of the contents that suffices to read the keys before `last`.
   StoreContents Contents(std::string_view last) const;
+  std::shared_ptr<const Segments> segments() const;
   absl::Status Add(const kv::BackendBatch::Op& op) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void MarkDead(const std::deque<kv::DeadRecord>& list, StoreContents& contents);
 
@@ -101,9 +115,13 @@ class SegmentStore final : public kv::Backend, public Rewritable {
   absl::StatusOr<std::vector<SegmentInfo>> WriteBuffer(const RecordBuffer& buffer);
   std::span<const Segment> Plan(const Segments& segments, RewritePass& pass) const;
   bool MayCopyFrozenSegments() const;
+  absl::Status PrepareRewrite();
   absl::Status Rewrite(const StoreContents& contents, std::span<const Segment> inputs);
+  absl::Status AfterRewrite(const absl::Status& status);
   absl::StatusOr<std::unique_ptr<SegmentWriter>> NewSegment();
-  absl::Status Commit(const ManifestEdit& edit, const Committed& next, const Segments& previous);
+  absl::Status Commit(const ManifestEdit& edit, const Committed& next, const Segments& previous,
+                      uint64_t flushed_bytes);
+  absl::Status Unlink(uint64_t number);
   absl::Status AfterWriting(absl::Status status);
 
   const SegmentStoreOptions options_;
@@ -113,6 +131,7 @@ class SegmentStore final : public kv::Backend, public Rewritable {
 
   // Of the thread that writes.
   Manifest manifest_;
+  StoreInvariants invariants_;
   uint64_t next_number_ = 1;
   kv::Revision newest_record_;
   kv::Sequence applied_;

@@ -16,6 +16,21 @@
 #include "server/storage/store/segment_writer.h"
 
 namespace pintle::server::storage {
+namespace {
+
+bool CopiesAddUp(std::span<const Segment> inputs, const SegmentInfo& output) {
+  uint64_t records = 0, bytes = 0;
+  bool damaged = false;
+  for (const Segment& input : inputs) {
+    records += input.live_records();
+    bytes += input.live_bytes();
+    const std::shared_ptr<const SegmentDamage> damage = input.file->damage();
+    damaged = damaged || (damage != nullptr && damage->lost_count > 0);
+  }
+  return !damaged || (output.records == records && output.record_bytes == bytes);
+}
+
+}  // namespace
 
 SegmentStore::SegmentStore(const SegmentStoreOptions& options)
     : options_(options),
@@ -45,6 +60,7 @@ absl::Status SegmentStore::Load() {
   }
   PINTLE_RETURN_IF_ERROR(found.status());
   const Segments& segments = *found->segments;
+  invariants_.Opened(*found);
   PINTLE_RETURN_IF_ERROR(CheckFiles(segments));
   if (!segments.empty()) newest_record_ = segments.back().file->last;
   applied_ = found->sequence;
@@ -73,24 +89,28 @@ absl::Status SegmentStore::Create() {
   return files_.SyncFolder(ParentOf(directory));
 }
 
-// Removes what a crash has left, but only if every segment is there.
+// Removes what a crash has left, but only if every segment is there: the manifest may be outdated,
+// and the other files the only copy of its records.
 absl::Status SegmentStore::CheckFiles(const Segments& segments) {
   std::set<uint64_t> listed;
+  bool complete = true;
   for (const Segment& segment : segments) {
-    const std::string path = segment_files_.PathOf(segment.file->number);
-    const absl::StatusOr<uint64_t> size = files_.FileSize(path);
-    if (absl::IsNotFound(size.status())) return absl::DataLossError(path + " is missing");
-    PINTLE_RETURN_IF_ERROR(size.status());
-    if (*size != segment.file->file_bytes)
-      return absl::DataLossError(path + " is corrupt: its size does not match the manifest");
-    listed.insert(segment.file->number);
+    const SegmentFile& file = *segment.file;
+    const absl::StatusOr<uint64_t> size = files_.FileSize(segment_files_.PathOf(file.number));
+    if (!absl::IsNotFound(size.status())) PINTLE_RETURN_IF_ERROR(size.status());
+    if (size.value_or(0) != file.file_bytes) {
+      segment_files_.Suspect(file);
+      complete = false;
+    }
+    listed.insert(file.number);
+    next_number_ = std::max(next_number_, file.number + 1);
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(options_.directory));
   for (const std::string& name : names) {
     const std::optional<uint64_t> number = SegmentFiles::NumberOf(name);
     if (!number) continue;
     next_number_ = std::max(next_number_, *number + 1);
-    if (!listed.contains(*number)) PINTLE_RETURN_IF_ERROR(segment_files_.Remove(*number));
+    if (complete && !listed.contains(*number)) PINTLE_RETURN_IF_ERROR(Unlink(*number));
   }
   return absl::OkStatus();
 }
@@ -128,7 +148,7 @@ absl::Status SegmentStore::FlushNow() {
   for (const SegmentInfo& info : edit.added) segments->emplace_back(info);
   const Committed next{applied_, std::move(segments),
                        std::make_shared<StateTable>(now.state->With(edit.state))};
-  PINTLE_RETURN_IF_ERROR(Commit(edit, next, *now.segments));
+  PINTLE_RETURN_IF_ERROR(Commit(edit, next, *now.segments, now.buffer.bytes()));
   unflushed_bytes_ = 0;
   unflushed_dead_.clear();
   StateChanges committed;  // freed outside the lock, as the buffer is with `now`
@@ -160,11 +180,21 @@ absl::StatusOr<std::vector<SegmentInfo>> SegmentStore::WriteBuffer(const RecordB
   return written;
 }
 
-absl::StatusOr<bool> SegmentStore::RewriteNext(RewritePass& pass) {
+// A record may go only once its death is durable: replaying the WAL from an older commit could read
+// it.
+absl::Status SegmentStore::PrepareRewrite() {
   PINTLE_RETURN_IF_ERROR(failure_);
-  // A record may go only once its death is durable: replaying the WAL from an older commit could
-  // read it.
-  if (!unflushed_dead_.empty() || !no_space_.ok()) PINTLE_RETURN_IF_ERROR(Flush());
+  return unflushed_dead_.empty() && no_space_.ok() ? absl::OkStatus() : Flush();
+}
+
+// Neither a damaged segment nor a rewrite that did not fit stops the writes.
+absl::Status SegmentStore::AfterRewrite(const absl::Status& status) {
+  AfterWriting(absl::IsDataLoss(status) ? absl::OkStatus() : status).IgnoreError();
+  return failure_;
+}
+
+absl::StatusOr<bool> SegmentStore::RewriteNext(RewritePass& pass) {
+  PINTLE_RETURN_IF_ERROR(PrepareRewrite());
   RemoveRetired();
   if (!pass.first_new_segment) pass.first_new_segment = next_number_;
   std::optional<StoreContents> now = Contents(kv::kFirstStateKey);
@@ -173,9 +203,7 @@ absl::StatusOr<bool> SegmentStore::RewriteNext(RewritePass& pass) {
   const uint64_t first_input = inputs.front().file->number;
   const absl::Status status = Rewrite(*now, inputs);
   now.reset();  // it pins the inputs
-  // A corrupt segment does not stop the writes: a single member has no better copy.
-  AfterWriting(absl::IsDataLoss(status) ? absl::OkStatus() : status).IgnoreError();
-  PINTLE_RETURN_IF_ERROR(failure_);
+  PINTLE_RETURN_IF_ERROR(AfterRewrite(status));
   pass.result = status;
   if (status.ok()) {
     pass.skipped.clear();  // they may fit now
@@ -193,6 +221,8 @@ std::span<const Segment> SegmentStore::Plan(const Segments& segments, RewritePas
   for (const Segment& segment : segments) {
     const double garbage_share = spares && is_frozen(segment) ? segment.garbage_share() : 0;
     segment.file->unneeded_bytes = static_cast<uint64_t>(garbage_share * segment.file->file_bytes);
+    if (segment.garbage_bytes() > 0 && segment.lacks_records())
+      pass.result = segment_files_.Unreadable(*segment.file, "it waits for a repair", {});
   }
   pass.waits_for_readers = spares;
   return spares ? PlanRewrite(segments, full, pass, /*spare_frozen=*/true) : best;
@@ -214,18 +244,20 @@ absl::Status SegmentStore::Rewrite(const StoreContents& contents, std::span<cons
   ManifestEdit edit;
   for (const Segment& input : inputs) {
     PINTLE_RETURN_IF_ERROR(segment_files_.Scan(
-        input, "",
+        input, {{}, kv::kLastRevision},
         [&](std::string_view key, std::string_view value) { return writer->Add(key, value); }));
     edit.removed.push_back(input.file->number);
   }
   PINTLE_ASSIGN_OR_RETURN(const SegmentInfo output, writer->Finish());
+  if (!CopiesAddUp(inputs, output))
+    return absl::DataLossError("the copies of unreadable records do not match the manifest");
   base::FaultPoint("store.rewritten");
   const Segments& all = *contents.segments;
   auto segments = std::make_shared<Segments>(all.data(), inputs.data());
   if (output.records > 0) segments->emplace_back(edit.added.emplace_back(output));
   segments->insert(segments->end(), inputs.data() + inputs.size(), all.data() + all.size());
   const Committed next{durable_sequence(), std::move(segments), contents.state};
-  PINTLE_RETURN_IF_ERROR(Commit(edit, next, all));
+  PINTLE_RETURN_IF_ERROR(Commit(edit, next, all, /*flushed_bytes=*/0));
   const base::MutexLock lock(mutex_);
   contents_.segments = next.segments;
   return absl::OkStatus();
@@ -237,8 +269,12 @@ absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentStore::NewSegment() {
 }
 
 absl::Status SegmentStore::Commit(const ManifestEdit& edit, const Committed& next,
-                                  const Segments& previous) {
-  PINTLE_RETURN_IF_ERROR(manifest_.Commit(edit, next));
+                                  const Segments& previous, uint64_t flushed_bytes) {
+  invariants_.BeforeCommit(previous, flushed_bytes, edit, next);
+  const absl::Status status = manifest_.Commit(edit, next);
+  if (manifest_.in_doubt()) invariants_.InDoubt(edit);
+  PINTLE_RETURN_IF_ERROR(status);
+  invariants_.AfterCommit(next);
   for (const SegmentInfo& added : edit.added) std::erase(uncommitted_, added.number);
   const std::set<uint64_t> removed(edit.removed.begin(), edit.removed.end());
   for (const Segment& segment : previous) {
@@ -262,6 +298,11 @@ absl::Status SegmentStore::AfterWriting(absl::Status status) {
   return status;
 }
 
+absl::Status SegmentStore::Unlink(uint64_t number) {
+  invariants_.BeforeUnlink(number);
+  return segment_files_.Remove(number);
+}
+
 void SegmentStore::RemoveRetired() {
   if (retired_.empty() || !failure_.ok()) return;
   uint64_t left_bytes = 0;
@@ -272,7 +313,7 @@ void SegmentStore::RemoveRetired() {
     }
     base::FaultPoint("store.before_unlink");
     // The next start tries again.
-    if (const absl::Status removed = segment_files_.Remove(file.number); !removed.ok())
+    if (const absl::Status removed = Unlink(file.number); !removed.ok())
       base::LogWarning("failed to remove a segment: {}", removed.ToString());
     return true;
   });

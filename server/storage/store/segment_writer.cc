@@ -4,6 +4,7 @@
 #include <leveldb/options.h>
 #include <leveldb/table_builder.h>
 
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,7 @@
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/storage/fatal.h"
+#include "server/storage/store/segment_table.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -50,10 +52,17 @@ class SegmentWriter::Output final : public leveldb::WritableFile {
 
   const absl::Status& status() const { return status_; }
 
-  absl::Status Finish(SegmentInfo& info) {
+  // LevelDB ignores what lies between a table's index and its footer.
+  absl::Status Finish(std::string_view key_list, SegmentInfo& info) {
     PINTLE_RETURN_IF_ERROR(status_);
-    info.footer_hash = base::Hash64(
-        std::string_view(buffer_).substr(buffer_.size() - SegmentFiles::kFooterBytes), 0);
+    const std::string footer = buffer_.substr(buffer_.size() - SegmentTable::kFooterBytes);
+    buffer_.resize(buffer_.size() - footer.size());
+    for (size_t at = 0; at < key_list.size(); at += kTablePieceBytes) {
+      if (!Append({&key_list[at], std::min(kTablePieceBytes, key_list.size() - at)}).ok())
+        return status_;
+    }
+    buffer_ += footer;
+    info.footer_hash = base::Hash64(footer, 0);
     info.file_bytes = offset_ + buffer_.size();
     return Write(/*last=*/true);
   }
@@ -99,6 +108,7 @@ bool SegmentWriter::Add(std::string_view key, std::string_view value) {
   if (info_.records++ == 0) info_.first = id->revision;
   info_.last = id->revision;
   info_.record_bytes += key.size() + value.size();
+  key_list_.Add(id->revision, value);
   guess_.Add(value);
   SetCompression(guess_.worth_it());  // this record may end the block
   const uint64_t file_bytes = builder_->FileSize();
@@ -115,7 +125,7 @@ void SegmentWriter::SetCompression(bool compress) {
 absl::StatusOr<SegmentInfo> SegmentWriter::Finish() {
   SetCompression(true);                                           // for the index
   static_cast<void>(std::exchange(builder_, nullptr)->Finish());  // the output has the error
-  PINTLE_RETURN_IF_ERROR(output_->Finish(info_));
+  PINTLE_RETURN_IF_ERROR(output_->Finish(key_list_.Finish(info_), info_));
   base::FaultPoint("store.segment_synced");
   return info_;
 }

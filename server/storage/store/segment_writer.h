@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/storage/store/compression_guess.h"
+#include "server/storage/store/key_list.h"
 #include "server/storage/store/segment.h"
 #include "server/storage/store/segment_files.h"
 
@@ -42,6 +43,7 @@ class SegmentWriter {
   const std::unique_ptr<Output> output_;
   std::unique_ptr<leveldb::TableBuilder> builder_;  // null once finished
   SegmentInfo info_;
+  KeyListBuilder key_list_;
   CompressionGuess guess_;
   bool compress_ = true;
 };

@@ -16,6 +16,16 @@ const Segment* SegmentOf(const Segments& segments, kv::Revision revision) {
   return segment == segments.end() || revision < segment->file->first ? nullptr : &*segment;
 }
 
+// The first revision whose record's key, without a tombstone's mark, is not below `bound`.
+kv::Revision RevisionFrom(std::string_view bound) {
+  if (bound <= kv::FirstRecordKey(0)) return {};
+  if (bound >= kv::FirstRecordKey(kv::kLastRevision.main)) return kv::kLastRevision;
+  std::string key(bound);
+  key.resize(kv::RecordKeyBytes(/*tombstone=*/false));
+  const kv::Revision revision = kv::ParseRecordKey(key)->revision;
+  return bound > key ? kv::RevisionAfter(revision) : revision;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
@@ -44,13 +54,14 @@ absl::Status StoreContents::Scan(
   if (first >= last) return absl::OkStatus();
   bool more = true;
   const SegmentFiles::Visit visit_record = [&](std::string_view key, std::string_view value) {
-    return more = key < last && visit(key, value);
+    return more = key < first || (key < last && visit(key, value));
   };
-  auto segment = std::ranges::partition_point(*segments, [&](const Segment& each) {
-    return kv::RecordKey(each.file->last, /*tombstone=*/true) < first;
-  });
-  for (; more && segment != segments->end(); ++segment) {
-    if (!segment->all_dead()) PINTLE_RETURN_IF_ERROR(files->Scan(*segment, first, visit_record));
+  kv::RevisionSpan span{RevisionFrom(first), kv::RevisionBefore(RevisionFrom(last))};
+  if (const std::optional<kv::RecordId> id = kv::ParseRecordKey(first)) span.first = id->revision;
+  auto segment = std::ranges::partition_point(
+      *segments, [&](const Segment& each) { return each.file->last < span.first; });
+  for (; more && segment != segments->end() && segment->file->first <= span.last; ++segment) {
+    if (!segment->all_dead()) PINTLE_RETURN_IF_ERROR(files->Scan(*segment, span, visit_record));
   }
   if (more) {
     buffer.ForEach(first, [&](const RecordBuffer::Record& record) {

@@ -244,6 +244,18 @@ absl::StatusOr<bool> WriteBehind::RewriteNext(RewritePass& pass) {
   return more;
 }
 
+absl::StatusOr<bool> WriteBehind::RewriteDamaged(uint64_t segment) {
+  const base::MutexLock writing(writing_);
+  absl::StatusOr<bool> rewritten = repairable()->RewriteDamaged(segment);
+  if (!rewritten.ok()) return NoteResult(rewritten.status());
+  return rewritten;
+}
+
+absl::Status WriteBehind::ScrubManifest() {
+  const base::MutexLock writing(writing_);
+  return NoteResult(repairable()->ScrubManifest());
+}
+
 void WriteBehind::RemoveRetired() {
   if (rewritable_ == nullptr) return;
   const base::MutexLock writing(writing_);

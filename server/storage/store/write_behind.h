@@ -29,6 +29,7 @@
 #include "base/mutex.h"
 #include "kv/backend.h"
 #include "kv/types.h"
+#include "server/storage/store/repairable.h"
 #include "server/storage/store/rewritable.h"
 
 namespace pintle::server::storage {
@@ -64,6 +65,10 @@ class WriteBehind final : public kv::Backend, public Rewritable {
   SpaceUsage usage() const override;
   absl::StatusOr<bool> RewriteNext(RewritePass& pass) override;
   void RemoveRetired() override;
+  // Its two functions that write must be called through those below.
+  Repairable* repairable() override { return rewritable_ ? rewritable_->repairable() : nullptr; }
+  absl::StatusOr<bool> RewriteDamaged(uint64_t segment);
+  absl::Status ScrubManifest();
 
  private:
   using BatchPtr = std::shared_ptr<const kv::BackendBatch>;

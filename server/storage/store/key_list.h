@@ -1,0 +1,40 @@
+// A segment's key list: a second copy of its records without their values, so that an unreadable
+// block costs only the values in it (docs/formats/segments.md). Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kv/record/gap.h"
+#include "server/storage/store/segment.h"
+
+namespace pintle::server::storage {
+
+inline constexpr size_t kKeyListTrailerBytes = 16;
+
+class KeyListBuilder {
+ public:
+  void Add(kv::Revision revision, std::string_view record);
+  // With the trailer.
+  std::string Finish(const SegmentInfo& info);
+
+ private:
+  // Both only grow, so that adding a record needs no call into std::string.
+  std::string bytes_;
+  size_t size_ = 0;
+  std::string last_key_;
+  size_t last_key_size_ = 0;
+};
+
+// The size of the list that ends with this trailer, including it. Any number if there is none.
+uint64_t KeyListBytes(std::string_view trailer);
+bool IsKeyListIntact(std::string_view list, const SegmentInfo& info);
+// Of an intact list. nullopt: it does not describe all of the segment's records.
+std::optional<std::vector<kv::RecordOutline>> ParseKeyList(std::string_view list,
+                                                           const SegmentInfo& info);
+
+}  // namespace pintle::server::storage
