@@ -59,6 +59,7 @@ pintle_sources(pintle_member
     recovery/recovery.cc
     requests/member_change_router.cc
     requests/request_intake.cc
+    requests/value_check.cc
     snapshots/background_writer.cc
     snapshots/snapshot_receiver.cc
     snapshots/snapshot_sender.cc
@@ -90,4 +91,10 @@ pintle_sources(pintle_member
     workers/store_writer.cc
     workers/succession.cc
   COLD
-    cluster/downgrade_check.cc)
+    cluster/downgrade_check.cc
+    damage/damage_log.cc
+    damage/missing_records.cc
+    damage/record_messages.cc
+    damage/record_repair.cc
+    damage/record_source.cc
+    damage/scrubber.cc)

@@ -46,6 +46,7 @@ class ChangedValues::Door final : public kv::Backend, public server::storage::Re
     return backend_->RewriteNext(pass);
   }
   void RemoveRetired() override { backend_->RemoveRetired(); }
+  server::storage::Repairable* repairable() override { return backend_.get(); }
 
  private:
   ChangedValues& changes_;

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
+#include "kv/errors.h"
 #include "raft/membership.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
@@ -108,11 +109,12 @@ void Applier::NoteTimeOfBatch() {
 
 void Applier::EndEntry(raft::EntryId id) {
   const uint64_t hash = deps_.store.EndEntry(kv::Sequence(id.index.value()), id.term.value());
+  deps_.chain.Add(hash);
   if (hash == 0 || id.index.value() % kCheckpointEvery != 0) return;
   checkpoints_.push_back({Checkpoint::Kind::kChain, id.index, hash});
 }
 
-// False: it is not quick, and nothing has been done.
+// False: it is not quick or must wait, and nothing has been done.
 bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (entry.kind == raft::EntryKind::kNoOp) {
     if (entry.id.term > deps_.apply_progress.no_op_term())
@@ -181,6 +183,10 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
       deps_.store.ApplyInBatch(proposal.caller, *command, events_);
   if (result.ok()) {
     deps_.counters.Count(*result, events_.size() - earlier_events);
+  } else if (kv::ApplyMustWait(result.status())) {
+    // If the cause is wrong content, this reports it.
+    if (pace == Pace::kAll) view()->CheckNeededValues(*command, UINT64_MAX).IgnoreError();
+    return false;
   } else {
     timer_.Failed();
   }

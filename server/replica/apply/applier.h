@@ -40,6 +40,7 @@
 #include "server/replica/integrity/store_scanner.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/snapshots/store_freezer.h"
+#include "server/replica/store/chain_history.h"
 #include "watch/hub.h"
 
 namespace pintle::server::replica {
@@ -48,6 +49,7 @@ class Applier {
  public:
   struct Dependencies {
     kv::Store& store;
+    ChainHistory& chain;
     watch::Hub& hub;
     Cluster& cluster;
     Lessor& lessor;
@@ -73,7 +75,8 @@ class Applier {
   using Observer = std::function<void(std::span<const raft::Entry>)>;
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
 
-  // kQuick: up to the first entry that would take long, or need the disk.
+  // kQuick: up to the first entry that would take long, or need the disk. kAll: up to the first
+  // that needs an unreadable record.
   enum class Pace { kQuick, kAll };
   // `entries`: not empty, following on what was applied before. Returns how many are applied.
   absl::StatusOr<size_t> Apply(std::span<const raft::Entry> entries, Pace pace);

@@ -37,6 +37,8 @@
 #include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/store_mailbox.h"
 #include "server/replica/counters.h"
+#include "server/replica/damage/record_repair.h"
+#include "server/replica/damage/scrubber.h"
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/integrity/integrity_host.h"
@@ -212,10 +214,16 @@ class Member final : public LocalMember {
   Integrity integrity_;
   StoreScanner scanner_;
 
+  // damage/
+  RecordSource record_source_;
+  RecordRepair record_repair_;
+  Scrubber scrubber_;
+
   // snapshots/
   StoreFreezer freezer_;
 
   // requests/
+  ValueCheck value_check_;
   RequestIntake intake_;
   MemberChangeRouter change_router_;
 

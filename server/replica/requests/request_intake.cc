@@ -18,6 +18,8 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
   if (body.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
+  if (deps_.value_check.Concerns(kind, body))
+    return deps_.value_check.CheckAndSubmit(caller, kind, body, std::move(done));
   deps_.proposer.Submit(caller, kind, body, std::move(done));
 }
 
@@ -32,6 +34,7 @@ void RequestIntake::Read(bool wait_for_apply, LocalMember::ReadDone done) {
 
 void RequestIntake::FailAll() {
   PINTLE_CHECK(deps_.lifecycle.stopping(), "new requests could still arrive");
+  deps_.value_check.FailAll();
   for (auto& done : deps_.proposals.TakeAll()) done(ErrStopped());
   for (auto& done : deps_.reads.TakeAll()) done(ErrStopped());
 }

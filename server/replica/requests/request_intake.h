@@ -13,6 +13,7 @@
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposals.h"
 #include "server/replica/core/read_gate.h"
+#include "server/replica/requests/value_check.h"
 #include "server/replica/space/disk_space.h"
 #include "server/replica/space/space_control.h"
 
@@ -28,6 +29,7 @@ class RequestIntake {
     const SpaceControl& space_control;
     Proposals& proposals;
     ReadGate& reads;
+    ValueCheck& value_check;
     LogProposer& proposer;
     LoopMailbox& loop_mailbox;
   };

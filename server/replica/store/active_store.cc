@@ -39,18 +39,39 @@ absl::Status ActiveStore::Replace(std::unique_ptr<kv::Backend> backend, const st
     PINTLE_RETURN_IF_ERROR(store_->Reload(shared, index));
   } else {
     kv::StoreOptions options = options_.store;
+    options.opens_with_gaps = true;
     options.on_damage = [this](const absl::Status& why) {
       if (repair_ != nullptr) repair_->ReportCorruption(why);
     };
     PINTLE_ASSIGN_OR_RETURN(store_, kv::Store::Open(shared, options, index));
   }
   if (writer_ != nullptr) writer_->Use(shared);
-  write_queue_ = shared;
-  if (ClosedFlag previous = std::exchange(closed_, std::move(closed))) {
+  {
     const base::MutexLock lock(mutex_);
-    old_backends_closed_.push_back(std::move(previous));
+    backend_ = shared;
+    if (ClosedFlag previous = std::exchange(closed_, std::move(closed)))
+      old_backends_closed_.push_back(std::move(previous));
   }
+  write_queue_ = shared;  // may close the old backend
+  folder_ = folder;
+  chain_.Reset(store_->sequence().value(), store_->hash());
   return absl::OkStatus();
+}
+
+absl::Status ActiveStore::ReloadIndex() {
+  kApplyThread.Check();
+  return store_->ReloadIndex(IndexKeeper::FileIn(files_, folder_));
+}
+
+std::shared_ptr<storage::WriteBehind> ActiveStore::backend() const {
+  const base::MutexLock lock(mutex_);
+  return backend_;
+}
+
+bool ActiveStore::TakeNoticedDamage() {
+  const base::MutexLock lock(mutex_);
+  storage::Repairable* const repairable = backend_->repairable();
+  return repairable != nullptr && repairable->TakeNoticed();
 }
 
 raft::EntryId ActiveStore::position() const {

@@ -17,6 +17,7 @@
 #include "raft/types.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/store/chain_history.h"
 #include "server/replica/store/store_repair.h"
 #include "server/storage/store/write_behind.h"
 
@@ -44,7 +45,10 @@ class ActiveStore {
   void Attach(Writer& writer, StoreRepair& repair);
 
   absl::Status Replace(std::unique_ptr<kv::Backend> backend, const std::string& folder);
+  // kv::Store::ReloadIndex.
+  absl::Status ReloadIndex();
 
+  ChainHistory& chain() { return chain_; }
   // The last entry that was applied; zero if the store is not open.
   raft::EntryId position() const;
   // The writes that wait for the store thread.
@@ -55,6 +59,10 @@ class ActiveStore {
 
   // Any thread.
   kv::Store& store() const { return *store_; }
+  // write_queue(), for any thread that may wait for the disk: the last holder closes it.
+  std::shared_ptr<storage::WriteBehind> backend() const;
+  // Any thread. storage::Repairable::TakeNoticed.
+  bool TakeNoticedDamage();
   // Any thread. True: the files of replaced backends may be removed.
   bool OldBackendsAreClosed();
 
@@ -71,7 +79,10 @@ class ActiveStore {
   std::shared_ptr<storage::WriteBehind> write_queue_ ABSL_GUARDED_BY(kApplyThread);
   std::unique_ptr<kv::Store> store_;
   ClosedFlag closed_ ABSL_GUARDED_BY(kApplyThread);
-  base::Mutex mutex_;
+  std::string folder_ ABSL_GUARDED_BY(kApplyThread);
+  ChainHistory chain_;
+  mutable base::Mutex mutex_;
+  std::shared_ptr<storage::WriteBehind> backend_ ABSL_GUARDED_BY(mutex_);
   std::vector<ClosedFlag> old_backends_closed_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "kv/record/gap.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -17,7 +18,7 @@ constexpr size_t kMaxLoggedCorruptions = 100;
 
 // During a repair, readers can only have the old store. Apply reports through WriteFailed.
 void StoreRepair::ReportCorruption(const absl::Status& why) {
-  if (deps_.lifecycle.repairing()) return;
+  if (kv::IsUnreadable(why) || deps_.lifecycle.repairing()) return;
   deps_.apply_mailbox.Post([this, why] {
     if (!usable()) return;
     if (CanRebuild()) return Rebuild(why);
@@ -71,6 +72,8 @@ void StoreRepair::Rebuild(const absl::Status& why) {
 void StoreRepair::LogUnrepairable(const absl::Status& why) {
   kApplyThread.Check();
   if (logged_.size() >= kMaxLoggedCorruptions || !logged_.insert(why.ToString()).second) return;
+  deps_.damage.Update(
+      [&](DamageReport& report) { report.corruption = std::string(why.message()); });
   base::LogError(
       "the store is corrupt and there is no source to rebuild it from; reads of corrupt data will "
       "fail: {}",
@@ -124,6 +127,8 @@ void StoreRepair::AppliedUpTo(raft::Index index) {
 void StoreRepair::MakeUsable() {
   kApplyThread.Check();
   content_ = Content::kUsable;
+  logged_.clear();
+  deps_.damage.Update([](DamageReport& report) { report.corruption.clear(); });
   deps_.lifecycle.RepairEnded();
 }
 

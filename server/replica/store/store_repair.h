@@ -1,4 +1,5 @@
-// StoreRepair: rebuilds a store that is corrupt or differs from the majority's.
+// StoreRepair: rebuilds a store whose content is wrong or differs from the majority's, or whose
+// unreadable records cannot be repaired one by one (damage/record_repair.h).
 //
 //   kUsable    ── corruption is reported ──────────────────▶ kCorrupt
 //   kCorrupt   ── an empty store is installed ─────────────▶ kFilling
@@ -34,6 +35,7 @@
 #include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/damage_report.h"
 #include "server/storage/data_dir.h"
 
 namespace pintle::server::replica {
@@ -42,6 +44,7 @@ class StoreRepair {
  public:
   struct Dependencies {
     raft::MemberId self;
+    PublishedDamage& damage;
     storage::DataDir& data_dir;
     const kv::Store& store;
     const Cluster& cluster;
@@ -67,7 +70,7 @@ class StoreRepair {
   // Any thread. A restart would return to the corrupt store, although the new one may be usable.
   bool unfinished() const { return unfinished_; }
 
-  // Any thread.
+  // Any thread. Ignores unreadable records, which the store has noticed by itself.
   void ReportCorruption(const absl::Status& why);
   // Any thread. The store can be read, but differs from the majority's.
   void ReportDivergence(const absl::Status& why);
@@ -76,7 +79,10 @@ class StoreRepair {
   void ScheduleStep();
   // Any thread.
   void LogTruncated() { log_is_whole_ = false; }
+  bool log_is_whole() const { return log_is_whole_; }
 
+  // The caller knows of a source.
+  void Rebuild(const absl::Status& why);
   void WriteFailed(const absl::Status& why);
   void Emptied();
   void SnapshotInstalled();
@@ -90,7 +96,6 @@ class StoreRepair {
     return content_;
   }
   bool CanRebuild() const;
-  void Rebuild(const absl::Status& why);
   void LogUnrepairable(const absl::Status& why);
   void MakeUsable();
   void ConfirmIfComplete();

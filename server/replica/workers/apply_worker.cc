@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "base/check.h"
 #include "base/fault_point.h"
+#include "base/log.h"
 #include "server/replica/codec/proposal_codec.h"
 
 namespace pintle::server::replica {
@@ -71,11 +72,12 @@ bool ApplyWorker::Step(bool compact) {
       (*task)();
     } else {
       waiting_.push_back(std::get<ApplyJob>(std::move(work)));
+      if (deps_.counters.apply_waits_for_repair) continue;
     }
-    for (; !waiting_.empty() && !MustWait(); waiting_.pop_front()) ApplyJobOf(waiting_.front());
+    ApplyWaiting();
   }
-  if (deps_.apply_progress.stopped()) return false;
   const kv::Store& store = deps_.store.store();
+  if (deps_.apply_progress.stopped() || store.has_unknown_keys()) return false;
   for (bool due = compact; due || store.compaction_is_behind(); due = false) {
     const absl::StatusOr<bool> more = deps_.applier.CompactSlice();
     if (!more.ok()) deps_.repair.WriteFailed(more.status());
@@ -84,22 +86,39 @@ bool ApplyWorker::Step(bool compact) {
   return true;
 }
 
-void ApplyWorker::ApplyJobOf(const ApplyJob& job) {
-  if (deps_.apply_progress.Drops(job)) return;
+void ApplyWorker::ApplyWaiting() {
+  bool applied = true;
+  while (applied && !waiting_.empty() && !MustWait()) {
+    applied = ApplyJobOf(waiting_.front());
+    if (applied) waiting_.pop_front();
+  }
+  if (deps_.counters.apply_waits_for_repair.exchange(!applied) || applied) return;
+  base::LogWarning("log entry {} needs an unreadable record, and waits for its repair",
+                   waiting_.front().entries.front().id.index.value());
+}
+
+// False: the rest of `job` waits for a repair.
+bool ApplyWorker::ApplyJobOf(ApplyJob& job) {
+  if (deps_.apply_progress.Drops(job)) return true;
   base::FaultPoint("apply.before_batch");
   std::span<const raft::Entry> rest(job.entries);
-  while (!rest.empty() && !deps_.apply_progress.stopped()) {
+  while (!rest.empty()) {
     const auto check = std::find_if(rest.begin(), rest.end(), IsHashCheck);
     const bool ends_with_check = check != rest.end();
     const auto size = static_cast<size_t>(check - rest.begin()) + (ends_with_check ? 1 : 0);
-    ApplyBatch(rest.first(size), Applier::Pace::kAll);
-    if (ends_with_check && !deps_.apply_progress.stopped())
-      deps_.freezer.BeginContentCheck(check->id.index);
-    rest = rest.subspan(size);
+    const size_t applied = ApplyBatch(rest.first(size), Applier::Pace::kAll);
+    if (deps_.apply_progress.stopped()) break;
+    rest = rest.subspan(applied);
+    if (applied < size) {
+      job.entries.erase(job.entries.begin(), job.entries.end() - std::ssize(rest));
+      return false;
+    }
+    if (ends_with_check) deps_.freezer.BeginContentCheck(check->id.index);
   }
+  return true;
 }
 
-// How many it has applied: all, or those before the first that is not quick.
+// How many it has applied (Applier::Pace).
 size_t ApplyWorker::ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace) {
   PINTLE_CHECK(
       entries.empty() || entries.front().id.index == deps_.apply_progress.applied_index() + 1,

@@ -4,7 +4,8 @@
 // thread applies itself, as a hand-over costs more than the work. Everything else waits for the
 // apply thread, and whatever comes behind it too: large batches, entries that take long, tasks that
 // need the store to stand still, slices of compaction. So raft and its heartbeats wait for none of
-// them. While the store's queue is full, entries wait here.
+// them. While the store's queue is full, entries wait here. So they do behind one that needs an
+// unreadable record, which is tried again after each task.
 //
 // Threads: Take from the replica thread; Step from the apply thread (the simulator's only one);
 // queue() and GoOn from any.
@@ -39,6 +40,7 @@ namespace pintle::server::replica {
 class ApplyWorker {
  public:
   struct Dependencies {
+    MemberCounters& counters;
     Applier& applier;
     const ActiveStore& store;
     const PeerDirectory& peers;
@@ -73,7 +75,8 @@ class ApplyWorker {
  private:
   bool MustWait();
   bool ApplyHere(ApplyJob& job);
-  void ApplyJobOf(const ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
+  void ApplyWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
+  bool ApplyJobOf(ApplyJob& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
   size_t ApplyBatch(std::span<const raft::Entry> entries, Applier::Pace pace)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(kApplyThread);
 
@@ -82,7 +85,7 @@ class ApplyWorker {
   std::atomic<bool> braked_{false};
 
   std::mutex turn_;  // held by the thread that has the role kApplyThread
-  std::deque<ApplyJob> waiting_ ABSL_GUARDED_BY(kApplyThread);  // for the store's queue to shrink
+  std::deque<ApplyJob> waiting_ ABSL_GUARDED_BY(kApplyThread);
 };
 
 }  // namespace pintle::server::replica

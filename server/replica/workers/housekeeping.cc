@@ -21,7 +21,8 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   deps_.timelines.Tick();
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
-  deps_.lease_expiry.Tick(replica);
+  // A revocation needs all keys of its lease, so apply would wait at it.
+  if (!deps_.store.has_unknown_keys()) deps_.lease_expiry.Tick(replica);
   TickStorage(leads, control);
   if (ticks_ % kRetryTicks != 0) return;
   if (deps_.repair.unfinished()) ContinueRepair(leads);
@@ -47,6 +48,9 @@ void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   deps_.store_mailbox.WakeIfDirty();
   deps_.snapshot_mailbox.TickIfBusy();
   deps_.scanner.ScheduleTick();
+  deps_.scrubber.Tick();
+  deps_.record_repair.Tick();
+  deps_.value_check.Tick();
   deps_.space_control.Tick(leads, control);
   deps_.defragment.Tick();
   if (deps_.index_keeper.Due(now)) deps_.freezer.ScheduleIndexStep();

@@ -16,6 +16,8 @@
 #include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
+#include "server/replica/damage/record_repair.h"
+#include "server/replica/damage/scrubber.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/integrity/store_scanner.h"
 #include "server/replica/leases/lease_asker.h"
@@ -54,6 +56,9 @@ class Housekeeping {
     StoreFreezer& freezer;
     IndexKeeper& index_keeper;
     StoreRepair& repair;
+    RecordRepair& record_repair;
+    Scrubber& scrubber;
+    ValueCheck& value_check;
     Integrity& integrity;
     SpaceControl& space_control;
     DefragmentScheduler& defragment;

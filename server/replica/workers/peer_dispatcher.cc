@@ -18,6 +18,8 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
   LeaseQuestion lease;
   MemberChange change;
   if (question.topic == PeerTopic::kReport) {
+    if (std::optional<RecordRequest> request = DecodeRecordRequest(question.body))
+      return deps_.record_source.Respond(*std::move(request), std::move(respond));
     deps_.integrity.Heard(question.body);
     respond("");
   } else if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {

@@ -12,6 +12,7 @@
 #include "server/replica/core/log_proposer.h"
 #include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/member_options.h"
+#include "server/replica/damage/record_source.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_transport.h"
@@ -31,6 +32,7 @@ class PeerDispatcher final : public PeerHandler {
     LogProposer& proposer;
     LeaseLeader& lease_leader;
     Integrity& integrity;
+    RecordSource& record_source;
     TimelineKeeper& timelines;
   };
   explicit PeerDispatcher(const Dependencies& dependencies) : deps_(dependencies) {}

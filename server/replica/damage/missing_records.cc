@@ -1,0 +1,61 @@
+#include "server/replica/damage/missing_records.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace pintle::server::replica {
+namespace {
+
+bool AnySpanHas(const std::vector<kv::RevisionSpan>& spans, kv::Revision revision) {
+  const auto span = std::ranges::lower_bound(spans, revision, {}, &kv::RevisionSpan::last);
+  return span != spans.end() && span->Contains(revision);
+}
+
+}  // namespace
+
+MissingRecords MissingRecords::Of(const storage::DamagedSegment& segment,
+                                  const kv::ReadView& view) {
+  MissingRecords missing;
+  for (const kv::Gap& gap : segment.gaps) {
+    if (gap.record) missing.known.push_back(*gap.record);
+    if (!gap.record) missing.unknown.push_back(gap.span);
+  }
+  if (missing.unknown.empty() || view.unknown_through() > 0) return missing;
+  const std::vector<kv::RevisionSpan> spans = std::exchange(missing.unknown, {});
+  missing.known = view.RecordsIn({spans.front().first, spans.back().last});
+  std::erase_if(missing.known, [&](const kv::RecordOutline& record) {
+    return !AnySpanHas(spans, record.revision) ||
+           std::ranges::binary_search(segment.copied, record.revision);
+  });
+  return missing;
+}
+
+std::vector<kv::RevisionSpan> MissingRecords::SpansFrom(kv::Revision from) const {
+  std::vector<kv::RevisionSpan> spans;
+  const auto add = [&](kv::Revision first, kv::Revision last) {
+    if (last >= from && spans.size() < RecordRequest::kMaxSpans)
+      spans.push_back({std::max(first, from), last});
+  };
+  for (const kv::RecordOutline& record : known) add(record.revision, record.revision);
+  for (const kv::RevisionSpan& span : unknown) add(span.first, span.last);
+  return spans;
+}
+
+std::vector<RecordCopy> MissingRecords::CachedIn(const kv::ReadView& view) const {
+  std::vector<RecordCopy> copies;
+  for (const kv::RecordOutline& record : known) {
+    const kv::EncodedKeyValue cached = view.CachedRecord(record.revision);
+    if (cached != nullptr && record.Matches(*cached))
+      copies.push_back({{record.revision, record.tombstone}, cached});
+  }
+  return copies;
+}
+
+bool MissingRecords::Includes(const RecordCopy& copy) const {
+  const kv::Revision revision = copy.id.revision;
+  const auto record = std::ranges::lower_bound(known, revision, {}, &kv::RecordOutline::revision);
+  if (record != known.end() && record->revision == revision) return record->Matches(*copy.value);
+  return AnySpanHas(unknown, revision);
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,234 @@
+#include "server/replica/damage/record_repair.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/fault_point.h"
+#include "base/log.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr absl::Duration kFirstRepairPause = absl::Milliseconds(100);  // doubles
+constexpr absl::Duration kMaxRepairPause = absl::Seconds(5);
+// So long, a round hopes for a passing error to end, and for a peer with a comparable hash chain.
+constexpr int kPatientRounds = 4;
+// Later, a damaged file is read again about once a minute: a bad sector can take seconds.
+constexpr int kRoundsPerReread = 12;
+// A peer that has compacted less has more records in a span than a segment holds.
+constexpr uint64_t kMaxFetchBytes = uint64_t{128} << 20;
+
+}  // namespace
+
+void RecordRepair::Tick() {
+  if (deps_.store.TakeNoticedDamage()) noticed_ = true;
+  // The round's tasks also make a waiting apply try again.
+  const bool due = noticed_ || absl::ToUnixNanos(deps_.clock.Now()) >= due_ns_ ||
+                   (due_ns_ == INT64_MAX && deps_.counters.apply_waits_for_repair);
+  if (due && running_.Claim()) deps_.apply_mailbox.Post([this] { Begin(); });
+}
+
+void RecordRepair::Continue(void (RecordRepair::*step)()) {
+  deps_.snapshot_mailbox.Post([this, step] { (this->*step)(); });
+}
+
+void RecordRepair::Begin() {
+  kApplyThread.Check();
+  Round& round = round_.emplace(
+      Round{.backend = deps_.store.write_queue(), .position = deps_.source.position()});
+  round.rereads = noticed_.exchange(false) || futile_rounds_ <= 2 * kPatientRounds ||
+                  futile_rounds_ % kRoundsPerReread == 0;
+  for (const ClusterMember& member : deps_.cluster.members()) {
+    if (member.id != deps_.options.member_id)
+      round.peers.push_back({raft::MemberId(member.id), !member.is_learner});
+  }
+  // A peer that hangs does not come first every time.
+  if (!round.peers.empty())
+    std::rotate(round.peers.begin(), round.peers.begin() + ++rounds_ % round.peers.size(),
+                round.peers.end());
+  if (const storage::Repairable* store = round.backend->repairable();
+      store && !deps_.repair.corrupt()) {
+    for (const uint64_t number : store->SuspectSegments()) round.segments.push_back(number);
+  }
+  Continue(&RecordRepair::BeginSegment);
+}
+
+void RecordRepair::BeginSegment() {
+  Round& round = *round_;
+  if (round.segments.empty() || round.backend != deps_.store.backend())
+    return deps_.apply_mailbox.Post([this] { End(); });
+  round.fetch = {};
+  round.has_whole_voter = false;
+  if (!Examine(round.rereads)) return NextSegment();
+  if (log_.Found(round.segment, round.missing, *deps_.store.store().view())) futile_rounds_ = 0;
+  Add(round.missing.CachedIn(*deps_.store.store().view()));
+  Ask();
+}
+
+void RecordRepair::NextSegment() {
+  round_->segments.pop_front();
+  Continue(&RecordRepair::BeginSegment);
+}
+
+// False: there is nothing to repair, or the file cannot be opened now.
+bool RecordRepair::Examine(bool reread) {
+  Round& round = *round_;
+  auto found = round.backend->repairable()->Examine(round.segments.front(), reread);
+  if (!found.ok() && !absl::IsNotFound(found.status())) round.unfinished = true;
+  const bool damaged = found.ok();
+  round.segment = std::move(found).value_or(storage::DamagedSegment{.path = round.segment.path});
+  round.missing = MissingRecords::Of(round.segment, *deps_.store.store().view());
+  return damaged;
+}
+
+bool RecordRepair::Add(std::vector<RecordCopy> copies) {
+  const uint64_t taken =
+      round_->backend->repairable()->AddCopies(round_->segments.front(), std::move(copies));
+  if (taken == 0) return false;
+  base::FaultPoint("repair.records_copied");
+  deps_.counters.repaired_records.Add(taken);
+  Examine(/*reread=*/false);
+  if (deps_.counters.apply_waits_for_repair) deps_.apply_mailbox.Post([] {});
+  return true;
+}
+
+void RecordRepair::Ask() {
+  Round& round = *round_;
+  Fetch& fetch = round.fetch;
+  while (fetch.peer < round.peers.size() && round.peers[fetch.peer].given_up)
+    fetch = {.peer = fetch.peer + 1};
+  if (fetch.peer == round.peers.size() || round.missing.empty()) return EndSegment();
+  const RecordRequest request{round.position.index, round.missing.SpansFrom(fetch.next)};
+  if (request.spans.empty()) return EndFetch();
+  const MemberOptions& options = deps_.options;
+  deps_.transport.Ask(round.peers[fetch.peer].id,
+                      {PeerTopic::kReport, EncodeRecordRequest(request)},
+                      futile_rounds_ == 0 ? options.election_timeout() : options.request_timeout(),
+                      [this](absl::StatusOr<std::string> body) {
+                        deps_.apply_mailbox.Post([this, body = std::move(body)] { Receive(body); });
+                      });
+}
+
+// At the older of the two positions, through which both stores have the records in question.
+RecordRepair::History RecordRepair::Compare(const RecordResponse& response) const {
+  const StorePosition& own = round_->position;
+  const StorePosition& peer = response.position;
+  std::pair hashes(deps_.store.chain().At(peer.index), peer.hash);
+  if (hashes.first == 0) hashes = {own.hash, response.hash_at_requested_index};
+  if (hashes.first == 0 || hashes.second == 0) return History::kNotComparable;
+  return hashes.first == hashes.second ? History::kEqual : History::kDifferent;
+}
+
+// Members that restarted far apart share no hash until one catches up, which may need this repair.
+// Then only Raft vouches for the history: both have applied a prefix of one timeline's log.
+bool RecordRepair::Trusts(const Peer& peer, const RecordResponse& response) {
+  if (response.position.index == 0) return false;
+  const History history = Compare(response);
+  if (history == History::kDifferent && peer.votes) ++round_->differing_voters;
+  if (history != History::kNotComparable) return history == History::kEqual;
+  return futile_rounds_ >= kPatientRounds &&
+         response.position.timeline == round_->position.timeline;
+}
+
+void RecordRepair::Receive(const absl::StatusOr<std::string>& body) {
+  kApplyThread.Check();
+  Round& round = *round_;
+  if (round.backend != deps_.store.write_queue()) return End();
+  Fetch& fetch = round.fetch;
+  Peer& peer = round.peers[fetch.peer];
+  if (body.ok() && body->empty() && peer.votes) round.has_older_voter = true;
+  std::optional<RecordResponse> response = body.ok() ? DecodeRecordResponse(*body) : std::nullopt;
+  peer.given_up = !response || !Trusts(peer, *response) || response->through < fetch.next ||
+                  fetch.bytes > kMaxFetchBytes;
+  if (!peer.given_up) {
+    deps_.counters.repair_bytes_received.Add(body->size());
+    fetch.bytes += body->size();
+    fetch.next = kv::RevisionAfter(response->through);
+    fetch.met_gap |= response->met_gap;
+    fetch.compacted_less |= response->position.compacted < round.position.compacted;
+    fetch.is_behind |= response->position.index < round.position.index;
+    for (RecordCopy& record : response->records) {
+      if (round.missing.Includes(record)) fetch.records.push_back(std::move(record));
+    }
+  }
+  round.position = deps_.source.position();  // a long round must not outlast the peers' hashes
+  Continue(&RecordRepair::Ask);
+}
+
+void RecordRepair::EndFetch() {
+  Round& round = *round_;
+  Fetch fetch = std::exchange(round.fetch, {.peer = round.fetch.peer + 1});
+  if (round.peers[fetch.peer].votes && !fetch.met_gap && !fetch.is_behind)
+    round.has_whole_voter = true;
+  // Nothing here tells which of such a peer's older records this store has removed.
+  if (!round.missing.unknown.empty() && fetch.compacted_less) {
+    std::erase_if(fetch.records, [&](const RecordCopy& record) {
+      return record.id.revision.main < round.position.compacted;
+    });
+  }
+  if (Add(std::move(fetch.records))) deps_.integrity.Installed();
+  Ask();
+}
+
+void RecordRepair::EndSegment() {
+  Round& round = *round_;
+  if (round.backend->RewriteDamaged(round.segments.front()).value_or(false)) {
+    log_.Rewritten(round.segment);
+    round.made_progress = true;
+  } else if (Examine(/*reread=*/false)) {
+    log_.Found(round.segment, round.missing, *deps_.store.store().view());
+    round.unfinished = true;
+    round.has_unknown_keys |= !round.missing.unknown.empty();
+    if (!round.missing.empty()) round.lacking = round.segment.path;
+    if (!round.missing.empty() && round.has_whole_voter) round.snapshot_would_help = true;
+  }
+  NextSegment();
+}
+
+void RecordRepair::End() {
+  kApplyThread.Check();
+  Round& round = *round_;
+  const kv::Store& store = deps_.store.store();
+  if (round.backend != deps_.store.write_queue() || deps_.repair.corrupt()) {
+    round.unfinished = true;
+  } else {
+    if (store.has_unknown_keys() && !round.has_unknown_keys) {
+      round.made_progress = true;
+      if (const absl::Status loaded = deps_.store.ReloadIndex(); absl::IsDataLoss(loaded))
+        deps_.repair.ReportCorruption(loaded);
+    }
+    if (!round.lacking.empty() && !round.made_progress) FallBack();
+  }
+  log_.EndRound(*store.view());
+  const bool again =
+      deps_.source.ReleaseIfRebuilt() || round.unfinished || store.has_unknown_keys();
+  const absl::Duration pause =
+      std::min(kFirstRepairPause * (1 << std::min(futile_rounds_, 10)), kMaxRepairPause);
+  due_ns_ = again ? absl::ToUnixNanos(deps_.clock.Now() + pause) : INT64_MAX;
+  futile_rounds_ = again ? futile_rounds_ + 1 : 0;
+  round_.reset();
+  running_.Release();
+}
+
+// A rebuild takes the member out of service, so it needs a reason to expect success.
+void RecordRepair::FallBack() {
+  const Round& round = *round_;
+  if (futile_rounds_ < kPatientRounds || !deps_.raft_status.has_leader()) return;
+  if (round.differing_voters > deps_.cluster.voters().size() / 2) {
+    return deps_.repair.ReportDivergence(
+        absl::DataLossError("the hash chain does not match the other members"));
+  }
+  // The peers have compacted what this member needs before it can apply that compaction.
+  const bool stuck =
+      deps_.counters.apply_waits_for_repair || deps_.store.store().has_unknown_keys();
+  if (!round.has_older_voter && !deps_.repair.log_is_whole() &&
+      !(stuck && round.snapshot_would_help))
+    return;
+  deps_.source.KeepDuringRebuild();
+  deps_.repair.Rebuild(absl::DataLossError(
+      absl::StrCat(round.lacking, " is corrupt, and no member can send its records")));
+  futile_rounds_ = 0;
+}
+
+}  // namespace pintle::server::replica

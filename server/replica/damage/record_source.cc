@@ -1,0 +1,73 @@
+#include "server/replica/damage/record_source.h"
+
+#include <utility>
+
+#include "kv/record/record.h"
+
+namespace pintle::server::replica {
+namespace {
+
+void ReadRecordPage(const kv::BackendReader& content, const RecordRequest& request,
+                    RecordResponse& response) {
+  size_t bytes = 0;
+  const auto take = [&](std::string_view key, std::string_view value) {
+    response.records.push_back({*kv::ParseRecordKey(key), base::SharedBytes(value)});
+    bytes += key.size() + value.size();
+    return bytes < RecordResponse::kPageBytes;
+  };
+  const auto skip = [&](const kv::Gap&, const absl::Status&) { return response.met_gap = true; };
+  for (const kv::RevisionSpan& span : request.spans) {
+    if (!kv::ScanAroundGaps(content, span, take, skip).ok()) response.met_gap = true;
+    const bool full = bytes >= RecordResponse::kPageBytes;
+    response.through = full ? response.records.back().id.revision : span.last;
+    if (full) return;
+  }
+}
+
+}  // namespace
+
+StorePosition RecordSource::position() const {
+  kApplyThread.Check();
+  const kv::Store& store = deps_.store.store();
+  return {.timeline = deps_.cluster.timeline()->id,
+          .index = store.sequence().value(),
+          .hash = store.hash(),
+          .compacted = store.finished_compaction()};
+}
+
+void RecordSource::Respond(RecordRequest request, PeerHandler::Respond respond) {
+  if (requests_ >= kMaxRequests) return;
+  ++requests_;
+  deps_.apply_mailbox.Post([this, request = std::move(request),
+                            respond = std::make_shared<PeerHandler::Respond>(std::move(respond))] {
+    kApplyThread.Check();
+    RecordResponse response;
+    std::shared_ptr<const kv::BackendReader> content;
+    if (kept_ && !deps_.repair.usable()) {
+      response = {kept_->position, kept_->chain.At(request.index)};
+      content = kept_->content;
+    } else if (!deps_.repair.corrupt()) {
+      response = {position(), deps_.store.chain().At(request.index)};
+      content = deps_.store.store().NewSnapshot();
+    }
+    deps_.snapshot_mailbox.Post([this, request, respond, content, response]() mutable {
+      if (content != nullptr) ReadRecordPage(*content, request, response);
+      --requests_;
+      (*respond)(EncodeRecordResponse(response));
+    });
+  });
+}
+
+void RecordSource::KeepDuringRebuild() {
+  kApplyThread.Check();
+  if (deps_.repair.usable())
+    kept_ = {deps_.store.store().NewSnapshot(), position(), deps_.store.chain()};
+}
+
+bool RecordSource::ReleaseIfRebuilt() {
+  kApplyThread.Check();
+  if (deps_.repair.usable()) kept_.reset();
+  return kept_.has_value();
+}
+
+}  // namespace pintle::server::replica
