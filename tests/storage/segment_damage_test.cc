@@ -219,6 +219,11 @@ TEST_F(SegmentDamageTest, AScrubRenewsAKeyListAndTheManifest) {
   Flip({InKeyList()});
   EXPECT_FALSE(store_->TakeNoticed());
   for (kv::Revision next; store_->ScrubSegment(next).value() > 0;) continue;
+  files_.SetRoom(10 * intact_.size());
+  EXPECT_FALSE(store_->RewriteDamaged(2).value());
+  EXPECT_TRUE(store_->SuspectSegments().empty()) << "not worth scarce space";
+  files_.SetRoom(MemoryFileSystem::kNever);
+  for (kv::Revision next; store_->ScrubSegment(next).value() > 0;) continue;
   EXPECT_THAT(store_->SuspectSegments(), ::testing::ElementsAre(2));
   ASSERT_TRUE(store_->RewriteDamaged(2).value());
   EXPECT_TRUE(files_.ReadWhole(SegmentPaths().back()).value() == intact_);

@@ -126,6 +126,9 @@ bool RecordRepair::Trusts(const Peer& peer, const RecordResponse& response) {
   if (response.position.index == 0) return false;
   const History history = Compare(response);
   if (history == History::kDifferent && peer.votes) ++round_->differing_voters;
+  if (history == History::kDifferent && round_->rereads)
+    base::LogWarning("not copying records from member {:x}, which has another history",
+                     peer.id.value());
   if (history != History::kNotComparable) return history == History::kEqual;
   return futile_rounds_ >= kPatientRounds &&
          response.position.timeline == round_->position.timeline;

@@ -40,6 +40,16 @@ void DropCopies(const SegmentFile& file) {
   });
 }
 
+// If it only lacks its key list, which is not worth scarce space.
+bool LeaveToNextScrub(const SegmentFile& file) {
+  file.UpdateDamage([&file](std::shared_ptr<const SegmentDamage>& damage) {
+    if (damage == nullptr || !damage->error.empty()) return;
+    damage = nullptr;
+    file.suspect = false;
+  });
+  return !file.suspect;
+}
+
 }  // namespace
 
 std::vector<uint64_t> SegmentStore::SuspectSegments() const {
@@ -55,7 +65,7 @@ absl::StatusOr<DamagedSegment> SegmentStore::Examine(uint64_t number, bool rerea
   const std::shared_ptr<const Segments> all = segments();
   const Segment* const segment = FindSegment(*all, number);
   if (segment == nullptr) return absl::NotFoundError("the segment has left the store");
-  if (reread || segment->file->damage() == nullptr)
+  if (segment->file->suspect && (reread || segment->file->damage() == nullptr))
     PINTLE_RETURN_IF_ERROR(segment_files_.Survey(*segment->file));
   const std::shared_ptr<const SegmentDamage> damage = segment->file->damage();
   if (damage == nullptr) return absl::NotFoundError("the segment is intact");
@@ -110,15 +120,18 @@ absl::StatusOr<bool> SegmentStore::RewriteDamaged(uint64_t number) {
   std::optional<StoreContents> now = Contents(kv::kFirstStateKey);
   const Segment* const segment = FindSegment(*now->segments, number);
   if (segment == nullptr) return true;
-  const bool rewrites = status.ok() && !segment->lacks_records();
+  const SegmentFile& file = *segment->file;
+  if (!MayCopyFrozenSegments() && LeaveToNextScrub(file)) return false;
+  // A futile attempt would take the last free bytes from the WAL.
+  const bool fits = files_.FreeBytes(options_.directory).value_or(UINT64_MAX) > file.file_bytes;
+  const bool rewrites = status.ok() && fits && !segment->lacks_records();
   if (rewrites) {
     base::FaultPoint("store.before_repair");
     status = Rewrite(*now, std::span(segment, 1));
   }
   const bool replaced = rewrites && status.ok();
   const bool contradicts = absl::IsDataLoss(status) && !kv::IsUnreadable(status);
-  if (contradicts || (!replaced && CopyBytesOf(*now->segments) > kMaxCopyBytes))
-    DropCopies(*segment->file);
+  if (contradicts || (!replaced && CopyBytesOf(*now->segments) > kMaxCopyBytes)) DropCopies(file);
   now.reset();  // it pins the damaged file
   if (rewrites) PINTLE_RETURN_IF_ERROR(AfterRewrite(status));
   if (!rewrites) PINTLE_RETURN_IF_ERROR(status);
