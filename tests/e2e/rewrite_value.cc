@@ -1,6 +1,7 @@
-// e2e_rewrite_value STORE KEY VALUE: changes the newest stored value of a key in the files of a
+// e2e_rewrite_value STORE [KEY VALUE]: changes the newest stored value of a key in the files of a
 // stopped member, as a disk that lies would, but with checksums that are right: nothing but a
 // comparison with the other members can find it. STORE: <data-dir>/member/store-<n>.
+// Without KEY and VALUE, it changes the hash chain, as if the member had another history.
 #include <filesystem>
 #include <iostream>
 #include <string>
@@ -40,14 +41,25 @@ absl::Status Rewrite(const std::string& directory, std::string_view key, std::st
   return store->Flush();
 }
 
+absl::Status ChangeChain(const std::string& directory) {
+  PINTLE_ASSIGN_OR_RETURN(const auto store, SegmentStore::Open({.directory = directory}));
+  PINTLE_ASSIGN_OR_RETURN(const std::string stored, store->Get(pintle::kv::StateKey()));
+  pintle::kv::StoredState state = pintle::kv::ParseState(stored).value();
+  state.hash ^= 1;
+  pintle::kv::BackendBatch batch;
+  batch.Put(pintle::kv::StateKey(), pintle::kv::EncodeState(state));
+  PINTLE_RETURN_IF_ERROR(store->Apply(batch));
+  return store->Flush();
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 4) {
-    std::cerr << "usage: e2e_rewrite_value STORE KEY VALUE\n";
+  if (argc != 2 && argc != 4) {
+    std::cerr << "usage: e2e_rewrite_value STORE [KEY VALUE]\n";
     return 2;
   }
-  const absl::Status status = Rewrite(argv[1], argv[2], argv[3]);
+  const absl::Status status = argc == 2 ? ChangeChain(argv[1]) : Rewrite(argv[1], argv[2], argv[3]);
   if (status.ok()) return 0;
   std::cerr << status << "\n";
   return 1;

@@ -6,4 +6,5 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/test_data.py)
 # The first run of these builds the earlier releases.
 pintle_process_test(upgrade_rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE COMMAND ${here}/run)
+pintle_process_test(upgrade_repair LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_mixed_repair.py)
 pintle_process_test(upgrade_machines LABELS upgrade NEEDS pintle TIMEOUT 3600 ALONE COMMAND ${here}/machines_run)

@@ -222,7 +222,7 @@ class ThreeMembersTest(SpaceTest):
         for i in range(3):
             self.assertEqual(self.call(i, "maintenance/defragment"), {})  # trims the log
         self.cluster.members[0].stop()
-        Path(folder, "member/store-1/diverged").touch()
+        Path(folder, "member", Path(folder, "member/store").read_text().split()[0], "diverged").touch()
         ballast = self.fill(folder)
         self.cluster.start_member(0)
         self.cluster.members[0].wait_for_log("failed to install a snapshot")

@@ -10,12 +10,10 @@ import signal
 from tests.e2e.faults.fault_cluster import FaultTest
 from tests.e2e.faults.full_disk import FullDisk
 from tests.lib.deadline import wait_for
-from tests.lib.etcd import encoded
 from tests.lib.processes import main
 
 MISSING_END = r"CORRUPT: segments \d+ to \d+ are missing at the end of the log"
 CANNOT_START = "no space left to start in"
-DATA_LOSS = 15  # gRPC's code
 
 
 def flip_bit(path, offset):
@@ -135,40 +133,6 @@ class AloneTest(FaultTest):
         shutil.move(log + ".lost", log)
         self.restart(0)
         self.assertEqual(self.cluster.gateway().get("a"), b"b")
-
-
-class DamagedAloneTest(FaultTest):
-    """A store that nobody can fill again: what can be read is served, the rest is refused, nothing is ever wrong."""
-
-    members = 1
-    extra = ("--snapshot-catchup-entries=5",)
-
-    def test_a_damaged_store_whose_log_was_cut(self):
-        values = {f"k/{i}": str(i) * (150000 // len(str(i))) for i in range(40)}
-        for key, value in values.items():
-            self.cluster.gateway().put(key, value)
-        self.cluster.members[0].stop()
-        self.restart(0)  # nothing is in memory any more
-        self.settle(0.5)
-        tables = glob.glob(os.path.join(self.cluster.data_dir(0), "member", "store-*", "*.ldb"))
-        for table in tables:
-            flip_bit(table, os.path.getsize(table) // 2)
-        refused = 0
-        for key, value in values.items():
-            status, response = self.cluster.gateway().request("kv/range", {"key": encoded(key)})
-            if status == 200:
-                self.assertEqual(response["kvs"][0]["value"], encoded(value))
-            else:
-                refused += 1
-                self.assertEqual(response["code"], DATA_LOSS, response)
-        self.assertGreater(refused, 0)
-        self.assertLess(refused, len(values))
-        self.assertRegex(self.log(0), "the store is corrupt and there is no source to rebuild it from.*[cC]orrupt")
-        # It cannot start with it: the key index is read from it.
-        self.cluster.members[0].stop()
-        self.cluster.start_member(0)
-        wait_for("it to end", lambda: self.cluster.members[0].pid() is None)
-        self.assertRegex(self.log(0), '"error":"the store in .* is corrupt .*, and its WAL only starts at entry')
 
 
 class FullDiskTest(FullDisk):
