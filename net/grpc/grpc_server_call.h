@@ -37,7 +37,8 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void PauseRequests() override { paused_ = true; }
   void ResumeRequests() override;
   bool HasRoom(size_t answer_bytes) const override {
-    return unary_ == nullptr || Http2Answer::HasRoom(answer_bytes);
+    return (unary_ == nullptr && answer_bytes <= kSmallAnswerBytes) ||
+           Http2Answer::HasRoom(answer_bytes);
   }
 
   void OnStreamData(std::string_view bytes) override;

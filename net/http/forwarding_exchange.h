@@ -44,6 +44,7 @@ class ForwardingExchange : public HttpExchange {
   void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
   void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
   bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
+  Reservation Reserve(size_t answer_bytes) override { return inner_->Reserve(answer_bytes); }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
     inner_->OnRoom(answer_bytes, std::move(work));
   }

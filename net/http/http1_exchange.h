@@ -34,6 +34,9 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   bool HasRoom(size_t answer_bytes) const override {
     return session_ == nullptr || session_->HasRoom(answer_bytes);
   }
+  Reservation Reserve(size_t answer_bytes) override {
+    return session_ == nullptr ? nullptr : session_->backlog_.Reserve(answer_bytes);
+  }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
   bool WantsMore(size_t most_unsent_bytes) override;
   std::shared_ptr<Account> account() const override {

@@ -32,6 +32,9 @@ class Http2Answer : public Face, public Http2StreamUser, public GuardedExecutor 
     on_room_ = std::move(work);
     stream_->WaitForRoom(answer_bytes);
   }
+  Room::Reservation Reserve(size_t answer_bytes) override {
+    return stream_ == nullptr ? nullptr : stream_->backlog().Reserve(answer_bytes);
+  }
   bool WantsMore(size_t most_unsent_bytes) override {
     return stream_ != nullptr && stream_->WantsMore(most_unsent_bytes);
   }

@@ -480,6 +480,8 @@ bool Http2Session::HasOwnRoom(size_t answer_bytes) const {
 }
 
 bool Http2Session::HasRoom(size_t answer_bytes) const {
+  if (answer_bytes > Room::kSmallAnswerBytes && backlog_.reserved_bytes() >= kMaxReservedBytes)
+    return false;
   return HasOwnRoom(answer_bytes) && backlog_.responses.MayGrow(unsent_bytes_, answer_bytes);
 }
 

@@ -182,6 +182,8 @@ class Http2Session final : public Session, private Http2Connection::User, privat
   static constexpr size_t kMaxUnsentAnswerBytes = 1 << 20;
   // The same of all streamed answers together.
   static constexpr size_t kMaxUnsentStreamBytes = 4 << 20;
+  // Answers that are being built, before another large one is begun.
+  static constexpr size_t kMaxReservedBytes = 4 << 20;
   // Open streams, at what each costs beside its fields.
   static constexpr size_t kMaxHeadBytes = 64 << 20;
   static constexpr size_t kMaxHeadBytesWhenFull = 1 << 20;  // those of all connections together

@@ -56,6 +56,17 @@ void Backlog::Identify(const HttpRequest& head) {
            });
 }
 
+Room::Reservation Backlog::Reserve(size_t bytes) {
+  if (reserved_bytes_ == nullptr) reserved_bytes_ = std::make_shared<std::atomic<size_t>>(0);
+  auto charge = std::make_unique<Charge>(account(), &Account::responses);
+  charge->Set(bytes);
+  *reserved_bytes_ += bytes;
+  return {charge.release(), [total = reserved_bytes_](const Charge* reserved) {
+            *total -= reserved->amount();
+            delete reserved;
+          }};
+}
+
 void Backlog::WatchConnections(absl::Duration delay) {
   timer_ = host_.executor().After(delay, [this] {
     if (account()->has_too_many_connections()) {

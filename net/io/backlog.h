@@ -9,6 +9,7 @@
 // Thread: the connection's. Reason: docs/decisions/0013-backlog.md.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -88,13 +89,18 @@ class Backlog {
   void Identify(const HttpRequest& head);
   void End();
 
+  // Room::Reserve. Apart from `responses`: a client is not stalled for what it cannot read yet.
+  Room::Reservation Reserve(size_t bytes);
+  size_t reserved_bytes() const { return reserved_bytes_ == nullptr ? 0 : reserved_bytes_->load(); }
+
  private:
   void WatchConnections(absl::Duration delay);
 
   SessionHost& host_;
   Charge connection_;
   const FindAccount* const find_;
-  std::shared_ptr<Backlog*> finding_;  // what `find_` may still call back
+  std::shared_ptr<Backlog*> finding_;                    // what `find_` may still call back
+  std::shared_ptr<std::atomic<size_t>> reserved_bytes_;  // reservations may outlive the connection
   bool is_assigned_ = false;
   std::function<void()> on_assigned_;
   std::unique_ptr<Executor::Timer> timer_;

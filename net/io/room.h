@@ -2,17 +2,18 @@
 //
 // A client that asks and does not read must not make us keep all that it asked for. So requests
 // wait for room before they reach their handler, and a handler that comes back with what was read
-// or applied meanwhile asks again before it puts the answer together. Whoever then finds that the
-// answer is large asks once more, with its size, and makes it anew when there is room: many clients
-// with one large answer each are too much, too (net/io/backlog.h). With room, which there nearly
-// always is, all this is comparisons.
+// or applied meanwhile asks again before it puts the answer together. A handler with a large
+// answer asks with its size, and reserves that if another thread is to build it: many clients with
+// one large answer each are too much, too (net/io/backlog.h). With room, which there nearly always
+// is, all this is comparisons.
 //
-// Streamed answers do not wait here: their producers ask WantsMore before each piece, so that a
-// stream which nobody reads holds up no call beside it. Thread: the connection's. Limits:
+// Small pieces of streams do not wait here: their producers ask WantsMore before each piece, so
+// that a stream which nobody reads holds up no call beside it. Thread: the connection's. Limits:
 // Http2Session::kMaxUnsentAnswerBytes and kMaxUnsentStreamBytes; net/io/budget.h for all.
 #pragma once
 
 #include <cstddef>
+#include <memory>
 
 #include "absl/functional/any_invocable.h"
 
@@ -33,6 +34,10 @@ class Room {
   // Runs `work` once there is room for that much; drops it when the client goes first. One at a
   // time.
   virtual void OnRoom(size_t /*answer_bytes*/, absl::AnyInvocable<void()> work) { work(); }
+  // Takes room for an answer that is being built, until the result is dropped, on any thread. Only
+  // large answers wait for what is reserved.
+  using Reservation = std::shared_ptr<void>;
+  virtual Reservation Reserve(size_t /*answer_bytes*/) { return nullptr; }
 
   // Of a stream: fewer than `most_unsent_bytes` (kDrainBytes or more) are unsent, and all streams
   // of the connection together have not too much. False: OnDrain will call.

@@ -59,6 +59,9 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   void ResumeRequests() override;
   size_t unsent_bytes() const override { return undelivered_bytes_; }
   bool HasRoom(size_t answer_bytes) const override;
+  Reservation Reserve(size_t answer_bytes) override {
+    return options_.outer == nullptr ? nullptr : options_.outer->Reserve(answer_bytes);
+  }
   void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override;
   bool WantsMore(size_t most_unsent_bytes) override;
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }

@@ -167,6 +167,15 @@ TEST_F(RoomTest, TheLargestAnswerHoldsUpNobody) {
   EXPECT_FALSE(calls_[1]->HasRoom(0));
 }
 
+TEST_F(RoomTest, AReservationHoldsUpOnlyLargeAnswers) {
+  Call(2, "/t.T/Later");
+  Room::Reservation reservation = calls_[0]->Reserve(10 * kRoomBytes);
+  EXPECT_TRUE(calls_[1]->HasRoom(0));
+  EXPECT_FALSE(calls_[1]->HasRoom(kAnswerBytes));
+  reservation = nullptr;
+  EXPECT_TRUE(calls_[1]->HasRoom(kAnswerBytes));
+}
+
 // Which frames come of small answers while large ones and a stream are under way.
 TEST_F(RoomTest, SmallAnswersPassLargeOnes) {
   Exchange(Frame(kHeadersFrame, kEndHeaders, 1, GrpcHead("/t.T/Chat")));
