@@ -18,8 +18,10 @@ pintle_library(pintle_kv
     mvcc/alarm_set.cc
     mvcc/compaction.cc
     mvcc/lease_table.cc
+    mvcc/past_counts.cc
     mvcc/quick.cc
-    mvcc/range.cc
+    mvcc/read_planner.cc
+    mvcc/selection.cc
     mvcc/store_impl.cc
     mvcc/store_load.cc
     mvcc/store_view.cc
@@ -27,6 +29,7 @@ pintle_library(pintle_kv
     mvcc/store_view_events.cc
     mvcc/txn.cc
     mvcc/unknown_keys.cc
+    mvcc/write_responses.cc
     mvcc/write_txn.cc
     record/gap.cc
     record/memory_backend.cc

@@ -37,7 +37,7 @@ struct RangeRequest {
   int64_t max_create_revision = 0;
   // The answer's `count` is not asked for: nothing behind the limit is looked at but the next key.
   bool skip_count = false;
-  // With skip_count and a limit: it also stops once it has about so many bytes. 0: it does not.
+  // In key order and without filters: it also stops once it has about so many bytes. 0: no limit.
   size_t max_bytes = 0;
   bool serializable = false;  // for the API server, which chooses the view
 

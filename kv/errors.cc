@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "absl/strings/str_cat.h"
+
 namespace pintle::kv {
 namespace {
 
@@ -57,6 +59,16 @@ absl::Status ErrTooManyAlarms() { return absl::ResourceExhaustedError("pintle: t
 
 absl::Status ErrApplyMustWait(const absl::Status& cause) {
   return absl::AbortedError(cause.message());
+}
+
+absl::Status ErrRecordMissing() {
+  return absl::DataLossError("a record referenced by the key index is missing");
+}
+
+absl::Status ErrAppliedButUnreadable(int64_t revision, const absl::Status& cause) {
+  return absl::DataLossError(
+      absl::StrCat("pintle: the request was applied at revision ", revision,
+                   ", but a value for its response cannot be read: ", cause.message()));
 }
 
 bool IsCompacted(const absl::Status& status) { return Is(status, kCompacted); }

@@ -2,6 +2,8 @@
 // (their api/v3rpc/rpctypes/error.go); the table lives here and nowhere else.
 #pragma once
 
+#include <cstdint>
+
 #include "absl/status/status.h"
 
 namespace pintle::kv {
@@ -29,6 +31,10 @@ absl::Status ErrTooManyAlarms();  // RESOURCE_EXHAUSTED  pintle: too many alarms
 // changed, and the same command must be applied again.
 absl::Status ErrApplyMustWait(const absl::Status& cause);
 inline bool ApplyMustWait(const absl::Status& status) { return absl::IsAborted(status); }
+
+absl::Status ErrRecordMissing();  // DATA_LOSS
+// DATA_LOSS: the write has taken effect, and only its response is lost.
+absl::Status ErrAppliedButUnreadable(int64_t revision, const absl::Status& cause);
 
 bool IsCompacted(const absl::Status& status);
 bool IsFutureRevision(const absl::Status& status);

@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "kv/auth_state.h"
 #include "kv/command.h"
+#include "kv/read_plan.h"
 #include "kv/types.h"
 
 namespace pintle::kv {
@@ -59,10 +60,22 @@ class ReadView {
   virtual Sequence sequence() const = 0;         // what had been applied
 
   // All of etcd's Range. Errors: ErrCompacted, ErrFutureRevision.
-  virtual absl::StatusOr<RangeResult> Range(const RangeRequest& request) const = 0;
+  absl::StatusOr<RangeResult> Range(const RangeRequest& request) const {
+    ReadPlanPtr none;
+    return Plan(request, {}, none);
+  }
 
   // A transaction without writes and without nesting: compares and ranges on this one view.
-  virtual absl::StatusOr<TxnResult> ReadOnlyTxn(const TxnRequest& request) const = 0;
+  absl::StatusOr<TxnResult> ReadOnlyTxn(const TxnRequest& request) const {
+    ReadPlanPtr none;
+    return Plan(request, {}, none);
+  }
+
+  // The same two within `limits`. They set `unread` if the result is incomplete; it holds the view.
+  virtual absl::StatusOr<RangeResult> Plan(const RangeRequest& request, ReadLimits limits,
+                                           ReadPlanPtr& unread) const = 0;
+  virtual absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
+                                         ReadPlanPtr& unread) const = 0;
 
   // Changes of keys in `range` with from <= revision.main <= revision(), in order, whole revisions
   // only. It scans the records of all keys, and stops after the first revision that takes their

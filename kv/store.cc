@@ -59,8 +59,9 @@ class ReloadableStore final : public Store {
   }
 
   absl::StatusOr<CommandResult> ApplyInBatch(const auth::Caller& caller, const Command& command,
-                                             std::vector<Event>& events) override {
-    return content_->Apply(caller, command, events);
+                                             std::vector<Event>& events,
+                                             ReadPlanPtr* unread) override {
+    return content_->Apply(caller, command, events, unread);
   }
   bool IsQuick(const Command& command) const override { return content_->IsQuick(command); }
   void PutMeta(std::string_view name, std::string bytes) override {

@@ -86,13 +86,18 @@ class Store {
   virtual Sequence durable_sequence() const = 0;
 
   // On behalf of `caller`, who may not be allowed to (kv/auth/authorize.h).
-  // Its events are appended to `events`, the batch's.
+  // Its events are appended to `events`, the batch's. Values that only the response needs are left
+  // out if `unread` is null. Otherwise it gets a plan, unless they are small and in memory.
   virtual absl::StatusOr<CommandResult> ApplyInBatch(const auth::Caller& caller,
                                                      const Command& command,
-                                                     std::vector<Event>& events) = 0;
+                                                     std::vector<Event>& events,
+                                                     ReadPlanPtr* unread) = 0;
   ApplyResult ApplyFor(const auth::Caller& caller, const Command& command) {
     ApplyResult applied;
-    applied.result = ApplyInBatch(caller, command, applied.events);
+    ReadPlanPtr unread;
+    applied.result = ApplyInBatch(caller, command, applied.events, &unread);
+    if (unread == nullptr) return applied;
+    if (absl::Status read = unread->ReadInto(*applied.result); !read.ok()) applied.result = read;
     return applied;
   }
   ApplyResult Apply(const Command& command) { return ApplyFor(auth::Caller::Cluster(), command); }

@@ -12,8 +12,8 @@
 // something that a compaction could remove), so that counting an interval is O(log n) and walks
 // skip what they need not see. For the same reason it has an upper bound of its entries' revisions.
 //
-// Entry: `std::string_view key() const`, `bool live() const`, `bool dirty() const`, `size_t bytes()
-// const`, `static void Free(void*)`, optionally `int64_t mod_revision() const`, and for Replace
+// Entry: `std::string_view key() const`, `bool live() const`, `bool dirty() const`,
+// `static void Free(void*)`, optionally `int64_t mod_revision() const`, and for Replace
 // `const Entry* previous() const`.
 #pragma once
 
@@ -454,14 +454,14 @@ class CowTree {
 
   void RetireNode(Node* node) {
     if (node->leaf) {
-      reclaimer_.Retire(AsLeaf(node), &FreeLeaf, sizeof(Leaf));
+      reclaimer_.Retire(AsLeaf(node), &FreeLeaf);
     } else {
-      reclaimer_.Retire(AsInner(node), &FreeInner, sizeof(Inner));
+      reclaimer_.Retire(AsInner(node), &FreeInner);
     }
   }
-  void RetireEntry(Entry* entry) { reclaimer_.Retire(entry, &Entry::Free, entry->bytes()); }
+  void RetireEntry(Entry* entry) { reclaimer_.Retire(entry, &Entry::Free); }
   void RetireBound(Separator* bound) {
-    if (bound != nullptr) reclaimer_.Retire(bound, &std::free, sizeof(Separator) + bound->size);
+    if (bound != nullptr) reclaimer_.Retire(bound, &std::free);
   }
 
   // The node itself when no reader can see it, else a copy in its place.

@@ -106,15 +106,21 @@ uint32_t KeyEntry::OldUpTo(int64_t main) const {
 }
 
 std::optional<Revision> KeyEntry::LiveAt(int64_t main) const {
+  const std::optional<OldVersion> version = VersionAt(main);
+  if (!version) return std::nullopt;
+  return Revision{version->main, version->sub};
+}
+
+std::optional<OldVersion> KeyEntry::VersionAt(int64_t main) const {
   if (mod_revision_ <= main) {
     if (tombstone()) return std::nullopt;
-    return revision();
+    return AsOld();
   }
   const uint32_t count = OldUpTo(main);
   if (count == 0) return std::nullopt;
   const OldVersion& old = past().items()[count - 1];
   if (old.tombstone != 0) return std::nullopt;
-  return Revision{old.main, old.sub};
+  return old;
 }
 
 }  // namespace pintle::kv

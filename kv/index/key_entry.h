@@ -32,7 +32,6 @@ struct OldVersions {
 
   static OldVersions* New(uint32_t capacity);
   static void Free(void* versions);
-  size_t bytes() const { return sizeof(OldVersions) + capacity * sizeof(OldVersion); }
 };
 
 struct NewVersion {
@@ -87,6 +86,7 @@ class KeyEntry {
   KeyEntry* Successor(const NewVersion& version) const;
   // The pair that a reader at revision `main` sees; nothing when there was none.
   std::optional<Revision> LiveAt(int64_t main) const;
+  std::optional<OldVersion> VersionAt(int64_t main) const;  // the same, with its size
 
   // How many of the old versions have a revision <= main.
   uint32_t OldUpTo(int64_t main) const;

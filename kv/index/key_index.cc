@@ -30,7 +30,7 @@ KeyIndex::~KeyIndex() {
 }
 
 void KeyIndex::Retire(OldVersions* versions) {
-  if (versions != nullptr) reclaimer_.Retire(versions, &OldVersions::Free, versions->bytes());
+  if (versions != nullptr) reclaimer_.Retire(versions, &OldVersions::Free);
 }
 
 void KeyIndex::Add(std::string_view key, const KeyEntry* current, const NewVersion& version) {

@@ -77,10 +77,7 @@ class Reclaimer {
   ~Reclaimer() { GarbageBin::Unref(open_); }
 
   // `what` is no longer part of the newest tree.
-  void Retire(void* what, FreeFunction free, size_t bytes) {
-    open_->items_.push_back({what, free});
-    retired_bytes_ += bytes;
-  }
+  void Retire(void* what, FreeFunction free) { open_->items_.push_back({what, free}); }
 
   // The current tree becomes a root that readers may hold; what is retired from now on outlives the
   // returned pin. Everything made before this call counts as shared (epoch()).
@@ -96,14 +93,9 @@ class Reclaimer {
   // A node made in this epoch is seen by no reader: the writer may change it in place.
   uint64_t epoch() const { return epoch_; }
 
-  // Bytes ever retired: the difference between two moments is what a root of the earlier one keeps
-  // alive.
-  uint64_t retired_bytes() const { return retired_bytes_; }
-
  private:
   GarbageBin* open_ = new GarbageBin;
   uint64_t epoch_ = 1;
-  uint64_t retired_bytes_ = 0;
 };
 
 }  // namespace pintle::kv

@@ -28,7 +28,6 @@ struct LeaseEntry {
   std::string_view key() const { return {id_bytes.data(), id_bytes.size()}; }
   bool live() const { return true; }
   bool dirty() const { return false; }
-  size_t bytes() const { return sizeof(LeaseEntry); }
   static void Free(void* entry) { delete static_cast<LeaseEntry*>(entry); }
 };
 
@@ -43,7 +42,6 @@ struct Attachment {
   std::string_view attached() const { return key().substr(sizeof(LeaseIdBytes)); }
   bool live() const { return true; }
   bool dirty() const { return false; }
-  size_t bytes() const { return sizeof(Attachment) + size; }
 };
 
 using LeaseTree = CowTree<LeaseEntry>;

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "kv/index/key_index.h"
-#include "kv/mvcc/txn.h"
 
 namespace pintle::kv {
 namespace {
@@ -20,14 +19,12 @@ class Look {
 
   bool operator()(const PutRequest& put) {
     return ++keys_ <= kMostKeys &&
-           (!(put.prev_kv || put.ignore_value) || Holds({base::BytesOrView::View(put.key), {}}));
+           (!put.ignore_value || Holds({base::BytesOrView::View(put.key), {}}));
   }
-  bool operator()(const DeleteRangeRequest& request) {
-    return IsSmall(request.range) && (!request.prev_kv || Holds(request.range));
-  }
+  bool operator()(const DeleteRangeRequest& request) { return IsSmall(request.range); }
   bool operator()(const RangeRequest& range) {
     if (range.count_only && range.revision == 0) return true;
-    return range.revision == 0 && IsSmall(range.range) && (range.keys_only || Holds(range.range));
+    return range.revision == 0 && IsSmall(range.range);
   }
   bool operator()(const std::shared_ptr<TxnRequest>& txn) {
     return txn != nullptr && (*this)(*txn);
@@ -37,14 +34,7 @@ class Look {
       if (!IsSmall(compare.range)) return false;
       if (compare.target == Compare::Target::kValue && !Holds(compare.range)) return false;
     }
-    // Kubernetes' updates read the key only if their compare fails, and it seldom does.
-    const auto is_nested = [](const TxnOp& op) {
-      return std::holds_alternative<std::shared_ptr<TxnRequest>>(op);
-    };
-    if (std::ranges::any_of(txn.success, is_nested) || std::ranges::any_of(txn.failure, is_nested))
-      return AreQuick(txn.success) && AreQuick(txn.failure);
-    const absl::StatusOr<TxnPath> path = ChooseBranches(state_.Source(state_.revision), txn);
-    return path.ok() && AreQuick(path->front() ? txn.success : txn.failure);
+    return AreQuick(txn.success) && AreQuick(txn.failure);
   }
   bool operator()(const LeaseGrantRequest&) { return true; }
   bool operator()(const LeaseCheckpointRequest&) { return true; }

@@ -1,11 +1,11 @@
-// Range, as etcd evaluates it (its server/etcdserver/txn/range.go), over one key-index root. Pure
-// but for the records it reads.
+// What all reads of a range share: the key-index root that they read, and the revision.
 #pragma once
 
 #include <cstdint>
 
 #include "absl/status/statusor.h"
 #include "kv/command.h"
+#include "kv/errors.h"
 #include "kv/index/key_index.h"
 #include "kv/record/record_reader.h"
 
@@ -14,18 +14,19 @@ namespace pintle::kv {
 // What a range is read from.
 struct RangeSource {
   KeyTree::Root root;
-  int64_t root_revision = 0;  // the newest change in `root`
-  int64_t revision = 0;       // the newest revision that may be asked for; goes into the answer
+  int64_t revision = 0;  // of the newest change in `root`; goes into the response
   int64_t compact_revision = 0;
   const RecordReader& records;
   const KeyIndex* writer = nullptr;  // if `root` is its current one: it remembers the last key
 };
 
 // The revision that a request reads at, or ErrFutureRevision, ErrCompacted.
-absl::StatusOr<int64_t> ReadRevision(const RangeRequest& request, int64_t revision,
-                                     int64_t compact_revision);
-
-// Errors: those of ReadRevision, and those of the records.
-absl::StatusOr<RangeResult> EvaluateRange(const RangeSource& source, const RangeRequest& request);
+inline absl::StatusOr<int64_t> ReadRevision(const RangeSource& source,
+                                            const RangeRequest& request) {
+  if (request.revision > source.revision) return ErrFutureRevision();
+  const int64_t at = request.revision <= 0 ? source.revision : request.revision;
+  if (at < source.compact_revision) return ErrCompacted();
+  return at;
+}
 
 }  // namespace pintle::kv

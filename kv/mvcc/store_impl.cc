@@ -13,6 +13,7 @@
 #include "kv/errors.h"
 #include "kv/hash/hash_chain.h"
 #include "kv/mvcc/txn.h"
+#include "kv/mvcc/write_responses.h"
 #include "kv/record/record.h"
 #include "kv/record/spliced_reader.h"
 
@@ -51,10 +52,14 @@ absl::Status StoreImpl::Check(const auth::Caller& caller, const Command& command
 }
 
 absl::StatusOr<CommandResult> StoreImpl::Apply(const auth::Caller& caller, const Command& command,
-                                               std::vector<Event>& events) {
+                                               std::vector<Event>& events, ReadPlanPtr* unread) {
   PINTLE_RETURN_IF_ERROR(Check(caller, command));
-  WriteTxn txn(state_, events);
-  const absl::Cleanup finish = [&txn] { txn.Finish(); };
+  WriteTxn txn(state_, events, unread == nullptr ? nullptr : &shared_->past_counts);
+  const absl::Cleanup finish = [&] {
+    txn.Finish();
+    if (ReadPlanner* const planner = txn.incomplete_response())
+      *unread = PlanWriteResponse(*planner, state_.records, shared_, state_.revision);
+  };
   return std::visit([&](const auto& request) { return Execute(request, txn); }, command);
 }
 
@@ -201,7 +206,6 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
 
 void StoreImpl::Publish() {
   PINTLE_CHECK(state_.batch.ops.empty(), "what is published must have been written");
-  const uint64_t retired = state_.reclaimer.retired_bytes();
   StoreView::Content content{.keys = state_.keys.root(state_.revision),
                              .leases = state_.leases.roots(),
                              .revision = state_.revision,
@@ -209,21 +213,11 @@ void StoreImpl::Publish() {
                              .sequence = written_.sequence,
                              .alarms = state_.alarms.list(),
                              .auth = state_.auth.state(),
-                             .retired_bytes = retired,
                              .unknown_through = state_.unknown_through};
   std::shared_ptr<const StoreView> view =
       std::make_shared<const StoreView>(shared_, std::move(content), state_.reclaimer.Seal());
-  std::vector<std::shared_ptr<const StoreView>> dropped;  // with `view` freed outside the lock
-  shared_->views.With([&](SharedState::Views& views) {
-    std::swap(views.newest, view);
-    if (views.paged.empty()) return;
-    auto keep = std::find_if(views.paged.begin(), views.paged.end(), [&](const auto& paged) {
-      return retired - paged->retired_bytes() <= SharedState::kMaxPagedBytes &&
-             paged->revision() >= state_.compact_revision;
-    });
-    dropped.insert(dropped.end(), views.paged.begin(), keep);
-    views.paged.erase(views.paged.begin(), keep);
-  });
+  // The old one is freed outside the lock.
+  shared_->views.With([&](SharedState::Views& views) { std::swap(views.newest, view); });
 }
 
 void StoreImpl::FenceOlderViews() { shared_->compact_revision = state_.compact_revision; }
@@ -236,6 +230,7 @@ absl::StatusOr<bool> StoreImpl::CompactSlice() {
   // A waiting snapshot needs what its own compaction leaves, so no walk may pass that one.
   const int64_t target = waiting_snapshots_.empty() ? shared_->compact_revision.load()
                                                     : waiting_snapshots_.front().compact_revision;
+  FreezeForWriteResponses(*shared_);
   if (absl::Status status = compaction_.Run(state_, target); !status.ok()) {
     state_.Fail(status);
     return status;

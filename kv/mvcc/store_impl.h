@@ -38,7 +38,7 @@ class StoreImpl {
 
   int64_t size_bytes() const { return state_.size_bytes; }
   absl::StatusOr<CommandResult> Apply(const auth::Caller& caller, const Command& command,
-                                      std::vector<Event>& events);
+                                      std::vector<Event>& events, ReadPlanPtr* unread);
   bool IsQuick(const Command& command) const { return kv::IsQuick(state_, command); }
   void RaiseRevision(int64_t revision);
   int64_t applied_revision() const { return state_.revision; }

@@ -33,10 +33,6 @@ int64_t OldestRead(const TxnRequest& request, int64_t newest) {
 // The store is gone, or has got another content, and with it the newer view that would know.
 absl::Status Replaced() { return absl::UnavailableError("the store is being replaced"); }
 
-bool CutByLimit(const RangeRequest& request, const RangeResult& result) {
-  return result.more && request.limit > 0;
-}
-
 }  // namespace
 
 int64_t StoreView::ReadableFrom() const {
@@ -45,7 +41,6 @@ int64_t StoreView::ReadableFrom() const {
 
 RangeSource StoreView::Source() const {
   return {.root = content_.keys,
-          .root_revision = content_.revision,
           .revision = content_.revision,
           .compact_revision = ReadableFrom(),
           .records = shared_->records};
@@ -54,51 +49,35 @@ RangeSource StoreView::Source() const {
 absl::Status StoreView::Explain(const absl::Status& status, int64_t at) const {
   if (!absl::IsNotFound(status)) return status;
   if (at < ReadableFrom()) return ErrCompacted();
-  return absl::DataLossError("a record referenced by the key index is missing");
+  return ErrRecordMissing();
 }
 
-std::shared_ptr<const StoreView> StoreView::PagedView(int64_t revision) const {
-  if (revision <= 0 || revision == content_.revision) return nullptr;
-  return shared_->views.With(
-      [&](const SharedState::Views& views) -> std::shared_ptr<const StoreView> {
-        for (const auto& view : views.paged) {
-          if (view->revision() == revision) return view;
-        }
-        return nullptr;
-      });
+absl::Status StoreView::ReadFailed(const absl::Status& status, int64_t revision) const {
+  absl::Status explained = Explain(status, revision);
+  shared_->Note(explained);
+  return explained;
 }
 
-absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request) const {
-  RangeSource source = Source();
-  const auto paged = PagedView(request.revision);
-  if (paged != nullptr && request.revision < content_.revision) {
-    source.root = paged->content_.keys;
-    source.root_revision = paged->content_.revision;
-  }
-  auto result = EvaluateRange(source, request);
-  if (!result.ok()) {
-    const int64_t at = request.revision > 0 ? request.revision : content_.revision;
-    return Explain(result.status(), at);
-  }
-  if (request.revision <= 0 && CutByLimit(request, *result)) {
-    shared_->views.With([&](SharedState::Views& views) {
-      if (views.newest == nullptr) return;  // the store is gone
-      if (!views.paged.empty() && views.paged.back()->revision() >= content_.revision) return;
-      if (views.paged.size() == SharedState::kMaxPagedViews) views.paged.erase(views.paged.begin());
-      views.paged.push_back(shared_from_this());
-    });
-  }
+absl::StatusOr<RangeResult> StoreView::RangeHere(const RangeRequest& request, ReadLimits limits,
+                                                 ReadPlanPtr& unread) const {
+  const RangeSource source = Source();
+  PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(source, request));
+  ReadPlanner planner(limits, shared_->past_counts);
+  RangeResult result;
+  if (const absl::Status status = planner.Range(source, request, at, 0, result); !status.ok())
+    return ReadFailed(status, at);
+  if (!planner.complete()) unread = planner.TakePlan(shared_from_this());
   return result;
 }
 
-absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const {
+absl::StatusOr<RangeResult> StoreView::Plan(const RangeRequest& request, ReadLimits limits,
+                                            ReadPlanPtr& unread) const {
   PINTLE_RETURN_IF_ERROR(CheckKnown(request));
   const StoreView* view = this;
   std::shared_ptr<const StoreView> held;
   for (int i = 0; i < kMaxOvertaken; ++i) {
-    auto result = view->RangeHere(request);
+    auto result = view->RangeHere(request, limits, unread);
     if (result.ok()) return result;
-    shared_->Note(result.status());
     if (request.revision > 0 || !IsCompacted(result.status())) return result;
     auto newer = shared_->views.With([](const SharedState::Views& views) { return views.newest; });
     if (newer == nullptr) return Replaced();
@@ -109,15 +88,17 @@ absl::StatusOr<RangeResult> StoreView::Range(const RangeRequest& request) const 
   return absl::UnavailableError("the read was repeatedly interrupted by compactions");
 }
 
-absl::StatusOr<TxnResult> StoreView::ReadOnlyTxn(const TxnRequest& request) const {
+absl::StatusOr<TxnResult> StoreView::Plan(const TxnRequest& request, ReadLimits limits,
+                                          ReadPlanPtr& unread) const {
   PINTLE_RETURN_IF_ERROR(CheckKnown(request));
   std::shared_ptr<const StoreView> view = shared_from_this();
   for (int i = 0; i < kMaxOvertaken; ++i) {
-    auto result = ReadTxn(view->Source(), request);
+    ReadPlanner planner(limits, shared_->past_counts);
+    auto result = ReadTxn(view->Source(), request, planner);
+    if (result.ok() && !planner.complete()) unread = planner.TakePlan(view);
     if (result.ok()) return result;
     const int64_t oldest = OldestRead(request, view->content_.revision);
-    const absl::Status status = view->Explain(result.status(), oldest);
-    shared_->Note(status);
+    const absl::Status status = view->ReadFailed(result.status(), oldest);
     auto newer = shared_->views.With([](const SharedState::Views& views) { return views.newest; });
     if (!IsCompacted(status) || newer == view) return status;
     if (newer == nullptr) return Replaced();

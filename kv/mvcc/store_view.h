@@ -18,7 +18,9 @@
 #include "kv/index/key_index.h"
 #include "kv/index/reclaimer.h"
 #include "kv/mvcc/lease_table.h"
+#include "kv/mvcc/past_counts.h"
 #include "kv/mvcc/range.h"
+#include "kv/mvcc/read_planner.h"
 #include "kv/mvcc/unknown_keys.h"
 #include "kv/read_view.h"
 #include "kv/record/record.h"
@@ -53,19 +55,20 @@ struct SharedState {
       -1;                    // of the newest view: older ones must not answer below it
   Sequence opened_sequence;  // what was found when the backend was opened: durable by itself
 
-  // The newest view, and those that a page was cut from: who asks for the next page names their
-  // revision, and gets its count and limit from their root in O(log n). Bounded in number and in
-  // the bytes that old roots keep alive.
+  PastCounts past_counts;
+  // Of the writes' plans since the last compaction slice (write_responses.h). Apply thread.
+  using Frozen = Guarded<std::unique_ptr<const BackendReader>>;  // null before a compaction
+  std::weak_ptr<Frozen> frozen_for_responses;
+
   struct Views {
     std::shared_ptr<const StoreView> newest;
-    std::vector<std::shared_ptr<const StoreView>> paged;  // oldest first
   };
-  static constexpr size_t kMaxPagedViews = 64;
-  static constexpr uint64_t kMaxPagedBytes = uint64_t{64} << 20;
   Guarded<Views> views;
 };
 
-class StoreView : public ReadView, public std::enable_shared_from_this<StoreView> {
+class StoreView : public ReadView,
+                  public PlanSource,
+                  public std::enable_shared_from_this<StoreView> {
  public:
   struct Content {
     KeyTree::Root keys;
@@ -75,7 +78,6 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
     Sequence sequence;
     std::vector<Alarm> alarms;
     std::shared_ptr<const auth::AuthState> auth;
-    uint64_t retired_bytes = 0;  // Reclaimer's, at publication
     int64_t unknown_through = 0;
   };
   StoreView(std::shared_ptr<SharedState> shared, Content content, Pin pin)
@@ -84,10 +86,11 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   int64_t revision() const override { return content_.revision; }
   int64_t compact_revision() const override { return content_.compact_revision; }
   Sequence sequence() const override { return content_.sequence; }
-  uint64_t retired_bytes() const { return content_.retired_bytes; }
 
-  absl::StatusOr<RangeResult> Range(const RangeRequest& request) const override;
-  absl::StatusOr<TxnResult> ReadOnlyTxn(const TxnRequest& request) const override;
+  absl::StatusOr<RangeResult> Plan(const RangeRequest& request, ReadLimits limits,
+                                   ReadPlanPtr& unread) const override;
+  absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
+                                 ReadPlanPtr& unread) const override;
   absl::StatusOr<History> Events(const KeyRange& range, int64_t from,
                                  size_t max_bytes) const override;
   ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;
@@ -124,11 +127,13 @@ class StoreView : public ReadView, public std::enable_shared_from_this<StoreView
   std::shared_ptr<const BackendReader> Freeze() const;
   int64_t ReadableFrom() const;
   RangeSource Source() const;
-  absl::StatusOr<RangeResult> RangeHere(const RangeRequest& request) const;
+  absl::StatusOr<RangeResult> RangeHere(const RangeRequest& request, ReadLimits limits,
+                                        ReadPlanPtr& unread) const;
+  const RecordReader& records() const override { return shared_->records; }
+  absl::Status ReadFailed(const absl::Status& status, int64_t revision) const override;
   // A record that the index knows is not in the backend: compaction has overtaken this view, or it
   // is damage.
   absl::Status Explain(const absl::Status& status, int64_t at) const;
-  std::shared_ptr<const StoreView> PagedView(int64_t revision) const;
   absl::StatusOr<History> ScanEvents(const KeyRange& range, int64_t from, size_t max_bytes) const;
   Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded) const;
 

@@ -150,7 +150,7 @@ void Execute(WorkingState& state, WriteTxn& txn, const TxnRequest& request, cons
   for (const TxnOp& op : TakeBranch(request, path, at)) {
     if (const auto* range = std::get_if<RangeRequest>(&op)) {
       auto answer = txn.Range(*range);
-      if (!answer.ok()) state.Fail(answer.status());
+      if (!answer.ok()) state.Fail(answer.status());  // CheckOps has ruled it out
       result.responses.emplace_back(answer.ok() ? *std::move(answer) : RangeResult());
     } else if (const auto* put = std::get_if<PutRequest>(&op)) {
       result.responses.emplace_back(txn.Put(*put));
@@ -194,7 +194,10 @@ absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& requ
   return absl::OkStatus();
 }
 
-absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request) {
+absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request,
+                                  ReadPlanner& planner) {
+  for (const Compare& compare : request.compares)
+    PINTLE_RETURN_IF_ERROR(planner.Admit(source, compare));
   PINTLE_ASSIGN_OR_RETURN(const TxnPath path, ChooseBranches(source, request));
   const TxnOps& ops = path[0] ? request.success : request.failure;
   for (const TxnOp& op : ops) {
@@ -207,7 +210,10 @@ absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& r
   result.succeeded = path[0];
   result.revision = source.revision;
   for (const TxnOp& op : ops) {
-    PINTLE_ASSIGN_OR_RETURN(RangeResult answer, EvaluateRange(source, std::get<RangeRequest>(op)));
+    const auto& range = std::get<RangeRequest>(op);
+    PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(source, range));
+    RangeResult answer;
+    PINTLE_RETURN_IF_ERROR(planner.Range(source, range, at, result.responses.size(), answer));
     result.responses.emplace_back(std::move(answer));
   }
   return result;

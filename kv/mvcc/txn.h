@@ -29,6 +29,7 @@ absl::Status ApplyTxn(WorkingState& state, WriteTxn& txn, const TxnRequest& requ
                       TxnResult& result);
 
 // For a transaction of ranges only.
-absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request);
+absl::StatusOr<TxnResult> ReadTxn(const RangeSource& source, const TxnRequest& request,
+                                  ReadPlanner& planner);
 
 }  // namespace pintle::kv

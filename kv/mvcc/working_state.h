@@ -25,15 +25,14 @@ struct WorkingState {
 
   RangeSource Source(int64_t read_revision) const {
     return {.root = keys.root(),
-            .root_revision = read_revision,
             .revision = read_revision,
             .compact_revision = compact_revision,
             .records = records,
             .writer = &keys};
   }
 
-  // A record that the state needs cannot be read: what this member would answer is no longer what
-  // the others answer. Remembered, and returned by the next Write: the process must stop.
+  // What this member would answer is no longer what the others answer. Remembered, and returned by
+  // the next Write: the process must stop.
   void Fail(const absl::Status& status) {
     if (failure.ok()) failure = status;
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "kv/errors.h"
 #include "kv/mvcc/range.h"
 #include "kv/record/record.h"
@@ -35,11 +36,9 @@ std::string_view WriteTxn::HeldValue() {
   return pair.value;
 }
 
-EncodedKeyValue WriteTxn::Load(const KeyEntry& entry) {
-  auto pair = state_.records.Get(entry.revision());
-  if (pair.ok()) return *std::move(pair);
-  state_.Fail(pair.status());
-  return base::SharedBytes("");
+ReadPlanner& WriteTxn::planner() {
+  constexpr ReadLimits kWithinApply{.work_bytes = size_t{64} << 10};
+  return planner_ ? *planner_ : planner_.emplace(kWithinApply, *counts_, &state_.records);
 }
 
 void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
@@ -74,7 +73,9 @@ PutResult WriteTxn::Put(const PutRequest& request) {
   const KeyEntry* current = state_.keys.Find(request.key);
   const bool exists = current != nullptr && current->live();
   EncodedKeyValue previous;
-  if (exists && request.prev_kv) previous = Load(*current);
+  if (exists && request.prev_kv && responds())
+    previous = planner().Previous(state_.Source(this->revision()), *current, ops_);
+  ++ops_;
 
   const LeaseId old_lease = exists ? current->lease() : LeaseId();
   KeyValueView pair{.key = request.key,
@@ -105,19 +106,14 @@ void WriteTxn::Delete(std::string_view key) {
 DeleteRangeResult WriteTxn::DeleteRange(const DeleteRangeRequest& request) {
   DeleteRangeResult result;
   std::vector<std::string> keys;
-  std::vector<Revision> revisions;
   WalkRange<Visiting::kLive>(state_.keys.root(), request.range, [&](const KeyEntry& entry) {
     keys.emplace_back(entry.key());
-    if (request.prev_kv) revisions.push_back(entry.revision());
     return true;
   });
-  if (request.prev_kv) {
-    auto pairs = state_.records.GetAll(revisions);
-    if (pairs.ok()) {
-      result.prev_kvs = *std::move(pairs);
-    } else {
-      state_.Fail(pairs.status());
-    }
+  if (request.prev_kv && responds()) {
+    result.prev_kvs = Range({.range = request.range}).value().kvs;  // the newest is never compacted
+  } else {
+    ++ops_;
   }
   for (const std::string& key : keys) Delete(key);
   result.deleted = static_cast<int64_t>(keys.size());
@@ -125,8 +121,12 @@ DeleteRangeResult WriteTxn::DeleteRange(const DeleteRangeRequest& request) {
   return result;
 }
 
-absl::StatusOr<RangeResult> WriteTxn::Range(const RangeRequest& request) const {
-  return EvaluateRange(state_.Source(revision()), request);
+absl::StatusOr<RangeResult> WriteTxn::Range(const RangeRequest& request) {
+  const RangeSource source = state_.Source(revision());
+  PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(source, request));
+  RangeResult result;
+  if (responds()) PINTLE_RETURN_IF_ERROR(planner().Range(source, request, at, ops_++, result));
+  return result;
 }
 
 }  // namespace pintle::kv

@@ -6,11 +6,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "kv/command.h"
+#include "kv/mvcc/read_planner.h"
 #include "kv/mvcc/working_state.h"
 #include "kv/types.h"
 
@@ -18,9 +20,10 @@ namespace pintle::kv {
 
 class WriteTxn {
  public:
-  // Appends its events to `events`.
-  WriteTxn(WorkingState& state, std::vector<Event>& events)
-      : state_(state), begin_revision_(state.revision), events_(events) {}
+  // Appends its events to `events`. `counts` is null on a member that does not respond: its
+  // results then have no ranges and no previous pairs.
+  WriteTxn(WorkingState& state, std::vector<Event>& events, PastCounts* counts)
+      : state_(state), begin_revision_(state.revision), events_(events), counts_(counts) {}
 
   // Revision that readers inside see: the one at the start, one more once something has changed.
   int64_t revision() const { return begin_revision_ + (changes_ == 0 ? 0 : 1); }
@@ -36,14 +39,19 @@ class WriteTxn {
   // The checks have passed.
   PutResult Put(const PutRequest& request);
   DeleteRangeResult DeleteRange(const DeleteRangeRequest& request);
-  absl::StatusOr<RangeResult> Range(const RangeRequest& request) const;
-  void Delete(std::string_view key);  // which is live
+  absl::StatusOr<RangeResult> Range(const RangeRequest& request);  // errors: ReadRevision's
+  void Delete(std::string_view key);                               // which is live
 
   void Finish() { state_.revision = revision(); }
+  // Null if the results lack nothing.
+  ReadPlanner* incomplete_response() {
+    return planner_ && !planner_->complete() ? &*planner_ : nullptr;
+  }
 
  private:
   Revision NextRevision() const { return {begin_revision_ + 1, changes_}; }
-  EncodedKeyValue Load(const KeyEntry& entry);
+  bool responds() const { return counts_ != nullptr; }
+  ReadPlanner& planner();
   std::string_view HeldValue();
   // A tombstone has version 0.
   void Store(const KeyValueView& pair, const KeyEntry* current);
@@ -51,6 +59,9 @@ class WriteTxn {
   WorkingState& state_;
   const int64_t begin_revision_;
   std::vector<Event>& events_;
+  PastCounts* const counts_;
+  std::optional<ReadPlanner> planner_;
+  size_t ops_ = 0;
   int64_t changes_ = 0;
   std::vector<EncodedKeyValue> held_;  // in the order of their puts
   size_t next_held_ = 0;

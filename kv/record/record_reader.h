@@ -36,14 +36,15 @@ class RecordReader {
 
 class StoredRecords : public RecordReader {
  public:
-  StoredRecords(const Backend& backend, ValueCache& cache) : backend_(backend), cache_(cache) {}
+  StoredRecords(const BackendReader& backend, ValueCache& cache)
+      : backend_(backend), cache_(cache) {}
 
   absl::StatusOr<EncodedKeyValue> Get(Revision revision) const override;
   EncodedKeyValue InMemory(Revision revision) const override { return cache_.Get(revision); }
   void Prefetch(Revision revision) const;
 
  private:
-  const Backend& backend_;
+  const BackendReader& backend_;
   ValueCache& cache_;
 };
 
@@ -56,6 +57,9 @@ class PendingRecords : public RecordReader {
   // The batch is in the backend: its records go to the cache.
   void Written();
   size_t size() const { return pending_.size(); }
+  bool IsUnwritten(Revision revision) const {
+    return !pending_.empty() && revision >= pending_.front().revision;
+  }
 
   // Reading it needs no disk.
   bool Holds(Revision revision) const { return InMemory(revision) != nullptr; }

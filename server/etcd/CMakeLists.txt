@@ -9,6 +9,7 @@ pintle_sources(pintle_etcd
     http/clean_paths.cc
     http/http_access.cc
     kv/kv_service.cc
+    kv/planned_read.cc
     kv/range_stream.cc
     kv/replies.cc
     leases/keep_alive_stream.cc

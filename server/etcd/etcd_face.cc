@@ -53,6 +53,7 @@ const FaceCounters& EtcdFace::counters() const { return *impl_->service->counter
 void EtcdFace::Stop() {
   impl_->service->passwords->Stop();
   impl_->service->long_reads->Stop();
+  impl_->service->write_responses->Stop();
   impl_->service->catch_ups->Stop();
 }
 

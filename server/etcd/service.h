@@ -25,12 +25,14 @@ namespace pintle::server::etcd {
 struct Service {
   // A watch stream has one read waiting at most, and all streams may resume at once.
   static constexpr size_t kMaxWaitingCatchUps = 100'000;
+  static constexpr size_t kMaxWaitingReads = 100'000;  // further ones run on their call's thread
 
   Service(replica::LocalMember& own_member, EtcdFaceOptions face_options)
       : member(own_member),
         options(std::move(face_options)),
         passwords(std::make_unique<WorkerThreads>(options.auth.password_threads)),
-        long_reads(std::make_unique<WorkerThreads>(options.read_threads)),
+        long_reads(std::make_unique<WorkerThreads>(options.read_threads, kMaxWaitingReads)),
+        write_responses(std::make_unique<WorkerThreads>(options.read_threads, kMaxWaitingReads)),
         catch_ups(std::make_unique<WorkerThreads>(options.read_threads, kMaxWaitingCatchUps)) {}
 
   replica::LocalMember& member;
@@ -38,6 +40,7 @@ struct Service {
   const std::shared_ptr<FaceCounters> counters = std::make_shared<FaceCounters>();
   const std::unique_ptr<WorkerThreads> passwords;
   const std::unique_ptr<WorkerThreads> long_reads;
+  const std::unique_ptr<WorkerThreads> write_responses;  // their short reads
   const std::unique_ptr<WorkerThreads> catch_ups;
 };
 using ServicePtr = std::shared_ptr<const Service>;
@@ -157,7 +160,8 @@ void WithView(const Service& service, bool serializable, std::shared_ptr<net::Gr
 
 // Proposes on behalf of the caller and runs `reply` with what was applied, on the call's thread; an
 // error ends the call.
-using UseApplied = absl::AnyInvocable<void(const replica::Applied&)>;
+using UseApplied =
+    absl::AnyInvocable<void(const replica::Applied&, const std::shared_ptr<net::GrpcCall>&)>;
 void ProposeThen(const Service& service, replica::RequestKind kind, std::string_view body,
                  std::shared_ptr<net::GrpcCall> call, UseApplied use);
 // The same when it is known already who calls.

@@ -77,6 +77,7 @@ struct Applied {
   uint64_t raft_index = 0;
   int64_t revision = 0;  // the store's, after it
   kv::CommandResult result;
+  kv::ReadPlanPtr unread{};  // ranges and previous pairs that `result` still lacks
 };
 
 struct ClusterMember {

@@ -78,7 +78,7 @@ TEST_F(GatewayTest, MapsMessagesAsEtcd) {
 // Reads of one connection are confirmed together: each asks for room before its answer is made, and
 // again with its size.
 TEST_F(GatewayTest, AnswersWaitForRoom) {
-  harness_.member.loop.Put("a", std::string(1000, 'x'));
+  harness_.member.loop.Put("a", std::string(100'000, 'x'));
   for (const size_t bytes : {size_t{0}, size_t{500}}) {
     room_bytes_ = bytes;
     const auto exchange = Begin("/v3/kv/range", R"({"key":"YQ=="})");
@@ -88,7 +88,7 @@ TEST_F(GatewayTest, AnswersWaitForRoom) {
     harness_.RunBackground();
     EXPECT_EQ(exchange->status(), 200) << bytes;
     EXPECT_THAT(exchange->body(), HasSubstr(R"("value":"Yg==")"));
-    harness_.member.loop.Put("a", std::string(1000, 'x'));
+    harness_.member.loop.Put("a", std::string(100'000, 'x'));
   }
   // What waits goes with its client.
   room_bytes_ = 0;

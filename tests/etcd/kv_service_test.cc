@@ -59,7 +59,7 @@ TEST(KvServiceTest, LargeAnswersAreNotKeptWhileTheyWait) {
       {"etcdserverpb.KV/Txn", R"(success { request_range { key: "a" } })"}};
   for (const auto& [path, request] : reads) {
     Harness harness;
-    harness.member.loop.Put("a", std::string(1000, 'x'));
+    harness.member.loop.Put("a", std::string(100'000, 'x'));
     auto call = std::make_shared<FakeCall>(harness.executor);
     call->room.bytes = 500;
     const auto* type = FindMethod(path)->input_type();
@@ -74,6 +74,24 @@ TEST(KvServiceTest, LargeAnswersAreNotKeptWhileTheyWait) {
     ASSERT_EQ(sent.size(), 1u);
     EXPECT_NE(sent[0].find("newer"), std::string::npos) << path;
   }
+}
+
+TEST(KvServiceTest, ALongReadIsPlannedAgainWhenItHasOutgrownItsRoom) {
+  Harness harness;
+  harness.member.loop.Put("a", std::string(2 << 20, 'x'));
+  auto call = std::make_shared<FakeCall>(harness.executor);
+  call->room.bytes = 500;
+  const auto* type = FindMethod("etcdserverpb.KV/Range")->input_type();
+  harness.router.unary().find("/etcdserverpb.KV/Range")->second(Encode(type, R"(key: "a")"), call);
+  harness.member.loop.Put("a", std::string(4 << 20, 'x'));
+  call->room.Give();
+  // This overtakes the new plan on its way back from the worker.
+  harness.member.loop.Put("a", "newest");
+  harness.member.loop.Compact(harness.member.loop.revision());
+  harness.executor.Run();
+  const auto sent = call->TakeSent();
+  ASSERT_EQ(sent.size(), 1u) << call->status();
+  EXPECT_NE(sent[0].find("newest"), std::string::npos);
 }
 
 TEST(KvServiceTest, TxnNestsHeadersAsEtcdDoes) {

@@ -100,6 +100,20 @@ TEST_F(RangeStreamTest, PiecesShrinkWhenValuesAreLarge) {
   EXPECT_THAT(got.sizes, ElementsAre(10, 5, 2, 2, 2, 2, 2, 2, 2, 1));
 }
 
+TEST_F(RangeStreamTest, APieceIsCutByBytes) {
+  Fill(5, 1 << 20);
+  StreamClient stream(harness_, kRangeStreamPath);
+  stream.Send(R"(key: "k" range_end: "l")");
+  Got got;
+  for (int piece = 0; piece < 3; ++piece) {
+    Read(stream, got);
+    stream.call().Drain();
+    harness_.executor.Run();
+  }
+  EXPECT_THAT(got.sizes, ElementsAre(3, 1, 1));
+  EXPECT_EQ(got.last, "revision 6 count 5");
+}
+
 TEST_F(RangeStreamTest, ALimitCutsAndCountIsTheWhole) {
   Fill(50);
   const Got few = Stream(R"(key: "k" range_end: "l" limit: 4)");

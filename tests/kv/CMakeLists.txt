@@ -19,6 +19,6 @@ pintle_test(kv_test
     request_parser_test.cc
     store_model_test.cc
     validate_test.cc
-  THREADED concurrency_test.cc record/value_cache_test.cc
+  THREADED concurrency_test.cc mvcc/read_plan_test.cc record/value_cache_test.cc
   DEPS pintle_member Threads::Threads
   LABELS short store)

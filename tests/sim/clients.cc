@@ -93,10 +93,14 @@ bool Clients::Takes(Call& call) {
 }
 
 void Clients::Propose(const std::shared_ptr<Call>& call, RequestKind kind, std::string body) {
-  call->member->member().Propose(kind, std::move(body),
-                                 [this, call](const absl::StatusOr<Applied>& applied) {
-                                   if (Takes(*call)) Answer(*call, applied);
-                                 });
+  call->member->member().Propose(
+      kind, std::move(body), [this, call](absl::StatusOr<Applied> applied) {
+        if (applied.ok() && applied->unread != nullptr) {
+          const absl::Status read = applied->unread->ReadInto(applied->result);
+          if (!read.ok()) applied = read;
+        }
+        if (Takes(*call)) Answer(*call, applied);
+      });
   call->member->Wake();
 }
 

@@ -27,7 +27,7 @@ const std::string kAuthPrefix = "/etcdserverpb.Auth/";
 // Proposes; the answer is nothing but its header.
 void Change(const ServicePtr& service, RequestKind kind, std::string bytes, const CallPtr& call) {
   ProposeThen(*service, kind, std::move(bytes), call,
-              [service, call](const replica::Applied& applied) {
+              [service, call](const replica::Applied& applied, const auto&) {
                 call->Reply(EncodeHeaderOnly(FactsOf(service->member), applied.revision));
               });
 }

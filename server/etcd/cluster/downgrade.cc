@@ -60,7 +60,7 @@ void Answer(const Service& service, net::GrpcCall& call) {
 // Empty: none any more.
 void SetTarget(const ServicePtr& service, std::string_view target, const CallPtr& call) {
   ProposeThen(*service, replica::RequestKind::kDowngrade, replica::EncodeDowngrade(target), call,
-              [service, call](const replica::Applied&) { Answer(*service, *call); });
+              [service, call](const replica::Applied&, const auto&) { Answer(*service, *call); });
 }
 
 void Validate(const ServicePtr& service, const DowngradeRequest& request, const CallPtr& call) {

@@ -106,7 +106,7 @@ void Alarm(const ServicePtr& service, const etcdserverpb::AlarmRequest& request,
   chosen.set_memberid(request.memberid());
   chosen.set_alarm(request.alarm());
   ProposeThen(*service, replica::RequestKind::kAlarm, chosen.SerializeAsString(), call,
-              [service, call](const replica::Applied& applied) {
+              [service, call](const replica::Applied& applied, const auto&) {
                 const auto& result = std::get<kv::AlarmResult>(applied.result);
                 ReplyAlarms(*service, *call, result.revision, result.alarms);
               });

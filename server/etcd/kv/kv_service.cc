@@ -1,6 +1,5 @@
 #include "server/etcd/kv/kv_service.h"
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -10,14 +9,15 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "kv/auth/authorize.h"
 #include "kv/request_parser.h"
 #include "kv/validate.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/auth/auth_caller.h"
+#include "server/etcd/kv/planned_read.h"
 #include "server/etcd/kv/range_stream.h"
 #include "server/etcd/kv/replies.h"
-#include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -25,29 +25,6 @@ namespace {
 using CallPtr = std::shared_ptr<net::GrpcCall>;
 using kv::auth::Caller;
 using replica::RequestKind;
-
-// More than the others of this thread should wait for.
-bool IsLong(const kv::ReadView& view, const kv::RangeRequest& range) {
-  constexpr int64_t kMostKeys = 500;
-  if (range.range.single()) return false;
-  // At an older revision the keys must be looked at to be counted.
-  const bool now = range.revision <= 0 || range.revision >= view.revision();
-  if (now && range.count_only) return false;
-  // What is sorted otherwise is read whole.
-  const bool in_order = range.sort_order == kv::SortOrder::kNone || range.in_key_order();
-  const bool first_are_enough = in_order && !range.filtered();
-  if (now && range.limit > 0 && range.limit <= kMostKeys && first_are_enough) return false;
-  const auto counted = view.Range({.range = range.range, .count_only = true});
-  return counted.ok() && counted->count > kMostKeys;
-}
-
-bool IsLong(const kv::ReadView& view, const kv::TxnRequest& txn) {
-  const auto is_long = [&](const kv::TxnOp& op) {
-    const auto* range = std::get_if<kv::RangeRequest>(&op);
-    return range != nullptr && IsLong(view, *range);
-  };
-  return std::ranges::any_of(txn.success, is_long) || std::ranges::any_of(txn.failure, is_long);
-}
 
 absl::Status CheckCaller(const kv::ReadView& view, const Caller& caller,
                          const kv::RangeRequest& range) {
@@ -60,25 +37,100 @@ absl::Status CheckCaller(const kv::ReadView& view, const Caller& caller,
   return AuthorizeTxn(view.auth(), caller, txn, no_leases);
 }
 
-absl::Status Evaluate(const Service& service, const kv::ReadView& view,
-                      const kv::RangeRequest& range, std::string& response) {
-  const auto begun = std::chrono::steady_clock::now();
-  const auto result = view.Range(range);
-  FaceCounters& counters = *service.counters;
-  (result.ok() ? counters.ranges : counters.failed_ranges)
-      .Observe(absl::FromChrono(std::chrono::steady_clock::now() - begun));
-  if (result.ok()) AppendResponse(FactsOf(service.member), *result, response);
-  return result.status();
+absl::Duration ElapsedSince(std::chrono::steady_clock::time_point begun) {
+  return absl::FromChrono(std::chrono::steady_clock::now() - begun);
 }
 
-absl::Status Evaluate(const Service& service, const kv::ReadView& view, const kv::TxnRequest& txn,
-                      std::string& response) {
-  const auto result = view.ReadOnlyTxn(txn);
-  if (!result.ok()) return result.status();
-  service.counters->ranges_in_txns.Add(result->responses.size());
-  AppendResponse(FactsOf(service.member), *result, response);
-  return absl::OkStatus();
+void CountRead(const Service& service, const absl::StatusOr<kv::RangeResult>& result,
+               absl::Duration took) {
+  (result.ok() ? service.counters->ranges : service.counters->failed_ranges).Observe(took);
 }
+
+void CountRead(const Service& service, const absl::StatusOr<kv::TxnResult>& result,
+               absl::Duration) {
+  if (result.ok()) service.counters->ranges_in_txns.Add(result->responses.size());
+}
+
+// With what was read, unless the caller's permissions have changed meanwhile.
+void RespondToRead(const Service& service, net::GrpcCall& call, const Caller& caller,
+                   const absl::Status& read, std::string& response) {
+  absl::Status status = Recheck(service, caller);
+  status.Update(read);
+  if (!status.ok()) return call.Finish(status);
+  call.Reply(std::move(response));
+}
+
+template <typename Request, typename Result>
+class LargeRead final : public PlannedRead {
+ public:
+  LargeRead(const Service& service, CallPtr call, Caller caller, Request request,
+            absl::StatusOr<Result> result)
+      : PlannedRead(service, std::move(call)),
+        caller_(std::move(caller)),
+        request_(std::move(request)),
+        result_(std::move(result)) {}
+
+ private:
+  absl::Status Plan(const kv::ReadView& view, kv::ReadLimits limits,
+                    kv::ReadPlanPtr& plan) override {
+    PINTLE_RETURN_IF_ERROR(CheckCaller(view, caller_, request_));
+    const auto begun = std::chrono::steady_clock::now();
+    result_ = view.Plan(request_, limits, plan);
+    took_ += ElapsedSince(begun);
+    return result_.status();
+  }
+
+  absl::Status Read(kv::ReadPlan* plan) override {
+    const auto begun = std::chrono::steady_clock::now();
+    if (plan != nullptr) PINTLE_RETURN_IF_ERROR(plan->Read(&*result_));
+    CountRead(service(), result_, took_ + ElapsedSince(begun));
+    AppendResponse(FactsOf(service().member), *result_, response_);
+    DropResult();
+    return absl::OkStatus();
+  }
+
+  void DropResult() override { result_ = Result(); }
+
+  void Respond(const absl::Status& status) override {
+    if (!status.ok()) CountRead(service(), absl::StatusOr<Result>(status), took_);
+    RespondToRead(service(), call(), caller_, status, response_);
+  }
+
+  const Caller caller_;
+  const Request request_;
+  absl::StatusOr<Result> result_;
+  absl::Duration took_;
+  std::string response_;
+};
+
+template <typename Result>
+class WriteResponse final : public PlannedRead {
+ public:
+  WriteResponse(const Service& service, CallPtr call, Result result)
+      : PlannedRead(service, std::move(call)), result_(std::move(result)) {}
+
+ private:
+  absl::Status Plan(const kv::ReadView&, kv::ReadLimits, kv::ReadPlanPtr&) override {
+    return absl::InternalError("only apply can plan the response to a write");
+  }
+
+  absl::Status Read(kv::ReadPlan* plan) override {
+    PINTLE_RETURN_IF_ERROR(plan->Read(&result_));
+    AppendResponse(FactsOf(service().member), result_, response_);
+    DropResult();
+    return absl::OkStatus();
+  }
+
+  void DropResult() override { result_ = Result(); }
+
+  void Respond(const absl::Status& status) override {
+    if (!status.ok()) return call().Finish(status);
+    call().Reply(std::move(response_));
+  }
+
+  Result result_;
+  std::string response_;
+};
 
 // A range or a read-only transaction. It has a copy of the request, since it may have to wait.
 template <typename Request>
@@ -92,42 +144,36 @@ class KvRead {
   void operator()(const kv::ReadView& view, const Caller& caller) const {
     if (absl::Status refused = CheckCaller(view, caller, request_); !refused.ok())
       return call_->Finish(refused);
-    if (IsLong(view, request_) && ReadElsewhere(view.sequence(), caller)) return;
+    if (!call_->HasRoom(0)) return WaitForRoom();
+    const auto begun = std::chrono::steady_clock::now();
+    kv::ReadPlanPtr plan;
+    auto result = view.Plan(request_, kOnTheSpot, plan);
+    if (result.ok() ? plan != nullptr : absl::IsCancelled(result.status()))
+      return ReadLater(view, caller, std::move(result), std::move(plan));
+    CountRead(*service_, result, ElapsedSince(begun));
     ResponseBuffer response;
-    Respond(caller, Evaluate(*service_, view, request_, response.text), response.text);
+    if (result.ok()) AppendResponse(FactsOf(service_->member), *result, response.text);
+    RespondToRead(*service_, *call_, caller, result.status(), response.text);
   }
 
  private:
   KvRead(ServicePtr service, const Request& request, CallPtr call)  // NOLINT(*-pass-by-value)
       : service_(std::move(service)), request_(request), call_(std::move(call)) {}
 
-  // On a thread of its own. False: too many wait there already.
-  bool ReadElsewhere(kv::Sequence confirmed, const Caller& caller) const {
-    return service_->long_reads->Do(call_->executor(), [read = *this, confirmed, caller] {
-      // The newest: an old one would be kept for it. Unless the store has been made anew meanwhile.
-      const replica::LocalMember& member = read.service_->member;
-      const auto view = member.view();
-      std::string response;
-      absl::Status status = replica::ErrStoreUnderRepair();
-      if (member.store_usable() && view->sequence() >= confirmed)
-        status = Evaluate(*read.service_, *view, read.request_, response);
-      read.call_->executor().Post([read, caller, status, response = std::move(response)]() mutable {
-        read.Respond(caller, status, response);
-      });
+  // A view that is newer than the confirmed one is as good.
+  void WaitForRoom() const {
+    call_->OnRoom(0, [again = *this] {
+      Start(again.service_, /*serializable=*/true, again.request_, again.call_);
     });
   }
 
-  // With what was read, unless the caller's rights have changed meanwhile. A response that is too
-  // large for now is not kept, but read again when there is room, from a view that is newer than
-  // the confirmed one and so as good.
-  void Respond(const Caller& caller, const absl::Status& read, std::string& response) const {
-    absl::Status status = Recheck(*service_, caller);
-    status.Update(read);
-    if (!status.ok()) return call_->Finish(status);
-    if (call_->HasRoom(response.size())) return call_->Reply(std::move(response));
-    call_->OnRoom(response.size(), [again = *this] {
-      Start(again.service_, /*serializable=*/true, again.request_, again.call_);
-    });
+  template <typename Result>
+  void ReadLater(const kv::ReadView& view, const Caller& caller, absl::StatusOr<Result> result,
+                 kv::ReadPlanPtr plan) const {
+    const auto read = std::make_shared<LargeRead<Request, Result>>(*service_, call_, caller,
+                                                                   request_, std::move(result));
+    read->StopWithCall();
+    read->ContinueRead(view, std::move(plan));
   }
 
   ServicePtr service_;
@@ -135,14 +181,20 @@ class KvRead {
   CallPtr call_;
 };
 
-// ProposeThen keeps the call alive, so the callback is two references and needs no allocation.
+// The callback is one reference, and so needs no allocation.
 template <typename Result>
 void ProposeAndReply(const Service& service, RequestKind kind, std::string_view bytes,
                      CallPtr call) {
-  UseApplied reply = [&member = service.member, &call = *call](const replica::Applied& applied) {
+  UseApplied reply = [&service](const replica::Applied& applied, const CallPtr& called) {
+    const auto& result = std::get<Result>(applied.result);
+    if (applied.unread != nullptr) {
+      const auto read = std::make_shared<WriteResponse<Result>>(service, called, result);
+      read->StopWithCall();
+      return read->ContinueWrite(applied.unread);
+    }
     ResponseBuffer response;
-    AppendResponse(FactsOf(member), std::get<Result>(applied.result), response.text);
-    call.Reply(std::move(response.text));
+    AppendResponse(FactsOf(service.member), result, response.text);
+    called->Reply(std::move(response.text));
   };
   ProposeThen(service, kind, bytes, std::move(call), std::move(reply));
 }
@@ -204,7 +256,7 @@ void AddKvMethod(net::GrpcRouter& router, const std::string& path, ServicePtr se
 void Compact(const ServicePtr& service, const etcdserverpb::CompactionRequest&, std::string bytes,
              CallPtr call) {
   ProposeThen(*service, RequestKind::kCompaction, std::move(bytes), call,
-              [service, call](const replica::Applied& applied) {
+              [service, call](const replica::Applied& applied, const auto&) {
                 call->Reply(EncodeHeaderOnly(FactsOf(service->member),
                                              std::get<kv::CompactResult>(applied.result).revision));
               });

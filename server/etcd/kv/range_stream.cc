@@ -1,13 +1,16 @@
 #include "server/etcd/kv/range_stream.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/byte_codec.h"
+#include "base/status_macros.h"
 #include "kv/request_parser.h"
 #include "kv/validate.h"
 #include "server/etcd/auth/auth_caller.h"
+#include "server/etcd/kv/planned_read.h"
 #include "server/etcd/kv/replies.h"
 #include "server/replica/errors.h"
 
@@ -15,6 +18,8 @@ namespace pintle::server::etcd {
 namespace {
 
 constexpr int64_t kFirstKeys = 10;
+// The number of keys follows the previous piece, whose values may have been much smaller.
+constexpr size_t kMaxRangePieceBytes = size_t{3} << 20;
 
 absl::Status Check(const kv::RangeRequest& request) {
   if (absl::Status bad = kv::ValidateRange(request); !bad.ok()) return bad;
@@ -38,6 +43,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     kv::RangeRequest parsed;
     if (!kv::ParseRequest(bytes, parsed)) return Fail(ErrNotAMessage());
     request_ = parsed;  // a copy owns its keys
+    request_.max_bytes = kMaxRangePieceBytes;
     if (absl::Status bad = Check(request_); !bad.ok()) return Fail(bad);
     call_->OnDrain([self = shared_from_this()] { self->Drained(); });
     Ask(request_.serializable);
@@ -48,6 +54,50 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
   }
 
  private:
+  // One message. The stream has one at a time.
+  class Piece final : public PlannedRead {
+   public:
+    // Only the first has a caller to check.
+    Piece(std::shared_ptr<Pieces> stream, kv::RangeRequest request,
+          std::optional<kv::auth::Caller> caller)
+        : PlannedRead(*stream->service_, stream->call_),
+          stream_(std::move(stream)),
+          request_(std::move(request)),
+          caller_(std::move(caller)) {}
+
+    void Start(const kv::ReadView& view) {
+      kv::ReadPlanPtr plan;
+      const absl::Status status = Plan(view, kOnTheSpot, plan);
+      if (plan != nullptr || absl::IsCancelled(status)) return ContinueRead(view, std::move(plan));
+      Respond(status.ok() ? Read(nullptr) : status);
+    }
+
+   private:
+    absl::Status Plan(const kv::ReadView& view, kv::ReadLimits limits,
+                      kv::ReadPlanPtr& plan) override {
+      if (caller_) PINTLE_RETURN_IF_ERROR(view.auth().CheckRead(*caller_, request_.range));
+      PINTLE_ASSIGN_OR_RETURN(result_, view.Plan(request_, limits, plan));
+      return absl::OkStatus();
+    }
+    absl::Status Read(kv::ReadPlan* plan) override {
+      if (plan != nullptr) PINTLE_RETURN_IF_ERROR(plan->Read(&result_));
+      return stream_->Take(std::move(result_), message_);
+    }
+    void DropResult() override { result_ = {}; }
+    void Respond(const absl::Status& read) override {
+      absl::Status status = caller_ ? Recheck(service(), *caller_) : absl::OkStatus();
+      status.Update(read);
+      if (!status.ok()) return call().Finish(status);
+      stream_->Send(std::move(message_));
+    }
+
+    const std::shared_ptr<Pieces> stream_;
+    const kv::RangeRequest request_;
+    const std::optional<kv::auth::Caller> caller_;
+    kv::RangeResult result_;
+    std::string message_;
+  };
+
   void Fail(const absl::Status& status) { call_->Finish(status); }
 
   void Ask(bool serializable) {
@@ -69,22 +119,10 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     if (call_ == nullptr) return;
     first_waits_ = !call_->WantsMore(kMostUnsentBytes);
     if (first_waits_) return;
-    if (absl::Status refused = view.auth().CheckRead(caller, request_.range); !refused.ok()) {
-      return Fail(refused);
-    }
     kv::RangeRequest first = request_;
     // A sort target without an order is accepted, as in etcd, and cannot be served in key ranges.
     if (request_.in_key_order()) first.limit = Next(kFirstKeys);
-    const auto result = view.Range(first);
-    absl::Status status = Recheck(*service_, caller);
-    status.Update(result.status());
-    if (!status.ok()) return Fail(status);
-    count_ = result->count;
-    header_revision_ = result->revision;
-    if (request_.revision <= 0) request_.revision = result->revision;
-    request_.skip_count = true;
-    keys_ = kFirstKeys;
-    Take(*result);
+    std::make_shared<Piece>(shared_from_this(), std::move(first), caller)->Start(view);
   }
 
   // How many more keys may be asked for at once.
@@ -92,37 +130,44 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     return request_.limit > 0 ? std::min(keys, request_.limit - sent_) : keys;
   }
 
-  void Take(const kv::RangeResult& result) {
-    sent_ += static_cast<int64_t>(result.kvs.size());
-    const bool last = request_.count_only || !result.more || sent_ == request_.limit;
-    const size_t bytes = Send(result, last);
-    if (last) return call_->Finish(absl::OkStatus());
-    if (bytes < service_->options.max_request_bytes / 2) keys_ *= 2;
-    if (bytes > service_->options.max_request_bytes * 2) keys_ = std::max<int64_t>(1, keys_ / 2);
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*result.kvs.back(), pair))
-      return Fail(absl::DataLossError("invalid key-value pair"));
-    // The range goes on behind the last key; a single key never comes here.
-    request_.range.key = kv::KeyAfter(pair.key);
-    waiting_ = true;
-    GoOn();
-  }
-
-  size_t Send(const kv::RangeResult& result, bool last) {
+  // Encodes a piece and moves on behind it. May run on a worker.
+  absl::Status Take(kv::RangeResult result, std::string& message) {
+    if (!std::exchange(request_.skip_count, true)) {
+      count_ = result.count;
+      header_revision_ = result.revision;
+      if (request_.revision <= 0) request_.revision = result.revision;
+    }
+    const auto keys = static_cast<int64_t>(result.kvs.size());
+    sent_ += keys;
+    complete_ = request_.count_only || !result.more || sent_ == request_.limit;
     std::string piece;
-    if (last) {
-      kv::RangeResult whole = result;
-      whole.revision = header_revision_;
-      whole.count = count_;
-      whole.more = !request_.count_only && count_ > sent_;
-      AppendResponse(FactsOf(service_->member), whole, piece);
+    if (complete_) {
+      result.revision = header_revision_;
+      result.count = count_;
+      result.more = !request_.count_only && count_ > sent_;
+      AppendResponse(FactsOf(service_->member), result, piece);
     } else {
       for (const auto& pair : result.kvs) base::AppendMessageField(piece, 2, *pair);
+      const size_t wanted_bytes = service_->options.max_request_bytes;
+      keys_ = piece.size() < wanted_bytes / 2 ? keys * 2 : keys;
+      if (piece.size() > wanted_bytes * 2) keys_ = std::max<int64_t>(1, keys / 2);
+      kv::KeyValueView pair;
+      if (!kv::ParseKeyValue(*result.kvs.back(), pair))
+        return absl::DataLossError("invalid key-value pair");
+      // The range goes on behind the last key; a single key never comes here.
+      request_.range.key = kv::KeyAfter(pair.key);
     }
-    std::string message;
+    result.kvs.clear();
     base::AppendMessageField(message, 1, piece);
+    return absl::OkStatus();
+  }
+
+  void Send(std::string message) {
+    if (call_ == nullptr) return;
     call_->Send(std::move(message));
-    return piece.size();
+    if (complete_) return call_->Finish(absl::OkStatus());
+    waiting_ = true;
+    GoOn();
   }
 
   // In turns with the other calls of this thread.
@@ -138,9 +183,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
     if (!view.ok()) return Fail(view.status());
     kv::RangeRequest next = request_;
     next.limit = Next(keys_);
-    const auto result = (*view)->Range(next);
-    if (!result.ok()) return Fail(result.status());
-    Take(*result);
+    std::make_shared<Piece>(shared_from_this(), std::move(next), std::nullopt)->Start(**view);
   }
 
   const ServicePtr service_;
@@ -151,6 +194,7 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
   int64_t count_ = 0;
   int64_t sent_ = 0;
   int64_t keys_ = 0;  // in the next piece
+  bool complete_ = false;
   bool first_waits_ = false;
   bool waiting_ = false;  // for the client to take what was sent
 };

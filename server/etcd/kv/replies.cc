@@ -15,6 +15,7 @@ using base::AppendMessageField;
 using base::WireFields;
 
 constexpr uint32_t kHeaderField = 1;  // of every response
+constexpr size_t kFixedResponseBytes = 64;
 
 // That of a nested response has no facts.
 WireFields HeaderFields(const HeaderFacts& facts, int64_t revision) {
@@ -98,8 +99,7 @@ void PutBody(Out& out, const kv::TxnResult& result) {
 
 // A long list is not to be copied as it grows.
 void ReserveFor(const std::vector<kv::EncodedKeyValue>& pairs, std::string& out) {
-  constexpr size_t kFixedBytes = 64;
-  size_t size = out.size() + kFixedBytes;
+  size_t size = out.size() + kFixedResponseBytes;
   for (const kv::EncodedKeyValue& pair : pairs) size += pair->size() + 6;
   if (size > out.capacity()) out.reserve(size);
 }
@@ -137,6 +137,11 @@ void AppendResponse(const HeaderFacts& facts, const kv::DeleteRangeResult& resul
 }
 
 void AppendResponse(const HeaderFacts& facts, const kv::TxnResult& result, std::string& out) {
+  if (result.responses.size() != 1 || !std::holds_alternative<kv::PutResult>(result.responses[0])) {
+    SizeCounter body;
+    PutBody(body, result);
+    out.reserve(out.size() + kFixedResponseBytes + body.size);
+  }
   PutResponse(facts, result, out);
 }
 

@@ -50,7 +50,7 @@ void Grant(const ServicePtr& service, const etcdserverpb::LeaseGrantRequest& req
   chosen.set_id(request.id() != 0 ? request.id() : RandomLeaseId());
   chosen.set_ttl(std::max(request.ttl(), service->member.min_lease_ttl_seconds()));
   ProposeThen(*service, RequestKind::kLeaseGrant, chosen.SerializeAsString(), call,
-              [service, call](const replica::Applied& applied) {
+              [service, call](const replica::Applied& applied, const auto&) {
                 const auto& result = std::get<kv::LeaseResult>(applied.result);
                 auto response =
                     WithHeader<etcdserverpb::LeaseGrantResponse>(*service, result.revision);
@@ -63,7 +63,7 @@ void Grant(const ServicePtr& service, const etcdserverpb::LeaseGrantRequest& req
 void Revoke(const ServicePtr& service, const etcdserverpb::LeaseRevokeRequest&, std::string bytes,
             CallPtr call) {
   ProposeThen(*service, RequestKind::kLeaseRevoke, std::move(bytes), call,
-              [service, call](const replica::Applied& applied) {
+              [service, call](const replica::Applied& applied, const auto&) {
                 call->Reply(EncodeHeaderOnly(FactsOf(service->member),
                                              std::get<kv::LeaseResult>(applied.result).revision));
               });

@@ -112,15 +112,9 @@ int64_t ExactRevision(const ListOptions& options) {
   return is_exact ? options.resource_version.value_or(0) : 0;
 }
 
-// Asked of the newest state where that is what was read: the store keeps a view in mind of which
-// a page was cut, and the next pages are cheap.
 int64_t CountLeft(const StoreView& view, const kv::KeyRange& rest, int64_t revision) {
-  kv::RangeRequest request;
-  request.range = rest;
-  request.revision = revision == view.revision() ? 0 : revision;
-  request.limit = 1;
-  request.keys_only = true;
-  const absl::StatusOr<kv::RangeResult> left = view.Range(request);
+  const absl::StatusOr<kv::RangeResult> left =
+      view.Range({.range = rest, .revision = revision, .count_only = true});
   return left.ok() ? std::max<int64_t>(left->count, 1) : 1;
 }
 

@@ -179,8 +179,10 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
     return true;
   }
   const size_t earlier_events = events_.size();
+  kv::ReadPlanPtr unread;
+  const bool responds = deps_.proposals.MayBeOwn(proposal.request_id);
   absl::StatusOr<kv::CommandResult> result =
-      deps_.store.ApplyInBatch(proposal.caller, *command, events_);
+      deps_.store.ApplyInBatch(proposal.caller, *command, events_, responds ? &unread : nullptr);
   if (result.ok()) {
     deps_.counters.Count(*result, events_.size() - earlier_events);
   } else if (kv::ApplyMustWait(result.status())) {
@@ -196,12 +198,12 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   }
   if (proposal.kind != RequestKind::kPut && proposal.kind != RequestKind::kTxn)
     Follow(proposal.kind, *command, result, id.index);
-  AddAnswer(proposal, id, std::move(result));
+  if (responds) AddAnswer(proposal, id, std::move(result), std::move(unread));
   return true;
 }
 
 void Applier::AddAnswer(const DecodedProposal& proposal, raft::EntryId id,
-                        absl::StatusOr<kv::CommandResult>&& result) {
+                        absl::StatusOr<kv::CommandResult>&& result, kv::ReadPlanPtr&& unread) {
   if (!deps_.proposals.MayBeOwn(proposal.request_id)) return;
   if (!result.ok()) {
     answers_.emplace_back(proposal.request_id, result.status());
@@ -216,7 +218,8 @@ void Applier::AddAnswer(const DecodedProposal& proposal, raft::EntryId id,
           Applied{.raft_term = id.term.value(),
                   .raft_index = id.index.value(),
                   .revision = std::visit([](const auto& each) { return each.revision; }, *result),
-                  .result = *std::move(result)});
+                  .result = *std::move(result),
+                  .unread = std::move(unread)});
 }
 
 void Applier::FinishMemberChange(const raft::EntryId& id) {

@@ -90,8 +90,8 @@ class Applier {
 
  private:
   struct Answer {
-    Answer(uint64_t id, absl::StatusOr<Applied> applied)
-        : request_id(id), result(std::move(applied)) {}
+    Answer(uint64_t id, Applied&& applied) : request_id(id), result(std::move(applied)) {}
+    Answer(uint64_t id, const absl::Status& error) : request_id(id), result(error) {}
 
     uint64_t request_id;
     absl::StatusOr<Applied> result;
@@ -107,7 +107,7 @@ class Applier {
   void Follow(RequestKind kind, const kv::Command& command,
               const absl::StatusOr<kv::CommandResult>& result, raft::Index index);
   void AddAnswer(const DecodedProposal& proposal, raft::EntryId id,
-                 absl::StatusOr<kv::CommandResult>&& result);
+                 absl::StatusOr<kv::CommandResult>&& result, kv::ReadPlanPtr&& unread = nullptr);
   void FollowLeases(RequestKind kind, const kv::CommandResult& result, const kv::Command& command);
   void FollowAuth(const kv::auth::Request& request, raft::Index index);
   void AnswerAll(raft::Index applied_index);

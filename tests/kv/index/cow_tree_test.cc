@@ -26,7 +26,6 @@ struct Item {
   bool live() const { return number % 3 != 0; }
   bool dirty() const { return number % 5 == 0; }
   int64_t mod_revision() const { return number; }
-  size_t bytes() const { return sizeof(Item); }
   static Item* New(std::string name, int number) {
     ++entries_alive;
     return new Item{std::move(name), number};

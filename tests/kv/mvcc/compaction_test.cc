@@ -208,11 +208,6 @@ TEST_F(CompactionTest, AMissingRecordIsDamageAndNamed) {
   batch.Delete(RecordKey({2, 0}, false));
   ASSERT_TRUE(backend_->Apply(batch).ok());
   EXPECT_TRUE(absl::IsDataLoss(store_->view()->Range(RangeOf({"k"})).status()));
-  // What apply needs and cannot read stops the member.
-  PutRequest request = PutOf("k", "");
-  request.ignore_value = true;
-  store_->Apply(request);
-  EXPECT_FALSE(store_->Write(Sequence(9), 1).ok());
 }
 
 }  // namespace

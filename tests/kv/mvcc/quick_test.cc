@@ -9,7 +9,7 @@
 namespace pintle::kv {
 namespace {
 
-TEST(Quick, OnlyTheBranchThatIsTakenCounts) {
+TEST(Quick, OnlyValuesThatDecideTheOutcomeCount) {
   const auto store = *Store::Open(std::make_shared<MemoryBackend>(), {.value_cache_bytes = 0});
   store->Apply(PutRequest{.key = "k", .value = "not cached"});
   ASSERT_TRUE(store->Write(Sequence(1), 1).ok());
@@ -22,7 +22,10 @@ TEST(Quick, OnlyTheBranchThatIsTakenCounts) {
                       .failure = {RangeRequest{.range = {"k", ""}}}};
   };
   EXPECT_TRUE(store->IsQuick(update(store->view()->revision())));
-  EXPECT_FALSE(store->IsQuick(update(1)));
+  EXPECT_TRUE(store->IsQuick(update(1)));
+  EXPECT_FALSE(store->IsQuick(PutRequest{.key = "k", .ignore_value = true}));
+  EXPECT_FALSE(store->IsQuick(
+      TxnRequest{.compares = {{.target = Compare::Target::kValue, .range = {"k", ""}}}}));
 }
 
 }  // namespace
