@@ -170,6 +170,7 @@ Result<Done> WarnOfPodsIn(AdmissionRequest& request, const std::string& name_spa
   kv::RangeRequest wanted;
   wanted.range = CollectionRange(*pods, name_space);
   wanted.limit = kMostPodsToCheck;
+  wanted.max_bytes = 32 * kMaxPageBytes;
   const absl::StatusOr<kv::RangeResult> found = request.view.Range(wanted);
   if (!found.ok()) return FromMember(found.status(), false);
   std::map<std::string, AlikePods> by_reasons;

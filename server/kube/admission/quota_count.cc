@@ -99,6 +99,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     wanted.range = rest_;
     wanted.revision = view_.revision();
     wanted.limit = kObjectsAtOnce;
+    wanted.max_bytes = kMaxPageBytes;
     wanted.skip_count = true;
     const absl::StatusOr<kv::RangeResult> page = view_.Range(wanted);
     if (!page.ok()) {

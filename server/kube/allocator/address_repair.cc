@@ -55,7 +55,8 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
   };
 
   void ReadPage(const Resource& resource, kv::KeyRange rest) {
-    const auto page = view_.Range({.range = rest, .limit = kRepairPageSize, .skip_count = true});
+    const auto page = view_.Range(
+        {.range = rest, .limit = kRepairPageSize, .skip_count = true, .max_bytes = kMaxPageBytes});
     if (!page.ok()) return done_(FromMember(page.status(), false));
     const bool of_services = &resource == &ServiceResource();
     for (const kv::EncodedKeyValue& encoded : page->kvs) {

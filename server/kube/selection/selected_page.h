@@ -20,9 +20,6 @@ namespace pintle::server::kube {
 // What the caller has cached for that version of an object, in any form; null: nothing.
 using FindCached = std::function<kv::EncodedKeyValue(std::string_view key, int64_t mod_revision)>;
 
-// A page ends once it has about so many bytes, however few objects that is.
-inline constexpr size_t kMaxPageBytes = size_t{1} << 20;
-
 struct SelectedPage {
   // Each can be parsed, and is not encrypted. Null stands for the next one of `cached`.
   std::vector<kv::EncodedKeyValue> pairs;

@@ -68,6 +68,7 @@ bool StoreFollower::TellAll(const StoreView& view) {
   kv::RangeRequest request;
   request.range = range_;
   request.limit = kFollowedPage;
+  request.max_bytes = kMaxPageBytes;
   for (bool more = true; more;) {
     const absl::StatusOr<kv::RangeResult> page = view.Range(request);
     if (!page.ok()) return false;

@@ -17,6 +17,9 @@ namespace pintle::server::kube {
 
 class EncryptionRules;
 
+// A page ends once it has about so many bytes, however few objects that is.
+inline constexpr size_t kMaxPageBytes = size_t{1} << 20;
+
 class StoreView {
  public:
   StoreView() = default;  // only to be assigned to
