@@ -185,6 +185,16 @@ TEST_F(ReplicaNodeTest, EveryMemberWritesAndReads) {
   for (const auto& [peer, bytes] : node(leader).peer_stats().sent_bytes) EXPECT_GT(bytes, 0u);
 }
 
+TEST_F(ReplicaNodeTest, BackgroundWorkDoesNotWaitForAHeartbeat) {
+  members_.resize(1);
+  ReplicaOptions options = Options(0);
+  options.member.heartbeat_interval_ms = 3'600'000;
+  options.member.election_timeout_ms = 36'000'000;
+  options.member.auto_compaction.period = absl::Milliseconds(100);
+  nodes_[0] = ReplicaNode::Start(std::move(options)).value();
+  EXPECT_TRUE(Eventually([&] { return node(0).view()->compact_revision() > 0; }));
+}
+
 TEST_F(ReplicaNodeTest, MembersPublishTheirNames) {
   ASSERT_NO_FATAL_FAILURE(StartAll());
   for (size_t place = 0; place < kMembers; ++place) {

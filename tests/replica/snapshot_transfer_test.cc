@@ -247,7 +247,7 @@ TEST_F(TransferTest, PausesAfterATransferHasFilledTheDisk) {
     sender_.Begin(kFollower, frozen_, id);
     DeliverAll();
     EXPECT_EQ(stores_, 1);
-    Tick(1);
+    receiver_.TickPause();
   }
   sender_.Begin(kFollower, frozen_, 4);
   DeliverAll();

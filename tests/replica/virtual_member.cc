@@ -105,6 +105,7 @@ void VirtualMember::Turn() {
 void VirtualMember::Tick() {
   member_->driver().TakeEvents();
   member_->driver().Tick();
+  member_->driver().TickBackground();
   Turn();
 }
 

@@ -437,6 +437,7 @@ void SimMember::TickLater() {
     network_.GreetPeers(place_);
     member_->driver().TakeEvents();
     member_->driver().Tick();
+    member_->driver().TickBackground();
     Turn();
   });
 }

@@ -10,7 +10,7 @@
 namespace pintle::server::replica {
 namespace {
 
-// Clients' requests share the log with these.
+// Clients' requests share the log with these. Per background tick, so ten times as many a second.
 constexpr size_t kMaxRevocationsPerTick = 100;
 constexpr size_t kMaxCheckpointsPerTick = 1000;
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "server/replica/core/background_tick.h"
 #include "server/storage/background_thread.h"
 
 namespace pintle::server::replica {
@@ -63,7 +64,9 @@ void RunWriter(Writer& writer) {
 }  // namespace
 
 void ReplicaLoop::Start() {
-  next_tick_ = Steady::now() + tick_;
+  const Steady::time_point now = Steady::now();
+  next_tick_ = now + tick_;
+  next_background_tick_ = now + kBackgroundTick;
   member_.apply_worker().SetQuickHere(true);
   member_.snapshots().WriteInBackground();
   member_.driver().events().SetWake([this] {
@@ -114,16 +117,23 @@ bool ReplicaLoop::Turn() {
 }
 
 void ReplicaLoop::TickWhenDue() {
-  for (int i = 0; i < kMostTicksAtOnce && Steady::now() >= next_tick_; ++i) {
-    next_tick_ += tick_;
-    member_.driver().Tick();
-  }
-  if (Steady::now() >= next_tick_) next_tick_ = Steady::now() + tick_;
+  // One reading of the clock keeps equal intervals in step, so that they share a wake-up.
+  const Steady::time_point now = Steady::now();
+  const auto run = [&](Steady::time_point& next, Steady::duration every, void (Driver::*tick)()) {
+    for (int i = 0; i < kMostTicksAtOnce && now >= next; ++i) {
+      next += every;
+      (member_.driver().*tick)();
+    }
+    if (now >= next) next = now + every;
+  };
+  run(next_tick_, tick_, &Driver::Tick);
+  run(next_background_tick_, kBackgroundTick, &Driver::TickBackground);
 }
 
 void ReplicaLoop::WakeWhenDue() {
   const std::optional<absl::Time> deadline = member_.driver().deadline();
-  const Steady::time_point due = deadline ? std::min(next_tick_, AtSteady(*deadline)) : next_tick_;
+  Steady::time_point due = std::min(next_tick_, next_background_tick_);
+  if (deadline) due = std::min(due, AtSteady(*deadline));
   if (due == due_ && timer_ != nullptr) return;
   due_ = due;
   timer_ = loop_.After(absl::FromChrono(due - Steady::now()), [] {});

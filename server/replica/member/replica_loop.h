@@ -51,7 +51,7 @@ class ReplicaLoop {
   std::thread snapshot_thread_;
 
   // The loop's.
-  Steady::time_point next_tick_;
+  Steady::time_point next_tick_, next_background_tick_;
   Steady::time_point due_;  // the next turn at the latest
   std::unique_ptr<net::Executor::Timer> timer_;
   bool stopped_ = false;

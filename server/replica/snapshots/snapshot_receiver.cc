@@ -112,8 +112,11 @@ void SnapshotReceiver::Drop() {
   output_.DropNewStore();
 }
 
-void SnapshotReceiver::Tick() {
+void SnapshotReceiver::TickPause() {
   if (pause_ticks_ > 0) --pause_ticks_;
+}
+
+void SnapshotReceiver::Tick() {
   if (!transfer_ || transfer_->installing) return;
   if (++transfer_->silent_ticks >= kForgetTicks) Drop();
 }

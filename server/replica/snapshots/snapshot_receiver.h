@@ -36,7 +36,8 @@ class SnapshotReceiver {
   // Without a piece for so long, what has come is dropped.
   static constexpr uint32_t kForgetTicks = 300;
   // A transfer that filled the disk would fill it again at once, and leave the WAL no space. So the
-  // next ones are rejected for a time that grows with the bytes that were wasted.
+  // next ones are rejected for a time that grows with the bytes that were wasted. The leader
+  // does not hold them back: once the transfer is dropped, the disk is not reported as full.
   static constexpr uint64_t kBytesPerPauseTick = uint64_t{256} << 10;
   static constexpr uint64_t kMaxPauseTicks = 1000;
 
@@ -61,7 +62,8 @@ class SnapshotReceiver {
   // happens while another store is being installed.
   void StartAnew();
   void Installed(const absl::Status& result);
-  void Tick();
+  void Tick();       // as often as the sender's
+  void TickPause();  // once per background tick
 
   bool busy() const { return transfer_ != nullptr || pause_ticks_ > 0; }
 

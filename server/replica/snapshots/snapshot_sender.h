@@ -44,7 +44,7 @@ class SnapshotSender {
   // `transfer_id`: never used before. Replaces a transfer to the same peer.
   void Begin(raft::MemberId peer, FrozenStore frozen, uint64_t transfer_id);
   void Answer(raft::MemberId peer, const raft::InstallSnapshotResponse& answer);
-  // One heartbeat interval has passed.
+  // One heartbeat interval has passed, and at least one background tick.
   void Tick();
   // We do not lead any more.
   void DropAll();

@@ -337,6 +337,11 @@ void Driver::Tick() {
   deps_.housekeeping.Tick(*replica_, *this);
 }
 
+void Driver::TickBackground() {
+  const ThreadRole::Scope role(kLoopThread);
+  deps_.housekeeping.TickBackground(*replica_, *this);
+}
+
 // Without its store a leader answers nobody.
 void Driver::LeaveIfStoreIsBehind() {
   const raft::SoftState state = replica_->node().soft_state();

@@ -82,6 +82,8 @@ class Driver final : public RaftControl {
   std::optional<absl::Time> deadline() const { return campaign_at_; }
   // One heartbeat interval has passed.
   void Tick();
+  // One kBackgroundTick has passed.
+  void TickBackground();
   // Hands out everything that follows from what was taken.
   void DispatchAll();
 

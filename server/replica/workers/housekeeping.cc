@@ -14,17 +14,21 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   kLoopThread.Check();
   ++ticks_;
   const raft::SoftState state = deps_.raft_status.Get().soft_state;
-  const bool leads = state.role == raft::Role::kLeader;
   const bool has_leader = state.leader != raft::kNoMember && !deps_.space_control.left_behind();
   deps_.lifecycle.Tick(has_leader);
   if (has_leader) CatchUp();
   deps_.timelines.Tick();
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
+}
+
+void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {
+  kLoopThread.Check();
+  const bool leads = deps_.raft_status.Get().soft_state.role == raft::Role::kLeader;
   // A revocation needs all keys of its lease, so apply would wait at it.
   if (!deps_.store.has_unknown_keys()) deps_.lease_expiry.Tick(replica);
   TickStorage(leads, control);
-  if (ticks_ % kRetryTicks != 0) return;
+  if (++background_ticks_ % kRetryTicks != 0) return;
   if (deps_.repair.unfinished()) ContinueRepair(leads);
   deps_.peers.ScheduleSave();
 }

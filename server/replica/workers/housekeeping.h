@@ -69,6 +69,8 @@ class Housekeeping {
 
   // Once per heartbeat interval.
   void Tick(Replica& replica, RaftControl& control);
+  // Once per kBackgroundTick: all work whose rate is limited.
+  void TickBackground(Replica& replica, RaftControl& control);
   // A leader is known. Starts a round of catching up, if the lifecycle needs one. A restored
   // cluster begins its timeline first.
   void CatchUp();
@@ -79,6 +81,7 @@ class Housekeeping {
 
   const Dependencies deps_;
   uint64_t ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
+  uint64_t background_ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
 };
 
 }  // namespace pintle::server::replica

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "server/replica/core/background_tick.h"
 
 namespace pintle::server::replica {
 
@@ -58,8 +59,14 @@ void SnapshotWorker::ScheduleRemoval() {
 
 void SnapshotWorker::Tick() {
   kSnapshotThread.Check();
-  sender_.Tick();
-  receiver_.Tick();
+  receiver_.TickPause();
+  // A long heartbeat interval means a slow network, but a short one makes no disk faster.
+  unticked_ms_ += kBackgroundTick.count();
+  if (unticked_ms_ >= deps_.options.heartbeat_interval_ms) {
+    unticked_ms_ = 0;
+    sender_.Tick();
+    receiver_.Tick();
+  }
   if (!has_old_stores_ || !deps_.store.OldBackendsAreClosed()) return;
   has_old_stores_ = false;
   if (const absl::Status removed = deps_.data_dir.RemoveOldStores(); !removed.ok())

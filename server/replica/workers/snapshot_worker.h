@@ -26,6 +26,7 @@ namespace pintle::server::replica {
 class SnapshotWorker final : private SnapshotSender::Output, private SnapshotReceiver::Output {
  public:
   struct Dependencies {
+    const MemberOptions& options;
     const Clock& clock;
     MemberCounters& counters;
     MemberHost& host;
@@ -72,6 +73,7 @@ class SnapshotWorker final : private SnapshotSender::Output, private SnapshotRec
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
   uint64_t last_transfer_id_ ABSL_GUARDED_BY(kSnapshotThread);
+  int64_t unticked_ms_ ABSL_GUARDED_BY(kSnapshotThread) = 0;  // of the transfers' timeouts
   bool has_old_stores_ ABSL_GUARDED_BY(kSnapshotThread) = false;
 };
 
