@@ -51,6 +51,18 @@ struct ChangeFilter {
   bool Matches(const Event& event) const { return Wants(event.type) && range.Contains(event.key); }
 };
 
+// What it costs to keep, with its place in a window and the copy that watches share.
+inline size_t MemoryOf(const Event& event) { return event.kv->size() + 256; }
+
+// Where a scan of the history begins and stops.
+struct EventScan {
+  Revision from;
+  // It stops after the first revision that takes the records of all keys past this.
+  size_t max_bytes = 0;
+  // It stops inside a revision whose matching events exceed this (MemoryOf), if another follows.
+  size_t max_revision_bytes = SIZE_MAX;
+};
+
 class ReadView {
  public:
   virtual ~ReadView() = default;
@@ -77,16 +89,20 @@ class ReadView {
   virtual absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
                                          ReadPlanPtr& unread) const = 0;
 
-  // Changes of keys in `range` with from <= revision.main <= revision(), in order, whole revisions
-  // only. It scans the records of all keys, and stops after the first revision that takes their
-  // total past `max_bytes`. `next` is the first revision not looked at. Errors: ErrCompacted.
+  // The matching changes up to revision(), in order. It scans the records of all keys, and passes
+  // unreadable ones that are known not to match. `next` is the first revision that is not complete.
+  // Errors: ErrCompacted; DATA_LOSS, once the revisions before the damage have been returned.
   struct History {
     std::vector<Event> events;
     int64_t next = 0;
-    size_t skipped_bytes = 0;  // of the records of other keys
+    size_t skipped_bytes = 0;  // of the records that do not match
+    bool cut = false;          // `events` ends with a part of revision `next`
   };
-  virtual absl::StatusOr<History> Events(const KeyRange& range, int64_t from,
-                                         size_t max_bytes) const = 0;
+  virtual absl::StatusOr<History> ScanEvents(const ChangeFilter& filter,
+                                             const EventScan& scan) const = 0;
+  absl::StatusOr<History> Events(const KeyRange& range, int64_t from, size_t max_bytes) const {
+    return ScanEvents({.range = range}, {.from = {from, 0}, .max_bytes = max_bytes});
+  }
 
   // The revisions of all matching changes in [from, next), in order, from the key index. `next` is
   // revision() + 1, or the first revision that would take their number past `limit`, which may be
@@ -100,8 +116,8 @@ class ReadView {
   // A change that Changes has listed. Errors: ErrCompacted, also at the compact revision itself.
   virtual absl::StatusOr<Event> EventAt(Revision revision) const = 0;
 
-  // The pair written at exactly this revision; null when compacted away. For prev_kv:
-  // Event::previous.
+  // The pair written at exactly this revision; for prev_kv, Event::previous. Null if it is
+  // compacted or unreadable: unless a newer view shows the compaction, the caller has to fail.
   virtual EncodedKeyValue Record(Revision revision) const = 0;
   // Starts the disk read that Record would wait for, so that several overlap. A hint.
   virtual void PrefetchRecord(Revision /*revision*/) const {}

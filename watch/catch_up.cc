@@ -7,6 +7,7 @@
 
 #include "base/status_macros.h"
 #include "kv/errors.h"
+#include "kv/record/gap.h"
 
 namespace pintle::watch {
 namespace {
@@ -24,54 +25,27 @@ constexpr int64_t kMinListed = 128;
 constexpr int64_t kMaxListed = 4096;
 constexpr int64_t kListedByAll = int64_t{2} << 20;
 
-struct Scanned {
-  Missed missed;
-  size_t skipped_bytes = 0;
-};
-
-// Nothing if the window does not reach back to `from`.
-std::optional<Scanned> ScanWindow(HubCore& core, const kv::ChangeFilter& filter, int64_t from,
-                                  size_t max_bytes) {
-  Scanned scanned;
-  Missed& missed = scanned.missed;
-  EventWindow::Slice slice;
-  const bool in_window = core.window.With([&](const EventWindow& window) {
-    if (from < window.first_revision()) return false;
-    slice = window.From(from, kWindowPiece);
-    missed.revision = window.revision();
-    return true;
-  });
-  if (!in_window) return std::nullopt;
-  missed.next = slice.next;
-  size_t bytes = 0;
-  for (EventRef& event : slice.events) {
-    if (bytes > max_bytes && event->revision.main != missed.events.back()->revision.main) {
-      missed.next = event->revision.main;
-      break;
-    }
-    const bool wanted = filter.Matches(*event);
-    (wanted ? bytes : scanned.skipped_bytes) += MemoryOf(*event);
-    if (wanted) missed.events.push_back(std::move(event));
-  }
-  return scanned;
-}
-
-absl::StatusOr<Scanned> ScanStore(const kv::ReadView& view, const kv::ChangeFilter& filter,
-                                  int64_t from, size_t max_bytes) {
-  PINTLE_ASSIGN_OR_RETURN(auto history, view.Events(filter.range, from, max_bytes));
-  Scanned scanned{.missed = {.events = {}, .next = history.next, .revision = view.revision()},
-                  .skipped_bytes = history.skipped_bytes};
-  for (kv::Event& event : history.events) {
-    if (filter.Wants(event.type)) {
-      scanned.missed.events.push_back(std::make_shared<const kv::Event>(std::move(event)));
-    } else {
-      scanned.skipped_bytes += event.kv->size();
-    }
-  }
-  return scanned;
-}
-
 }  // namespace
+
+absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter,
+                                   const kv::EventScan& scan) {
+  auto recent = core.window.With([&](const EventWindow& window) -> std::optional<Missed> {
+    if (scan.from.main < window.first_revision()) return std::nullopt;
+    return window.Scan(filter, scan, kWindowPiece);
+  });
+  if (recent.has_value()) return *std::move(recent);
+  // The view is taken after the look at the window: what has left that is readable in it.
+  const auto view = core.views();
+  PINTLE_ASSIGN_OR_RETURN(auto history, view->ScanEvents(filter, scan));
+  Missed missed{.events = {},
+                .next = history.next,
+                .revision = view->revision(),
+                .skipped_bytes = history.skipped_bytes,
+                .cut = history.cut};
+  for (kv::Event& event : history.events)
+    missed.events.push_back(std::make_shared<const kv::Event>(std::move(event)));
+  return missed;
+}
 
 absl::StatusOr<Missed> CatchUp::Read(int64_t from, size_t max_bytes) {
   const auto view = core_.views();
@@ -80,8 +54,9 @@ absl::StatusOr<Missed> CatchUp::Read(int64_t from, size_t max_bytes) {
   if (from >= listed_.next) List(*view, from);
   if (dense_) return Scan(from, max_bytes);
   auto missed = ReadListed(*view, from, max_bytes);
-  // A compaction has overtaken the view. The window may still have the events.
-  return kv::IsCompacted(missed.status()) ? Scan(from, max_bytes) : std::move(missed);
+  // After a compaction the window may still have the events, and a scan reads up to any damage.
+  const bool scans = kv::IsCompacted(missed.status()) || kv::IsUnreadable(missed.status());
+  return scans ? Scan(from, max_bytes) : std::move(missed);
 }
 
 // The window is ahead of the view, so only a scan of its end lets a subscription go live while
@@ -127,13 +102,10 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
 }
 
 absl::StatusOr<Missed> CatchUp::Scan(int64_t from, size_t max_bytes) {
-  std::optional<Scanned> scanned = ScanWindow(core_, filter_, from, max_bytes);
-  if (!scanned.has_value()) {
-    // The view is taken after the look at the window: what has left that is readable in it.
-    PINTLE_ASSIGN_OR_RETURN(scanned, ScanStore(*core_.views(), filter_, from, max_bytes));
-  }
-  dense_ = scanned->skipped_bytes < scanned->missed.events.size() * kBlockBytes;
-  return std::move(scanned->missed);
+  PINTLE_ASSIGN_OR_RETURN(Missed missed,
+                          ScanHistory(core_, filter_, {{from, 0}, max_bytes, max_revision_bytes_}));
+  dense_ = missed.skipped_bytes < missed.events.size() * kBlockBytes;
+  return missed;
 }
 
 }  // namespace pintle::watch

@@ -18,18 +18,21 @@
 
 namespace pintle::watch {
 
-struct Missed {
-  std::vector<EventRef> events;  // whole revisions
-  int64_t next = 0;      // first revision not looked at; the store may not have come to `from` yet
-  int64_t revision = 0;  // the store's, at that moment
-};
+inline kv::ChangeFilter FilterOf(const SubscribeOptions& options) {
+  return {options.range, options.want_puts, options.want_deletes};
+}
+
+// From the window if it reaches back so far, and else from the store.
+absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter,
+                                   const kv::EventScan& scan);
 
 class CatchUp {
  public:
-  CatchUp(HubCore& core, kv::ChangeFilter filter) : core_(core), filter_(std::move(filter)) {}
+  CatchUp(HubCore& core, kv::ChangeFilter filter, size_t max_revision_bytes)
+      : core_(core), filter_(std::move(filter)), max_revision_bytes_(max_revision_bytes) {}
 
   // `from`: the first revision missed; never lower than in the call before.
-  // Errors: kv::ErrCompacted, or what reading the disk returned.
+  // Errors: kv::ErrCompacted, or what reading the disk returned for the first wanted revision.
   absl::StatusOr<Missed> Read(int64_t from, size_t max_bytes);
 
  private:
@@ -40,6 +43,7 @@ class CatchUp {
 
   HubCore& core_;
   const kv::ChangeFilter filter_;
+  const size_t max_revision_bytes_;
   // Kept between calls, because making it visits every changed key of the range.
   kv::ReadView::ChangeList listed_;
   bool dense_ = false;  // a scan is expected to be cheaper than a read per event

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "base/check.h"
 #include "base/pool.h"
@@ -62,17 +63,30 @@ EventRef EventWindow::At(Position position) const {
   return events_[position - first_position_].Share();
 }
 
-EventWindow::Slice EventWindow::From(int64_t from, size_t max_events) const {
-  Slice slice{.events = {}, .next = revision_ + 1};
-  for (auto it = LowerBound({from, 0}); it != events_.end(); ++it) {
-    const int64_t revision = it->event.revision.main;
-    if (slice.events.size() >= max_events && revision != slice.events.back()->revision.main) {
-      slice.next = revision;
-      break;
+Missed EventWindow::Scan(const kv::ChangeFilter& filter, const kv::EventScan& scan,
+                         size_t max_events) const {
+  Missed missed{.events = {}, .next = scan.from.main, .revision = revision_};
+  size_t seen = 0;
+  size_t bytes = 0;
+  size_t revision_bytes = 0;
+  for (auto it = LowerBound(scan.from); it != events_.end(); ++it, ++seen) {
+    const kv::Event& event = it->event;
+    if (std::exchange(missed.next, event.revision.main) != event.revision.main) {
+      if (seen >= max_events || bytes > scan.max_bytes) return missed;
+      revision_bytes = 0;
     }
-    slice.events.push_back(it->Share());
+    if (!filter.Matches(event)) {
+      missed.skipped_bytes += MemoryOf(event);
+      continue;
+    }
+    missed.cut = revision_bytes > scan.max_revision_bytes;
+    if (missed.cut) return missed;
+    bytes += MemoryOf(event);
+    revision_bytes += MemoryOf(event);
+    missed.events.push_back(it->Share());
   }
-  return slice;
+  missed.next = revision_ + 1;
+  return missed;
 }
 
 size_t EventWindow::CountFrom(int64_t from) const {

@@ -12,14 +12,21 @@
 #include <span>
 #include <vector>
 
+#include "kv/read_view.h"
 #include "kv/types.h"
 
 namespace pintle::watch {
 
 using EventRef = std::shared_ptr<const kv::Event>;
 
-// What it costs to keep, with its place in the window and the copy that watchers share.
-inline size_t MemoryOf(const kv::Event& event) { return event.kv->size() + 256; }
+// A piece of the history, like kv::ReadView::History.
+struct Missed {
+  std::vector<EventRef> events;
+  int64_t next = 0;      // first revision that is not complete; the store may not be there yet
+  int64_t revision = 0;  // the store's, at that moment
+  size_t skipped_bytes = 0;
+  bool cut = false;  // `events` ends with a part of revision `next`
+};
 
 class EventWindow {
  public:
@@ -49,13 +56,9 @@ class EventWindow {
     return events_[position - first_position_].event;
   }
 
-  // Events of revisions >= `from`, whole revisions, up to the one that reaches `max_events`.
-  // `from` >= first_revision(). `next` is the first revision not looked at.
-  struct Slice {
-    std::vector<EventRef> events;
-    int64_t next = 0;
-  };
-  Slice From(int64_t from, size_t max_events) const;
+  // Like kv::ReadView::ScanEvents, but only matching events count for `max_bytes`. It also stops
+  // after the revision in which it has looked at `max_events`. `from` >= first_revision().
+  Missed Scan(const kv::ChangeFilter& filter, const kv::EventScan& scan, size_t max_events) const;
 
   size_t CountFrom(int64_t from) const;  // the events of revisions >= `from`
 

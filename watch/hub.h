@@ -6,8 +6,8 @@
 // history when it falls out of the window, and ends as compacted only when its history is gone.
 //
 // Guarantees, per subscription: only matching keys; ascending (main, sub); each event once; a
-// revision never split over two batches; no gap; and a progress revision R means that nothing <= R
-// is still to come. They hold across Reset().
+// revision never split over two batches unless it asks for that (LargeRevisions); no gap; and a
+// progress revision R means that nothing <= R is still to come. They hold across Reset().
 //
 // Threads: Publish() and Reset() from the apply thread. Subscribe(), Next(), … from any thread, one
 // at a time per subscription (its stream's I/O thread). `wake` is called from the apply thread (or
@@ -31,6 +31,15 @@ namespace pintle::watch {
 
 struct HubOptions {
   size_t window_bytes = size_t{64} << 20;
+  // A revision is large for a subscription that gets more of it, with previous values.
+  size_t large_revision_bytes = size_t{1} << 20;
+};
+
+// One request can delete the whole store, so a client's watch must not hold a revision whole.
+enum class LargeRevisions : uint8_t {
+  kWhole,
+  kInParts,   // over several batches (Batch::partial)
+  kAsReader,  // Batch::large
 };
 
 struct SubscribeOptions {
@@ -42,6 +51,7 @@ struct SubscribeOptions {
   bool want_deletes = true;
   bool prev_kv = false;
   bool prev_kv_of_deletes = false;  // the same, for deletions only
+  LargeRevisions large_revisions = LargeRevisions::kWhole;
 };
 
 struct Delivered {
@@ -49,21 +59,25 @@ struct Delivered {
   kv::EncodedKeyValue prev_kv;  // only with SubscribeOptions::prev_kv; null when none or compacted
 };
 
+class LargeRevision;  // large_revision.h
+
 struct Batch {
-  std::vector<Delivered> events;  // whole revisions
+  std::vector<Delivered> events;
   int64_t revision = 0;    // for the header: of the events when live, the store's when catching up
   bool more = false;       // call Next() again
   bool compacted = false;  // the subscription has ended: its history is gone
+  bool partial = false;    // further events of the same revision follow
   int64_t compact_revision = 0;  // set when compacted
-  absl::Status error;  // not OK: the history could not be read; the subscription has ended
+  absl::Status error;  // the next events are unreadable: no wake-up follows, and Next() tries again
+  std::shared_ptr<const LargeRevision> large{};  // instead of events; it counts as returned
 };
 
 class Subscription {
  public:
   virtual ~Subscription() = default;  // unsubscribes
 
-  // What has come since the last call, up to about `max_bytes` (always at least one whole
-  // revision). Never waits for other threads' work; may read the disk when catching up.
+  // What has come since the last call, up to about `max_bytes` (always at least one
+  // revision or part). Never waits for other threads' work; may read the disk when catching up.
   virtual Batch Next(size_t max_bytes) = 0;
 
   // Next() has to fetch what was missed, and may read the disk for it: a thread that others wait

@@ -33,10 +33,13 @@ struct Audience {
 
 struct HubCore {
   HubCore(HubOptions options, Hub::ViewSource view_source)
-      : views(std::move(view_source)), window_bytes(options.window_bytes) {}
+      : views(std::move(view_source)),
+        window_bytes(options.window_bytes),
+        large_revision_bytes(options.large_revision_bytes) {}
 
   const Hub::ViewSource views;
   const size_t window_bytes;
+  const size_t large_revision_bytes;
   kv::Guarded<EventWindow> window;
   kv::Guarded<Audience> audience;
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kv/errors.h"
+#include "watch/previous_values.h"
 
 namespace pintle::watch {
 namespace {
@@ -13,16 +14,16 @@ constexpr size_t kFetch = 256;
 
 constexpr int64_t kNothingCompacted = -1;
 
-size_t BytesOf(const Delivered& delivered) {
-  return delivered.event->kv->size() +
-         (delivered.prev_kv == nullptr ? 0 : delivered.prev_kv->size());
-}
-
 }  // namespace
 
 HubSubscription::HubSubscription(std::shared_ptr<HubCore> core, SubscribeOptions options,
                                  std::function<void()> wake)
-    : core_(std::move(core)), options_(std::move(options)), inbox_(std::move(wake), core_->behind) {
+    : core_(std::move(core)),
+      options_(std::move(options)),
+      max_revision_bytes_(options_.large_revisions == LargeRevisions::kWhole
+                              ? SIZE_MAX
+                              : core_->large_revision_bytes),
+      inbox_(std::move(wake), core_->behind) {
   StandFor(1);
 }
 
@@ -47,7 +48,6 @@ int64_t HubSubscription::Begin(Audience& audience) {
   start_ = options_.start_revision;
   if (start_ < 0 || (start_ > 0 && start_ < compacted)) {
     ended_ = true;
-    end_status_ = kv::ErrCompacted();
     compacted_ = compacted;
     inbox_.Close();
     return revision;
@@ -65,7 +65,8 @@ int64_t HubSubscription::Begin(Audience& audience) {
 }
 
 bool HubSubscription::Gather(EventWindow::Position position, const kv::Event& event) {
-  if (!Wants(event)) return false;
+  // One more than the inbox takes is enough to make it overflow.
+  if (!Wants(event) || gathered_.size() > Inbox::kMaxQueued) return false;
   gathered_.push_back({position, event.revision.main});
   return gathered_.size() == 1;
 }
@@ -73,10 +74,12 @@ bool HubSubscription::Gather(EventWindow::Position position, const kv::Event& ev
 void HubSubscription::OfferGathered() {
   inbox_.Offer(gathered_);
   gathered_.clear();
+  if (gathered_.capacity() > kFetch) gathered_.shrink_to_fit();
 }
 
 Batch HubSubscription::Next(size_t max_bytes) {
   if (ended_) return EndBatch();
+  if (large_ != nullptr) return NextPart(max_bytes);
   if (taken_.empty()) {
     if (const auto behind = inbox_.Take(taken_)) {
       through_ = std::max(through_, behind->through);
@@ -115,18 +118,27 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
     return NextMissed(max_bytes);
   }
   Batch batch;
-  if (absl::Status given = Deliver(events, kNothingCompacted, max_bytes, batch); !given.ok())
-    return End(std::move(given));
-  taken_.erase(taken_.begin(), taken_.begin() + std::ssize(batch.events));
-  batch.revision = batch.events.back().event->revision.main;
+  const size_t count = Deliver(events, /*cut=*/0, kNothingCompacted, max_bytes, batch);
+  if (count == 0) return batch;
+  taken_.erase(taken_.begin(), taken_.begin() + static_cast<ptrdiff_t>(count));
+  batch.revision = events[count - 1]->revision.main;
   through_ = batch.revision;
-  batch.more = !taken_.empty() || !inbox_.Settle();
+  batch.more = batch.partial || !taken_.empty() || !inbox_.Settle();
   return batch;
 }
 
+Batch HubSubscription::NextPart(size_t max_bytes) {
+  Batch part = large_->Next(max_bytes);
+  if (part.compacted) return EndAsCompacted();
+  if (!part.error.ok()) return part;
+  large_->CountDelivered(part);
+  if (!part.partial) large_.reset();
+  part.more = true;
+  return part;
+}
+
 void HubSubscription::BeginCatchUp() {
-  catch_up_ = std::make_unique<CatchUp>(
-      *core_, kv::ChangeFilter{options_.range, options_.want_puts, options_.want_deletes});
+  catch_up_ = std::make_unique<CatchUp>(*core_, FilterOf(options_), max_revision_bytes_);
 }
 
 Batch HubSubscription::NextMissed(size_t max_bytes) {
@@ -135,14 +147,18 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
     return {.events = {}, .more = true, .error = {}};
   }
   auto missed = catch_up_->Read(next_, std::min(max_bytes, piece_bytes_));
-  if (!missed.ok()) return End(missed.status());
+  if (kv::IsCompacted(missed.status())) return EndAsCompacted();
+  if (!missed.ok()) return {.events = {}, .error = missed.status()};
   Batch batch;
   batch.revision = missed->revision;
   const int64_t compacted = core_->views()->compact_revision();
-  if (absl::Status given = Deliver(missed->events, compacted, max_bytes, batch); !given.ok())
-    return End(std::move(given));
-  if (batch.events.size() < missed->events.size()) {  // previous values have filled the batch
-    missed->next = missed->events[batch.events.size()]->revision.main;
+  const size_t count =
+      Deliver(missed->events, missed->cut ? missed->next : 0, compacted, max_bytes, batch);
+  if (!batch.error.ok()) return batch;
+  if (count > batch.events.size()) {  // a large revision
+    missed->next = missed->events.front()->revision.main + 1;
+  } else if (count < missed->events.size()) {  // previous values have filled the batch
+    missed->next = missed->events[count]->revision.main;
     piece_bytes_ = 0;
     for (const Delivered& each : batch.events) piece_bytes_ += MemoryOf(*each.event);
   }
@@ -150,7 +166,7 @@ Batch HubSubscription::NextMissed(size_t max_bytes) {
   // The store may be at an older position than this subscription, or than its start.
   next_ = std::max(next_, missed->next);
   through_ = std::max(through_, missed->next - 1);
-  batch.more = !TryGoLive();
+  batch.more = batch.partial || !TryGoLive();
   if (!batch.more) catch_up_.reset();
   return batch;
 }
@@ -164,24 +180,17 @@ bool HubSubscription::TryGoLive() {
   });
 }
 
-Batch HubSubscription::End(absl::Status status) {
+Batch HubSubscription::EndAsCompacted() {
   ended_ = true;
   catch_up_.reset();
-  end_status_ = std::move(status);
+  large_.reset();
   compacted_ = core_->views()->compact_revision();
   inbox_.Close();
   return EndBatch();
 }
 
 Batch HubSubscription::EndBatch() const {
-  Batch batch;
-  if (kv::IsCompacted(end_status_)) {
-    batch.compacted = true;
-    batch.compact_revision = compacted_;
-  } else {
-    batch.error = end_status_;
-  }
-  return batch;
+  return {.events = {}, .compacted = true, .compact_revision = compacted_, .error = {}};
 }
 
 void HubSubscription::StandFor(int64_t watches) {
@@ -190,7 +199,7 @@ void HubSubscription::StandFor(int64_t watches) {
 }
 
 int64_t HubSubscription::synced_revision() const {
-  if (ended_ || !taken_.empty()) return -1;
+  if (ended_ || large_ != nullptr || !taken_.empty()) return -1;
   return core_->audience.With([&](const Audience& audience) -> int64_t {
     if (!inbox_.LiveAndEmpty()) return -1;
     const int64_t revision = std::max(audience.offered_revision, through_);
@@ -202,59 +211,46 @@ bool HubSubscription::Wants(const kv::Event& event) const {
   return event.type == kv::EventType::kPut ? options_.want_puts : options_.want_deletes;
 }
 
-// What was there one revision before the event is readable only above what is compacted. There it
-// has to be: an event without it would say that there was nothing. A key that is deleted and
-// created again in one revision is, as in etcd, a created one.
-bool HubSubscription::WantsPrevious(const kv::Event& event, int64_t compacted) const {
-  const bool deleted = event.type == kv::EventType::kDelete;
-  if (!options_.prev_kv && !(options_.prev_kv_of_deletes && deleted)) return false;
-  const bool created = !deleted && event.create_revision == event.revision.main;
-  return !created && event.previous.main != 0 && event.revision.main > compacted;
-}
-
-// A store that is larger than memory has most previous pairs on disk. Read one after the other,
-// they would come more slowly than the writes, which read nothing.
-std::vector<kv::EncodedKeyValue> HubSubscription::FindPrevious(std::span<const EventRef> events,
-                                                               int64_t compacted) {
-  const auto wanted = [&](const EventRef& event) { return WantsPrevious(*event, compacted); };
-  if (std::ranges::none_of(events, wanted)) return {};
-  std::vector<kv::EncodedKeyValue> found(events.size());
-  std::vector<kv::Revision> missing;
-  core_->window.With([&](const EventWindow& window) {
-    for (size_t i = 0; i < events.size(); ++i) {
-      if (!wanted(events[i])) continue;
-      found[i] = window.Record(events[i]->previous);
-      if (found[i] == nullptr && events[i]->revision.main > prefetched_through_)
-        missing.push_back(events[i]->previous);
-    }
-  });
-  prefetched_through_ = std::max(prefetched_through_, events.back()->revision.main);
-  if (missing.size() < 2) return found;
-  const auto view = core_->views();
-  for (const kv::Revision revision : missing) view->PrefetchRecord(revision);
-  return found;
-}
-
-absl::Status HubSubscription::Deliver(std::span<const EventRef> events, int64_t compacted,
-                                      size_t max_bytes, Batch& batch) {
-  std::vector<kv::EncodedKeyValue> previous = FindPrevious(events, compacted);
+size_t HubSubscription::Deliver(std::span<const EventRef> events, int64_t cut, int64_t compacted,
+                                size_t max_bytes, Batch& batch) {
+  if (cut != 0 && events.front()->revision.main == cut) return BeginLarge(events, compacted, batch);
+  PreviousValues previous(*core_, options_, events, compacted, prefetched_);
   batch.events.reserve(events.size());
   size_t bytes = 0;
-  for (size_t i = 0; i < events.size(); ++i) {
+  size_t revision_bytes = 0;
+  for (size_t i = 0, first = 0; i < events.size(); ++i) {  // `first`: of this revision
     const kv::Event& event = *events[i];
-    if (bytes > max_bytes && event.revision.main != events[i - 1]->revision.main) break;
-    Delivered delivered{.event = events[i], .prev_kv = nullptr};
-    if (WantsPrevious(event, compacted)) {
-      delivered.prev_kv =
-          previous[i] != nullptr ? std::move(previous[i]) : core_->views()->Record(event.previous);
-      if (delivered.prev_kv == nullptr && event.revision.main > core_->views()->compact_revision())
-        return absl::DataLossError("cannot read the previous value of an event");
+    if (event.revision.main != events[first]->revision.main) {
+      if (bytes > max_bytes || event.revision.main == cut) break;
+      first = i;
+      revision_bytes = 0;
     }
-    bytes += BytesOf(delivered);
+    Delivered delivered{.event = events[i], .prev_kv = nullptr};
+    const bool is_large = revision_bytes > max_revision_bytes_;
+    if (is_large || !previous.Take(i, delivered.prev_kv)) {
+      batch.events.resize(first);
+      batch.events.shrink_to_fit();
+      if (first > 0) break;
+      if (is_large) return BeginLarge(events, compacted, batch);
+      batch.error = PreviousValues::Unreadable();
+      return 0;
+    }
+    bytes += event.kv->size() + delivered.prev_kv->size();
+    revision_bytes += MemoryOf(event) + delivered.prev_kv->size();
     batch.events.push_back(std::move(delivered));
   }
   core_->events_delivered.fetch_add(watches_ * std::ssize(batch.events), std::memory_order_relaxed);
-  return absl::OkStatus();
+  return batch.events.size();
+}
+
+size_t HubSubscription::BeginLarge(std::span<const EventRef> events, int64_t compacted,
+                                   Batch& batch) {
+  const int64_t revision = events.front()->revision.main;
+  large_ = std::make_shared<LargeRevision>(core_, options_, revision, compacted);
+  batch.partial = options_.large_revisions == LargeRevisions::kInParts;
+  if (!batch.partial) batch.large = std::exchange(large_, nullptr);
+  return static_cast<size_t>(std::ranges::count(
+      events, revision, [](const EventRef& each) { return each->revision.main; }));
 }
 
 }  // namespace pintle::watch

@@ -12,6 +12,7 @@
 #include "watch/hub.h"
 #include "watch/hub_core.h"
 #include "watch/inbox.h"
+#include "watch/large_revision.h"
 
 namespace pintle::watch {
 
@@ -25,7 +26,7 @@ class HubSubscription final : public Subscription {
   int64_t Begin(Audience& audience);
 
   Batch Next(size_t max_bytes) override;
-  bool behind() const override { return catch_up_ != nullptr; }
+  bool behind() const override { return catch_up_ != nullptr || large_ != nullptr; }
   int64_t synced_revision() const override;
   void StandFor(int64_t watches) override;
 
@@ -38,42 +39,43 @@ class HubSubscription final : public Subscription {
   void Rewind(int64_t offered) { inbox_.Rewind(offered); }
 
  private:
-  Batch End(absl::Status status);
+  Batch EndAsCompacted();
   Batch EndBatch() const;
   Batch NextLive(size_t max_bytes);
   Batch NextMissed(size_t max_bytes);
+  Batch NextPart(size_t max_bytes);
   void BeginCatchUp();
   // The events of the first items of taken_ that are still in the window: about `max_bytes`.
   std::vector<EventRef> Fetch(size_t max_bytes) const;
   // Goes live when nothing was missed up to now.
   bool TryGoLive();
   bool Wants(const kv::Event& event) const;
-  bool WantsPrevious(const kv::Event& event, int64_t compacted) const;
-  // For each event, the wanted previous pair if the window has it. Starts reading the others.
-  std::vector<kv::EncodedKeyValue> FindPrevious(std::span<const EventRef> events,
-                                                int64_t compacted);
-  // Stops after the revision that exceeds `max_bytes`.
-  absl::Status Deliver(std::span<const EventRef> events, int64_t compacted, size_t max_bytes,
-                       Batch& batch);
+  // Fills `batch` with whole revisions, and stops after the one that exceeds `max_bytes`, or before
+  // one that is large or unreadable. `cut`: the revision that `events` has only a part of, or 0.
+  // Returns how many of `events` are dealt with.
+  size_t Deliver(std::span<const EventRef> events, int64_t cut, int64_t compacted, size_t max_bytes,
+                 Batch& batch);
+  size_t BeginLarge(std::span<const EventRef> events, int64_t compacted, Batch& batch);
 
   const std::shared_ptr<HubCore> core_;
   const SubscribeOptions options_;
+  const size_t max_revision_bytes_;
   Inbox inbox_;
 
   std::vector<Inbox::Item> gathered_;  // apply thread only
 
   // Subscriber's thread only.
   int64_t watches_ = 0;
-  std::unique_ptr<CatchUp> catch_up_;  // from noticing that it is behind until it is live
-  Inbox::Queue taken_;                 // out of the inbox, not yet delivered
-  int64_t next_ = 0;                   // while behind: first revision to look at
-  int64_t through_ = 0;                // everything up to here has been delivered or is not wanted
-  int64_t start_ = 0;                  // first revision wanted
-  int64_t prefetched_through_ = 0;     // previous values of events up to here are being read
-  size_t piece_bytes_ = SIZE_MAX;      // of events, while behind: about twice what fits a batch
+  std::unique_ptr<CatchUp> catch_up_;     // from noticing that it is behind until it is live
+  std::shared_ptr<LargeRevision> large_;  // being returned in parts, before anything else
+  Inbox::Queue taken_;                    // out of the inbox, not yet delivered
+  int64_t next_ = 0;                      // while behind: first revision to look at
+  int64_t through_ = 0;            // everything up to here has been delivered or is not wanted
+  int64_t start_ = 0;              // first revision wanted
+  kv::Revision prefetched_;        // previous values of events up to here are being read
+  size_t piece_bytes_ = SIZE_MAX;  // of events, while behind: about twice what fits a batch
   bool ended_ = false;
   int64_t compacted_ = 0;  // when it ended: the store may be another one when that is read
-  absl::Status end_status_;
 };
 
 }  // namespace pintle::watch

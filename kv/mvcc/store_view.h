@@ -23,6 +23,7 @@
 #include "kv/mvcc/read_planner.h"
 #include "kv/mvcc/unknown_keys.h"
 #include "kv/read_view.h"
+#include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "kv/record/record_reader.h"
 #include "kv/record/value_cache.h"
@@ -91,8 +92,8 @@ class StoreView : public ReadView,
                                    ReadPlanPtr& unread) const override;
   absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
                                  ReadPlanPtr& unread) const override;
-  absl::StatusOr<History> Events(const KeyRange& range, int64_t from,
-                                 size_t max_bytes) const override;
+  absl::StatusOr<History> ScanEvents(const ChangeFilter& filter,
+                                     const EventScan& scan) const override;
   ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;
   absl::StatusOr<Event> EventAt(Revision revision) const override;
   EncodedKeyValue Record(Revision revision) const override;
@@ -134,7 +135,9 @@ class StoreView : public ReadView,
   // A record that the index knows is not in the backend: compaction has overtaken this view, or it
   // is damage.
   absl::Status Explain(const absl::Status& status, int64_t at) const;
-  absl::StatusOr<History> ScanEvents(const KeyRange& range, int64_t from, size_t max_bytes) const;
+  absl::StatusOr<History> ScanRecords(const ChangeFilter& filter, const EventScan& scan) const;
+  // The first revision at which the gap may hold a matching change.
+  std::optional<int64_t> FirstMatchIn(const ChangeFilter& filter, const Gap& gap) const;
   Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded) const;
 
   const std::shared_ptr<SharedState> shared_;

@@ -1,4 +1,4 @@
-// History for watches that are behind: StoreView's Events, Changes and EventAt.
+// History for watches that are behind: StoreView's ScanEvents, Changes and EventAt.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -47,12 +47,38 @@ class OldestChanges {
   ReadView::ChangeList list_;
 };
 
+EventType TypeOfRecord(bool tombstone) { return tombstone ? EventType::kDelete : EventType::kPut; }
+
+// Passes the matching changes in [from, end()) to `add`, by key. `end` may fall meanwhile.
+template <typename End, typename Add>
+void WalkChanges(const KeyTree::Root& keys, const ChangeFilter& filter, int64_t from, End end,
+                 Add add) {
+  const auto visit = [&](const KeyEntry& entry) {
+    if (entry.mod_revision() < from) return true;
+    const std::span<const OldVersion> old = entry.past().items();
+    for (size_t i = entry.OldUpTo(from - 1); i <= old.size(); ++i) {
+      const OldVersion version = i < old.size() ? old[i] : entry.AsOld();
+      if (version.main >= end()) break;
+      if (filter.Wants(TypeOfRecord(version.tombstone != 0)))
+        add(Revision{version.main, version.sub});
+    }
+    return end() > from;
+  };
+  if (filter.range.single()) {
+    WalkRange<Visiting::kAll>(keys, filter.range, visit);
+  } else {
+    KeyBounds bounds = BoundsOf(filter.range);
+    bounds.changed_since = from;
+    KeyTree::Walk<Visiting::kChanged>(keys, bounds, visit);
+  }
+}
+
 }  // namespace
 
 Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
                          EncodedKeyValue encoded) const {
   const KeyEntry* entry = KeyTree::Find(content_.keys, pair.key);
-  return {.type = id.tombstone ? EventType::kDelete : EventType::kPut,
+  return {.type = TypeOfRecord(id.tombstone),
           .revision = id.revision,
           .key = pair.key,
           .kv = std::move(encoded),
@@ -60,25 +86,47 @@ Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
           .previous = PreviousOf(entry, id.revision.main, ReadableFrom())};
 }
 
-absl::StatusOr<ReadView::History> StoreView::Events(const KeyRange& range, int64_t from,
-                                                    size_t max_bytes) const {
-  if (from < ReadableFrom()) return ErrCompacted();
+absl::StatusOr<ReadView::History> StoreView::ScanEvents(const ChangeFilter& filter,
+                                                        const EventScan& scan) const {
+  if (scan.from.main < ReadableFrom()) return ErrCompacted();
   // Even a later event may have its previous version in the gap.
   if (unknown_through() > 0) return UnknownKeysError(unknown_through());
-  auto history = ScanEvents(range, from, max_bytes);
+  auto history = ScanRecords(filter, scan);
   // Deletion of records begins only after the new compact revision is known: unchanged now means
   // nothing is missing.
-  if (from < ReadableFrom()) return ErrCompacted();
+  if (scan.from.main < ReadableFrom()) return ErrCompacted();
   shared_->Note(history.status());
   return history;
 }
 
-absl::StatusOr<ReadView::History> StoreView::ScanEvents(const KeyRange& range, int64_t from,
-                                                        size_t max_bytes) const {
+std::optional<int64_t> StoreView::FirstMatchIn(const ChangeFilter& filter, const Gap& gap) const {
+  const int64_t from = gap.span.first.main;
+  if (gap.record) {
+    const bool matches =
+        filter.Wants(TypeOfRecord(gap.record->tombstone)) && filter.range.Contains(gap.record->key);
+    return matches ? std::optional(from) : std::nullopt;
+  }
+  if (from <= content_.compact_revision) return from;  // the index has dropped versions there
+  std::optional<int64_t> first;
+  WalkChanges(
+      content_.keys, filter, from, [&] { return first.value_or(gap.span.last.main + 1); },
+      [&](Revision change) {
+        if (gap.span.Contains(change)) first = change.main;
+      });
+  return first;
+}
+
+absl::StatusOr<ReadView::History> StoreView::ScanRecords(const ChangeFilter& filter,
+                                                         const EventScan& scan) const {
   History history{.events = {}, .next = content_.revision + 1};
   size_t bytes = 0;
+  size_t revision_bytes = 0;
   int64_t current = -1;
   absl::Status damage;
+  const auto stop_at = [&history](int64_t revision) {
+    history.next = revision;
+    return false;
+  };
   const auto visit = [&](std::string_view key, std::string_view value) {
     const auto id = ParseRecordKey(key);
     KeyValueView pair;
@@ -87,22 +135,33 @@ absl::StatusOr<ReadView::History> StoreView::ScanEvents(const KeyRange& range, i
           absl::StrCat("stored record ", Printable(key), " does not match its revision"));
       return false;
     }
-    if (std::exchange(current, id->revision.main) != id->revision.main && bytes > max_bytes) {
-      history.next = current;
-      return false;
+    if (std::exchange(current, id->revision.main) != id->revision.main) {
+      if (bytes > scan.max_bytes) return stop_at(current);
+      revision_bytes = 0;
     }
     bytes += key.size() + value.size();
-    if (!range.Contains(pair.key)) {
+    if (!filter.Wants(TypeOfRecord(id->tombstone)) || !filter.range.Contains(pair.key)) {
       history.skipped_bytes += key.size() + value.size();
       return true;
     }
+    history.cut = revision_bytes > scan.max_revision_bytes;
+    if (history.cut) return stop_at(current);
     auto encoded = shared_->cache.Get(id->revision);
     if (encoded == nullptr) encoded = base::SharedBytes(value);
     history.events.push_back(EventOf(*id, pair, std::move(encoded)));
+    revision_bytes += MemoryOf(history.events.back());
     return true;
   };
-  PINTLE_RETURN_IF_ERROR(
-      shared_->backend->Scan(FirstRecordKey(from), FirstRecordKey(content_.revision + 1), visit));
+  const auto visit_gap = [&](const Gap& gap, const absl::Status& error) {
+    shared_->Note(error);
+    const std::optional<int64_t> lost = FirstMatchIn(filter, gap);
+    if (!lost) return true;
+    if (*lost == scan.from.main) damage = error;
+    std::erase_if(history.events, [&](const Event& each) { return each.revision.main == *lost; });
+    return stop_at(*lost);
+  };
+  const RevisionSpan span{scan.from, RevisionBefore({content_.revision + 1, 0})};
+  PINTLE_RETURN_IF_ERROR(ScanAroundGaps(*shared_->backend, span, visit, visit_gap));
   PINTLE_RETURN_IF_ERROR(damage);
   return history;
 }
@@ -112,24 +171,9 @@ ReadView::ChangeList StoreView::Changes(const ChangeFilter& filter, int64_t from
   PINTLE_CHECK(from > content_.compact_revision, "the index is complete only above a compaction");
   if (unknown_through() > 0) return {.revisions = {}, .next = from};
   OldestChanges oldest(content_.revision + 1, limit);
-  const auto visit = [&](const KeyEntry& entry) {
-    if (entry.mod_revision() < from) return true;
-    const std::span<const OldVersion> old = entry.past().items();
-    for (size_t i = entry.OldUpTo(from - 1); i <= old.size(); ++i) {
-      const OldVersion version = i < old.size() ? old[i] : entry.AsOld();
-      if (version.main >= oldest.end()) break;
-      if (filter.Wants(version.tombstone != 0 ? EventType::kDelete : EventType::kPut))
-        oldest.Add({version.main, version.sub});
-    }
-    return oldest.end() > from;
-  };
-  if (filter.range.single()) {
-    WalkRange<Visiting::kAll>(content_.keys, filter.range, visit);
-  } else {
-    KeyBounds bounds = BoundsOf(filter.range);
-    bounds.changed_since = from;
-    KeyTree::Walk<Visiting::kChanged>(content_.keys, bounds, visit);
-  }
+  WalkChanges(
+      content_.keys, filter, from, [&] { return oldest.end(); },
+      [&](Revision change) { oldest.Add(change); });
   return oldest.Take();
 }
 
@@ -142,7 +186,7 @@ absl::StatusOr<Event> StoreView::EventAt(Revision revision) const {
     return EventOf({revision, /*tombstone=*/pair.version == 0}, pair, encoded);
   };
   auto event = read();
-  // After the read, as in Events.
+  // After the read, as in ScanEvents.
   if (revision.main <= ReadableFrom()) return ErrCompacted();
   if (event.ok()) return event;
   const absl::Status status = Explain(event.status(), revision.main - 1);

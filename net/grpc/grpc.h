@@ -38,8 +38,9 @@ class GrpcCall : public Room {
 
   // Queues one response message. False when the call has ended.
   virtual bool Send(std::string message) = 0;
-  // The same for `count` messages in one piece, each behind its prefix (GrpcPrefix).
-  virtual bool SendFramed(std::string messages, size_t count);
+  // The same for `count` messages in one piece, each behind its prefix (GrpcPrefix). The piece may
+  // end inside a further message, which the next ones then continue.
+  virtual bool SendFramed(std::string messages, size_t count) = 0;
   // Ends the call with this status; code and message go to the client as they are. Once.
   virtual void Finish(const absl::Status& status) = 0;
   // Unary answer: Send + Finish(OK), leaving in one piece. A small message may be copied

@@ -4,20 +4,9 @@
 #include <cstring>
 
 #include "base/percent.h"
-#include "net/grpc/grpc.h"
 #include "net/io/concat.h"
 
 namespace pintle::net {
-
-bool GrpcCall::SendFramed(std::string messages, size_t /*count*/) {
-  const std::string whole = std::move(messages);
-  GrpcDeframer deframer(whole.size());
-  std::string_view rest = whole;
-  for (std::string message; deframer.Next(rest, message) == GrpcDeframer::Result::kMessage;) {
-    if (!Send(std::move(message))) return false;
-  }
-  return true;
-}
 
 bool GrpcDeframer::TakePrefix(std::string_view& bytes) {
   const size_t count = std::min(bytes.size(), kGrpcPrefixBytes - prefix_bytes_);

@@ -15,7 +15,7 @@ pintle_sources(pintle_etcd
     leases/keep_alive_stream.cc
     leases/lease_service.cc
     service.cc
-    watch/leader_watch.cc
+    watch/large_response.cc watch/leader_watch.cc
     watch/watch_messages.cc
     watch/watch_service.cc
     watch/watch_stream.cc

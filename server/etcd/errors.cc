@@ -71,6 +71,16 @@ absl::Status ErrDowngradeInProcess() {
 
 absl::Status ErrUnknownMethod() { return absl::UnknownError("etcdserver: unknown method"); }
 
+absl::Status ErrRevisionInterrupted() {
+  return absl::UnavailableError(
+      "pintle: a large revision was compacted or became unreadable while it was being sent");
+}
+
+absl::Status ErrRevisionNeedsFragments() {
+  return absl::ResourceExhaustedError(
+      "pintle: the events of one revision exceed 2 GiB; watch with fragments");
+}
+
 absl::Status ErrCannotCatchUp() {
   return absl::UnavailableError(
       "pintle: too many watches are catching up, or the member is stopping");

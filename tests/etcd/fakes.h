@@ -17,6 +17,7 @@
 
 #include "kv/hash/kv_hash.h"
 #include "net/grpc/grpc.h"
+#include "net/grpc/grpc_framing.h"
 #include "net/http/http.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/downgrade_codec.h"
@@ -106,8 +107,17 @@ class FakeCall final : public net::GrpcCall {
   std::string_view common_name() const override { return common_name_; }
   bool Send(std::string message) override {
     if (ended_) return false;
+    EXPECT_FALSE(deframer_.mid_message());
     unsent_ += message.size();
     sent_.push_back(std::move(message));
+    return true;
+  }
+  bool SendFramed(std::string messages, size_t /*count*/) override {
+    if (ended_) return false;
+    unsent_ += messages.size();
+    std::string_view rest = messages;
+    for (std::string message; deframer_.Next(rest, message) == net::GrpcDeframer::Result::kMessage;)
+      sent_.push_back(std::exchange(message, {}));
     return true;
   }
   void Finish(const absl::Status& status) override {
@@ -161,6 +171,7 @@ class FakeCall final : public net::GrpcCall {
   FakeExecutor& executor_;
   const net::Headers metadata_;
   const std::string common_name_;
+  net::GrpcDeframer deframer_{SIZE_MAX};
   std::vector<std::string> sent_;
   size_t unsent_ = 0;
   bool ended_ = false;

@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "server/etcd/http/local_call.h"
 #include "tests/etcd/harness.h"
+#include "tests/watch/damaged_records.h"
 
 namespace pintle::server::etcd::testing {
 namespace {
@@ -244,6 +246,87 @@ TEST(WatchServiceTest, PeriodicProgress) {
   EXPECT_THAT(stream.Take(), IsEmpty()) << "an event was sent since the last tick";
   harness.executor.Advance(absl::Seconds(11));
   EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 }"));
+}
+
+// The parameter: whether the watches accept fragments.
+class LargeDeletionTest : public ::testing::TestWithParam<bool> {
+ protected:
+  static constexpr int kKeys = 300;
+
+  void SetUp() override {
+    for (int i = 0; i < kKeys; ++i)
+      harness_.member.loop.Put("k" + std::to_string(1000 + i), std::string(10'000, 'v'));
+    harness_.member.loop.MoveTo(backend_);
+    for (int i = 0; i < 2; ++i)
+      stream_.Send(R"(create_request { key: "k" range_end: "l" prev_kv: true fragment: )" +
+                   std::to_string(GetParam()) + "}");
+    stream_.Take();
+    harness_.member.loop.Delete("k", "l");
+  }
+
+  // Joins fragments as clientv3 does. "0: 300 events, 300 previous", or "0: canceled".
+  std::vector<std::string> Read() {
+    for (harness_.executor.Run(); stream_.call().unsent_bytes() > 0; harness_.executor.Run()) {
+      EXPECT_LT(stream_.call().unsent_bytes(), 200'000U);
+      stream_.call().Drain();
+    }
+    std::vector<std::string> texts;
+    for (const std::string& bytes : stream_.call().TakeSent()) {
+      etcdserverpb::WatchResponse response;
+      EXPECT_TRUE(response.ParseFromString(bytes));
+      EXPECT_TRUE(GetParam() || !response.fragment());
+      events_ += response.events_size();
+      for (const auto& event : response.events()) previous_ += event.has_prev_kv() ? 1 : 0;
+      if (response.fragment()) continue;
+      const std::string counts = absl::StrCat(std::exchange(events_, 0), " events, ",
+                                              std::exchange(previous_, 0), " previous");
+      texts.push_back(
+          absl::StrCat(response.watch_id(), ": ", response.canceled() ? "canceled" : counts));
+    }
+    return texts;
+  }
+
+  const std::shared_ptr<watch::testing::DamagedRecords> backend_ =
+      std::make_shared<watch::testing::DamagedRecords>();
+  Harness harness_;
+  StreamClient stream_{harness_, kWatch};
+  int events_ = 0, previous_ = 0;
+};
+INSTANTIATE_TEST_SUITE_P(Watch, LargeDeletionTest, ::testing::Bool());
+
+TEST_P(LargeDeletionTest, LeavesAsFastAsTheClientReads) {
+  stream_.Send("progress_request {}");
+  EXPECT_TRUE(stream_.call().paused());
+  harness_.member.loop.Put("k", "");
+  EXPECT_THAT(Read(), ElementsAre("0: 300 events, 300 previous", "1: 300 events, 300 previous",
+                                  "0: 1 events, 0 previous", "1: 1 events, 0 previous",
+                                  "-1: 0 events, 0 previous"));
+  EXPECT_FALSE(stream_.call().paused());
+}
+
+TEST_P(LargeDeletionTest, WaitsForTheRepairOfPreviousValues) {
+  backend_->unreadable = {{2, 0}, {kKeys, 0}};  // before and after it is known to be large
+  while (!backend_->unreadable.empty()) {
+    EXPECT_THAT(Read(), IsEmpty());
+    backend_->unreadable.erase(backend_->unreadable.begin());
+    harness_.executor.Advance(absl::Seconds(1));
+  }
+  EXPECT_THAT(Read(), ElementsAre("0: 300 events, 300 previous", "1: 300 events, 300 previous"));
+}
+
+TEST_P(LargeDeletionTest, IsCanceledWhenNoRepairComes) {
+  backend_->unreadable = {{kKeys, 0}};
+  EXPECT_THAT(Read(), IsEmpty());
+  for (int i = 0; i < 20; ++i) harness_.executor.Advance(absl::Seconds(1));
+  EXPECT_THAT(Read(), ElementsAre("0: canceled", "1: canceled"));
+  EXPECT_FALSE(stream_.call().ended() || stream_.call().paused());
+}
+
+TEST_P(LargeDeletionTest, NeverSendsAWrongLengthAfterACompaction) {
+  harness_.executor.Run();
+  harness_.member.loop.Compact(harness_.member.loop.revision());
+  EXPECT_THAT(Read(), SizeIs(GetParam() ? 2 : 0));
+  EXPECT_EQ(absl::IsUnavailable(stream_.call().status()), !GetParam());
 }
 
 TEST(WatchServiceTest, FragmentsOnlyWhenAsked) {

@@ -81,6 +81,21 @@ class ApplyLoop {
     sequence_ = store_->sequence().value();
     hub_->Reset(store_->view()->revision());
   }
+  // The same content in `empty`, and nothing in the value cache or the window.
+  void MoveTo(std::shared_ptr<kv::MemoryBackend> empty) {
+    kv::BackendBatch all;
+    ASSERT_TRUE(backend_
+                    ->Scan("", "\xff",
+                           [&all](std::string_view key, std::string_view value) {
+                             all.PutShared(key, base::SharedBytes(value));
+                             return true;
+                           })
+                    .ok());
+    backend_ = std::move(empty);
+    ASSERT_TRUE(backend_->Apply(all).ok());
+    ASSERT_TRUE(store_->Reload(backend_, {}).ok());
+    hub_->Reset(revision());
+  }
   // The log again: at most `entries` of it.
   void Replay(size_t entries) {
     for (; entries > 0 && applied_ < log_.size(); --entries) ApplyOne(log_[applied_]);

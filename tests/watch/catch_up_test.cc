@@ -13,6 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "tests/base/rounds.h"
 #include "tests/watch/apply_loop.h"
+#include "tests/watch/damaged_records.h"
+#include "watch/large_revision.h"
 
 namespace pintle::watch::testing {
 namespace {
@@ -114,6 +116,92 @@ TEST(CatchUpTest, IndexListsWhatAScanFinds) {
       if (round % 5 == 3) loop.Install(loop.Save());  // builds the index from the records
       for (int i = 0; i < 15; ++i) ExpectListEqualsScan(*loop.store().view(), random);
     }
+  }
+}
+
+// Up to the first error. Counts the parts of large revisions, and checks their size.
+absl::Status ReadParts(Subscription& subscription, std::vector<std::string>& texts, int& parts) {
+  const auto take = [&](const Batch& batch) {
+    for (const Delivered& each : batch.events) texts.push_back(Text(each));
+    if (!batch.partial) return false;
+    ++parts;
+    EXPECT_LE(batch.events.size(), 4U);
+    return true;
+  };
+  for (Batch batch{.more = true}; batch.more;) {
+    batch = subscription.Next(1000);
+    if (!batch.error.ok()) return batch.error;
+    EXPECT_TRUE(!take(batch) || subscription.synced_revision() == -1);
+    if (batch.large == nullptr) continue;
+    for (LargeRevision large = *batch.large; take(large.Next(1000));) continue;
+  }
+  return absl::OkStatus();
+}
+
+SubscribeOptions WithPrevious(const kv::ChangeFilter& filter, LargeRevisions large) {
+  return {.range = filter.range,
+          .start_revision = 2,
+          .want_puts = filter.puts,
+          .want_deletes = filter.deletes,
+          .prev_kv = true,
+          .large_revisions = large};
+}
+
+TEST(CatchUpTest, LargeRevisionsInPartsEqualWholeOnesWhileTheyAreWritten) {
+  for (const size_t window_bytes : {size_t{0}, size_t{100} << 10, size_t{64} << 20}) {
+    ApplyLoop loop({.window_bytes = window_bytes, .large_revision_bytes = 2000});
+    std::atomic<bool> written = false;
+    std::atomic<int> all_parts = 0;
+    RandomHistory random(static_cast<uint32_t>(window_bytes));
+    const auto read = [&](const kv::ChangeFilter& filter, LargeRevisions large) {
+      Watcher watcher(loop.hub(), WithPrevious(filter, large));
+      std::vector<std::string> texts;
+      int parts = 0;
+      for (bool last = false; !last; std::this_thread::yield()) {
+        last = written;
+        EXPECT_TRUE(ReadParts(watcher.subscription(), texts, parts).ok());
+      }
+      EXPECT_EQ(texts, Watcher(loop.hub(), WithPrevious(filter, LargeRevisions::kWhole)).Drain());
+      all_parts += parts;
+    };
+    std::vector<std::jthread> readers;
+    for (const auto large : {LargeRevisions::kInParts, LargeRevisions::kAsReader}) {
+      readers.emplace_back(read, kv::ChangeFilter{.range = {"p", "q"}}, large);
+      readers.emplace_back(read, random.Filter(), large);
+    }
+    for (int i = 0; i < 200; ++i) random.Write(loop);
+    loop.Delete("p", "q");
+    written = true;
+    readers.clear();
+    EXPECT_GT(all_parts, 100);
+  }
+}
+
+TEST(CatchUpTest, StopsOnlyAtDamageThatItNeedsAndContinuesAfterTheRepair) {
+  RandomHistory random(1);
+  ApplyLoop loop({.large_revision_bytes = 2000});
+  for (int i = 0; i < 200; ++i) random.Write(loop);
+  for (int round = 0; round < 30; ++round) {
+    const auto backend = std::make_shared<DamagedRecords>();
+    loop.MoveTo(backend);
+    const kv::ChangeFilter filter = random.Filter();
+    backend->names_keys = round % 2 == 0;
+    for (const kv::Event& event : loop.history()) {
+      const bool may_be_damaged = round % 3 == 0 || !filter.range.Contains(event.key);
+      if (may_be_damaged && random.Below(50) == 0) backend->unreadable.insert(event.revision);
+    }
+    const bool needs_one = std::ranges::any_of(loop.history(), [&](const kv::Event& event) {
+      return filter.Matches(event) && (backend->unreadable.contains(event.revision) ||
+                                       backend->unreadable.contains(event.previous));
+    });
+    Watcher watcher(loop.hub(), WithPrevious(filter, LargeRevisions::kInParts));
+    std::vector<std::string> texts;
+    int parts = 0;
+    EXPECT_EQ(absl::IsDataLoss(ReadParts(watcher.subscription(), texts, parts)), needs_one);
+    EXPECT_EQ(watcher.synced(), needs_one ? -1 : loop.revision());
+    backend->unreadable.clear();
+    EXPECT_TRUE(ReadParts(watcher.subscription(), texts, parts).ok());
+    EXPECT_EQ(texts, Watcher(loop.hub(), WithPrevious(filter, LargeRevisions::kWhole)).Drain());
   }
 }
 

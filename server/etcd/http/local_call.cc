@@ -83,6 +83,13 @@ bool LocalCall::Send(std::string message) {
   return true;
 }
 
+bool LocalCall::SendFramed(std::string messages, size_t /*count*/) {
+  std::string_view rest = messages;
+  for (std::string message; deframer_.Next(rest, message) == net::GrpcDeframer::Result::kMessage;)
+    Send(std::exchange(message, {}));
+  return !ended_;
+}
+
 void LocalCall::Deliver(std::string message) {
   const size_t size = message.size();
   if (!cancelled_) options_.on_message(std::move(message));

@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "net/grpc/grpc.h"
+#include "net/grpc/grpc_framing.h"
 #include "net/io/close_callbacks.h"
 
 namespace pintle::server::etcd {
@@ -53,6 +54,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   std::string_view peer() const override { return options_.peer; }
   std::string_view common_name() const override { return options_.common_name; }
   bool Send(std::string message) override;
+  bool SendFramed(std::string messages, size_t count) override;
   void Finish(const absl::Status& status) override;
   void Reply(std::string&& message) override;
   void PauseRequests() override { paused_ = true; }
@@ -80,6 +82,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   LocalCallOptions options_;
   const net::GrpcEntry<net::UnaryMethod>* unary_ = nullptr;
   net::GrpcCallStats stats_;
+  net::GrpcDeframer deframer_{SIZE_MAX};  // of responses
   std::unique_ptr<net::GrpcStreamHandler> handler_;
   absl::AnyInvocable<void()> on_drain_;
   net::CloseCallbacks on_close_;

@@ -39,6 +39,11 @@ struct EventFraming {
     size += field.Message(kEvents, size).bytes().size();
   }
 
+  void Append(const watch::Delivered& delivered, std::string& out) const {
+    out.append(field.bytes()).append(before_kv.bytes()).append(*delivered.event->kv);
+    out.append(before_prev.bytes()).append(*delivered.prev_kv);
+  }
+
   base::WireFields field;
   base::WireFields before_kv;
   base::WireFields before_prev;
@@ -59,6 +64,23 @@ std::string EncodeWatchControl(const HeaderFacts& facts, int64_t revision,
   return out;
 }
 
+std::string EncodeEventsHead(const HeaderFacts& facts, int64_t revision, int64_t watch_id,
+                             bool fragment, size_t event_bytes) {
+  std::string fields = EncodeWatchControl(facts, revision, {.watch_id = watch_id});
+  AppendVarintField(fields, kFragment, fragment ? 1 : 0);
+  return net::GrpcPrefix(fields.size() + event_bytes) + fields;
+}
+
+size_t EncodedBytesOf(const watch::Batch& batch) {
+  size_t bytes = 0;
+  for (const watch::Delivered& event : batch.events) bytes += EventFraming(event).size;
+  return bytes;
+}
+
+void AppendEvents(const watch::Batch& batch, std::string& out) {
+  for (const watch::Delivered& event : batch.events) EventFraming(event).Append(event, out);
+}
+
 EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_t fragment_bytes)
     : batch_(std::move(batch)) {
   constexpr size_t kLongestId = 11;
@@ -77,8 +99,7 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
     if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
       parts_.push_back(std::exchange(part, {.offset = events_.size()}));
-    events_.append(framing.field.bytes()).append(framing.before_kv.bytes());
-    events_.append(*event.event->kv).append(framing.before_prev.bytes()).append(*event.prev_kv);
+    framing.Append(event, events_);
     part.bytes += size;
   }
   parts_.push_back(part);

@@ -25,6 +25,13 @@ struct WatchControl {
 std::string EncodeWatchControl(const HeaderFacts& facts, int64_t revision,
                                const WatchControl& control);
 
+// The pieces of a response with events: its gRPC prefix and the fields before `event_bytes` of
+// events; and the events.
+std::string EncodeEventsHead(const HeaderFacts& facts, int64_t revision, int64_t watch_id,
+                             bool fragment, size_t event_bytes);
+size_t EncodedBytesOf(const watch::Batch& batch);
+void AppendEvents(const watch::Batch& batch, std::string& out);
+
 // The responses that say one batch, for any number of watches: one, or with `fragment_bytes` > 0 as
 // many as it takes to stay below that size with more than one event in each; all but the last are
 // marked as fragments. What does not depend on the watch is made once.

@@ -20,6 +20,9 @@ constexpr size_t kPieceBytes = size_t{16} << 10;
 // Batches sent before the thread's other connections get their turn.
 constexpr int kBatchesPerTurn = 64;
 constexpr absl::Duration kMinProgressInterval = absl::Milliseconds(100);
+// Long enough for two rounds of repair, and it slows down a client that watches again at once.
+constexpr absl::Duration kRereadInterval = absl::Milliseconds(500);
+constexpr int kMaxRereads = 20;
 
 // Up to a tenth of the interval, so that the streams of many clients do not all speak at once.
 absl::Duration Jitter(absl::Duration interval) {
@@ -35,7 +38,8 @@ kv::KeyRange RangeOf(const etcdserverpb::WatchCreateRequest& request) {
 watch::SubscribeOptions OptionsOf(const etcdserverpb::WatchCreateRequest& request) {
   watch::SubscribeOptions options{.range = RangeOf(request),
                                   .start_revision = request.start_revision(),
-                                  .prev_kv = request.prev_kv()};
+                                  .prev_kv = request.prev_kv(),
+                                  .large_revisions = watch::LargeRevisions::kAsReader};
   for (const int filter : request.filters()) {
     if (filter == etcdserverpb::WatchCreateRequest::NOPUT) options.want_puts = false;
     if (filter == etcdserverpb::WatchCreateRequest::NODELETE) options.want_deletes = false;
@@ -73,6 +77,7 @@ void WatchStream::Close() {
   shared_.clear();
   ready_.clear();
   behind_.clear();
+  large_.reset();
   wake_box_.reset();
   progress_timer_.reset();
   leader_watch_.reset();
@@ -246,23 +251,24 @@ void WatchStream::Woken(const std::vector<int64_t>& feeds) {
 }
 
 bool WatchStream::MaySend() {
-  return call_ != nullptr &&
+  return call_ != nullptr && large_ == nullptr &&
          call_->WantsMore(std::max(service_->options.watch_stream_bytes, net::Room::kDrainBytes));
+}
+
+void WatchStream::PostPump() {
+  if (std::exchange(pump_posted_, true)) return;
+  call_->executor().Post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) {
+      self->pump_posted_ = false;
+      self->Pump();
+    }
+  });
 }
 
 void WatchStream::Pump() {
   ReadForNext();  // first as well, or live feeds that fill the stream would starve the others
   for (int turn = 0; !ready_.empty() && MaySend(); ++turn) {
-    if (turn == kBatchesPerTurn) {
-      if (std::exchange(pump_posted_, true)) return;
-      call_->executor().Post([weak = weak_from_this()] {
-        if (const auto self = weak.lock()) {
-          self->pump_posted_ = false;
-          self->Pump();
-        }
-      });
-      return;
-    }
+    if (turn == kBatchesPerTurn) return PostPump();
     const int64_t id = ready_.front();
     ready_.pop_front();
     const auto it = feeds_.find(id);
@@ -271,6 +277,7 @@ void WatchStream::Pump() {
     // The feed may be gone after this.
     if (PumpOne(id, it->second)) MarkReady(id, feeds_.at(id));
   }
+  if (large_ != nullptr) return ReadLarge();
   ReadForNext();
   if (progress_asked_ && MaySend()) AnswerProgress();
 }
@@ -306,13 +313,22 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
   auto& [messages, next_id] = *feed.sending;
   const watch::Batch& batch = messages.batch();
   if (batch.compacted || !batch.error.ok()) {
-    End(feed_id, batch);
+    if (RetryLater(feed_id, batch.error)) {
+      feed.sending.reset();
+    } else {
+      End(feed_id, batch);
+    }
     return false;
   }
+  feed.failed_reads = 0;
   if (!batch.events.empty()) {
     progress_floor_ = std::max(progress_floor_, batch.events.back().event->revision.main);
   }
   auto next = feed.watches.lower_bound(next_id);
+  if (batch.large != nullptr && next != feed.watches.end()) {
+    BeginLarge(feed_id, batch, *next);
+    return false;
+  }
   while (messages.count() > 0 && next != feed.watches.end()) {
     if (!MaySend()) {
       next_id = *next;
@@ -333,6 +349,71 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
   feed.sending.reset();
   if (!more) ShareIfSynced(feed_id);
   return more;
+}
+
+bool WatchStream::RetryLater(int64_t feed_id, const absl::Status& error) {
+  Feed& feed = feeds_.at(feed_id);
+  const bool may_pass = absl::IsDataLoss(error) || absl::IsUnavailable(error);
+  if (!may_pass || ++feed.failed_reads > kMaxRereads) return false;
+  feed.retry_timer = call_->executor().After(kRereadInterval, [weak = weak_from_this(), feed_id] {
+    if (const auto self = weak.lock()) self->Retry(feed_id);
+  });
+  return true;
+}
+
+void WatchStream::Retry(int64_t feed_id) {
+  if (large_ != nullptr && large_->feed == feed_id) large_->busy = false;
+  Woken({feed_id});
+}
+
+void WatchStream::BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t watch_id) {
+  Feed& feed = feeds_.at(feed_id);
+  feed.retry_timer.reset();
+  large_ = std::make_unique<Large>();
+  large_->feed = feed_id;
+  large_->response = std::make_shared<LargeResponse>(FactsOf(service_->member), batch, watch_id,
+                                                     feed.wanted.fragment);
+  progress_floor_ = std::max(progress_floor_, batch.large->revision());
+  watches_.at(watch_id).quiet = false;
+  call_->PauseRequests();
+}
+
+// Little is read ahead, because all watches of the keys get here at the same moment.
+void WatchStream::ReadLarge() {
+  if (large_->busy || !call_->WantsMore(net::Room::kDrainBytes)) return;
+  large_->busy = true;
+  const auto read = [weak = weak_from_this(), call = call_, response = large_->response] {
+    call->executor().Post([weak, piece = response->Next()]() mutable {
+      const auto self = weak.lock();
+      if (self != nullptr && self->call_ != nullptr) self->SendLarge(std::move(piece));
+    });
+  };
+  if (!service_->catch_ups->Do(call_->executor(), read)) call_->Finish(ErrCannotCatchUp());
+}
+
+void WatchStream::SendLarge(LargeResponse::Piece piece) {
+  const int64_t feed_id = large_->feed;
+  if (piece.failure) {
+    if (RetryLater(feed_id, piece.failure->error)) return;
+    if (large_->response->mid_message()) return call_->Finish(ErrRevisionInterrupted());
+    End(feed_id, *piece.failure);
+  } else {
+    if (!piece.bytes.empty() && !call_->SendFramed(std::move(piece.bytes), piece.messages)) return;
+    Feed& feed = feeds_.at(feed_id);
+    feed.failed_reads = 0;
+    large_->busy = false;
+    if (!piece.last) return ReadLarge();
+    const auto next = feed.watches.upper_bound(large_->response->watch_id());
+    if (next == feed.watches.end()) {
+      feed.sending.reset();
+    } else {
+      feed.sending->next = *next;
+    }
+    MarkReady(feed_id, feed);
+  }
+  large_.reset();
+  call_->ResumeRequests();
+  PostPump();  // behind the requests that have waited
 }
 
 // One at a time, so that what waits to be sent stays bounded however many are behind.

@@ -9,6 +9,10 @@
 // Limits: kMaxWatches per stream; nothing is pulled while unsent bytes are above
 // EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/io/room.h): a stream
 // that does not read costs one such amount, and then lags in the hub, alone.
+//
+// A large revision has the stream to itself while it goes to one watch: clientv3 cannot join
+// fragments that have other responses between them. Requests wait meanwhile.
+// A watch whose next event is unreadable waits for the repair, and is canceled if none comes.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +28,7 @@
 
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/service.h"
+#include "server/etcd/watch/large_response.h"
 #include "server/etcd/watch/leader_watch.h"
 #include "server/etcd/watch/wake_box.h"
 #include "server/etcd/watch/watch_messages.h"
@@ -72,6 +77,13 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     // Woken since the last pull began. A subscription wakes only once until it is pulled from, so
     // this has to outlast whatever the feed is busy with.
     bool woken = false;
+    int failed_reads = 0;  // in a row
+    std::unique_ptr<net::Executor::Timer> retry_timer;
+  };
+  struct Large {
+    int64_t feed = 0;
+    std::shared_ptr<LargeResponse> response;
+    bool busy = false;  // a worker has the response, or it waits for a retry
   };
 
   void Close();
@@ -94,10 +106,17 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   // Pulls and sends as long as there is something and the client takes it; gives way to the
   // thread's other connections now and then.
   void Pump();
+  void PostPump();
   bool PumpOne(int64_t feed_id, Feed& feed);  // true: there is more
   static EventMessages Pull(const Service& service, watch::Subscription& subscription,
                             bool fragment);
   bool Send(int64_t feed_id, Feed& feed);  // true: there is more; the feed may have ended
+  // False: the failure is final.
+  bool RetryLater(int64_t feed_id, const absl::Status& error);
+  void Retry(int64_t feed_id);
+  void BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t watch_id);
+  void ReadLarge();
+  void SendLarge(LargeResponse::Piece piece);
   void ReadForNext();
   void HasRead(int64_t feed_id, EventMessages pulled);
   static int64_t SyncedRevision(const Feed& feed);
@@ -123,6 +142,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   int64_t next_feed_ = 0;
   std::deque<int64_t> ready_;   // feeds to pull from, in turn
   std::deque<int64_t> behind_;  // those that another thread reads for, one after the other
+  std::unique_ptr<Large> large_;
   bool reading_ = false;
   int64_t next_id_ = 0;
   bool counted_ = false;  // among the open streams
