@@ -171,8 +171,10 @@ void WatchStream::Subscribe(int64_t from_revision) {
     return;
   }
   // A DELETED event carries the last state.
-  subscription_ =
-      SubscribeTo({.range = range_, .start_revision = from_revision, .prev_kv_of_deletes = true});
+  subscription_ = SubscribeTo({.range = range_,
+                               .start_revision = from_revision,
+                               .prev_kv_of_deletes = true,
+                               .large_revisions = watch::LargeRevisions::kInParts});
 }
 
 // The client then starts a new watch, which is served by the new schema.
@@ -326,9 +328,15 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
   for (const watch::Delivered& delivered : batch.events) {
     SendEvent(delivered);
     if (finished_) return;
+    mid_revision_ = mid_revision_ || batch.partial;
   }
   if (batch.compacted) return SendExpired(batch.compact_revision);
+  // A new watch from the same revision would meet the same record, but a list gets past it.
+  if (absl::IsDataLoss(batch.error))
+    return SendError(
+        Expired(StrCat("the history after resource version ", last_revision_, " is unreadable")));
   if (!batch.error.ok()) return SendError(FromMember(batch.error, false));
+  mid_revision_ = mid_revision_ && batch.partial;
   if (batch.more) return PostPump();
   if (outdated_) return Finish();
   if (!batch.events.empty()) Rest();
@@ -381,7 +389,8 @@ void WatchStream::SendBookmark(int64_t revision, bool ends_initial) {
 }
 
 void WatchStream::SendError(const StatusError& error) {
-  Send(EventFrame(call_->form.encoding, "ERROR", Dump(error.ToJson())));
+  const StatusError sent = std::exchange(mid_revision_, false) ? Expired(error.message) : error;
+  Send(EventFrame(call_->form.encoding, "ERROR", Dump(sent.ToJson())));
   Finish();
 }
 
@@ -440,7 +449,10 @@ void WatchStream::Flush() {
 }
 
 void WatchStream::Finish() {
-  if (std::exchange(finished_, true)) return;
+  if (finished_) return;
+  if (mid_revision_)
+    return SendError(Expired(StrCat("the watch ended within resource version ", last_revision_)));
+  finished_ = true;
   subscription_.reset();
   Flush();
   call_->reply.exchange->Finish();

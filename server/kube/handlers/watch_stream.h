@@ -90,6 +90,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   int64_t last_revision_ = 0;                         // told to the client, by event or bookmark
   std::string unsent_;   // frames of this turn; they leave in one piece
   bool socket_ = false;  // it is a WebSocket: each frame is a message
+  // The client has a part of last_revision_. If it resumed from there, it would miss the rest.
+  bool mid_revision_ = false;
   bool first_frame_ = true;
   bool pump_posted_ = false;
   bool waiting_ = false;  // for a page or a conversion webhook: nothing is sent meanwhile

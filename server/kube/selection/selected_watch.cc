@@ -9,6 +9,9 @@
 namespace pintle::server::kube {
 namespace {
 
+// By which a batch may grow to complete a revision.
+constexpr size_t kMaxExcessBytes = size_t{1} << 20;
+
 void AddTransition(kv::Event event, kv::EncodedKeyValue previous, bool was, bool is,
                    watch::Batch& batch) {
   if (!was && !is) return;
@@ -84,7 +87,10 @@ class SelectedSubscription final : public watch::Subscription {
 
   void FollowStore(int64_t revision) {
     watcher_.next_revision = left_at_ = revision;
-    own_ = store_.Watch({.range = watcher_.range, .start_revision = revision, .prev_kv = true},
+    own_ = store_.Watch({.range = watcher_.range,
+                         .start_revision = revision,
+                         .prev_kv = true,
+                         .large_revisions = watch::LargeRevisions::kInParts},
                         watcher_.wake, OnPendingKey::kWait);
   }
 
@@ -92,8 +98,9 @@ class SelectedSubscription final : public watch::Subscription {
     watch::Batch batch = own_->Next(max_bytes);
     const int64_t through =
         batch.events.empty() ? own_->synced_revision() : batch.events.back().event->revision.main;
-    watcher_.next_revision = std::max(watcher_.next_revision, through + 1);
     if (!is_converted()) NarrowToSelection(matcher_, batch);
+    if (batch.partial) return batch;
+    watcher_.next_revision = std::max(watcher_.next_revision, through + 1);
     // Only after progress: the index may be unable to serve the revision at which it was left.
     if (!batch.compacted && batch.error.ok() && watcher_.next_revision > left_at_ && JoinIndex())
       batch.more = true;
@@ -118,8 +125,9 @@ class SelectedSubscription final : public watch::Subscription {
       const int64_t revision = taken_.front()->revision.main;
       if (bytes > max_bytes && revision != batch.revision) break;
       batch.revision = revision;
-      if (AddChange(view, *taken_.front(), batch, bytes)) continue;
-      // The store knows why it cannot be read, and ends the watch in the right way.
+      const bool is_large = bytes > max_bytes && bytes - max_bytes > kMaxExcessBytes;
+      if (!is_large && AddChange(view, *taken_.front(), batch, bytes)) continue;
+      // The store returns a large revision in parts, and knows why a record cannot be read.
       std::erase_if(batch.events,
                     [&](const auto& each) { return each.event->revision.main == revision; });
       LeaveIndex();

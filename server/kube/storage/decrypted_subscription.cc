@@ -30,7 +30,8 @@ class DecryptedSubscription final : public watch::Subscription {
 
   watch::Batch Next(size_t max_bytes) override {
     constexpr int kMaxWaits = 3;  // several seeds can fail in turn
-    if (held_ && waker_->With([](const Waker& waker) { return waker.is_waiting; })) return {};
+    if (held_ && waker_->With([](const Waker& waker) { return waker.is_waiting; }))
+      return {.partial = true};
     const bool was_held = held_.has_value();
     watch::Batch stored =
         was_held ? *std::exchange(held_, std::nullopt) : subscription_->Next(max_bytes);
@@ -44,7 +45,7 @@ class DecryptedSubscription final : public watch::Subscription {
     ++waits_;
     held_ = std::move(stored);
     WakeWhenSettled();
-    return {};
+    return {.partial = true};  // it may be in the middle of a revision
   }
 
   bool behind() const override { return subscription_->behind(); }
