@@ -61,8 +61,10 @@ pintle_test(kube_selection_test
   SOURCES
     metrics/face_metrics_test.cc
     selection/change_feed_test.cc
+    selection/face_large_revision_test.cc
     selection/face_selection_test.cc
     selection/projection_test.cc
+    storage/face_damage_test.cc
     storage/face_feature_levels_test.cc
   THREADED
     authorization/role_rules_test.cc

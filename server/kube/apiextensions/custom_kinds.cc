@@ -50,7 +50,7 @@ RegistryPtr CustomKinds::registry() {
   changed_ = std::exchange(level_, level) != level || changed_;
   if (!follower_.has_news() && !changed_) return registry_;
   follower_.CatchUp();
-  if (std::exchange(changed_, false)) {
+  if (std::exchange(changed_, false) || registry_->is_complete() == follower_.is_blind()) {
     MakeRegistry();
     OfferFreedNames();
   }
@@ -64,8 +64,7 @@ void CustomKinds::Take(const kv::KeyValueView& pair) {
   definition = {pair.create_revision,
                 {},
                 !At(object, {"metadata", "deletionTimestamp"}).is_null(),
-                !HasCondition(object, "NamesAccepted"),
-                IsMissingKey(pair.value)};
+                !HasCondition(object, "NamesAccepted")};
   if (!HasCondition(object, "Established")) return;
   for (Resource& row : MakeCustomRows(object, std::string(pair.key), pair.mod_revision))
     definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
@@ -85,7 +84,7 @@ void CustomKinds::MakeRegistry() {
                    [](const auto& a, const auto& b) { return a->group < b->group; });
   std::vector<const Resource*> built_in = built_in_;
   std::erase_if(built_in, [this](const Resource* row) { return !IsServedAtLevel(*row, level_); });
-  const bool is_complete = std::ranges::none_of(oldest_first, &Definition::lacks_key);
+  const bool is_complete = !follower_.is_blind();
   registry_ = std::make_shared<const Registry>(std::move(built_in), std::move(rows), is_complete);
 }
 

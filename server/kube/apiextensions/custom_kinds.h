@@ -46,7 +46,6 @@ class CustomKinds {
     Registry::Resources rows;
     bool is_ending = false;
     bool waits_for_names = false;
-    bool lacks_key = false;
   };
 
   Store& store_;

@@ -166,9 +166,10 @@ bool NodePods::Visit(const std::string& node, absl::FunctionRef<bool(const std::
       const std::shared_ptr<const Pod> pod = Read(view, candidate.key, candidate.matching_revision);
       if (pod != nullptr && pod->node == node && std::ranges::any_of(pod->used, use)) return true;
     }
-    if (!pods->next_key) break;
+    if (!pods->next_key) return false;
     rest.key = *std::move(pods->next_key);
   }
+  store_.NoteBlindVerdict();
   return false;
 }
 

@@ -32,7 +32,7 @@ int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
 }
 
 void PageReader::Read(Request request, Finished done) {
-  if (call_->reply.defer_error == nullptr) return ReadOnce(std::move(request), std::move(done));
+  if (!call_->face.store.uses_kms()) return ReadOnce(std::move(request), std::move(done));
   // Candidates of an index are read one by one, and each may have a seed of its own.
   const int64_t waits = std::min(request.max_read, kMaxKeyWaitsPerPage) + 1;
   ReadAwaitingKeys(std::move(request), static_cast<int>(waits), std::move(done));

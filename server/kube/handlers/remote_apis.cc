@@ -53,6 +53,12 @@ RemoteApis::List RemoteApis::All() {
   return all;
 }
 
+bool RemoteApis::IsComplete() {
+  const std::lock_guard lock(mutex_);
+  apis_.CatchUp();
+  return !apis_.is_blind();
+}
+
 void RemoteApis::Learn(const std::string& name, Kinds kinds) {
   const std::lock_guard lock(mutex_);
   kinds_[name] = std::move(kinds);

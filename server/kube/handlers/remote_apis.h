@@ -36,6 +36,7 @@ class RemoteApis {
 
   // Whose is "/apis/<group>/<version>[/…]"? Null: this server's, or nobody's.
   std::shared_ptr<const RemoteApi> Find(std::string_view path);
+  bool IsComplete();  // false: an APIService cannot be read at the moment
   List All();
 
   // The kinds that a server has, for discovery.

@@ -199,7 +199,8 @@ StatusError ServiceUnavailable(std::string message) {
 
 StatusError KeysUnavailable() {
   StatusError error = ServiceUnavailable(
-      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster");
+      "the KMS provider has not decrypted the roles, CRDs or rules of the cluster, or one of them "
+      "is corrupt on this member");
   error.retry_after_seconds = 1;
   error.lacks_key = error.awaits_key = true;
   return error;
@@ -259,6 +260,7 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
     return error;
   }
   StatusError error = InternalError(message);
+  error.lacks_key = absl::IsDataLoss(status);
   error.lease_gone = says("requested lease not found");
   return error;
 }

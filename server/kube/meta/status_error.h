@@ -26,7 +26,7 @@ struct StatusError {
   bool lease_gone = false;        // the write's lease is not known (any more): another may do
   bool unreadable_guard = false;  // see UnreadableGuard
   std::string cause{};            // of a 401: for the log and a TokenReview, never for the client
-  bool lacks_key = false;         // a KMS plugin owes it, so the error is no verdict
+  bool lacks_key = false;         // a KMS plugin owes it, or the value is damaged: no verdict
   bool awaits_key = false;        // and is being asked for it; nothing was written
 
   Json ToJson() const;

@@ -30,8 +30,8 @@ bool StoreFollower::CatchUp() {
   };
   const bool current =
       (subscription_ != nullptr && !WantsSealed() && !HasKeyArrived() && TakeEvents()) || Load();
-  lacks_key_ = !key_of_missing_.empty();
-  if (lacks_key_) store_.NoteBlindVerdict();
+  is_blind_ = !current || !key_of_missing_.empty();
+  if (is_blind_) store_.NoteBlindVerdict();
   if (current) std::move(reload_later).Cancel();
   return current;
 }
@@ -56,7 +56,7 @@ void StoreFollower::Put(const kv::KeyValueView& pair) {
   // A pending one takes precedence, so that requests wait for it.
   if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value))) {
     key_of_missing_ = pair.key;
-    lacks_key_ = true;
+    is_blind_ = true;
   }
   listener_.put(pair);
 }

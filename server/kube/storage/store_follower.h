@@ -3,9 +3,9 @@
 // There is no thread for it. A subscription says that something has changed, and whoever needs the
 // newest takes the changes in first: a load when there are none. Where a value cannot be decrypted
 // everything is loaded again every second: the keys may be there by then. While a KMS plugin
-// owes one, each use reads that value again, and counts in Store::key_misses. Threads: has_news()
-// from any; CatchUp() one at a time, which its owner sees to, and the listener's functions within
-// it.
+// owes one, or a value is damaged, each use reads that value again, and counts in
+// Store::key_misses. Threads: has_news() from any; CatchUp() one at a time, which its owner sees
+// to, and the listener's functions within it.
 #pragma once
 
 #include <atomic>
@@ -34,10 +34,12 @@ class StoreFollower {
 
   // False: all that this member has applied has been told.
   bool has_news() const {
-    return has_news_.load(std::memory_order_acquire) || lacks_key_ || WantsSealed();
+    return has_news_.load(std::memory_order_acquire) || is_blind_ || WantsSealed();
   }
   // False: the store could not be read, and the listener may have missed changes.
   bool CatchUp();
+  // As of the last CatchUp, an object may be missing because of damage or a KMS plugin.
+  bool is_blind() const { return is_blind_; }
 
  private:
   bool Load();
@@ -52,7 +54,7 @@ class StoreFollower {
   const Listener listener_;
   std::atomic<bool> has_news_ = true;
   std::atomic<int64_t> sealed_at_ = 0;  // when a value was told that is still encrypted; 0: none is
-  std::atomic<bool> lacks_key_ = false;
+  std::atomic<bool> is_blind_ = false;
   std::string key_of_missing_;  // a value whose key a KMS plugin has not returned; empty: none
   std::unique_ptr<watch::Subscription> subscription_;
 };

@@ -1,5 +1,6 @@
 #include "server/kube/storage/store_view.h"
 
+#include "base/status_macros.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
@@ -25,6 +26,7 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
     return Range(past);
   }
   absl::StatusOr<kv::RangeResult> found = view_->Range(request);
+  if (shows_missing_keys_ && absl::IsDataLoss(found.status())) return RangeAroundDamage(request);
   if (rules_ == nullptr || !found.ok() || found->kvs.empty() || request.keys_only) return found;
   const ValueKeys* const keys = rules_->For(request.range.key);
   if (keys == nullptr) return found;
@@ -39,8 +41,31 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
   return found;
 }
 
+absl::StatusOr<kv::RangeResult> StoreView::RangeAroundDamage(kv::RangeRequest request) const {
+  request.keys_only = true;
+  PINTLE_ASSIGN_OR_RETURN(kv::RangeResult found, view_->Range(request));
+  const int64_t revision = request.revision > 0 ? request.revision : found.revision;
+  for (kv::EncodedKeyValue& each : found.kvs) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*each, pair);
+    const auto one = view_->Range({.range = {std::string(pair.key), ""}, .revision = revision});
+    if (one.ok()) {
+      each = Decrypted(one->kvs.at(0));
+      continue;
+    }
+    if (!absl::IsDataLoss(one.status())) return one.status();
+    const std::string sealed = SealedByDamage(std::string(one.status().message()));
+    pair.value = sealed;
+    each = kv::ShareKeyValue(pair);
+  }
+  return found;
+}
+
 kv::EncodedKeyValue StoreView::Record(kv::Revision revision) const {
-  kv::EncodedKeyValue record = view_->Record(revision);
+  return Decrypted(view_->Record(revision));
+}
+
+kv::EncodedKeyValue StoreView::Decrypted(kv::EncodedKeyValue record) const {
   kv::KeyValueView pair;
   if (rules_ == nullptr || record == nullptr || !kv::ParseKeyValue(*record, pair)) return record;
   const ValueKeys* const keys = rules_->For(pair.key);

@@ -1,8 +1,9 @@
 // StoreView: the store at one revision, with plain values. stored_form.h decodes them.
 //
 // A value that no key decrypts is read as sealed (encryption/sealed.h): a request that needs
-// that object fails, and all others go on. A value whose key a KMS plugin owes fails the read
-// itself, since nothing may be concluded from it. A cheap, immutable value; any thread.
+// that object fails, and all others go on. A value that is damaged, or whose key a KMS plugin
+// owes, fails the read itself, since nothing may be concluded from it. A cheap, immutable value;
+// any thread.
 #pragma once
 
 #include <cstdint>
@@ -36,12 +37,15 @@ class StoreView {
 
   // At this view's revision, unless the request names another. May wait for the disk.
   absl::StatusOr<kv::RangeResult> Range(const kv::RangeRequest& request) const;
-  // The pair that was written at exactly this revision; null if it is compacted.
+  // The pair that was written at exactly this revision; null if it is compacted or unreadable.
   kv::EncodedKeyValue Record(kv::Revision revision) const;
   // Whether the value is stored in plain text, or under another key than a write would use now.
   bool IsStale(const std::string& key) const;
 
  private:
+  absl::StatusOr<kv::RangeResult> RangeAroundDamage(kv::RangeRequest request) const;
+  kv::EncodedKeyValue Decrypted(kv::EncodedKeyValue record) const;
+
   std::shared_ptr<const kv::ReadView> view_;
   std::shared_ptr<const EncryptionRules> rules_;
   int64_t past_revision_ = 0;

@@ -40,7 +40,6 @@ bool DeferError(const CallPtr& call, const StatusError& error) {
 
 void DeferErrorsForKeys(const PassPtr& pass) {
   Call& call = *pass->call;
-  if (!call.face.store.uses_kms()) return Continue(pass);
   call.key_misses = call.face.store.key_misses();
   call.reply.defer_error = [weak = std::weak_ptr(pass->call)](const StatusError& error) {
     const CallPtr alive = weak.lock();
@@ -50,7 +49,7 @@ void DeferErrorsForKeys(const PassPtr& pass) {
 }
 
 bool LacksServerState(const Call& call) {
-  if (call.reply.defer_error == nullptr) return false;
+  if (!call.face.store.uses_kms()) return false;
   call.face.kinds.registry();
   call.face.apis.kinds();
   return call.may_be_blind();
@@ -61,7 +60,8 @@ void RejectPartialDiscovery(const PassPtr& pass) {
   const std::string& path = call.request.path;
   const bool is_discovery = !call.has_resource() && call.remote == nullptr &&
                             (path.starts_with("/apis") || path.starts_with("/openapi"));
-  if (is_discovery && LacksServerState(call)) return call.Fail(KeysUnavailable());
+  if (is_discovery && !(call.face.kinds.registry()->is_complete() && call.face.apis.IsComplete()))
+    return call.Fail(KeysUnavailable());
   Continue(pass);
 }
 

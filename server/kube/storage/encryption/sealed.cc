@@ -43,6 +43,10 @@ bool IsMissingKey(std::string_view stored) {
   return IsAwaitingKey(stored) || MarkOfSealed(stored) == kMissingMark;
 }
 
+std::string SealedByDamage(std::string_view why) {
+  return (std::string(kReasonPrefix) + kMissingMark).append(why);
+}
+
 kv::EncodedKeyValue DecryptPair(const ValueKeys& keys, kv::EncodedKeyValue pair) {
   kv::KeyValueView parsed;
   if (pair == nullptr || !kv::ParseKeyValue(*pair, parsed)) return pair;
