@@ -140,7 +140,7 @@ absl::Status ReadPlanner::Select(const RangeSource& source, const RangeRequest& 
     if (IsInMemory(selection) && selection.Read(source.records, result).ok())
       return absl::OkStatus();
   }
-  if (candidates_ > kMaxCandidates && !selection.decided())
+  if (candidates_ > kMaxCandidates && selection.candidates() > 0)
     selection.DropCandidates(source.records);
   candidates_ += selection.candidates();
   if (applying_ != nullptr) selection.Detach();

@@ -39,7 +39,8 @@ class Selection {
 
   // Calls `visit` for each record that Read may need.
   void ForEachRecord(absl::FunctionRef<void(Revision)> visit) const;
-  size_t candidates() const { return decided() ? 0 : rows_.size(); }
+  // 0 unless the limit drops most of them: only then does deciding early save memory.
+  size_t candidates() const { return rows_.size() / 2 > limit_ ? rows_.size() : 0; }
   // Decides ahead of Read, and keeps no values. An error is left for Read to return.
   void DropCandidates(const RecordReader& records);
   // Copies what Read needs from the index.

@@ -240,5 +240,15 @@ TEST_F(ReadPlanTest, ATransactionDoesNotKeepTheCandidatesOfManySorts) {
   EXPECT_EQ(Text(std::get<RangeResult>(result.responses.back())), Text(model_.Range(sort)));
 }
 
+TEST_F(ReadPlanTest, SortsWithoutALimitAreNeverReadAheadOfThePlan) {
+  Fill(1000);
+  TxnRequest txn;
+  txn.success.assign(ReadPlanner::kMaxCandidates / 1000 + 3,
+                     RangeRequest{.range = All(), .sort_target = SortTarget::kValue});
+  ReadPlanPtr plan;
+  ASSERT_TRUE(store_->view()->Plan(txn, {.work_bytes = 0}, plan).ok());
+  EXPECT_EQ(disk_->reads, 0);
+}
+
 }  // namespace
 }  // namespace pintle::kv::testing
