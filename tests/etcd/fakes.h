@@ -284,7 +284,8 @@ class FakeMember final : public replica::LocalMember {
     done(replica::Applied{.raft_term = facts.raft_term,
                           .raft_index = ++facts.applied_index,
                           .revision = loop.revision(),
-                          .result = *std::move(result)});
+                          .result = *std::move(result),
+                          .unread = std::move(next_plan)});
   }
 
   absl::Status CheckRoom(replica::RequestKind kind, std::string_view) override {
@@ -389,6 +390,7 @@ class FakeMember final : public replica::LocalMember {
   absl::Status refuse;        // not OK: the answer to everything that needs the others
   absl::Status refuse_reads;  // the same, to reads only
   absl::Status refuse_room;   // the same, to what takes room
+  kv::ReadPlanPtr next_plan;  // comes with the next write's result
   std::vector<replica::MemberChange> changes;
   std::deque<std::function<void()>> background;
   std::weak_ptr<const kv::BackendReader> frozen;  // the last one

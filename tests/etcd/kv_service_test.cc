@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "kv/errors.h"
+#include "server/etcd/kv/planned_read.h"
 #include "tests/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
@@ -92,6 +93,66 @@ TEST(KvServiceTest, ALongReadIsPlannedAgainWhenItHasOutgrownItsRoom) {
   const auto sent = call->TakeSent();
   ASSERT_EQ(sent.size(), 1u) << call->status();
   EXPECT_NE(sent[0].find("newest"), std::string::npos);
+}
+
+class PlannedWriteTest : public ::testing::Test {
+ protected:
+  // While it is read, other responses use up the connection's room.
+  struct CrowdedPlan final : kv::ReadPlan {
+    CrowdedPlan(FakeRoom& its_room, size_t its_bytes) : room(its_room), bytes(its_bytes) {}
+    size_t memory_bytes() const override { return bytes; }
+    size_t work_bytes() const override { return bytes; }
+    absl::Status Read(Result /*result*/) override {
+      room.bytes = 0;
+      return absl::OkStatus();
+    }
+
+    FakeRoom& room;
+    size_t bytes;
+  };
+
+  void Put(size_t response_bytes, size_t room_bytes) {
+    call_ = std::make_shared<FakeCall>(harness_.executor);
+    call_->room.bytes = room_bytes;
+    plan_ = harness_.member.next_plan = std::make_shared<CrowdedPlan>(call_->room, response_bytes);
+    const std::string put = Encode(FindMethod("etcdserverpb.KV/Put")->input_type(), R"(key: "a")");
+    harness_.router.unary().find("/etcdserverpb.KV/Put")->second(put, call_);
+    harness_.executor.Run();
+  }
+
+  size_t SentOnceThereIsRoom() {
+    call_->room.Give();
+    harness_.executor.Advance(PlannedRead::kMaxWriteWait);
+    return call_->TakeSent().size();
+  }
+
+  Harness harness_;
+  std::shared_ptr<FakeCall> call_;
+  std::weak_ptr<kv::ReadPlan> plan_;
+};
+
+TEST_F(PlannedWriteTest, DropsThePlanWhenTheClientDoesNotRead) {
+  for (const size_t room_bytes : {size_t{0}, size_t{500}}) {
+    Put(100'000, room_bytes);
+    harness_.executor.Advance(PlannedRead::kMaxWriteWait);
+    EXPECT_TRUE(plan_.expired());
+    EXPECT_EQ(call_->status().code(), absl::StatusCode::kDeadlineExceeded);
+    EXPECT_EQ(SentOnceThereIsRoom(), 0u);
+  }
+}
+
+TEST_F(PlannedWriteTest, RespondsWhenTheClientReadsInTime) {
+  Put(100'000, 0);
+  harness_.executor.Advance(PlannedRead::kMaxWriteWait / 2);
+  EXPECT_FALSE(call_->ended());
+  EXPECT_EQ(SentOnceThereIsRoom(), 1u);
+}
+
+TEST_F(PlannedWriteTest, ASmallResponseWaitsWhenItsRoomWasTaken) {
+  Put(1000, SIZE_MAX);
+  EXPECT_FALSE(call_->ended());
+  EXPECT_TRUE(plan_.expired());
+  EXPECT_EQ(SentOnceThereIsRoom(), 1u);
 }
 
 TEST(KvServiceTest, TxnNestsHeadersAsEtcdDoes) {

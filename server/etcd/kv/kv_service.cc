@@ -116,15 +116,26 @@ class WriteResponse final : public PlannedRead {
 
   absl::Status Read(kv::ReadPlan* plan) override {
     PINTLE_RETURN_IF_ERROR(plan->Read(&result_));
+    if (plan->memory_bytes() > net::Room::kSmallAnswerBytes) Encode();
+    return absl::OkStatus();
+  }
+
+  void Encode() {
     AppendResponse(FactsOf(service().member), result_, response_);
     DropResult();
-    return absl::OkStatus();
   }
 
   void DropResult() override { result_ = Result(); }
 
   void Respond(const absl::Status& status) override {
     if (!status.ok()) return call().Finish(status);
+    // Small responses do not wait for reservations, so any number were admitted for the same room.
+    if (!response_.empty() || call().HasRoom(0)) return Reply();
+    call().OnRoom(0, [this, self = shared_from_this()] { Reply(); });
+  }
+
+  void Reply() {
+    if (response_.empty()) Encode();
     call().Reply(std::move(response_));
   }
 

@@ -20,19 +20,28 @@ void PlannedRead::ContinueRead(const kv::ReadView& view, kv::ReadPlanPtr plan) {
   RunOn(*service_.long_reads, nullptr);
 }
 
-// Always on a worker: apply has taken whatever was small and in memory.
 void PlannedRead::ContinueWrite(kv::ReadPlanPtr plan) {
   const size_t bytes = plan->memory_bytes();
-  auto read = [self = shared_from_this(), bytes, plan = std::move(plan)]() mutable {
-    const Service& service = self->service_;
-    WorkerThreads& workers = plan->work_bytes() > kMaxWorkBytesOnCallThread
-                                 ? *service.long_reads
-                                 : *service.write_responses;
-    self->Reserve(bytes);
-    self->RunOn(workers, std::move(plan));
-  };
-  if (call_->HasRoom(bytes)) return read();
-  call_->OnRoom(bytes, std::move(read));
+  if (call_->HasRoom(bytes)) return ReadForWrite(std::move(plan));
+  queued_plan_ = std::move(plan);
+  write_timer_ = call_->executor().After(kMaxWriteWait, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->queued_plan_ = nullptr;
+    self->Finish(absl::DeadlineExceededError(
+        "pintle: the request was applied, but its response waited too long behind others"));
+  });
+  call_->OnRoom(bytes, [self = shared_from_this()] {
+    self->write_timer_ = nullptr;
+    if (self->queued_plan_ != nullptr) self->ReadForWrite(std::move(self->queued_plan_));
+  });
+}
+
+// Always on a worker: apply has taken whatever was small and in memory.
+void PlannedRead::ReadForWrite(kv::ReadPlanPtr plan) {
+  const bool reads_much = plan->work_bytes() > kMaxWorkBytesOnCallThread;
+  Reserve(plan->memory_bytes());
+  RunOn(reads_much ? *service_.long_reads : *service_.write_responses, std::move(plan));
 }
 
 void PlannedRead::Admit(kv::ReadPlanPtr plan) {

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "kv/read_plan.h"
 #include "kv/read_view.h"
 #include "net/grpc/grpc.h"
@@ -28,6 +29,8 @@ class PlannedRead : public std::enable_shared_from_this<PlannedRead> {
  public:
   // More would delay the thread's other calls, and Raft if it is the main loop.
   static constexpr size_t kMaxWorkBytesOnCallThread = size_t{1} << 20;
+  // A write's plan cannot be made again, and keeps compacted records and a replaced store on disk.
+  static constexpr absl::Duration kMaxWriteWait = absl::Minutes(1);
 
   PlannedRead(const Service& service, std::shared_ptr<net::GrpcCall> call)
       : service_(service), call_(std::move(call)) {}
@@ -52,6 +55,7 @@ class PlannedRead : public std::enable_shared_from_this<PlannedRead> {
   net::GrpcCall& call() const { return *call_; }
 
  private:
+  void ReadForWrite(kv::ReadPlanPtr plan);
   void Admit(kv::ReadPlanPtr plan);
   void Reserve(size_t bytes);
   void Resume(size_t bytes);
@@ -66,6 +70,7 @@ class PlannedRead : public std::enable_shared_from_this<PlannedRead> {
   kv::Sequence confirmed_;  // any view from here on is as good as the first
   bool is_long_ = false;
   kv::ReadPlanPtr queued_plan_;
+  std::unique_ptr<net::Executor::Timer> write_timer_;
   net::Room::Reservation reservation_;
   size_t reserved_bytes_ = 0;
   std::atomic<bool> call_ended_ = false;
