@@ -15,12 +15,12 @@ constexpr char kCompactRevKey[] = "compact_rev_key";
 constexpr char kCompactionMarkerKey[] = "/registry/pintle/compact-by-default";
 constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
 
-// 0 if the key is missing or unreadable.
+// 0 if the key is missing. Reads no value, so that a damaged one does not stop compaction.
 int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
-  const Result<kv::EncodedKeyValue> found = ReadPair(view, key);
+  const auto found = view.Range({.range = {std::string(key), ""}, .keys_only = true});
+  if (!found.ok() || found->kvs.empty()) return 0;
   kv::KeyValueView pair;
-  return found.ok() && *found != nullptr && kv::ParseKeyValue(**found, pair) ? pair.mod_revision
-                                                                             : 0;
+  return kv::ParseKeyValue(*found->kvs.front(), pair) ? pair.mod_revision : 0;
 }
 
 // Whether any key is not an API server's. A failed read counts as one.

@@ -32,13 +32,14 @@ int64_t FirstRevision(const StoreView& view, const kv::KeyRange& collection) {
 }  // namespace
 
 CollectionIndex::CollectionIndex(Store& store, Resource resource,
-                                 std::shared_ptr<IndexBudget> budget)
+                                 std::shared_ptr<IndexBudget> budget, bool may_replay)
     : store_(store),
       resource_(std::move(resource)),
       reader_(resource_),
       budget_(std::move(budget)),
       unloaded_(CollectionRange(resource_, "")),
-      feed_(std::string(unloaded_.key), FirstRevision(store.view(), unloaded_)) {}
+      feed_(std::string(unloaded_.key),
+            may_replay ? FirstRevision(store.view(), unloaded_) : store.view().revision()) {}
 
 CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
 

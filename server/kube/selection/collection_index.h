@@ -36,8 +36,9 @@ struct IndexBudget {
 
 class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
  public:
-  // `store` outlives this.
-  CollectionIndex(Store& store, Resource resource, std::shared_ptr<IndexBudget> budget);
+  // `store` outlives this. Without `may_replay` it reads no history from before its creation.
+  CollectionIndex(Store& store, Resource resource, std::shared_ptr<IndexBudget> budget,
+                  bool may_replay);
   ~CollectionIndex();
   CollectionIndex(const CollectionIndex&) = delete;
   CollectionIndex& operator=(const CollectionIndex&) = delete;

@@ -20,15 +20,20 @@ std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
     entry.used = true;
     known = entry;
   }
+  bool may_replay = true;
   if (known.index != nullptr) {  // without the lock: a busy index must not hold up the others
     const absl::Status status = known.index->status();
-    if (status.ok() || (!kv::IsCompacted(status) && absl::Now() < known.created + kRetryAfterError))
+    // A replay would stop at the same record again, whereas a load gets past it.
+    may_replay = !absl::IsDataLoss(status);
+    const bool retries_at_once = kv::IsCompacted(status) || (known.may_replay && !may_replay);
+    if (status.ok() || (!retries_at_once && absl::Now() < known.created + kRetryAfterError))
       return known.index;
   }
   const base::MutexLock lock(mutex_);
   Entry& entry = entries_[name];
   if (entry.index == known.index || entry.index == nullptr)
-    entry = {std::make_shared<CollectionIndex>(store_, resource, budget_), absl::Now(), true};
+    entry = {std::make_shared<CollectionIndex>(store_, resource, budget_, may_replay), absl::Now(),
+             true, may_replay};
   return entry.index;
 }
 

@@ -46,6 +46,7 @@ class IndexSet {
     std::shared_ptr<CollectionIndex> index;
     absl::Time created;
     bool used = false;
+    bool may_replay = true;
   };
 
   Store& store_;

@@ -45,12 +45,19 @@ absl::StatusOr<kv::RangeResult> StoreView::RangeAroundDamage(kv::RangeRequest re
   request.keys_only = true;
   PINTLE_ASSIGN_OR_RETURN(kv::RangeResult found, view_->Range(request));
   const int64_t revision = request.revision > 0 ? request.revision : found.revision;
-  for (kv::EncodedKeyValue& each : found.kvs) {
+  for (size_t i = 0, bytes = 0; i < found.kvs.size(); ++i) {
+    if (request.max_bytes > 0 && bytes >= request.max_bytes) {
+      found.kvs.resize(i);
+      found.more = true;
+      break;
+    }
+    kv::EncodedKeyValue& each = found.kvs[i];
     kv::KeyValueView pair;
     kv::ParseKeyValue(*each, pair);
     const auto one = view_->Range({.range = {std::string(pair.key), ""}, .revision = revision});
     if (one.ok()) {
       each = Decrypted(one->kvs.at(0));
+      bytes += each->size();
       continue;
     }
     if (!absl::IsDataLoss(one.status())) return one.status();

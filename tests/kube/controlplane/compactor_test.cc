@@ -2,6 +2,7 @@
 
 #include "server/kube/storage/stored_form.h"
 #include "tests/kube/harness.h"
+#include "tests/watch/damaged_records.h"
 
 namespace pintle::server::kube::testing {
 namespace {
@@ -44,6 +45,17 @@ TEST_F(CompactorTest, KeepsOneIntervalOfHistoryAndPublishesTheRevision) {
   kv::KeyValueView claim;
   ASSERT_TRUE(stored != nullptr && kv::ParseKeyValue(*stored, claim));
   EXPECT_EQ(claim.value, std::to_string(compacted()));
+}
+
+TEST_F(CompactorTest, ContinuesWhenItsClaimIsDamaged) {
+  StartMember();
+  UseApi();
+  member_.loop.Put("compact_rev_key", "0");
+  const auto backend = std::make_shared<watch::testing::DamagedRecords>();
+  member_.loop.MoveTo(backend);
+  backend->unreadable.insert({member_.loop.revision(), 0});
+  Rounds(2);
+  EXPECT_GT(compacted(), 0);
 }
 
 TEST_F(CompactorTest, YieldsToAnotherServerUntilItStops) {

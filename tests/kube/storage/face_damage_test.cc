@@ -1,4 +1,6 @@
 // An unreadable object is never taken for an absent one, and does not hide the others.
+#include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/plaintext_guard.h"
 #include "tests/kube/authorization/rbac_harness.h"
 #include "tests/watch/damaged_records.h"
 
@@ -31,6 +33,43 @@ TEST_F(FaceDamageTest, BindingIsNoDenial) {
   backend_->unreadable.clear();
   Must(200, "GET", kMaps, nullptr, As("bob"));
   Must(403, "GET", kPods, nullptr, As("bob"));
+}
+
+TEST_F(FaceDamageTest, PlaintextGuardJudgesByTheReadableObjects) {
+  const auto check = [this] {
+    return PlaintextGuard().Check("/registry/secrets/a/new", [this] { return member_.view(); });
+  };
+  member_.loop.Put("/registry/secrets/a/bad", "{}");
+  Damage();
+  EXPECT_TRUE(absl::IsDataLoss(check()));
+  member_.loop.Put("/registry/secrets/a/good", "{}");
+  EXPECT_EQ(check(), absl::OkStatus());
+  member_.loop.Put("/registry/secrets/a/good", "k8s:enc:aescbc:v1:key:x");
+  EXPECT_TRUE(absl::IsFailedPrecondition(check()));
+}
+
+TEST_F(FaceDamageTest, PageAroundDamageKeepsItsLimitOfBytes) {
+  for (const char* key : {"k5", "k4", "k3", "k2", "k1"})
+    member_.loop.Put(key, std::string(10'000, 'v'));
+  Damage();
+  const StoreView view = StoreView(member_.view(), nullptr).WithMissingKeys();
+  const auto page = view.Range({.range = {"k", "l"}, .skip_count = true, .max_bytes = 15'000});
+  ASSERT_TRUE(page.ok());
+  EXPECT_LE(page->kvs.size(), 3U);
+  EXPECT_TRUE(page->more);
+}
+
+TEST_F(FaceDamageTest, IndexOfALargeCollectionGetsPastDamagedHistory) {
+  for (int i = 0; i < 5000; ++i) member_.loop.Put("/registry/pods/a/" + std::to_string(i), "{}");
+  member_.loop.MoveTo(backend_);
+  backend_->unreadable.insert({member_.loop.revision() - 4990, 0});
+  Store store(member_, nullptr);
+  IndexSet indexes(store);
+  for (const bool is_second : {false, true}) {
+    const auto index = indexes.Of(*FindResource("", "v1", "pods"));
+    index->BlockUntil(member_.loop.revision());
+    EXPECT_EQ(index->status().ok(), is_second);
+  }
 }
 
 TEST_F(FaceDamageTest, CrdIsNotMissingFromDiscovery) {

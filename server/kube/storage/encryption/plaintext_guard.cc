@@ -36,6 +36,7 @@ struct DecryptionSample {
 };
 
 // Reads 16 values at most: the newest among the first `max_keys`, and some spread over them.
+// Damaged ones are skipped, and are an error only if no other is left to judge by.
 absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std::string_view prefix,
                                                   const EncryptionRules* rules,
                                                   int64_t max_keys = kMaxSampledKeys) {
@@ -48,10 +49,14 @@ absl::StatusOr<DecryptionSample> SampleDecryption(const kv::ReadView& view, std:
                                       .skip_count = true}));
   const ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(prefix);
   DecryptionSample sample{.keys = listed.kvs.size()};
-  for (const std::string& key : DrawSample(listed.kvs)) {
-    PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult found, view.Range({.range = {key, ""}}));
+  const std::set<std::string> drawn = DrawSample(listed.kvs);
+  size_t damaged = 0;
+  for (const std::string& key : drawn) {
+    const absl::StatusOr<kv::RangeResult> found = view.Range({.range = {key, ""}});
+    if (absl::IsDataLoss(found.status()) && ++damaged < drawn.size()) continue;
+    PINTLE_RETURN_IF_ERROR(found.status());
     kv::KeyValueView pair;
-    if (found.kvs.empty() || !kv::ParseKeyValue(*found.kvs.front(), pair)) continue;
+    if (found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) continue;
     const absl::Status opened =
         keys == nullptr ? absl::OkStatus() : keys->Open(pair.value, pair.key).status();
     if (keys == nullptr ? IsSealed(pair.value) : !opened.ok() && !IsSeedPending(opened))
