@@ -80,10 +80,15 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
                                            size_t max_bytes) const {
   Missed missed{.events = {}, .next = listed_.next, .revision = view.revision()};
   size_t bytes = 0;
+  size_t revision_bytes = 0;
   auto each = std::ranges::lower_bound(listed_.revisions, from, {}, &kv::Revision::main);
   for (; each != listed_.revisions.end(); ++each) {
     const bool full = bytes > max_bytes || missed.events.size() >= kListedPiece;
-    if (full && each->main != missed.events.back()->revision.main) {
+    const bool is_first =
+        missed.events.empty() || each->main != missed.events.back()->revision.main;
+    if (is_first) revision_bytes = 0;
+    missed.cut = revision_bytes > max_revision_bytes_;
+    if (missed.cut || (full && is_first)) {
       missed.next = each->main;
       break;
     }
@@ -96,6 +101,7 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
     // The store may have been replaced since the list was made: never return a foreign key.
     if (!filter_.Matches(*event)) return absl::DataLossError("the history has changed");
     bytes += MemoryOf(*event);
+    revision_bytes += MemoryOf(*event);
     missed.events.push_back(std::move(event));
   }
   return missed;

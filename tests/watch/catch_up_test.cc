@@ -1,5 +1,7 @@
 // Catching up through the key index gives what a scan of the whole history gives, at a cost that
 // does not depend on the other keys.
+#include "watch/catch_up.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -175,6 +177,22 @@ TEST(CatchUpTest, LargeRevisionsInPartsEqualWholeOnesWhileTheyAreWritten) {
     readers.clear();
     EXPECT_GT(all_parts, 100);
   }
+}
+
+TEST(CatchUpTest, ReadsOnlyTheStartOfALargeRevisionOfFewEvents) {
+  ApplyLoop loop;
+  kv::TxnRequest txn;
+  for (int i = 0; i < 20; ++i)
+    txn.success.emplace_back(
+        kv::PutRequest{.key = absl::StrCat("k", i), .value = std::string(1000, 'v')});
+  loop.Apply({txn});
+  HubCore core({}, [&loop] { return loop.store().view(); });
+  core.window.With([&loop](EventWindow& window) { window.Reset(loop.revision()); });
+  const auto missed = CatchUp(core, {.range = {"k", "l"}}, 2000).Read(loop.revision(), 1000);
+  ASSERT_TRUE(missed.ok());
+  EXPECT_EQ(missed->events.size(), 2U);
+  EXPECT_TRUE(missed->cut);
+  EXPECT_EQ(missed->next, loop.revision());
 }
 
 TEST(CatchUpTest, StopsOnlyAtDamageThatItNeedsAndContinuesAfterTheRepair) {
