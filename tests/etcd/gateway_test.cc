@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <nlohmann/json.hpp>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -304,6 +306,25 @@ TEST_F(GatewayTest, WatchStreamsLines) {
   watch->Close();
   harness_.executor.Run();
   EXPECT_EQ(harness_.member.hub().stats().watches, 0);
+}
+
+TEST_F(GatewayTest, LargeRevisionIsOneLineThatLeavesAsFastAsTheClientReads) {
+  for (int i = 0; i < 150; ++i)
+    harness_.member.loop.Put("k" + std::to_string(i), std::string(10'000, 'v'));
+  const auto watch =
+      Begin("/v3/watch", R"({"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}})");
+  watch->TakeBody();
+  harness_.member.loop.Delete("k", "l");
+  harness_.member.loop.Put("k", "");
+  for (harness_.executor.Run(); watch->unsent_bytes() > 0; harness_.executor.Run()) {
+    EXPECT_LT(watch->unsent_bytes(), 400'000U);
+    watch->Drain();
+  }
+  std::istringstream lines(watch->TakeBody());
+  std::vector<size_t> events;
+  for (std::string line; std::getline(lines, line);)
+    events.push_back(nlohmann::json::parse(line)["result"]["events"].size());
+  EXPECT_THAT(events, ElementsAre(150, 1));
 }
 
 TEST_F(GatewayTest, SeveralRequestsInOneBody) {

@@ -182,6 +182,11 @@ void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
     self->OnMessage(bytes);
   };
   options.on_end = [self = shared_from_this()](const absl::Status& status) { self->OnEnd(status); };
+  if (!socket_ && method_.name() == "Watch") {
+    options.on_part = [self = shared_from_this()](const std::string& bytes) {
+      self->StreamEvents(bytes, /*is_last=*/false);
+    };
+  }
   options.outer = exchange_;
   options.on_backpressure = [exchange = exchange_](bool on) { exchange->SetReadingPaused(on); };
   const std::string path = absl::StrCat("/", method_.service()->full_name(), "/", method_.name());
@@ -189,6 +194,7 @@ void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
 }
 
 void GatewayCall::OnMessage(const std::string& bytes) {
+  if (mid_line_) return StreamEvents(bytes, /*is_last=*/true);
   if (!method_.server_streaming()) {
     answer_ = bytes;
     return;
@@ -196,6 +202,22 @@ void GatewayCall::OnMessage(const std::string& bytes) {
   absl::StatusOr<std::string> json = BytesToJson(*method_.output_type(), bytes);
   if (!json.ok()) return OnEnd(json.status());
   Stream(absl::StrCat("{\"result\":", *json, "}"));
+}
+
+// Each piece of a LargeResponse is a WatchResponse that ends with events, and all but the first
+// have nothing else. Their lists are joined into one line.
+void GatewayCall::StreamEvents(const std::string& bytes, bool is_last) {
+  constexpr std::string_view kOpen = R"({"events":[)";
+  constexpr std::string_view kClose = "]}";
+  if (closed_) return;
+  const absl::StatusOr<std::string> json = BytesToJson(*method_.output_type(), bytes);
+  if (!json.ok()) return OnEnd(json.status());
+  std::string_view text = *json;
+  const bool continues = std::exchange(mid_line_, !is_last);
+  if (continues) text.remove_prefix(kOpen.size());
+  if (!is_last) text.remove_suffix(kClose.size());
+  exchange_->Write(
+      absl::StrCat(continues ? "," : "{\"result\":", ToAbsl(text), is_last ? "}\n" : ""));
 }
 
 void GatewayCall::Stream(std::string json) {
@@ -206,6 +228,7 @@ void GatewayCall::Stream(std::string json) {
 void GatewayCall::OnEnd(const absl::Status& status) {
   if (std::exchange(closed_, true)) return;
   deadline_.reset();
+  if (mid_line_) exchange_->Write("\n");  // left invalid: it must not pass for a whole revision
   const bool streams = method_.server_streaming();
   if (started_ && (streams || !status.ok())) {
     if (!status.ok() && streams) Stream(absl::StrCat("{\"error\":", ErrorBody(status), "}"));

@@ -48,6 +48,7 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
   void TakeFromSocket(std::string_view text);
   absl::Status TakePiece(std::string_view text);
   void OnMessage(const std::string& bytes);
+  void StreamEvents(const std::string& bytes, bool is_last);
   void OnEnd(const absl::Status& status);
   void OnTimeout();
   void Stream(std::string json);
@@ -63,6 +64,7 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
   JsonStream pieces_;
   bool asked_ = false;  // all that the method wants to know has come
   bool started_ = false;
+  bool mid_line_ = false;
   bool closed_ = false;
 };
 

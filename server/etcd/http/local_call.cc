@@ -75,24 +75,33 @@ void LocalCall::Drained() {
 
 bool LocalCall::Send(std::string message) {
   if (ended_) return false;
-  undelivered_bytes_ += message.size();
-  stats_.Sent();
-  executor_->Post([self = shared_from_this(), message = std::move(message)]() mutable {
-    self->Deliver(std::move(message));
-  });
+  Queue(std::move(message), /*is_part=*/false);
   return true;
 }
 
-bool LocalCall::SendFramed(std::string messages, size_t /*count*/) {
+void LocalCall::Queue(std::string bytes, bool is_part) {
+  undelivered_bytes_ += bytes.size();
+  if (!is_part) stats_.Sent();
+  executor_->Post([self = shared_from_this(), bytes = std::move(bytes), is_part]() mutable {
+    self->Deliver(std::move(bytes), is_part);
+  });
+}
+
+bool LocalCall::SendFramed(std::string messages, size_t count) {
+  if (!ended_ && options_.on_part && (count == 0 || mid_message_)) {
+    if (!std::exchange(mid_message_, count == 0)) messages.erase(0, net::kGrpcPrefixBytes);
+    Queue(std::move(messages), /*is_part=*/mid_message_);
+    return true;
+  }
   std::string_view rest = messages;
   for (std::string message; deframer_.Next(rest, message) == net::GrpcDeframer::Result::kMessage;)
     Send(std::exchange(message, {}));
   return !ended_;
 }
 
-void LocalCall::Deliver(std::string message) {
-  const size_t size = message.size();
-  if (!cancelled_) options_.on_message(std::move(message));
+void LocalCall::Deliver(std::string bytes, bool is_part) {
+  const size_t size = bytes.size();
+  if (!cancelled_) (is_part ? options_.on_part : options_.on_message)(std::move(bytes));
   undelivered_bytes_ -= size;
   if (undelivered_bytes_ < kDrainBytes && std::exchange(stopped_, false)) Drained();
 }
@@ -142,6 +151,7 @@ void LocalCall::Release() {
 // The same for the user's side.
 void LocalCall::ForgetUser() {
   options_.on_message = nullptr;
+  options_.on_part = nullptr;
   options_.on_end = nullptr;
   options_.on_backpressure = nullptr;
   options_.outer = nullptr;

@@ -35,6 +35,9 @@ struct LocalCallOptions {
   // Optional. True: messages are queued for a paused service, so stop reading more. False: the
   // queue is empty again. Called synchronously; must not end the call.
   absl::AnyInvocable<void(bool)> on_backpressure{};
+  // Optional. Gets a message that is sent in pieces as they come, except for the last piece, which
+  // goes to on_message. The service must not put bytes of another message into those pieces.
+  absl::AnyInvocable<void(std::string)> on_part{};
 };
 
 class LocalCall final : public net::GrpcCall, public std::enable_shared_from_this<LocalCall> {
@@ -73,7 +76,8 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   net::Executor& executor() override { return *executor_; }
 
  private:
-  void Deliver(std::string message);
+  void Queue(std::string bytes, bool is_part);
+  void Deliver(std::string bytes, bool is_part);
   void DeliverRequests();
   void Release();
   void ForgetUser();
@@ -89,6 +93,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   std::deque<std::string> requests_;  // queued while paused; bounded through on_backpressure
   bool half_close_queued_ = false;
   bool paused_ = false;
+  bool mid_message_ = false;  // with on_part
   size_t undelivered_bytes_ = 0;
   bool stopped_ = false;    // by them
   bool ended_ = false;      // the service has no more say

@@ -2,7 +2,8 @@
 //
 // With fragments, each piece is a message. Otherwise all pieces form one message, whose length
 // comes first. The revision is then read twice, which also finds damage before the message has
-// begun. One thread at a time; reads the disk.
+// begun. A piece holds whole events, which the JSON gateway relies on. One thread at a time; reads
+// the disk.
 #pragma once
 
 #include <cstddef>
