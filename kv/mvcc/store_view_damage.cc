@@ -38,6 +38,9 @@ absl::Status StoreView::CheckNeededValues(const Command& command, uint64_t max_b
   constexpr uint64_t kBytesPerLookup = 256;
   constexpr uint64_t kBytesPerDiskRead = 16 << 10;
   PINTLE_RETURN_IF_ERROR(CheckKnown(command));
+  // It could be applied, but not finished.
+  if (unknown_through() > 0 && std::holds_alternative<CompactRequest>(command))
+    return UnknownKeysError(unknown_through());
   NeededRanges needed;
   std::visit(needed, command);
   absl::Status status;

@@ -33,6 +33,7 @@ pintle_sources(pintle_member
     store/write_behind.cc
   COLD
     overlay_file_system.cc
+    store/copies_file.cc
     store/segment_damage.cc
     store/segment_store_repair.cc
     store/table_index.cc)

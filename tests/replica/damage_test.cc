@@ -17,8 +17,8 @@ RecordCopy CopyOfPair(const kv::KeyValue& pair) {
 }
 
 TEST(RecordMessages, HaveTheDocumentedLayout) {
-  const std::string request = EncodeRecordRequest({9, {{{2, 0}, {3, 1}}}});
-  EXPECT_EQ(absl::BytesToHexString(request), "720902000301");
+  const std::string request = EncodeRecordRequest({9, {{{2, 0}, {3, 1}}}, 4});
+  EXPECT_EQ(absl::BytesToHexString(request), "72090402000301");
   EXPECT_EQ(EncodeRecordRequest(DecodeRecordRequest(request).value()), request);
   const std::string response = EncodeRecordResponse(
       {{1, 2, 3, 4}, 5, true, {6, 7}, {CopyOfPair({.key = "k", .mod_revision = 6})}});
@@ -26,7 +26,7 @@ TEST(RecordMessages, HaveTheDocumentedLayout) {
   EXPECT_TRUE(DecodeRecordResponse(response).value().records.at(0).id.tombstone);
   for (size_t size = 0; size < response.size(); ++size)
     EXPECT_EQ(DecodeRecordResponse(response.substr(0, size)).has_value(), size == 8) << size;
-  EXPECT_FALSE(DecodeRecordRequest(request + request.substr(2))) << "spans overlap";
+  EXPECT_FALSE(DecodeRecordRequest(request + request.substr(3))) << "spans overlap";
   EXPECT_FALSE(DecodeRecordRequest(EncodeRecordRequest({9, {{{2, 0}, {INT64_MAX, 0}}}})));
 }
 

@@ -121,10 +121,12 @@ TEST_F(SegmentDamageTest, ATruncatedFileKeepsItsFirstBlocks) {
   EXPECT_THAT(CountLost(), ::testing::AllOf(::testing::Gt(0U), ::testing::Lt(25U)));
 }
 
-TEST_F(SegmentDamageTest, AnOlderSegmentsBlockIsAGapWhereverAScanStarts) {
-  files_.Plant(path_, files_.ReadWhole(SegmentPaths()[0]).value());
+TEST_F(SegmentDamageTest, AnotherFileWithTheSameRevisionsIsNotRead) {
+  ASSERT_TRUE(Run(kv::CompactRequest{kv_->applied_revision()}).ok() && RunPass(true).ok());
+  records_ = PairsOf(*store_, "", "l").value();
+  for (const std::string& path : SegmentPaths()) files_.Plant(path, intact_);
   Restart();
-  EXPECT_EQ(CountLost(), 33U);
+  EXPECT_EQ(CountLost(), records_.size());
 }
 
 TEST_F(SegmentDamageTest, APassingReadErrorIsNoDamage) {
@@ -159,7 +161,8 @@ TEST_F(SegmentDamageTest, TheFileStaysUntilEveryRecordHasACopyThatFits) {
   copies.erase(copies.begin() + 33);
   EXPECT_EQ(store_->AddCopies(2, copies), missing - 1);
   EXPECT_FALSE(store_->RewriteDamaged(2).value());
-  EXPECT_EQ(CountLost(), 1U);
+  Restart();
+  EXPECT_EQ(CountLost(), 1U) << "the copies are durable";
   first.value = base::SharedBytes(first.value->substr(1));
   EXPECT_EQ(store_->AddCopies(2, {first}), 1U);
   EXPECT_FALSE(store_->RewriteDamaged(2).value());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/record/gap.h"
 #include "server/etcd/http/http_replies.h"
 #include "server/replica/errors.h"
 
@@ -10,7 +11,9 @@ namespace pintle::server::etcd {
 namespace {
 
 absl::Status ReadOneKey(const kv::ReadView& view) {
-  return view.Range({.range = {"health", ""}, .limit = 1}).status();
+  const absl::Status read = view.Range({.range = {"health", ""}, .limit = 1}).status();
+  // A restart repairs no record, and the member still votes and serves the others.
+  return kv::IsUnreadable(read) ? absl::OkStatus() : read;
 }
 
 struct CheckResult {

@@ -11,7 +11,33 @@ bool AnySpanHas(const std::vector<kv::RevisionSpan>& spans, kv::Revision revisio
   return span != spans.end() && span->Contains(revision);
 }
 
+// Without `revisions`, which ascend.
+std::vector<kv::RevisionSpan> SpansWithout(const std::vector<kv::RevisionSpan>& spans,
+                                           const std::vector<kv::Revision>& revisions) {
+  std::vector<kv::RevisionSpan> parts;
+  for (kv::RevisionSpan rest : spans) {
+    for (auto at = std::ranges::lower_bound(revisions, rest.first);
+         at != revisions.end() && *at <= rest.last; ++at) {
+      if (*at > rest.first) parts.push_back({rest.first, kv::RevisionBefore(*at)});
+      rest.first = kv::RevisionAfter(*at);
+    }
+    if (rest.first <= rest.last) parts.push_back(rest);
+  }
+  return parts;
+}
+
 }  // namespace
+
+bool IsRemovedByCompaction(const RecordCopy& record, int64_t compacted, const kv::ReadView& view) {
+  kv::KeyValueView pair;
+  if (record.id.revision.main >= compacted || !kv::ParseKeyValue(*record.value, pair)) return false;
+  if (record.id.tombstone) return true;
+  const auto same = view.Range({.range = {std::string(pair.key), {}},
+                                .revision = std::min(compacted, view.revision()),
+                                .keys_only = true,
+                                .max_mod_revision = record.id.revision.main});
+  return same.ok() && same->kvs.empty();
+}
 
 MissingRecords MissingRecords::Of(const storage::DamagedSegment& segment,
                                   const kv::ReadView& view) {
@@ -20,12 +46,12 @@ MissingRecords MissingRecords::Of(const storage::DamagedSegment& segment,
     if (gap.record) missing.known.push_back(*gap.record);
     if (!gap.record) missing.unknown.push_back(gap.span);
   }
+  missing.unknown = SpansWithout(missing.unknown, segment.copied);
   if (missing.unknown.empty() || view.unknown_through() > 0) return missing;
   const std::vector<kv::RevisionSpan> spans = std::exchange(missing.unknown, {});
   missing.known = view.RecordsIn({spans.front().first, spans.back().last});
   std::erase_if(missing.known, [&](const kv::RecordOutline& record) {
-    return !AnySpanHas(spans, record.revision) ||
-           std::ranges::binary_search(segment.copied, record.revision);
+    return !AnySpanHas(spans, record.revision);
   });
   return missing;
 }

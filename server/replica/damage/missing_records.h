@@ -11,6 +11,9 @@
 
 namespace pintle::server::replica {
 
+// Whether `view` shows that a compaction at that revision removes the record. False if in doubt.
+bool IsRemovedByCompaction(const RecordCopy& record, int64_t compacted, const kv::ReadView& view);
+
 struct MissingRecords {
   // `view` is of the segment's store.
   static MissingRecords Of(const storage::DamagedSegment& segment, const kv::ReadView& view);

@@ -24,6 +24,7 @@ bool TakeRecordRevision(base::ByteReader& reader, kv::Revision& revision) {
 std::string EncodeRecordRequest(const RecordRequest& request) {
   std::string out(1, kRecordsTag);
   base::AppendVarint(out, request.index);
+  base::AppendVarint(out, static_cast<uint64_t>(request.compacted));
   for (const kv::RevisionSpan& span : request.spans) {
     AppendRecordRevision(out, span.first);
     AppendRecordRevision(out, span.last);
@@ -36,6 +37,9 @@ std::optional<RecordRequest> DecodeRecordRequest(std::string_view body) {
   base::ByteReader reader(body.substr(1));
   RecordRequest request;
   reader.TakeVarint(request.index);
+  uint64_t compacted = 0;
+  reader.TakeVarint(compacted);
+  request.compacted = static_cast<int64_t>(compacted);
   do {
     kv::RevisionSpan span;
     if (request.spans.size() == RecordRequest::kMaxSpans ||

@@ -30,6 +30,7 @@ struct RecordRequest {
 
   uint64_t index = 0;                   // of the requester's store
   std::vector<kv::RevisionSpan> spans;  // ascending
+  int64_t compacted = -1;  // the requester does not need what this compaction has removed
 };
 
 struct RecordResponse {
@@ -37,7 +38,7 @@ struct RecordResponse {
 
   StorePosition position;  // index 0: the member has no store to read from
   uint64_t hash_at_requested_index = 0;
-  bool met_gap = false;  // it cannot read all of the spans either
+  bool met_gap = false;  // it cannot read all of the spans either, or has not reached their end
   kv::Revision through;  // the spans are answered up to here
   std::vector<RecordCopy> records;
 };

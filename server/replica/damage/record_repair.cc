@@ -99,7 +99,8 @@ void RecordRepair::Ask() {
   while (fetch.peer < round.peers.size() && round.peers[fetch.peer].given_up)
     fetch = {.peer = fetch.peer + 1};
   if (fetch.peer == round.peers.size() || round.missing.empty()) return EndSegment();
-  const RecordRequest request{round.position.index, round.missing.SpansFrom(fetch.next)};
+  const RecordRequest request{round.position.index, round.missing.SpansFrom(fetch.next),
+                              round.missing.unknown.empty() ? -1 : round.position.compacted};
   if (request.spans.empty()) return EndFetch();
   const MemberOptions& options = deps_.options;
   deps_.transport.Ask(round.peers[fetch.peer].id,
@@ -129,8 +130,10 @@ bool RecordRepair::Trusts(const Peer& peer, const RecordResponse& response) {
   if (history == History::kDifferent && round_->rereads)
     base::LogWarning("not copying records from member {:x}, which has another history",
                      peer.id.value());
+  if (history == History::kDifferent) differing_.insert(peer.id);
+  if (history == History::kEqual) differing_.erase(peer.id);
   if (history != History::kNotComparable) return history == History::kEqual;
-  return futile_rounds_ >= kPatientRounds &&
+  return futile_rounds_ >= kPatientRounds && !differing_.contains(peer.id) &&
          response.position.timeline == round_->position.timeline;
 }
 
@@ -150,6 +153,7 @@ void RecordRepair::Receive(const absl::StatusOr<std::string>& body) {
     fetch.next = kv::RevisionAfter(response->through);
     fetch.met_gap |= response->met_gap;
     fetch.compacted_less |= response->position.compacted < round.position.compacted;
+    fetch.compacted_more |= response->position.compacted > round.position.compacted;
     fetch.is_behind |= response->position.index < round.position.index;
     for (RecordCopy& record : response->records) {
       if (round.missing.Includes(record)) fetch.records.push_back(std::move(record));
@@ -164,13 +168,20 @@ void RecordRepair::EndFetch() {
   Fetch fetch = std::exchange(round.fetch, {.peer = round.fetch.peer + 1});
   if (round.peers[fetch.peer].votes && !fetch.met_gap && !fetch.is_behind)
     round.has_whole_voter = true;
-  // Nothing here tells which of such a peer's older records this store has removed.
+  bool added = false;
   if (!round.missing.unknown.empty() && fetch.compacted_less) {
+    // Such a peer may have records that this store has removed. If it lacks none of ours and the
+    // store finds no surplus, it has sent exactly ours. Otherwise only the newer ones are certain.
+    const int64_t compacted = round.position.compacted;
+    const std::shared_ptr<const kv::ReadView> view = deps_.store.store().view();
     std::erase_if(fetch.records, [&](const RecordCopy& record) {
-      return record.id.revision.main < round.position.compacted;
+      return IsRemovedByCompaction(record, compacted, *view);
     });
+    added = !fetch.met_gap && !fetch.compacted_more && Add(fetch.records);
+    std::erase_if(fetch.records,
+                  [&](const RecordCopy& record) { return record.id.revision.main < compacted; });
   }
-  if (Add(std::move(fetch.records))) deps_.integrity.Installed();
+  if (added || Add(std::move(fetch.records))) deps_.integrity.Installed();
   Ask();
 }
 

@@ -13,6 +13,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,7 @@ class RecordRepair {
     uint64_t bytes = 0;
     bool met_gap = false;
     bool compacted_less = false;
+    bool compacted_more = false;
     bool is_behind = false;
   };
   struct Round {
@@ -110,6 +112,7 @@ class RecordRepair {
   std::atomic<bool> noticed_ = false;        // any thread
   DamageLog log_;
   std::optional<Round> round_;
+  std::set<raft::MemberId> differing_;  // at their last comparison
   uint64_t rounds_ = 0;
   int futile_rounds_ = 0;
 };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kv/record/record.h"
+#include "server/replica/damage/missing_records.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -43,15 +44,21 @@ void RecordSource::Respond(RecordRequest request, PeerHandler::Respond respond) 
     kApplyThread.Check();
     RecordResponse response;
     std::shared_ptr<const kv::BackendReader> content;
+    std::shared_ptr<const kv::ReadView> view = deps_.store.store().view();
     if (kept_ && !deps_.repair.usable()) {
       response = {kept_->position, kept_->chain.At(request.index)};
       content = kept_->content;
+      view = kept_->view;
     } else if (!deps_.repair.corrupt()) {
       response = {position(), deps_.store.chain().At(request.index)};
       content = deps_.store.store().NewSnapshot();
     }
-    deps_.snapshot_mailbox.Post([this, request, respond, content, response]() mutable {
+    deps_.snapshot_mailbox.Post([this, request, respond, content, view, response]() mutable {
       if (content != nullptr) ReadRecordPage(*content, request, response);
+      if (view->revision() < request.spans.back().last.main) response.met_gap = true;
+      std::erase_if(response.records, [&](const RecordCopy& record) {
+        return IsRemovedByCompaction(record, request.compacted, *view);
+      });
       --requests_;
       (*respond)(EncodeRecordResponse(response));
     });
@@ -61,7 +68,8 @@ void RecordSource::Respond(RecordRequest request, PeerHandler::Respond respond) 
 void RecordSource::KeepDuringRebuild() {
   kApplyThread.Check();
   if (deps_.repair.usable())
-    kept_ = {deps_.store.store().NewSnapshot(), position(), deps_.store.chain()};
+    kept_ = {deps_.store.store().NewSnapshot(), deps_.store.store().view(), position(),
+             deps_.store.chain()};
 }
 
 bool RecordSource::ReleaseIfRebuilt() {

@@ -47,6 +47,7 @@ class RecordSource {
  private:
   struct Frozen {
     std::shared_ptr<const kv::BackendReader> content;
+    std::shared_ptr<const kv::ReadView> view;
     StorePosition position;
     ChainHistory chain;
   };

@@ -7,6 +7,8 @@ namespace {
 
 constexpr uint64_t kMembershipTicks = 2;
 constexpr uint64_t kRetryTicks = 5;
+// Another leader may be able to expire leases, but all may have unknown keys.
+constexpr uint64_t kHandOverTicks = 300;
 
 }  // namespace
 
@@ -30,6 +32,8 @@ void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {
   TickStorage(leads, control);
   if (++background_ticks_ % kRetryTicks != 0) return;
   if (deps_.repair.unfinished()) ContinueRepair(leads);
+  if (leads && deps_.store.has_unknown_keys() && background_ticks_ % kHandOverTicks == 0)
+    deps_.loop_mailbox.TransferLeadership(raft::kNoMember, [](raft::TransferOutcome) {});
   deps_.peers.ScheduleSave();
 }
 

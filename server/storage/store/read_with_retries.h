@@ -9,12 +9,13 @@
 
 namespace pintle::server::storage {
 
+inline constexpr int kReadAttempts = 3;
+
 inline absl::StatusOr<size_t> ReadWithRetries(const File& file, uint64_t offset, size_t size,
                                               char* out) {
-  constexpr int kAttempts = 3;
   for (int attempt = 1;; ++attempt) {
     absl::StatusOr<size_t> got = file.ReadAt(offset, size, out);
-    if (got.ok() || attempt == kAttempts) return got;
+    if (got.ok() || attempt == kReadAttempts) return got;
   }
 }
 

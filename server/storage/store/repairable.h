@@ -40,8 +40,8 @@ class Repairable {
   // all of them if they outnumber the missing ones. Returns how many were taken.
   virtual uint64_t AddCopies(uint64_t segment, std::vector<RecordBuffer::Record> copies) = 0;
 
-  // Replaces the file if no record is missing. False: it stays, and so do its copies, unless they
-  // contradict the manifest or too many are in memory.
+  // Replaces the file if no record is missing. False: it stays, and its copies are saved, unless
+  // they contradict the manifest or too many are in memory.
   virtual absl::StatusOr<bool> RewriteDamaged(uint64_t segment) = 0;
   // Reads the manifest, and writes it anew from memory if it is damaged.
   virtual absl::Status ScrubManifest() = 0;

@@ -1,5 +1,5 @@
 // SegmentDamage: which parts of a segment's file are unreadable, and the copies that stand in for
-// their records until the segment is rewritten. It is kept in memory only.
+// their records until the segment is rewritten.
 //
 // Immutable once it is attached to its SegmentFile.
 #pragma once
@@ -22,7 +22,8 @@ struct SegmentDamage {
   std::vector<kv::RevisionSpan> holes;
   uint64_t lost_count = 0;                             // of the records in the holes, dead ones too
   std::optional<std::vector<kv::RecordOutline>> lost;  // the same, if the key list is intact
-  std::map<kv::Revision, RecordBuffer::Record> copies;
+  using Copies = std::map<kv::Revision, RecordBuffer::Record>;
+  Copies copies;
 
   bool InHole(kv::Revision revision) const;
   // Live records that have no copy.

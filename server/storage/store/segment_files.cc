@@ -10,7 +10,10 @@
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
+#include "server/storage/store/copies_file.h"
 #include "server/storage/store/leveldb_overrides.h"
+#include "server/storage/store/manifest.h"
+#include "server/storage/store/read_with_retries.h"
 #include "server/storage/store/segment_damage.h"
 #include "server/storage/store/segment_table.h"
 
@@ -55,9 +58,15 @@ absl::Status SegmentFiles::Unreadable(const SegmentInfo& info, std::string_view 
   return kv::UnreadableError(absl::StrFormat("%s is corrupt: %s", PathOf(info.number), why), gap);
 }
 
-// Null: the file is missing.
+// Null: the file is missing, or its inode is damaged.
 absl::StatusOr<std::unique_ptr<File>> SegmentFiles::Open(const SegmentInfo& info) const {
   absl::StatusOr<std::unique_ptr<File>> file = files_.OpenForRead(PathOf(info.number));
+  for (int attempt = 1; absl::IsInternal(file.status()); ++attempt) {
+    // A lack of descriptors is no damage, and affects every file.
+    if (!files_.OpenForRead(directory_ + "/" + Manifest::kFileName).ok()) return file;
+    if (attempt == kReadAttempts) return nullptr;
+    file = files_.OpenForRead(PathOf(info.number));
+  }
   if (absl::IsNotFound(file.status())) return nullptr;
   return file;
 }
@@ -73,11 +82,13 @@ absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
   std::unique_ptr<SegmentDamage> found = SegmentTable(std::move(opened), file, nullptr).Survey();
   // The open table may stem from a passing error, or from a file that has been replaced.
   if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
+  if (found && file.damage() == nullptr)
+    found->copies = DecodeCopies(files_.ReadWhole(CopiesPathOf(file.number)).value_or(""), file);
   file.UpdateDamage([&](std::shared_ptr<const SegmentDamage>& damage) {
     file.suspect = found != nullptr;
     if (found && (!damage || found->lost_count > damage->lost_count)) noticed_ = true;
-    if (found && damage) {
-      found->copies = damage->copies;
+    if (found) {
+      if (damage) found->copies = damage->copies;
       std::erase_if(found->copies, [&](const auto& copy) { return !found->InHole(copy.first); });
     }
     damage = std::move(found);
@@ -185,6 +196,7 @@ void SegmentFiles::Prefetch(const Segment& segment, std::string_view key) const 
 
 absl::Status SegmentFiles::Remove(uint64_t number) const {
   tables_->Erase(CacheKeyOf(number));  // an open file keeps its space
+  if (files_.Exists(CopiesPathOf(number))) files_.Remove(CopiesPathOf(number)).IgnoreError();
   const absl::Status removed = files_.Remove(PathOf(number));
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }

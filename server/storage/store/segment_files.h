@@ -34,6 +34,7 @@ class SegmentFiles {
 
   FileSystem& file_system() const { return files_; }
   std::string PathOf(uint64_t number) const;
+  std::string CopiesPathOf(uint64_t number) const { return PathOf(number) + ".copies"; }
   // nullopt: the name is not that of a segment.
   static std::optional<uint64_t> NumberOf(std::string_view name);
 

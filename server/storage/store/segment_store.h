@@ -121,7 +121,7 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
   absl::StatusOr<std::unique_ptr<SegmentWriter>> NewSegment();
   absl::Status Commit(const ManifestEdit& edit, const Committed& next, const Segments& previous,
                       uint64_t flushed_bytes);
-  absl::Status Unlink(uint64_t number);
+  void Unlink(uint64_t number);
   absl::Status AfterWriting(absl::Status status);
 
   const SegmentStoreOptions options_;

@@ -25,7 +25,7 @@ bool CopiesAddUp(std::span<const Segment> inputs, const SegmentInfo& output) {
     records += input.live_records();
     bytes += input.live_bytes();
     const std::shared_ptr<const SegmentDamage> damage = input.file->damage();
-    damaged = damaged || (damage != nullptr && damage->lost_count > 0);
+    damaged = damaged || (damage != nullptr && !damage->error.empty());
   }
   return !damaged || (output.records == records && output.record_bytes == bytes);
 }
@@ -97,7 +97,8 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
   for (const Segment& segment : segments) {
     const SegmentFile& file = *segment.file;
     const absl::StatusOr<uint64_t> size = files_.FileSize(segment_files_.PathOf(file.number));
-    if (!absl::IsNotFound(size.status())) PINTLE_RETURN_IF_ERROR(size.status());
+    if (!absl::IsNotFound(size.status()) && !absl::IsInternal(size.status()))
+      PINTLE_RETURN_IF_ERROR(size.status());
     if (size.value_or(0) != file.file_bytes) {
       segment_files_.Suspect(file);
       complete = false;
@@ -110,7 +111,7 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
     const std::optional<uint64_t> number = SegmentFiles::NumberOf(name);
     if (!number) continue;
     next_number_ = std::max(next_number_, *number + 1);
-    if (complete && !listed.contains(*number)) PINTLE_RETURN_IF_ERROR(Unlink(*number));
+    if (complete && !listed.contains(*number)) Unlink(*number);
   }
   return absl::OkStatus();
 }
@@ -298,9 +299,11 @@ absl::Status SegmentStore::AfterWriting(absl::Status status) {
   return status;
 }
 
-absl::Status SegmentStore::Unlink(uint64_t number) {
+// After a failure, the next start tries again.
+void SegmentStore::Unlink(uint64_t number) {
   invariants_.BeforeUnlink(number);
-  return segment_files_.Remove(number);
+  if (const absl::Status removed = segment_files_.Remove(number); !removed.ok())
+    base::LogWarning("failed to remove a segment: {}", removed.ToString());
 }
 
 void SegmentStore::RemoveRetired() {
@@ -312,9 +315,7 @@ void SegmentStore::RemoveRetired() {
       return false;
     }
     base::FaultPoint("store.before_unlink");
-    // The next start tries again.
-    if (const absl::Status removed = Unlink(file.number); !removed.ok())
-      base::LogWarning("failed to remove a segment: {}", removed.ToString());
+    Unlink(file.number);
     return true;
   });
   const base::MutexLock lock(mutex_);

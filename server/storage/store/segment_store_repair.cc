@@ -6,6 +6,9 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
+#include "server/storage/fatal.h"
+#include "server/storage/log/checked_text.h"
+#include "server/storage/store/copies_file.h"
 #include "server/storage/store/segment_damage.h"
 #include "server/storage/store/segment_store.h"
 
@@ -38,6 +41,21 @@ void DropCopies(const SegmentFile& file) {
     without->copies.clear();
     damage = std::move(without);
   });
+}
+
+// After a failure, the next round tries again.
+void SaveCopies(const SegmentFiles& segment_files, const SegmentFile& file) {
+  const std::shared_ptr<const SegmentDamage> damage = file.damage();
+  if (damage == nullptr || damage->copies.empty()) return;
+  FileSystem& files = segment_files.file_system();
+  const std::string path = segment_files.CopiesPathOf(file.number);
+  SegmentDamage::Copies all = DecodeCopies(files.ReadWhole(path).value_or(""), file);
+  const size_t saved = all.size();
+  all.insert(damage->copies.begin(), damage->copies.end());
+  if (all.size() == saved) return;
+  const absl::Status written = WriteDurably(files, path, EncodeCopies(all, file));
+  if (!DieUnlessOkOrFull(written, "writing the store").ok())
+    files.Remove(path + ".tmp").IgnoreError();
 }
 
 // If it only lacks its key list, which is not worth scarce space.
@@ -131,7 +149,9 @@ absl::StatusOr<bool> SegmentStore::RewriteDamaged(uint64_t number) {
   }
   const bool replaced = rewrites && status.ok();
   const bool contradicts = absl::IsDataLoss(status) && !kv::IsUnreadable(status);
+  if (contradicts) files_.Remove(segment_files_.CopiesPathOf(number)).IgnoreError();
   if (contradicts || (!replaced && CopyBytesOf(*now->segments) > kMaxCopyBytes)) DropCopies(file);
+  if (fits && !rewrites) SaveCopies(segment_files_, file);
   now.reset();  // it pins the damaged file
   if (rewrites) PINTLE_RETURN_IF_ERROR(AfterRewrite(status));
   if (!rewrites) PINTLE_RETURN_IF_ERROR(status);

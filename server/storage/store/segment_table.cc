@@ -17,6 +17,7 @@
 namespace pintle::server::storage {
 namespace {
 
+constexpr uint64_t kMaxForeignExtraBytes = uint64_t{64} << 20;
 constexpr char kOutOfPlace[] = "a record is out of place";
 constexpr char kRecordsMissing[] = "records are missing";
 
@@ -38,11 +39,19 @@ SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info,
   if (base::Hash64(footer, 0) == info.footer_hash) {
     index_error_ = OpenTable(info.file_bytes, blocks);
   } else {
-    index_error_ = file_ ? "its footer does not match the manifest" : "the file is missing";
+    index_error_ = file_ ? "its footer does not match the manifest"
+                         : "the file is missing or cannot be opened";
   }
   if (index_error_.empty()) return;
   const uint64_t size = file_ ? file_->Size().value_or(0) : 0;
-  const std::string bytes = ReadOrZeros(0, std::min(size, info.file_bytes));
+  std::string bytes = ReadOrZeros(0, std::min(size, info.file_bytes + kMaxForeignExtraBytes));
+  // As after a restore by hand. It may have the same revisions, and other records.
+  if (HasIntactIndex(bytes) &&
+      base::Hash64(bytes.substr(bytes.size() - kFooterBytes), 0) != info.footer_hash) {
+    index_error_ = "it is another segment's file";
+    bytes.clear();
+  }
+  bytes.resize(std::min<uint64_t>(bytes.size(), info.file_bytes));
   rebuilt_index_ = RebuildTableIndex(bytes, info.file_bytes);
   OpenTable(info.file_bytes + rebuilt_index_.size(), blocks);
   PINTLE_CHECK(table_ != nullptr, "a rebuilt index is well-formed");
@@ -158,7 +167,7 @@ void SegmentTable::FindHoles(SegmentDamage& damage) const {
   if (!at->status().ok()) note(at->status().ToString());
   if (next <= info_.last) damage.holes.push_back({next, info_.last});
   // Blocks are misplaced within the file, so it is unknown where records are missing.
-  if (!in_order || readable > info_.records || (readable < info_.records && damage.holes.empty())) {
+  if (!in_order || readable > info_.records || (readable < info_.records) == damage.holes.empty()) {
     damage.holes = {all};
     readable = 0;
   }

@@ -68,7 +68,25 @@ std::string BlockHandleOf(uint64_t offset, uint64_t size) {
   return handle;
 }
 
+std::string FooterOf(std::string handles) {
+  handles.resize(kFooterHandleBytes);
+  base::AppendFixed64(handles, kTableMagic);
+  return handles;
+}
+
 }  // namespace
+
+bool HasIntactIndex(std::string_view file) {
+  constexpr size_t kBytes = kFooterHandleBytes + sizeof kTableMagic;
+  if (file.size() < kBytes) return false;
+  const std::string_view footer = file.substr(file.size() - kBytes);
+  base::ByteReader reader(footer);
+  uint64_t meta = 0, meta_bytes = 0, index = 0, index_bytes = 0;
+  for (uint64_t* number : {&meta, &meta_bytes, &index, &index_bytes}) reader.TakeVarint(*number);
+  return footer == FooterOf(BlockHandleOf(meta, meta_bytes) + BlockHandleOf(index, index_bytes)) &&
+         index == meta + meta_bytes + kBlockTrailerBytes && index < file.size() &&
+         FirstBlockBytes(file.substr(index)) == index_bytes;
+}
 
 std::string RebuildTableIndex(std::string_view file, uint64_t index_offset) {
   std::string index, restarts, previous_key;
@@ -86,9 +104,8 @@ std::string RebuildTableIndex(std::string_view file, uint64_t index_offset) {
   index += restarts;
   base::AppendFixed32(index, static_cast<uint32_t>(restarts.size() / sizeof(uint32_t)));
   // The first handle is that of the meta blocks, which are read only for a filter.
-  std::string footer = BlockHandleOf(0, 0) + BlockHandleOf(index_offset, index.size());
-  footer.resize(kFooterHandleBytes);
-  base::AppendFixed64(footer, kTableMagic);
+  const std::string footer =
+      FooterOf(BlockHandleOf(0, 0) + BlockHandleOf(index_offset, index.size()));
   index.push_back(kPlainBlock);
   base::AppendFixed32(index, MaskedBlockCrc(base::Crc32c(index)));
   return index + footer;

@@ -12,4 +12,7 @@ namespace pintle::server::storage {
 // blocks before the first damaged one.
 std::string RebuildTableIndex(std::string_view file, uint64_t index_offset);
 
+// Whether `file` ends with an undamaged footer that leads to an undamaged index.
+bool HasIntactIndex(std::string_view file);
+
 }  // namespace pintle::server::storage

@@ -50,6 +50,24 @@ class ClusterTest(DamagedCluster):
         self.wait_until_whole()
         self.assert_no_rebuild()
 
+    def test_the_only_source_has_missed_a_compaction_and_needs_a_snapshot(self):
+        self.cluster.start()
+        gateway = self.cluster.gateway(0)
+        self.cluster.gateway(1).must("kv/deleterange", {"key": encoded("k11")})
+        self.cluster.members[1].stop()
+        wait_for("a leader", lambda: self.read(0, "k00") is True)
+        for _ in range(40):
+            revision = gateway.put("k12", VALUES["k12"])["header"]["revision"]
+        gateway.must("kv/compaction", {"revision": revision, "physical": True})
+        gateway.must("maintenance/defragment")
+        self.stop_all()
+        self.segment_of(0, "k10").unlink()
+        self.all = [0, 1]
+        for i in self.all:
+            self.cluster.start_member(i)
+        self.wait_until_whole()
+        self.assertIsNone(gateway.get("k11"))
+
     def test_a_peer_with_another_history_is_no_source(self):
         run(os.path.join(BUILD, "e2e_rewrite_value"), str(self.segment_of(1, "k10").parent))
         self.flip(0, "k10")
@@ -87,11 +105,13 @@ class SingleMemberTest(DamagedCluster):
         path = self.segment_of(0, "k40")
         content = path.read_bytes()
         path.unlink()
-        self.cluster.start_member(0)
-        self.cluster.members[0].wait_for_log("now serving")
+        path.symlink_to(path)  # fails to open, like a damaged inode
+        self.restart(0)
         self.assertEqual([self.read(0, key) for key in ("k00", "k40", "k69", "absent")], [DATA_LOSS, DATA_LOSS, True, DATA_LOSS])
         self.assertEqual(self.cluster.gateway().request("kv/put", {"key": encoded("k00")})[1]["code"], DATA_LOSS)
         self.cluster.gateway().put("k69", VALUES["k69"])
+        self.assertEqual(self.cluster.gateway().request("kv/compaction", {"revision": 2, "physical": True})[1]["code"], DATA_LOSS)
+        path.unlink()
         path.write_bytes(content)
         wait_for("the file to be found", lambda: self.read(0, "k40") is True)
 
