@@ -60,9 +60,23 @@ __attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t crc,
 #pragma GCC unroll 8
     for (size_t i = 0; i < 64; i += 8) wide = __builtin_ia32_crc32di(wide, word_at(at + i));
   }
-  for (; left >= 8; at += 8, left -= 8) wide = __builtin_ia32_crc32di(wide, word_at(at));
+  // Most inputs are short, so their ends take no loop.
+#pragma GCC unroll 3
+  for (size_t step = 32; step >= 8; step /= 2) {
+    if ((left & step) == 0) continue;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < step; i += 8) wide = __builtin_ia32_crc32di(wide, word_at(at + i));
+    at += step;
+  }
   crc = static_cast<uint32_t>(wide);
-  for (; left > 0; ++at, --left) crc = __builtin_ia32_crc32qi(crc, static_cast<uint8_t>(*at));
+#pragma GCC unroll 3
+  for (size_t step = 4; step >= 1; step /= 2) {
+    if ((left & step) == 0) continue;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < step; ++i)
+      crc = __builtin_ia32_crc32qi(crc, static_cast<uint8_t>(at[i]));
+    at += step;
+  }
   return crc;
 }
 #endif
@@ -72,7 +86,7 @@ __attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t crc,
 uint32_t ExtendCrc32c(uint32_t crc, std::string_view bytes) {
   crc = ~crc;
 #if defined(__x86_64__)
-  static const bool has_instruction = __builtin_cpu_supports("sse4.2") != 0;
+  const bool has_instruction = __builtin_cpu_supports("sse4.2") != 0;
   return ~(has_instruction ? ExtendByInstruction(crc, bytes) : ExtendByTable(crc, bytes));
 #else
   return ~ExtendByTable(crc, bytes);

@@ -58,8 +58,12 @@ class MessageFields {
   }
   // Bits beyond 64 are dropped.
   [[gnu::always_inline]] bool TakeVarint(int max_bytes, uint64_t& value) {
-    value = 0;
-    for (int shift = 0; shift < 7 * max_bytes && at_ != end_; shift += 7) {
+    if (at_ == end_) return Fail();
+    value = static_cast<uint8_t>(*at_++);
+    if (value < 0x80) [[likely]]
+      return true;
+    value &= 0x7f;
+    for (int shift = 7; shift < 7 * max_bytes && at_ != end_; shift += 7) {
       const auto byte = static_cast<uint8_t>(*at_++);
       value |= uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80) return true;

@@ -23,6 +23,13 @@ namespace {
 constexpr int64_t kMaxLeaseTtlSeconds = 9'000'000'000;
 constexpr size_t kMostOpsExpected = 1000;  // of the next batch
 
+[[gnu::cold, gnu::noinline]] absl::Status WaitForUnknownKeys(const WorkingState& state,
+                                                             const Command& command) {
+  const UnknownKeys unknown{state.keys.root(), state.unknown_through, state.auth.now().enabled()};
+  const absl::Status known = unknown.Check(command);
+  return known.ok() ? known : ErrApplyMustWait(known);
+}
+
 }  // namespace
 
 StoreImpl::StoreImpl(std::shared_ptr<SharedState> shared, const StoreOptions& options)
@@ -41,12 +48,7 @@ StoreImpl::~StoreImpl() {
 
 absl::Status StoreImpl::Check(const auth::Caller& caller, const Command& command) const {
   PINTLE_RETURN_IF_ERROR(state_.alarms.Check(command));
-  if (state_.unknown_through > 0) [[unlikely]] {
-    const UnknownKeys unknown{state_.keys.root(), state_.unknown_through,
-                              state_.auth.now().enabled()};
-    if (const absl::Status known = unknown.Check(command); !known.ok())
-      return ErrApplyMustWait(known);
-  }
+  if (state_.unknown_through > 0) PINTLE_RETURN_IF_ERROR(WaitForUnknownKeys(state_, command));
   return Authorize(state_.auth.now(), caller, command,
                    [this](LeaseId id) { return KeysOf(state_.leases.roots(), id); });
 }

@@ -8,6 +8,7 @@ namespace pintle::net {
 GrpcMethodStats::Numbers GrpcMethodStats::Read() const {
   Numbers numbers;
   numbers.started = counts_.Sum(kStarted);
+  if (numbers.started == 0) return numbers;  // most methods, and they are read every second
   numbers.received = counts_.Sum(kReceived);
   numbers.sent = counts_.Sum(kSent);
   numbers.seconds_ok = static_cast<double>(counts_.Sum(kNanosecondsOk)) / 1e9;

@@ -22,11 +22,11 @@ bool ScanForValueUse(const char* at, const char* end) {
   while (at < end) {
     const auto tag = static_cast<uint8_t>(*at++);
     if ((tag & 0x85) != 0) return true;  // neither a varint nor bytes, or a long tag (range_end)
-    uint64_t number = 0;
-    for (unsigned shift = 0;; shift += 7) {
+    if (at == end) return true;
+    uint64_t number = static_cast<uint8_t>(*at) & 0x7fU;
+    for (unsigned shift = 7; (*at++ & 0x80) != 0; shift += 7) {
       if (at == end || shift > 63) return true;
       number |= uint64_t{static_cast<uint8_t>(*at) & 0x7fU} << shift;
-      if ((*at++ & 0x80) == 0) break;
     }
     const int field = tag >> 3;
     if ((tag & 2) == 0) {

@@ -24,14 +24,10 @@ struct PairParts {
 
 // `at` is at the tag of a length-delimited field. Returns its bytes, as far as they exist.
 inline std::string_view SkipPairField(const char*& at, const char* end) {
-  size_t size = 0;
-  for (unsigned shift = 0; ++at < end; shift = (shift + 7) % 64) {
-    size |= size_t{static_cast<uint8_t>(*at) & 0x7fU} << shift;
-    if ((*at & 0x80) == 0) {
-      ++at;
-      break;
-    }
-  }
+  if (++at == end) return {at, 0};
+  size_t size = static_cast<uint8_t>(*at) & 0x7fU;
+  for (unsigned shift = 7; (*at++ & 0x80) != 0 && at < end; shift += 7)
+    size |= size_t{static_cast<uint8_t>(*at) & 0x7fU} << shift % 64;
   size = std::min<size_t>(size, end - at);
   return {std::exchange(at, at + size), size};
 }
@@ -67,30 +63,42 @@ void KeyListBuilder::Add(kv::Revision revision, std::string_view record) {
   if (record.empty() || record.front() != kPairKeyTag) return;  // ParseKeyList will miss it
   const auto [key, before_value, after_value] = SplitPair(record);
   const size_t fields = before_value.size() + after_value.size();
-  if (const size_t end = size_ + kMaxEntryNumberBytes + key.size() + fields; end > bytes_.size())
-    bytes_.resize(2 * end);
+  if (const size_t end = size_ + kMaxEntryNumberBytes + key.size() + fields; end > capacity_)
+    Grow(end);
   if (key.size() > last_key_.size()) last_key_.resize(key.size());
   constexpr size_t kWord = sizeof(uint64_t);
   const size_t comparable = std::min(key.size(), last_key_size_) / kWord * kWord;
   size_t shared = 0;
-  while (shared < comparable && std::memcmp(&key[shared], &last_key_[shared], kWord) == 0)
+  char* const last_key = last_key_.data();
+  while (shared < comparable && std::memcmp(&key[shared], last_key + shared, kWord) == 0)
     shared += kWord;
   const size_t rest = key.size() - shared;
-  std::memcpy(last_key_.data() + shared, key.data() + shared, rest);
+  std::memcpy(last_key + shared, key.data() + shared, rest);
   last_key_size_ = key.size();
   char* out = PutListNumber(&bytes_[size_], static_cast<uint64_t>(revision.sub));
   out = PutListNumber(PutListNumber(out, record.size()), shared);
   out = PutListNumber(PutListNumber(out, rest), fields);
   std::memcpy(out, key.data() + shared, rest + before_value.size());
   std::ranges::copy(after_value, out + rest + before_value.size());
-  size_ = out + rest + fields - bytes_.data();
+  size_ = out + rest + fields - bytes_.get();
 }
 
-std::string KeyListBuilder::Finish(const SegmentInfo& info) {
-  bytes_.resize(size_);
-  base::AppendFixed64(bytes_, KeyListChecksum(bytes_, info));
-  base::AppendFixed64(bytes_, size_ + kKeyListTrailerBytes);
-  return std::move(bytes_);
+void KeyListBuilder::Grow(size_t bytes) {
+  constexpr size_t kUsualListBytes = size_t{1} << 20;  // untouched pages cost nothing
+  capacity_ = std::max(kUsualListBytes, 2 * bytes);
+  auto larger = std::make_unique_for_overwrite<char[]>(capacity_);
+  std::copy_n(bytes_.get(), size_, larger.get());
+  bytes_ = std::move(larger);
+}
+
+std::string_view KeyListBuilder::Finish(const SegmentInfo& info) {
+  const size_t end = size_ + kKeyListTrailerBytes;
+  if (end > capacity_) Grow(end);
+  std::string trailer;
+  base::AppendFixed64(trailer, KeyListChecksum({bytes_.get(), size_}, info));
+  base::AppendFixed64(trailer, end);
+  std::ranges::copy(trailer, &bytes_[size_]);
+  return {bytes_.get(), end};
 }
 
 uint64_t KeyListBytes(std::string_view trailer) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,14 +20,17 @@ inline constexpr size_t kKeyListTrailerBytes = 16;
 class KeyListBuilder {
  public:
   void Add(kv::Revision revision, std::string_view record);
-  // With the trailer.
-  std::string Finish(const SegmentInfo& info);
+  // With the trailer. Valid as long as the builder.
+  std::string_view Finish(const SegmentInfo& info);
 
  private:
-  // Both only grow, so that adding a record needs no call into std::string.
-  std::string bytes_;
+  void Grow(size_t bytes);
+
+  // No std::string, which would fill what it grows by: every put pays for this class.
+  std::unique_ptr<char[]> bytes_;
   size_t size_ = 0;
-  std::string last_key_;
+  size_t capacity_ = 0;
+  std::string last_key_;  // only grows
   size_t last_key_size_ = 0;
 };
 

@@ -4,9 +4,8 @@
 #include <leveldb/options.h>
 #include <leveldb/table_builder.h>
 
-#include <algorithm>
+#include <array>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -57,24 +56,24 @@ class SegmentWriter::Output final : public leveldb::WritableFile {
     PINTLE_RETURN_IF_ERROR(status_);
     const std::string footer = buffer_.substr(buffer_.size() - SegmentTable::kFooterBytes);
     buffer_.resize(buffer_.size() - footer.size());
-    for (size_t at = 0; at < key_list.size(); at += kTablePieceBytes) {
-      if (!Append({&key_list[at], std::min(kTablePieceBytes, key_list.size() - at)}).ok())
-        return status_;
-    }
-    buffer_ += footer;
+    for (; key_list.size() > kTablePieceBytes; key_list.remove_prefix(kTablePieceBytes))
+      PINTLE_RETURN_IF_ERROR(Write(/*last=*/false, key_list.substr(0, kTablePieceBytes)));
+    buffer_.append(key_list).append(footer);
     info.footer_hash = base::Hash64(footer, 0);
     info.file_bytes = offset_ + buffer_.size();
     return Write(/*last=*/true);
   }
 
  private:
-  absl::Status Write(bool last) {
-    const std::string_view piece = buffer_;
-    PINTLE_RETURN_IF_ERROR(file_->WriteAt(offset_, std::span(&piece, 1)));
+  // The buffer, and `more` behind it.
+  absl::Status Write(bool last, std::string_view more = {}) {
+    const std::array<std::string_view, 2> pieces{buffer_, more};
+    const size_t size = buffer_.size() + more.size();
+    PINTLE_RETURN_IF_ERROR(file_->WriteAt(offset_, pieces));
     base::FaultPoint("store.segment_written");
-    PINTLE_RETURN_IF_ERROR(DieUnlessOkOrFull(
-        last ? file_->Sync() : file_->WriteOut(offset_, piece.size()), "writing the store"));
-    offset_ += piece.size();
+    PINTLE_RETURN_IF_ERROR(DieUnlessOkOrFull(last ? file_->Sync() : file_->WriteOut(offset_, size),
+                                             "writing the store"));
+    offset_ += size;
     buffer_.clear();
     return absl::OkStatus();
   }
