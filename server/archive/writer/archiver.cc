@@ -237,11 +237,18 @@ void Archiver::BeginBase(Capture capture) {
       capture.time = head->time + absl::Milliseconds(1);
     }
   }
-  base_.emplace(files_, finder_.own()->series(), std::move(capture), options_.file_bytes);
+  base_.emplace(files_, finder_.own()->series(), std::move(capture), options_.file_bytes,
+                std::exchange(damaged_piece_, {}));
 }
 
 absl::Status Archiver::ContinueBase() {
   const absl::StatusOr<bool> is_complete = base_->Step();
+  if (absl::IsDataLoss(is_complete.status())) {
+    damaged_piece_ = base_->cursor();
+    // Neither a repair nor a compaction changes a held store, which BeginBase would choose again.
+    const std::optional<replica::HeldStore> held = feed_->HeldAfter(base_->name().last);
+    if (held && finder_.unverified_head()) feed_->DropHeldThrough(held->revision);
+  }
   // The member has ended the frozen store, or that is corrupt.
   if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))
     base_.reset();

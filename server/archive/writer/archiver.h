@@ -93,6 +93,7 @@ class Archiver {
   bool wants_base_ = false;  // the newest is corrupt, or has another key
   std::optional<int64_t> revision_at_last_look_;
   std::string checked_base_;
+  std::string damaged_piece_;        // where the last base failed
   std::optional<Point> lost_since_;  // the location has lost this cluster's files
   int failures_in_a_row_ = 0;
   Report draft_;

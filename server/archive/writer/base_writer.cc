@@ -10,16 +10,23 @@
 
 namespace pintle::server::archive {
 
-BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes)
+BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes,
+                       std::string suspect)
     : files_(files),
       series_(std::move(series)),
       capture_(std::move(capture)),
       piece_bytes_(piece_bytes),
       name_{.last = capture_.store.revision,
             .time = capture_.time,
-            .writer = capture_.status.member_id} {}
+            .writer = capture_.status.member_id},
+      suspect_(std::move(suspect)) {}
 
 absl::StatusOr<bool> BaseWriter::Step() {
+  if (std::string cursor = suspect_; !cursor.empty()) {
+    Contents unused;
+    PINTLE_RETURN_IF_ERROR(AddPiece(capture_.store, cursor, piece_bytes_, unused));
+    suspect_.clear();
+  }
   if (pieces_ == 0 || !cursor_.empty()) PINTLE_RETURN_IF_ERROR(WriteNextPiece());
   if (!cursor_.empty()) return false;
   PINTLE_RETURN_IF_ERROR(WriteBaseFile());

@@ -15,11 +15,16 @@ namespace pintle::server::archive {
 
 class BaseWriter {
  public:
-  BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes);
+  // `suspect`: the cursor() at which the previous attempt met damage, or empty. That piece is read
+  // first, so that each attempt does not upload the pieces before it again.
+  BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes,
+             std::string suspect = "");
 
   // True: the base is complete. After an error, the same piece is tried again.
   absl::StatusOr<bool> Step();
   const FileName& name() const { return name_; }
+  // Of the piece that is read next.
+  const std::string& cursor() const { return suspect_.empty() ? cursor_ : suspect_; }
 
  private:
   absl::Status WriteNextPiece();
@@ -30,6 +35,7 @@ class BaseWriter {
   const Capture capture_;
   const size_t piece_bytes_;
   const FileName name_;
+  std::string suspect_;
   std::string cursor_;
   uint64_t pieces_ = 0;
 };

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
+#include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "server/archive/format/envelope.h"
 
@@ -102,12 +103,14 @@ absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived
 absl::StatusOr<uint64_t> ReadWitness(const replica::HeldStore& store, int64_t revision) {
   uint64_t witness = 0;
   if (revision <= store.compacted) return witness;
-  PINTLE_RETURN_IF_ERROR(store.content->Scan(kv::FirstRecordKey(revision),
-                                             kv::FirstRecordKey(revision + 1),
-                                             [&](std::string_view key, std::string_view value) {
-                                               witness = WitnessOf(key, value);
-                                               return false;
-                                             }));
+  const absl::Status read =
+      store.content->Scan(kv::FirstRecordKey(revision), kv::FirstRecordKey(revision + 1),
+                          [&](std::string_view key, std::string_view value) {
+                            witness = WitnessOf(key, value);
+                            return false;
+                          });
+  // Damage to an archived record must not keep later ones out of the archive.
+  if (!kv::IsUnreadable(read)) PINTLE_RETURN_IF_ERROR(read);
   return witness;
 }
 
