@@ -29,6 +29,7 @@
 #include "server/commands/member_main.h"
 #include "server/commands/migrate_main.h"
 #include "server/commands/rollback_main.h"
+#include "server/commands/salvage_main.h"
 #include "server/commands/snapshot_main.h"
 #include "server/commands/status_main.h"
 #include "server/commands/undo_main.h"
@@ -234,6 +235,7 @@ constexpr Command kCommands[] = {
     {"migrate", commands::MigrateMain},
     {"page", commands::PageMain},  // web-ui's name in 1.0.0
     {"rollback", commands::RollbackMain},
+    {"salvage", commands::SalvageMain},
     {"snapshot", commands::SnapshotMain},
     {"status", commands::StatusMain},
     {"undo", commands::UndoMain},

@@ -13,6 +13,7 @@ pintle_sources(pintle_server
     operator_options.cc
     past_options.cc
     rollback_main.cc
+    salvage_main.cc
     snapshot_main.cc
     status_main.cc
     undo_main.cc)

@@ -75,7 +75,8 @@ absl::Status ConvertBack(const std::string& data_dir) {
   return base::WithAdvice(
       converted,
       "The member's files are corrupt. Run it with this release until it has repaired itself. "
-      "If it cannot, replace the member, or restore a backup with the older release.");
+      "If it cannot, replace the member, or restore a backup with the older release. `pintle "
+      "salvage` writes one.");
 }
 
 // As a member leaves it that has never joined, also after an earlier downgrade.

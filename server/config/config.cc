@@ -433,6 +433,7 @@ void PrintUsage(std::ostream& out) {
          "  pintle archive         list, verify, export or serve the archive of all writes\n"
          "  pintle history         show the past versions of an object or a key\n"
          "  pintle undo            bring back a deleted namespace, object or key prefix\n"
+         "  pintle salvage         write a backup of a stopped member whose files are damaged\n"
          "  pintle migrate         move a running etcd member to Pintle\n"
          "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
          "  pintle downgrade       convert a stopped member's store for release 1.0.0\n"

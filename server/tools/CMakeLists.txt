@@ -58,6 +58,12 @@ pintle_sources(pintle_server
     procedures/rollback.cc
     procedures/save.cc
     procedures/status_output.cc
+    salvage/log_replay.cc
+    salvage/losses.cc
+    salvage/missing_records.cc
+    salvage/salvage.cc
+    salvage/sources.cc
+    salvage/stopped_member.cc
     terminal.cc
     undo/deletion.cc
     undo/earlier_deletions.cc

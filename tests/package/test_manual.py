@@ -35,7 +35,7 @@ class ManualTest(unittest.TestCase):
             "pintle-join-command": [["join-command"]], "pintle-web-ui": [["web-ui"]], "pintle-rollback": [["rollback"]],
             "pintle-migrate": [["migrate"]], "pintle-status": [["status"]], "pintle-downgrade": [["downgrade"]],
             "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "sync", "recover")],
-            "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]],
+            "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]], "pintle-salvage": [["salvage"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
             "pintle-snapshot": [["snapshot", verb] for verb in ("save", "status", "restore")]}
         for page, commands in pages.items():
@@ -62,8 +62,8 @@ class ManualTest(unittest.TestCase):
 
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "web-ui", "controllers",
-                                             "inspect", "snapshot", "archive", "history", "undo", "migrate", "rollback",
-                                             "downgrade", "envtest"])
+                                             "inspect", "snapshot", "archive", "history", "undo", "salvage", "migrate",
+                                             "rollback", "downgrade", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])

@@ -80,7 +80,7 @@ LAYERS = {
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
-    "server/tools/": [".", "host", "client", "migration", "api_switch", "past", "undo", "procedures"],
+    "server/tools/": [".", "host", "client", "migration", "api_switch", "past", "undo", "salvage", "procedures"],
     # After k8s.io/apiserver.
     "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",

@@ -44,6 +44,7 @@ class Replayer {
     PINTLE_ASSIGN_OR_RETURN(const Contents base, files_.Read(path_));
     if (base.pieces == 0 || base.pieces > kMaxListedEntries) return Corrupt("is no base");
     replayed_.origin = base.origin;
+    replayed_.first_readable = base.first_readable;
     replayed_.time = moment_.base.time;
     PINTLE_RETURN_IF_ERROR(TakeUsers(base));
     std::vector<std::string> paths;

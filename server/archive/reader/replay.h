@@ -30,7 +30,8 @@ using VisitChange = std::function<absl::Status(const Change&)>;
 // The rest of the state.
 struct Replayed {
   Origin origin;
-  absl::Time time;  // of the revision, or later
+  absl::Time time;             // of the revision, or later
+  int64_t first_readable = 1;  // earlier revisions were compacted
   // Encoded as in the store. Among the leases are some that have ended.
   std::map<std::string, std::string> leases;
   std::map<std::string, std::string> auth;

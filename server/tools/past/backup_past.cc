@@ -36,10 +36,10 @@ class BackupPast final : public Past {
     PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMetaBucket, [&](auto key, auto value) {
       const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(value);
       if (id && (key == backup::kScheduledCompactionName || key == backup::kFinishedCompactionName))
-        first_readable_ = std::max(first_readable_, id->revision.main);
+        state_.first_readable = std::max(state_.first_readable, id->revision.main);
       return absl::OkStatus();
     }));
-    revision_ = std::max(status.revision, first_readable_);
+    revision_ = std::max(status.revision, state_.first_readable);
     return absl::OkStatus();
   }
 
@@ -47,10 +47,10 @@ class BackupPast final : public Past {
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
     const int64_t revision = when.revision.value_or(revision_);
-    if (!when.time && revision >= first_readable_ && revision <= revision_)
+    if (!when.time && revision >= state_.first_readable && revision <= revision_)
       return archive::Moment{.revision = revision};
     return absl::OutOfRangeError(absl::StrCat(path_, " is a backup of the revisions ",
-                                              first_readable_, " to ", revision_,
+                                              state_.first_readable, " to ", revision_,
                                               ", without their times"));
   }
 
@@ -97,7 +97,6 @@ class BackupPast final : public Past {
   std::string path_;
   std::unique_ptr<backup::EtcdSnapshot> snapshot_;
   archive::Replayed state_;
-  int64_t first_readable_ = 1;
   int64_t revision_ = 1;
 };
 

@@ -1,0 +1,200 @@
+#include "server/tools/salvage/salvage.h"
+
+#include <algorithm>
+#include <deque>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "base/status_macros.h"
+#include "kv/store.h"
+#include "raft/membership.h"
+#include "server/backup/backup_file.h"
+#include "server/replica/member/replica_node.h"
+#include "server/tools/past/scratch.h"
+#include "server/tools/plan.h"
+#include "server/tools/salvage/log_replay.h"
+#include "server/tools/salvage/sources.h"
+#include "server/tools/terminal.h"
+
+namespace pintle::server::tools {
+namespace {
+
+absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
+                                const StoppedMember& member) {
+  const auto resolved = [](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::weakly_canonical(storage::AbsolutePath(path), ignored).string() + "/";
+  };
+  if (member.disk->Exists(file)) return Obstacle(file + " exists", "Name a new file.");
+  for (const std::string& directory : {config.data_dir, config.wal_dir, member.log_folder}) {
+    if (!directory.empty() && resolved(file).starts_with(resolved(directory)))
+      return Obstacle(absl::StrCat(file, " is in ", directory), "Name a file on another disk.");
+  }
+  return member.disk->FreeBytes(storage::ParentOf(file)).status();
+}
+
+absl::StatusOr<MissingRecords> GatherRecords(StoppedMember& member, const SalvageRequest& request) {
+  absl::StatusOr<MissingRecords> missing = MissingRecords::Find(member);
+  if ((!missing.ok() || missing->any_lost() || member.has_diverged) && member.HasWholeLog()) {
+    Say("The store is damaged, but the WAL has all of its writes.");
+    member.ForgetStore();
+    return MissingRecords::Find(member);
+  }
+  PINTLE_RETURN_IF_ERROR(missing.status());
+  SearchIndexFile(member, *missing);
+  if (request.own_archive && missing->any_lost()) {
+    const absl::Status searched = SearchPast(*request.own_archive, member, *missing);
+    if (!searched.ok()) Warn(absl::StrCat("not using the archive: ", searched.message()));
+  }
+  for (const PastSource& source : request.sources) {
+    if (missing->any_lost()) PINTLE_RETURN_IF_ERROR(SearchPast(source, member, *missing));
+  }
+  return missing;
+}
+
+// Steps 2 to 4.
+class SalvagedStore {
+ public:
+  SalvagedStore(const StoppedMember& member, kv::Backend& backend)
+      : member_(member), backend_(backend) {
+    replica::SystemRandom random;
+    placeholder_ = absl::StrCat("lost ", random.Next(), " ", random.Next());
+  }
+
+  absl::StatusOr<Losses> Build(const MissingRecords& missing) {
+    losses_.spans = missing.unknown_spans();
+    losses_.maybe_missing = missing.UnconfirmedKeys();
+    // A compaction leaves no version that a record up to its revision has replaced.
+    if (!losses_.spans.empty() && losses_.spans.back().last.main > member_.finished_compaction)
+      outdated_before_ = losses_.spans.back().last.main;
+    if (member_.has_diverged)
+      losses_.others.emplace_back("the store differs from the majority's. Any key may be wrong.");
+    PINTLE_RETURN_IF_ERROR(missing.Fill(backend_, placeholder_));
+    PINTLE_ASSIGN_OR_RETURN(store_, kv::Store::Open(backend_, {}));
+    PINTLE_ASSIGN_OR_RETURN(const int64_t doubtful_entries, ReplayLog());
+    PINTLE_RETURN_IF_ERROR(FinishCompaction());
+    PINTLE_RETURN_IF_ERROR(FindLosses());
+    if (losses_.any()) PINTLE_RETURN_IF_ERROR(RemoveHoles(doubtful_entries));
+    return std::move(losses_);
+  }
+
+  int64_t revision() const { return store_->applied_revision(); }
+  // Otherwise the others may have acknowledged writes that this member never got.
+  bool IsOnlyVoter() const {
+    const std::string bytes = store_->GetMeta(replica::kConfStateMeta).value_or("");
+    raft::ConfChange change;
+    return raft::DecodeConfChange(bytes, change) && change.conf_state.voters.size() == 1 &&
+           change.conf_state.learners.empty() && !change.conf_state.joint();
+  }
+
+ private:
+  // Also entries that are not known to be committed: they may have been acknowledged.
+  absl::StatusOr<int64_t> ReplayLog() {
+    const storage::WalContents& log = member_.log;
+    const uint64_t stored = member_.state.sequence.value();
+    const bool continues_store = log.base.index.value() <= stored;
+    LogReplay replay(*store_, member_.origin.cluster_id, placeholder_, outdated_before_, losses_);
+    for (const raft::Entry& entry : log.entries) {
+      const uint64_t index = entry.id.index.value();
+      // A crash during a snapshot's installation leaves the entries that it replaces.
+      const bool is_replaced =
+          index == stored && member_.state.term != 0 && entry.id.term.value() != member_.state.term;
+      if (!continues_store || is_replaced) break;
+      if (index > stored) PINTLE_RETURN_IF_ERROR(replay.Apply(entry));
+    }
+    if (log.damaged || log.created || !continues_store) {
+      losses_.others.push_back(absl::StrCat(
+          "any writes after revision ", revision(), ", deletions included. The WAL in ",
+          member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
+          log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
+    }
+    return replay.doubtful_entries();
+  }
+
+  absl::Status FinishCompaction() {
+    while (!store_->compacted()) PINTLE_RETURN_IF_ERROR(store_->CompactSlice().status());
+    return absl::OkStatus();
+  }
+
+  absl::Status FindLosses() {
+    const auto visit = [&](std::string_view record_key, std::string_view value) {
+      const kv::RecordId id = kv::ParseRecordKey(record_key).value_or(kv::RecordId());
+      kv::KeyValueView pair;
+      kv::ParseKeyValue(value, pair);
+      const std::string key(pair.key);
+      losses_.maybe_missing.erase(key);
+      losses_.maybe_outdated.erase(key);
+      if (auto replaced = losses_.values.extract(key)) {
+        losses_.old_versions.insert(std::move(replaced));
+        placeholders_.erase(key);
+        whole_from_ = id.revision.main;
+      }
+      if (pair.value == placeholder_) {
+        losses_.values[key] = id.revision.main;
+        placeholders_[key] = {
+            .main = id.revision.main,
+            .sub = static_cast<uint32_t>(id.revision.sub),
+            .bytes = static_cast<uint32_t>(record_key.size() + value.size()) & 0x7fffffffU};
+      } else if (!id.tombstone && id.revision.main < outdated_before_) {
+        losses_.maybe_outdated[key] = id.revision.main;
+      }
+      return true;
+    };
+    return backend_.NewSnapshot()->Scan(kv::FirstRecordKey(0), kv::kFirstStateKey, visit);
+  }
+
+  // A client that has seen a lost key gets no event for its disappearance, so its watch must fail.
+  // That resumes one revision after the member's last, which therefore has to be compacted too.
+  absl::Status RemoveHoles(int64_t doubtful_entries) {
+    if (losses_.affects_current_state() ||
+        !store_->Apply(kv::CompactRequest{whole_from_}).result.ok())
+      store_->RaiseRevision(revision() + doubtful_entries + 2);
+    PINTLE_RETURN_IF_ERROR(
+        store_->Write(kv::Sequence(store_->sequence().value() + 1), store_->term()));
+    store_->Publish();
+    PINTLE_RETURN_IF_ERROR(FinishCompaction());
+    Say(absl::StrCat("Compacted the history before revision ", store_->finished_compaction(),
+                     ", because it is incomplete."));
+    auto dead = std::make_shared<std::deque<kv::DeadRecord>>();
+    for (const auto& [key, record] : placeholders_) dead->push_back(record);
+    return backend_.Apply({.dead = std::move(dead)});
+  }
+
+  const StoppedMember& member_;
+  kv::Backend& backend_;
+  std::string placeholder_;
+  std::unique_ptr<kv::Store> store_;
+  Losses losses_;
+  int64_t outdated_before_ = 0;
+  int64_t whole_from_ = 0;  // the revision that replaced the last lost version
+  std::map<std::string, kv::DeadRecord> placeholders_;  // of `losses_.values`
+};
+
+}  // namespace
+
+absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<StoppedMember> member, StoppedMember::Open(config));
+  PINTLE_RETURN_IF_ERROR(CheckSalvageTarget(request.file, config, *member));
+  PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request));
+  if (Interrupted()) return absl::CancelledError("interrupted");
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Scratch> scratch, Scratch::Create());
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Backend> backend,
+                          scratch->OpenStore(scratch->PathOf("store")));
+  SalvagedStore store(*member, *backend);
+  PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing));
+  PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(*member->disk, backend->NewSnapshot(),
+                                                 {.time = absl::Now(),
+                                                  .cluster_id = member->origin.cluster_id,
+                                                  .member = config.name,
+                                                  .had_leader = store.IsOnlyVoter()},
+                                                 request.file));
+  Say(absl::StrCat("Saved revision ", store.revision(), " as ", request.file, "."));
+  if (!store.IsOnlyVoter()) Warn("other members may have later writes");
+  return losses;
+}
+
+}  // namespace pintle::server::tools

@@ -1,0 +1,19 @@
+// The places in which a salvage looks for missing records. These functions block, and print what
+// they take and why they reject a source.
+#pragma once
+
+#include "absl/status/status.h"
+#include "server/tools/past/past.h"
+#include "server/tools/salvage/missing_records.h"
+#include "server/tools/salvage/stopped_member.h"
+
+namespace pintle::server::tools {
+
+// It has no values, but names the keys of unknown spans.
+void SearchIndexFile(StoppedMember& member, MissingRecords& missing);
+
+// A backup, or every series of an archive. Fails if it cannot be opened.
+absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
+                        MissingRecords& missing);
+
+}  // namespace pintle::server::tools

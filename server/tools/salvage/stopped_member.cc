@@ -1,0 +1,122 @@
+#include "server/tools/salvage/stopped_member.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "kv/record/memory_backend.h"
+#include "server/conversion/leveldb_store.h"
+#include "server/replica/membership/member_list.h"
+#include "server/storage/log/wal.h"
+#include "server/storage/store/manifest.h"
+#include "server/takeover/layout.h"
+#include "server/tools/host/data_files.h"
+
+namespace pintle::server::tools {
+namespace {
+
+// Without a readable pointer, only the lowest store is known to have been complete.
+std::string ActiveStoreIn(storage::FileSystem& files, const std::string& member) {
+  const auto number = storage::ParsePointer(files.ReadWhole(member + "/store").value_or(""));
+  if (number.ok()) return absl::StrCat(member, "/store-", *number);
+  std::string lowest;
+  for (const std::string& name : files.List(member).value_or(std::vector<std::string>())) {
+    if (name.starts_with("store-") &&
+        (lowest.empty() || std::pair(name.size(), name) < std::pair(lowest.size(), lowest)))
+      lowest = name;
+  }
+  return absl::StrCat(member, "/", lowest.empty() ? "store-1" : lowest);
+}
+
+absl::Status OpenStoreOf(StoppedMember& member) {
+  PINTLE_ASSIGN_OR_RETURN(member.store,
+                          conversion::OpenAnyStore(member.files, member.store_folder));
+  if (const auto manifest = storage::Manifest(member.files, member.store_folder, 0).Load();
+      manifest.ok())
+    member.segments = *manifest->segments;
+  member.has_diverged = member.files.Exists(member.store_folder + "/diverged");
+  const auto read = [&](const std::string& key) { return member.store->Get(key).value_or(""); };
+  const std::optional<kv::StoredState> state = kv::ParseState(read(kv::StateKey()));
+  if (!state) return absl::DataLossError(member.store_folder + " is missing or empty");
+  member.state = *state;
+  member.scheduled_compaction = kv::ParseNumber(read(kv::ScheduledCompactionKey())).value_or(-1);
+  member.finished_compaction = kv::ParseNumber(read(kv::FinishedCompactionKey())).value_or(-1);
+  const std::string timeline = read(kv::ServerKey(replica::kTimelineMeta));
+  if (!timeline.empty() && !DecodeTimeline(timeline, member.origin.timeline))
+    return absl::DataLossError("the store's timeline is corrupt");
+  if (replica::MemberList list;
+      DecodeMemberList(read(kv::ServerKey(replica::kMembersMeta)), list)) {
+    for (const replica::ClusterMember& each : list.members)
+      member.origin.data_dirs.push_back(each.data_dir.low);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadLogOf(StoppedMember& member, const takeover::Place& place,
+                       const storage::DataDirIdentity& identity) {
+  member.log_folder = place.wal_dir;
+  if (place.wal_dir.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(member.log_folder, storage::LogFolderOf(member.files, place.data_dir));
+  }
+  const storage::WalOptions options{
+      .witness_path = storage::WalWitness::PathFor(place.data_dir + "/member/log"),
+      .prepare_inline = true};
+  const raft::EntryId applied{raft::Term(member.state.term),
+                              raft::Index(member.state.sequence.value())};
+  absl::Status read =
+      storage::Wal::Open(member.files, member.log_folder,
+                         {identity.cluster_id, identity.member_id, identity.id.high}, options,
+                         applied, member.log)
+          .status();
+  if (read.ok() || absl::IsFailedPrecondition(read) || absl::IsPermissionDenied(read)) return read;
+  member.log = {.findings = {std::string(read.message())}, .damaged = true};
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(const Config& config) {
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity) {
+    return Obstacle("found no member's data in " + config.data_dir,
+                    "Check the path, and run this command as root or as the member's user.");
+  }
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  takeover::Place place{config.data_dir, config.wal_dir};
+  if (OwnDataDir(config) != config.data_dir) place = takeover::Beside(place);
+  auto member = std::make_unique<StoppedMember>();
+  if (const std::string path = place.data_dir + "/member/lock"; member->disk->Exists(path)) {
+    PINTLE_ASSIGN_OR_RETURN(member->lock, member->disk->LockUnchanged(path));
+  }
+  member->origin = {
+      identity->cluster_id, replica::FirstTimeline(identity->cluster_id), {identity->id.low}};
+  member->store_folder = ActiveStoreIn(member->files, place.data_dir + "/member");
+  const absl::Status opened = OpenStoreOf(*member);
+  if (absl::IsFailedPrecondition(opened) || absl::IsPermissionDenied(opened)) return opened;
+  if (!opened.ok()) member->ForgetStore();
+  PINTLE_RETURN_IF_ERROR(ReadLogOf(*member, place, *identity));
+  if (opened.ok() || member->HasWholeLog()) return member;
+  return base::WithAdvice(
+      absl::DataLossError(absl::StrCat("the store's manifest is lost (", opened.message(),
+                                       "), and the WAL does not reach back to the first write")),
+      "Only the manifest has the users and leases, and tells deleted keys from live ones. Salvage "
+      "another member, or restore the archive or a backup with `pintle snapshot restore`.");
+}
+
+bool StoppedMember::HasWholeLog() const {
+  return log.base.index == raft::Index() && !log.entries.empty() &&
+         log.entries.size() >= state.sequence.value() &&
+         (!state.sequence || log.entries[state.sequence.value() - 1].id.term.value() == state.term);
+}
+
+void StoppedMember::ForgetStore() {
+  store = std::make_unique<kv::MemoryBackend>();
+  segments.clear();
+  has_diverged = false;
+  state = {};
+  scheduled_compaction = finished_compaction = -1;
+}
+
+}  // namespace pintle::server::tools
