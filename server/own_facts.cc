@@ -11,6 +11,7 @@
 #include "server/admin/build_info.h"
 #include "server/config/shared_settings.h"
 #include "server/etcd/version.h"
+#include "server/health/damage.h"
 #include "server/keyring/rotation.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/storage/log/checked_text.h"
@@ -48,12 +49,22 @@ std::optional<absl::Time> ReadBackupNote(const std::string& path) {
   return absl::FromUnixSeconds(seconds);
 }
 
+// On a full disk, no note is better than an outdated one. The log has the keys too.
+void UpdateDamageNote(const std::string& path, const replica::DamageReport& damage) {
+  const auto files = storage::MakePosixFileSystem(storage::Syncs::kNever);
+  const std::string note = health::DamageNote(damage);
+  if (files->ReadWhole(path).value_or("") == note) return;
+  if (note.empty() || !storage::WriteDurably(*files, path, note).ok())
+    files->Remove(path).IgnoreError();
+}
+
 }  // namespace
 
 OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
                    std::shared_ptr<const archive::ArchiverThread> archiver)
     : directories_{config.data_dir, config.wal_dir},
       backup_note_(config.data_dir + "/member/last_backup"),
+      damage_note_(config.data_dir + health::kDamageNotePath),
       encryption_(std::move(encryption)),
       archiver_(std::move(archiver)),
       fixed_(DetailsOfConfig(config)),
@@ -103,6 +114,11 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
     details.encryption = encryption_->rules()->KeyIds();
   details.downgrade_target = member.downgrade_target();
   details.is_repairing = !member.store_usable();
+  const replica::DamageReport damage = member.counters().damage.Get();
+  details.damage = {.unreadable_records = damage.unreadable_records,
+                    .has_unknown_keys = damage.unknown_through > 0,
+                    .is_corrupt = !damage.corruption.empty(),
+                    .apply_waits = member.counters().apply_waits_for_repair};
   if (archiver_ != nullptr) details.archive = archiver_->report();
   if (details.archive && details.archive->newest)
     details.archive_age =
@@ -113,7 +129,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   const base::MutexLock lock(mutex_);
   if (last_backup_)
     details.backup_age = std::max(absl::Now() - *last_backup_, absl::ZeroDuration());
-  details.is_measured = now - measured_ < kMeasurementLasts;
+  details.is_measured = now - measured_ < kMeasurementLasts && damage == noted_damage_;
   details.free_bytes = free_bytes_;
   details.unreadable = unreadable_;
   return details;
@@ -130,8 +146,12 @@ void OwnFacts::Measure() {
     const auto rules = encryption_ == nullptr ? nullptr : encryption_->rules();
     unreadable = kube::FindUnreadableResources(*member_.load()->view(), rules.get());
   }
+  if (absl::IsDataLoss(unreadable.status())) unreadable = std::vector<std::string>();
+  replica::DamageReport damage = member_.load()->counters().damage.Get();
+  UpdateDamageNote(damage_note_, damage);
   const base::MutexLock lock(mutex_);
   is_measuring_ = false;
+  noted_damage_ = std::move(damage);
   free_bytes_ = free;
   if (!unreadable.ok()) return;
   unreadable_ = *std::move(unreadable);

@@ -37,6 +37,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
 
   const std::vector<std::string> directories_;
   const std::string backup_note_;
+  const std::string damage_note_;
   const std::shared_ptr<const kube::Encryption> encryption_;
   const std::shared_ptr<const archive::ArchiverThread> archiver_;
   const health::Details fixed_;
@@ -47,6 +48,7 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   base::Mutex mutex_;
   std::optional<absl::Time> last_backup_ ABSL_GUARDED_BY(mutex_);
   bool is_measuring_ ABSL_GUARDED_BY(mutex_) = false;
+  replica::DamageReport noted_damage_ ABSL_GUARDED_BY(mutex_);
   absl::Time measured_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   std::optional<uint64_t> free_bytes_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::string> unreadable_ ABSL_GUARDED_BY(mutex_);

@@ -151,6 +151,30 @@ groups:
         annotations:
           summary: A cluster alarm is active.
           description: '{{ $labels.instance }}: {{ $labels.alarm_type }} alarm on member {{ $labels.server_id }}.'
+      - alert: pintleStoreDamaged
+        expr: pintle_store_damaged{job=~".*(etcd|pintle).*"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: A member's store is damaged, and has not been repaired.
+          description: '{{ $labels.instance }}: run pintle status on that machine for the keys and the next step.'
+      - alert: pintleStoreRepaired
+        expr: increase(pintle_store_repaired_records_total{job=~".*(etcd|pintle).*"}[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A member has repaired unreadable records.
+          description: '{{ $labels.instance }}: check its disk.'
+      # The timestamp is 0 until the first scrub after a start.
+      - alert: pintleStoreNotScrubbed
+        expr: |
+          time() - pintle_store_last_scrub_timestamp_seconds{job=~".*(etcd|pintle).*"} > 86400
+          and time() - process_start_time_seconds{job=~".*(etcd|pintle).*"} > 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A member has not read its store through for over a day.
+          description: '{{ $labels.instance }}: damage could go unnoticed. Check its log and its disk.'
       # An idle cluster writes to its archive once a minute.
       - alert: pintleArchiveBehind
         expr: time() - max by (job) (pintle_archive_newest_restorable_timestamp_seconds{job=~".*(etcd|pintle).*"}) > 180

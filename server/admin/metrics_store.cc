@@ -58,6 +58,29 @@ void AddCompaction(Page& page, const replica::MemberCounters& counters) {
                  counters.compactions_ms);
 }
 
+void AddDamage(Page& page, const replica::MemberCounters& counters) {
+  const replica::DamageReport damage = counters.damage.Get();
+  page.Gauge("pintle_store_damaged",
+             "1 while this member's store has unreadable records or wrong content.",
+             damage.damaged() ? 1 : 0);
+  page.Gauge("pintle_store_unreadable_records",
+             "Number of live records that this member cannot read.",
+             static_cast<double>(damage.unreadable_records));
+  page.Gauge("pintle_store_apply_waits_for_repair",
+             "1 while this member applies no writes, because one needs an unreadable record.",
+             counters.apply_waits_for_repair ? 1 : 0);
+  page.Counter("pintle_store_repaired_records_total",
+               "Number of unreadable records that were replaced by a copy.",
+               Number(counters.repaired_records));
+  page.Counter("pintle_store_repair_received_bytes_total",
+               "Bytes received from peers to repair records.",
+               Number(counters.repair_bytes_received));
+  page.Gauge(
+      "pintle_store_last_scrub_timestamp_seconds",
+      "Unix time at which this member last finished reading its store; 0: not since startup.",
+      UnixSecondsOf(counters.scrubbed_ns));
+}
+
 }  // namespace
 
 void AddStore(Page& page, const MetricsSources& sources) {
@@ -112,6 +135,7 @@ void AddStore(Page& page, const MetricsSources& sources) {
 }
 
 void AddDisk(Page& page, const MetricsSources& sources) {
+  AddDamage(page, sources.counters);
   page.Gauge("pintle_store_disk_bytes", "Size of the store's files on disk in bytes.",
              static_cast<double>(sources.store_disk_bytes()));
   page.Gauge(

@@ -3,6 +3,7 @@ pintle_sources(pintle_server
     agreement.cc
     archive_findings.cc
     archive_json.cc
+    damage.cc
     diagnosis.cc
     member_facts.cc
     survey.cc)

@@ -9,6 +9,7 @@
 #include "server/backup/status_text.h"
 #include "server/health/agreement.h"
 #include "server/health/archive_findings.h"
+#include "server/health/damage.h"
 
 namespace pintle::server::health {
 namespace {
@@ -211,6 +212,8 @@ std::vector<Finding> Diagnose(const Survey& survey) {
     } else if (std::optional<Finding> state = StateOfMember(survey, report)) {
       found.push_back(*std::move(state));
     }
+    if (std::optional<Finding> damage = DiagnoseDamage(survey, report, /*note=*/""))
+      found.push_back(*std::move(damage));
     DiagnoseDisk(report, found);
   }
   DiagnoseStore(survey, found);

@@ -23,6 +23,10 @@ json DetailsJson(const Details& details) {
                  {"rotationID", details.rotation_id},
                  {"downgradeTarget", details.downgrade_target},
                  {"repairing", details.is_repairing},
+                 {"unreadableRecords", details.damage.unreadable_records},
+                 {"unknownKeys", details.damage.has_unknown_keys},
+                 {"corrupt", details.damage.is_corrupt},
+                 {"applyWaits", details.damage.apply_waits},
                  {"wantsArchive", details.wants_archive},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
                  {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
@@ -74,6 +78,10 @@ Details ParseDetails(const json& object) {
   ReadField(object, "rotationID", details.rotation_id);
   ReadField(object, "downgradeTarget", details.downgrade_target);
   ReadField(object, "repairing", details.is_repairing);
+  ReadField(object, "unreadableRecords", details.damage.unreadable_records);
+  ReadField(object, "unknownKeys", details.damage.has_unknown_keys);
+  ReadField(object, "corrupt", details.damage.is_corrupt);
+  ReadField(object, "applyWaits", details.damage.apply_waits);
   ReadField(object, "uptimeSeconds", details.uptime);
   ReadField(object, "checkIntervalSeconds", details.check_interval);
   ReadField(object, "checkAgeSeconds", details.check_age);

@@ -21,6 +21,17 @@ inline constexpr std::string_view kFactsPath = "/page/member";
 // By resource. The first key writes.
 using KeyIds = std::map<std::string, std::vector<std::string>>;
 
+// Of the member's store (damage.h).
+struct Damage {
+  uint64_t unreadable_records = 0;
+  bool has_unknown_keys = false;
+  bool is_corrupt = false;  // its content is wrong
+  bool apply_waits = false;
+
+  bool stops_member() const { return has_unknown_keys || is_corrupt || apply_waits; }
+  bool any() const { return unreadable_records > 0 || stops_member(); }
+};
+
 // Releases up to 1.0.0 do not publish these.
 struct Details {
   replica::Standing standing{};
@@ -34,6 +45,7 @@ struct Details {
   std::string rotation_id{};
   std::string downgrade_target{};
   bool is_repairing = false;
+  Damage damage{};
   bool wants_archive = false;  // false with --archive=none
   std::optional<archive::Report> archive{};
 

@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
+#include "kv/record/gap.h"
+#include "kv/record/record.h"
 #include "kv/store.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/inspect/inspect.h"
@@ -43,23 +45,37 @@ bool PrintRecords(const kv::Backend& backend, std::ostream& out) {
     uint64_t bytes = 0;
   };
   std::map<char, Sum> sums;
-  const absl::Status scanned =
-      backend.Scan("", std::string(8, '\xff'), [&](std::string_view key, std::string_view value) {
-        Sum& sum = sums[key.empty() ? '\0' : key[0]];
-        ++sum.count;
-        sum.bytes += key.size() + value.size();
-        if (key.starts_with('m')) {
-          out << "meta " << Printable(key.substr(1)) << ": " << value.size() << " bytes "
-              << absl::BytesToHexString({value.data(), std::min<size_t>(value.size(), 64)}) << "\n";
-        }
-        return true;
-      });
+  const auto count = [&](std::string_view key, std::string_view value) {
+    Sum& sum = sums[key.empty() ? '\0' : key[0]];
+    ++sum.count;
+    sum.bytes += key.size() + value.size();
+    if (key.starts_with('m')) {
+      out << "meta " << Printable(key.substr(1)) << ": " << value.size() << " bytes "
+          << absl::BytesToHexString({value.data(), std::min<size_t>(value.size(), 64)}) << "\n";
+    }
+    return true;
+  };
+  bool has_gaps = false;
+  const auto print_gap = [&](const kv::Gap& gap, const absl::Status& error) {
+    has_gaps = true;
+    if (gap.record) {
+      out << "CORRUPT: key " << Printable(gap.record->key) << " at revision "
+          << gap.span.first.main;
+    } else {
+      out << "CORRUPT: unknown keys at revisions " << gap.span.first.main << " to "
+          << gap.span.last.main;
+    }
+    out << ": " << error.message() << "\n";
+    return true;
+  };
+  absl::Status scanned = kv::ScanAroundGaps(backend, {{}, kv::kLastRevision}, count, print_gap);
+  scanned.Update(backend.Scan(kv::kFirstStateKey, std::string(8, '\xff'), count));
   for (const auto& [letter, sum] : sums) {
     out << "records '" << Printable(std::string_view(&letter, 1)) << "': " << sum.count << ", "
         << sum.bytes << " bytes\n";
   }
   if (!scanned.ok()) out << "CORRUPT: " << scanned.ToString() << "\n";
-  return scanned.ok();
+  return scanned.ok() && !has_gaps;
 }
 
 // The first key behind all that begin with `prefix`, in etcd's spelling.
@@ -120,7 +136,8 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   intact = PrintRecords(**backend, out) && intact;
   auto store = kv::Store::Open(**backend, {.value_cache_bytes = size_t{1} << 20});
   if (!store.ok()) {
-    out << "CORRUPT: " << store.status().ToString() << "\n";
+    out << "CORRUPT: " << store.status().ToString(absl::StatusToStringMode::kWithNoExtraData)
+        << "\n";
     return false;
   }
   const std::shared_ptr<const kv::ReadView> view = (*store)->view();

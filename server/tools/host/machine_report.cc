@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/tls/certificates.h"
+#include "server/health/damage.h"
 #include "server/keyring/member_certificates.h"
 #include "server/kube/request/config_object.h"
 #include "server/storage/file_system.h"
@@ -53,6 +54,9 @@ MachineReport ExamineMachine(const Installation& installation) {
     if (!path.empty() && free.ok()) report.disks.push_back({name, *free});
   }
   report.certificates = ExamineCertificates(config, installation.keyring);
+  report.damage_note = storage::MakePosixFileSystem()
+                           ->ReadWhole(OwnDataDir(config) + health::kDamageNotePath)
+                           .value_or("");
   return report;
 }
 

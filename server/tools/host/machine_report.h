@@ -35,6 +35,7 @@ struct MachineReport {
   // What cannot be read is left out.
   std::vector<DiskReport> disks;
   std::vector<CertificateReport> certificates;
+  std::string damage_note;  // health/damage.h
 };
 
 std::vector<CertificateReport> ExamineCertificates(const Config& config,

@@ -1,6 +1,7 @@
 #include "server/tools/procedures/machine_findings.h"
 
 #include "absl/strings/str_cat.h"
+#include "server/health/damage.h"
 #include "server/health/diagnosis.h"
 #include "server/tools/procedures/keyring_update.h"
 
@@ -63,6 +64,15 @@ void DiagnoseMembership(const Survey& survey, const MachineReport& machine, Find
   }
 }
 
+void AddDamagedKeys(const Survey& survey, const MemberReport& own, const std::string& note,
+                    Findings& found) {
+  const std::optional<Finding> published = health::DiagnoseDamage(survey, own, "");
+  const std::optional<Finding> with_keys = health::DiagnoseDamage(survey, own, note);
+  for (Finding& finding : found) {
+    if (published && with_keys && finding.text == published->text) finding = *with_keys;
+  }
+}
+
 }  // namespace
 
 std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
@@ -79,6 +89,7 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
     DiagnoseMembership(survey, machine, found);
   }
   const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
+  if (own != nullptr) AddDamagedKeys(survey, *own, machine.damage_note, found);
   const health::Details* details = own == nullptr ? nullptr : own->details();
   if (details == nullptr) {  // a member that runs reports its disk itself
     for (const DiskReport& disk : machine.disks)

@@ -83,6 +83,23 @@ absl::Status CheckMayRecover(const Installation& installation, const absl::Statu
       absl::StrCat("Run this command on ", newest, "."));
 }
 
+// The other members may have the only copies of the damaged records.
+absl::Status CheckDamage(const MemberReport* own, Plan& plan) {
+  if (own == nullptr || own->details() == nullptr) return absl::OkStatus();
+  const health::Damage& damage = own->details()->damage;
+  if (damage.stops_member()) {
+    return Obstacle("this member's store is too damaged to serve alone",
+                    "Start any other member, so that this one can repair itself. Or stop it, run "
+                    "`pintle salvage FILE`, and restore that backup.");
+  }
+  if (damage.any()) {
+    plan.warnings.emplace_back(
+        "this member's store is damaged, and the members that a recovery drops can no longer "
+        "repair it. `pintle status` lists the keys.");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
@@ -105,6 +122,7 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
   PINTLE_RETURN_IF_ERROR(CheckMayRecover(installation, survey, self));
 
   Plan plan{.is_dangerous = true};
+  if (survey.ok()) PINTLE_RETURN_IF_ERROR(CheckDamage(survey->Find(self), plan));
   plan.warnings.push_back(
       absl::StrCat(config.name, " (", config.data_dir,
                    ") starts a new timeline, without the writes that only "

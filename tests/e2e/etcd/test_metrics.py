@@ -127,6 +127,12 @@ os_fd_used gauge
 pintle_build_info gauge
 pintle_store_disk_bytes gauge
 pintle_disk_full gauge
+pintle_store_apply_waits_for_repair gauge
+pintle_store_damaged gauge
+pintle_store_last_scrub_timestamp_seconds gauge
+pintle_store_repair_received_bytes_total counter
+pintle_store_repaired_records_total counter
+pintle_store_unreadable_records gauge
 pintle_content_check_last_compared_timestamp_seconds gauge
 """
 TYPES = dict(line.split() for line in SERIES.split("\n") if line)
