@@ -5,6 +5,8 @@
 
 #include "base/hash64.h"
 #include "base/status_macros.h"
+#include "server/conversion/leveldb_store.h"
+#include "server/conversion/resurrected_records.h"
 #include "server/tools/terminal.h"
 
 namespace pintle::server::tools {
@@ -27,12 +29,19 @@ std::string EncodeMissing(const MissingRecords::Record& record, std::string_view
 
 }  // namespace
 
-absl::StatusOr<MissingRecords> MissingRecords::Find(const StoppedMember& member) {
+absl::StatusOr<MissingRecords> MissingRecords::Find(StoppedMember& member) {
+  using conversion::ResurrectedRecords;
+  ResurrectedRecords resurrected;
+  if (conversion::LeveldbStore::IsIn(member.files, member.store_folder)) {
+    PINTLE_ASSIGN_OR_RETURN(
+        resurrected, ResurrectedRecords::Find(member.files, member.store_folder, *member.store));
+  }
   MissingRecords missing(member);
   PINTLE_RETURN_IF_ERROR(kv::ScanAroundGaps(
       *member.store, kEveryRevision,
       [&](std::string_view key, std::string_view value) {
-        if (const std::optional<kv::RecordId> id = kv::ParseRecordKey(key))
+        const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+        if (id && !resurrected.Contains(key))
           missing.readable_.emplace_back(id->revision, base::Hash64(value, 0));
         return true;
       },
@@ -55,6 +64,12 @@ bool MissingRecords::IsUnknown(kv::Revision revision) const {
 void MissingRecords::Compare(const kv::RecordOutline& outline, std::string_view encoded,
                              Offer& offer) const {
   const kv::Revision revision = outline.revision;
+  const auto segment = std::ranges::partition_point(
+      member_->segments, [&](const storage::Segment& each) { return each.file->last < revision; });
+  if (segment != member_->segments.end() && segment->file->first <= revision) {
+    offer.bytes[segment->file->number] +=
+        kv::RecordKeyBytes(outline.tombstone) + outline.record_bytes;
+  }
   const bool may_be_compacted = revision.main <= member_->scheduled_compaction;
   if (may_be_compacted) {
     if (const auto replaced = offer.newest.extract(outline.key))
@@ -78,6 +93,15 @@ void MissingRecords::Compare(const kv::RecordOutline& outline, std::string_view 
     offer.newest[outline.key] = revision;
   }
   if (!fits && !offer.conflict) offer.conflict = revision.main;
+}
+
+void MissingRecords::CompareSizes(int64_t first, int64_t last, Offer& offer) const {
+  const int64_t compacted = std::max(first, member_->scheduled_compaction);
+  for (const storage::Segment& segment : member_->segments) {
+    const storage::SegmentInfo& file = *segment.file;
+    if (offer.conflict || file.first.main <= compacted || file.last.main > last) continue;
+    if (offer.bytes[file.number] != file.record_bytes) offer.conflict = file.first.main;
+  }
 }
 
 size_t MissingRecords::Accept(Offer offer, int64_t first, int64_t last) {

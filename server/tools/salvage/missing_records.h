@@ -40,14 +40,17 @@ class MissingRecords {
     std::map<std::string, kv::Revision> newest;  // of `records` in unknown spans, by key
     size_t agreeing = 0;                         // records that equal the store's
     std::optional<int64_t> conflict;             // a revision that differs
+    std::map<uint64_t, uint64_t> bytes;          // of all its records, by the store's segment
   };
 
   // Reads the whole store. `member` outlives the result.
-  static absl::StatusOr<MissingRecords> Find(const StoppedMember& member);
+  static absl::StatusOr<MissingRecords> Find(StoppedMember& member);
 
   // For each record of a source, with each key's versions in order. `encoded` is empty if the
   // source has no values.
   void Compare(const kv::RecordOutline& outline, std::string_view encoded, Offer& offer) const;
+  // After Compare: the manifest knows the size even of a lost segment. Arguments as for Accept.
+  void CompareSizes(int64_t first, int64_t last, Offer& offer) const;
   // The source is compacted to `first`, and has the store's history through `last`. Returns
   // the number of new copies.
   size_t Accept(Offer offer, int64_t first, int64_t last);

@@ -37,22 +37,22 @@ absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
   return member.disk->FreeBytes(storage::ParentOf(file)).status();
 }
 
-absl::StatusOr<MissingRecords> GatherRecords(StoppedMember& member, const SalvageRequest& request) {
+absl::StatusOr<MissingRecords> GatherRecords(StoppedMember& member, const SalvageRequest& request,
+                                             NewestSources& newest) {
   absl::StatusOr<MissingRecords> missing = MissingRecords::Find(member);
   if ((!missing.ok() || missing->any_lost() || member.has_diverged) && member.HasWholeLog()) {
     Say("The store is damaged, but the WAL has all of its writes.");
     member.ForgetStore();
-    return MissingRecords::Find(member);
+    missing = MissingRecords::Find(member);
   }
   PINTLE_RETURN_IF_ERROR(missing.status());
   SearchIndexFile(member, *missing);
-  if (request.own_archive && missing->any_lost()) {
-    const absl::Status searched = SearchPast(*request.own_archive, member, *missing);
+  if (request.own_archive) {
+    const absl::Status searched = SearchPast(*request.own_archive, member, *missing, newest);
     if (!searched.ok()) Warn(absl::StrCat("not using the archive: ", searched.message()));
   }
-  for (const PastSource& source : request.sources) {
-    if (missing->any_lost()) PINTLE_RETURN_IF_ERROR(SearchPast(source, member, *missing));
-  }
+  for (const PastSource& source : request.sources)
+    PINTLE_RETURN_IF_ERROR(SearchPast(source, member, *missing, newest));
   return missing;
 }
 
@@ -65,7 +65,7 @@ class SalvagedStore {
     placeholder_ = absl::StrCat("lost ", random.Next(), " ", random.Next());
   }
 
-  absl::StatusOr<Losses> Build(const MissingRecords& missing) {
+  absl::StatusOr<Losses> Build(const MissingRecords& missing, const NewestSources& newest) {
     losses_.spans = missing.unknown_spans();
     losses_.maybe_missing = missing.UnconfirmedKeys();
     // A compaction leaves no version that a record up to its revision has replaced.
@@ -76,6 +76,7 @@ class SalvagedStore {
     PINTLE_RETURN_IF_ERROR(missing.Fill(backend_, placeholder_));
     PINTLE_ASSIGN_OR_RETURN(store_, kv::Store::Open(backend_, {}));
     PINTLE_ASSIGN_OR_RETURN(const int64_t doubtful_entries, ReplayLog());
+    NoteLaterWrites(newest, doubtful_entries);
     PINTLE_RETURN_IF_ERROR(FinishCompaction());
     PINTLE_RETURN_IF_ERROR(FindLosses());
     if (losses_.any()) PINTLE_RETURN_IF_ERROR(RemoveHoles(doubtful_entries));
@@ -106,13 +107,28 @@ class SalvagedStore {
       if (!continues_store || is_replaced) break;
       if (index > stored) PINTLE_RETURN_IF_ERROR(replay.Apply(entry));
     }
-    if (log.damaged || log.created || !continues_store) {
+    // Damage to the last write looks like a torn write, but that one may have been acknowledged.
+    const raft::EntryId last{raft::Term(store_->term()), raft::Index(store_->sequence().value())};
+    if (log.damaged || log.hard_state.vote_floor > last || log.created || !continues_store) {
       losses_.others.push_back(absl::StrCat(
           "any writes after revision ", revision(), ", deletions included. The WAL in ",
           member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
           log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
     }
     return replay.doubtful_entries();
+  }
+
+  void NoteLaterWrites(const NewestSources& newest, int64_t doubtful_entries) {
+    replica::Timeline timeline;
+    const std::optional<std::string> stored = store_->GetMeta(replica::kTimelineMeta);
+    if (!stored || !DecodeTimeline(*stored, timeline)) timeline = member_.origin.timeline;
+    const auto found = newest.find(timeline.id);
+    if (timeline.is_pending() || found == newest.end()) return;
+    const NewestSource& source = found->second;
+    if (source.revision <= revision() + doubtful_entries) return;
+    losses_.others.push_back(absl::StrCat("revisions ", revision() + 1, " to ", source.revision,
+                                          ". They are in ", source.name,
+                                          "; restore that instead."));
   }
 
   absl::Status FinishCompaction() {
@@ -179,13 +195,14 @@ class SalvagedStore {
 absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<StoppedMember> member, StoppedMember::Open(config));
   PINTLE_RETURN_IF_ERROR(CheckSalvageTarget(request.file, config, *member));
-  PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request));
+  NewestSources newest;
+  PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request, newest));
   if (Interrupted()) return absl::CancelledError("interrupted");
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Scratch> scratch, Scratch::Create());
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Backend> backend,
                           scratch->OpenStore(scratch->PathOf("store")));
   SalvagedStore store(*member, *backend);
-  PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing));
+  PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing, newest));
   PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(*member->disk, backend->NewSnapshot(),
                                                  {.time = absl::Now(),
                                                   .cluster_id = member->origin.cluster_id,

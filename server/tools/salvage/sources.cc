@@ -55,7 +55,8 @@ void CompareChange(const archive::Change& change, const MissingRecords& missing,
 
 // An error says why nothing is taken.
 absl::Status SearchGeneration(const std::string& name, const Past& past, archive::Moment moment,
-                              const StoppedMember& member, MissingRecords& missing) {
+                              const StoppedMember& member, MissingRecords& missing,
+                              NewestSources& newest) {
   PINTLE_ASSIGN_OR_RETURN(const archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
@@ -66,6 +67,9 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
       (member.origin.timeline.is_pending() && head.origin.cluster_id == member.origin.cluster_id);
   if (!shared && !lacks_ids)
     return absl::FailedPreconditionError("it is of another cluster or timeline");
+  const int64_t end = moment.revision;
+  NewestSource& furthest = newest[head.origin.timeline.id];
+  if (!missing.any_lost() && end <= furthest.revision) return absl::OkStatus();
   moment.revision = std::min({moment.revision, shared.value_or(INT64_MAX), member.state.revision});
 
   MissingRecords::Offer offer;
@@ -74,6 +78,7 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
     return absl::OkStatus();
   };
   const absl::Status read = past.Replay(moment, /*skips_base=*/false, compare).status();
+  if (read.ok()) missing.CompareSizes(head.first_readable, moment.revision, offer);
   if (offer.conflict) {
     return absl::FailedPreconditionError(
         absl::StrCat("it is of another history: revision ", *offer.conflict, " differs"));
@@ -82,6 +87,9 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
   if (!is_compared && !shared)
     return absl::FailedPreconditionError("it has neither IDs nor records in common with the store");
   if (!read.ok()) Warn(absl::StrCat("cannot read all of ", name, ": ", read.message()));
+  // A salvaged backup may end with a raised revision, which is compacted and names no write.
+  if (end > std::max(furthest.revision, head.first_readable)) furthest = {end, name};
+  if (!missing.any_lost()) return absl::OkStatus();
   int64_t last = read.ok() ? moment.revision : 0;
   if (head.first_readable <= last) last = LastRevisionWithStateOf(last, member.origin.timeline);
   const size_t taken = missing.Accept(std::move(offer), head.first_readable, last);
@@ -92,18 +100,18 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
 }
 
 absl::Status SearchSeries(const PastSource& source, const StoppedMember& member,
-                          MissingRecords& missing) {
+                          MissingRecords& missing, NewestSources& newest) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(source));
   std::vector<archive::Moment> generations = past->Generations();
   std::ranges::reverse(generations);
   for (const archive::Moment& moment : generations) {
-    if (!missing.any_lost() || Interrupted()) break;
+    if ((!missing.any_lost() && moment.revision <= member.state.revision) || Interrupted()) break;
     std::string name = source.from;
     if (moment.series != nullptr) {
       if (moment.series->name != source.series) continue;
       absl::StrAppend(&name, " (series ", source.series, ", base ", moment.base.last, ")");
     }
-    const absl::Status searched = SearchGeneration(name, *past, moment, member, missing);
+    const absl::Status searched = SearchGeneration(name, *past, moment, member, missing, newest);
     if (!searched.ok()) Warn(absl::StrCat("not using ", name, ": ", searched.message()));
   }
   return absl::OkStatus();
@@ -136,16 +144,16 @@ void SearchIndexFile(StoppedMember& member, MissingRecords& missing) {
 }
 
 absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
-                        MissingRecords& missing) {
-  if (!IsArchive(source.from)) return SearchSeries(source, member, missing);
+                        MissingRecords& missing, NewestSources& newest) {
+  if (!IsArchive(source.from)) return SearchSeries(source, member, missing, newest);
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(source));
   PINTLE_ASSIGN_OR_RETURN(std::vector<archive::Series> all, archive::ListArchive(files->bucket()));
   std::ranges::reverse(all);
   for (const archive::Series& series : all) {
-    if (!missing.any_lost() || !series.name.starts_with(source.series)) continue;
+    if (!series.name.starts_with(source.series)) continue;
     PastSource one = source;
     one.series = series.name;
-    if (const absl::Status searched = SearchSeries(one, member, missing); !searched.ok())
+    if (const absl::Status searched = SearchSeries(one, member, missing, newest); !searched.ok())
       Warn(absl::StrCat("not using the series ", series.name, ": ", searched.message()));
   }
   return absl::OkStatus();

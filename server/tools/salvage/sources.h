@@ -2,6 +2,10 @@
 // they take and why they reject a source.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
+
 #include "absl/status/status.h"
 #include "server/tools/past/past.h"
 #include "server/tools/salvage/missing_records.h"
@@ -9,11 +13,18 @@
 
 namespace pintle::server::tools {
 
+// The source that reaches furthest. It reveals lost writes that left no trace in the WAL.
+struct NewestSource {
+  int64_t revision = 0;
+  std::string name;
+};
+using NewestSources = std::map<uint64_t, NewestSource>;  // by timeline
+
 // It has no values, but names the keys of unknown spans.
 void SearchIndexFile(StoppedMember& member, MissingRecords& missing);
 
 // A backup, or every series of an archive. Fails if it cannot be opened.
 absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
-                        MissingRecords& missing);
+                        MissingRecords& missing, NewestSources& newest);
 
 }  // namespace pintle::server::tools

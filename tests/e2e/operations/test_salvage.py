@@ -212,6 +212,37 @@ class Salvage(DamagedMemberTest):
         shutil.rmtree(self.member.data_dir + "/member/log")
         self.assertIn("any writes after", self.salvage(status=LOSSES))
 
+    def test_a_lost_end_of_the_wal_is_a_loss(self):
+        self.begin()
+        revision = self.put("a1")
+        self.put("b1")
+        backup = self.backup()
+        self.stop(signal.SIGKILL)
+        self.salvage(backup)
+        self.flip("b1", "*.wal")  # like a torn write
+        self.assertIn(f"any writes after revision {revision}", self.salvage(status=LOSSES))
+        lossy = self.file
+        self.flip("b1", "*.wal")
+        self.salvage(lossy)  # its raised revision is no write
+        wal = self.file_with("b1", "*.wal")
+        data = wal.read_bytes()
+        wal.write_bytes(data[:data.index(value("b1")) // 512 * 512])  # leaves no trace of the write
+        self.assertIn(f"to {revision + 1}. They are in {backup}", self.salvage(backup, status=LOSSES))
+
+    def test_an_earlier_cluster_with_the_same_flags_is_no_source(self):
+        backups = []
+        for key in ("foreign", "own"):
+            shutil.rmtree(self.member.data_dir, ignore_errors=True)
+            self.start()
+            self.put(key + "1", "b1")
+            self.delete("b")
+            backups.append(self.backup())
+            held = self.stop()
+        self.flip("own1", "*.wal")
+        self.file_with("own1").unlink()
+        self.assertIn("another history", self.salvage(*backups))
+        self.assertEqual(self.salvaged_pairs(), held)
+
     def test_the_index_file_names_the_keys_of_a_lost_file(self):
         self.begin("--max-txn-ops=10000")
         self.put("deleted1")
