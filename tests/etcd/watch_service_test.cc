@@ -248,6 +248,31 @@ TEST(WatchServiceTest, PeriodicProgress) {
   EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 }"));
 }
 
+TEST(WatchServiceTest, LargeEventsWaitForRoom) {
+  for (const int keys : {1, 5}) {  // five make a large revision
+    Harness harness;
+    StreamClient stream(harness, kWatch);
+    for (int i = 0; i < keys; ++i)
+      harness.member.loop.Put("k" + std::to_string(i), std::string(400'000, 'v'));
+    stream.Send(R"(create_request { key: "k" range_end: "l" prev_kv: true })");
+    stream.Take();
+    stream.call().Drain();
+    stream.call().room.bytes = 100'000;
+    harness.member.loop.Delete("k", "l");
+    harness.member.loop.Put("k", "");
+    harness.executor.Run();
+    EXPECT_EQ(stream.call().unsent_bytes(), 0U);
+    stream.call().room.Give();
+    for (harness.executor.Run(); stream.call().unsent_bytes() > 0; harness.executor.Run())
+      stream.call().Drain();
+    etcdserverpb::WatchResponse all;
+    for (const std::string& bytes : stream.call().TakeSent())
+      ASSERT_TRUE(all.MergeFromString(bytes));
+    ASSERT_EQ(all.events_size(), keys + 1);
+    EXPECT_EQ(all.events(keys - 1).prev_kv().value().size(), 400'000U);
+  }
+}
+
 // The parameter: whether the watches accept fragments.
 class LargeDeletionTest : public ::testing::TestWithParam<bool> {
  protected:

@@ -45,14 +45,14 @@ LargeResponse::Piece LargeResponse::Next() {
   if (ends_message && !mid_message_) owed_bytes_ = bytes;
   Piece piece{.messages = ends_message ? 1U : 0U, .last = !part.partial};
   if (!std::exchange(mid_message_, true))
-    piece.bytes = EncodeEventsHead(facts_, header_revision_, watch_id_, fragment_ && part.partial,
-                                   owed_bytes_);
+    piece.head = EncodeEventsHead(facts_, header_revision_, watch_id_, fragment_ && part.partial,
+                                  owed_bytes_);
   // Previous values have been compacted since they were measured.
   if (ends_message ? bytes != owed_bytes_ : bytes >= owed_bytes_)
     return {.failure = watch::Batch{.events = {}, .compacted = true, .error = {}}};
-  piece.bytes.reserve(piece.bytes.size() + bytes);
-  AppendEvents(part, piece.bytes);
   unsent_.CountDelivered(part);
+  piece.events = std::move(part);
+  piece.event_bytes = bytes;
   owed_bytes_ -= bytes;
   mid_message_ = !ends_message;
   return piece;

@@ -23,7 +23,10 @@ class LargeResponse {
                 bool fragment);
 
   struct Piece {
-    std::string bytes{};  // for net::GrpcCall::SendFramed; empty while it measures
+    // Together, what net::GrpcCall::SendFramed takes. No events while it measures.
+    std::string head{};
+    watch::Batch events{};
+    size_t event_bytes = 0;
     size_t messages = 0;  // that end in it
     bool last = false;
     std::optional<watch::Batch> failure{};  // compacted, or an error

@@ -91,21 +91,27 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
   size_t total = 0;
   for (const watch::Delivered& event : batch_.events)
     total += kMaxFramingBytes + event.event->kv->size() + event.prev_kv->size();
-  events_.reserve(total);
+  const bool eager = total <= kMaxEagerBytes;
+  if (eager) events_.reserve(total);
   Part part;
   for (const watch::Delivered& event : batch_.events) {
     const EventFraming framing(event);
     const size_t size = framing.size;
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
     if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
-      parts_.push_back(std::exchange(part, {.offset = events_.size()}));
-    framing.Append(event, events_);
+      parts_.push_back(std::exchange(part, {.offset = event_bytes_}));
+    if (eager) framing.Append(event, events_);
+    event_bytes_ += size;
     part.bytes += size;
   }
   parts_.push_back(part);
 }
 
-void EventMessages::AppendTo(std::string& out, int64_t watch_id) const {
+void EventMessages::AppendTo(std::string& out, int64_t watch_id) {
+  if (events_.empty()) [[unlikely]] {
+    events_.reserve(event_bytes_);
+    AppendEvents(batch_, events_);
+  }
   for (const Part& part : parts_) {
     base::WireFields own;  // between header and events
     own.Integer(kWatchId, static_cast<uint64_t>(watch_id))

@@ -37,14 +37,17 @@ void AppendEvents(const watch::Batch& batch, std::string& out);
 // marked as fragments. What does not depend on the watch is made once.
 class EventMessages {
  public:
+  // Larger events stay shared with the store until AppendTo, since they may have to wait for room.
+  static constexpr size_t kMaxEagerBytes = size_t{256} << 10;
+
   EventMessages() = default;
   EventMessages(const HeaderFacts& facts, watch::Batch batch, size_t fragment_bytes);
 
   const watch::Batch& batch() const { return batch_; }
-  size_t count() const { return parts_.size(); }                         // for each watch
-  size_t bytes() const { return header_.size() + events_.size() + 16; }  // for each, roughly
+  size_t count() const { return parts_.size(); }                       // for each watch
+  size_t bytes() const { return header_.size() + event_bytes_ + 16; }  // for each, roughly
   // At the end of `out`, each behind its prefix (net::GrpcCall::SendFramed).
-  void AppendTo(std::string& out, int64_t watch_id) const;
+  void AppendTo(std::string& out, int64_t watch_id);
 
  private:
   struct Part {
@@ -55,6 +58,7 @@ class EventMessages {
   watch::Batch batch_;
   std::string header_;
   std::string events_;  // each as a field of the response
+  size_t event_bytes_ = 0;
   std::vector<Part> parts_;
 };
 

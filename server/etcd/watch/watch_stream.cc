@@ -251,7 +251,7 @@ void WatchStream::Woken(const std::vector<int64_t>& feeds) {
 }
 
 bool WatchStream::MaySend() {
-  return call_ != nullptr && large_ == nullptr &&
+  return call_ != nullptr && large_ == nullptr && !waits_for_room_ &&
          call_->WantsMore(std::max(service_->options.watch_stream_bytes, net::Room::kDrainBytes));
 }
 
@@ -334,6 +334,10 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
       next_id = *next;
       return true;
     }
+    if (WaitsForRoom(feed_id, messages.bytes())) {
+      next_id = *next;
+      return false;
+    }
     std::string piece;
     if (feed.watches.size() > 1)
       piece.reserve(std::min(2 * kPieceBytes, feed.watches.size() * messages.bytes()));
@@ -361,6 +365,18 @@ bool WatchStream::RetryLater(int64_t feed_id, const absl::Status& error) {
   return true;
 }
 
+bool WatchStream::WaitsForRoom(int64_t feed_id, size_t bytes) {
+  if (bytes <= EventMessages::kMaxEagerBytes || call_->HasRoom(bytes)) return false;
+  waits_for_room_ = true;
+  call_->OnRoom(bytes, [weak = weak_from_this(), feed_id] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->waits_for_room_ = false;
+    self->Retry(feed_id);
+  });
+  return true;
+}
+
 void WatchStream::Retry(int64_t feed_id) {
   if (large_ != nullptr && large_->feed == feed_id) large_->busy = false;
   Woken({feed_id});
@@ -382,6 +398,7 @@ void WatchStream::BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t
 void WatchStream::ReadLarge() {
   if (large_->busy || !call_->WantsMore(net::Room::kDrainBytes)) return;
   large_->busy = true;
+  if (large_->waiting) return SendLarge(*std::exchange(large_->waiting, std::nullopt));
   const auto read = [weak = weak_from_this(), call = call_, response = large_->response] {
     call->executor().Post([weak, piece = response->Next()]() mutable {
       const auto self = weak.lock();
@@ -397,8 +414,14 @@ void WatchStream::SendLarge(LargeResponse::Piece piece) {
     if (RetryLater(feed_id, piece.failure->error)) return;
     if (large_->response->mid_message()) return call_->Finish(ErrRevisionInterrupted());
     End(feed_id, *piece.failure);
+  } else if (WaitsForRoom(feed_id, piece.event_bytes)) {
+    large_->waiting = std::move(piece);
+    return;
   } else {
-    if (!piece.bytes.empty() && !call_->SendFramed(std::move(piece.bytes), piece.messages)) return;
+    std::string bytes = std::move(piece.head);
+    bytes.reserve(bytes.size() + piece.event_bytes);
+    AppendEvents(piece.events, bytes);
+    if (!bytes.empty() && !call_->SendFramed(std::move(bytes), piece.messages)) return;
     Feed& feed = feeds_.at(feed_id);
     feed.failed_reads = 0;
     large_->busy = false;
