@@ -17,6 +17,7 @@ pintle_library(pintle_kv
     key_intervals.cc
     mvcc/alarm_set.cc
     mvcc/compaction.cc
+    mvcc/kept_revisions.cc
     mvcc/lease_table.cc
     mvcc/past_counts.cc
     mvcc/quick.cc

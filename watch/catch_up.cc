@@ -7,6 +7,7 @@
 
 #include "base/status_macros.h"
 #include "kv/errors.h"
+#include "kv/kept_revisions.h"
 #include "kv/record/gap.h"
 
 namespace pintle::watch {
@@ -28,7 +29,7 @@ constexpr int64_t kListedByAll = int64_t{2} << 20;
 }  // namespace
 
 absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter,
-                                   const kv::EventScan& scan) {
+                                   const kv::EventScan& scan, bool kept) {
   auto recent = core.window.With([&](const EventWindow& window) -> std::optional<Missed> {
     if (scan.from.main < window.first_revision()) return std::nullopt;
     return window.Scan(filter, scan, kWindowPiece);
@@ -36,7 +37,8 @@ absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter
   if (recent.has_value()) return *std::move(recent);
   // The view is taken after the look at the window: what has left that is readable in it.
   const auto view = core.views();
-  PINTLE_ASSIGN_OR_RETURN(auto history, view->ScanEvents(filter, scan));
+  PINTLE_ASSIGN_OR_RETURN(auto history, kept ? kv::KeptRevisions::ScanEvents(*view, filter, scan)
+                                             : view->ScanEvents(filter, scan));
   Missed missed{.events = {},
                 .next = history.next,
                 .revision = view->revision(),

@@ -22,9 +22,10 @@ inline kv::ChangeFilter FilterOf(const SubscribeOptions& options) {
   return {options.range, options.want_puts, options.want_deletes};
 }
 
-// From the window if it reaches back so far, and else from the store.
+// From the window if it reaches back so far, and else from the store. `kept`: the scan is of one
+// revision, which may be kept (kv/kept_revisions.h).
 absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter,
-                                   const kv::EventScan& scan);
+                                   const kv::EventScan& scan, bool kept = false);
 
 class CatchUp {
  public:

@@ -1,8 +1,9 @@
 // LargeRevision: a cursor over the events that one subscription gets of one large revision.
 //
 // The events stay in the window or the store, where all subscriptions share them, and a cursor
-// holds at most one part. It pins nothing, so a compaction can end it, or take previous values
-// away. A copy continues from the same position. One thread at a time; may wait for the disk.
+// holds at most one part. It outlasts a compaction by a minute (kv/kept_revisions.h); after that it
+// can end, or lose previous values. A copy continues from the same position, with the same parts.
+// One thread at a time; may wait for the disk.
 #pragma once
 
 #include <cstddef>
@@ -19,11 +20,7 @@ class LargeRevision {
  public:
   // `revision` has events that `options` wants. `compacted`: as for PreviousValues.
   LargeRevision(std::shared_ptr<HubCore> core, SubscribeOptions options, int64_t revision,
-                int64_t compacted)
-      : core_(std::move(core)),
-        options_(std::move(options)),
-        compacted_(compacted),
-        unscanned_{revision, 0} {}
+                int64_t compacted);
 
   int64_t revision() const { return unscanned_.main; }
 
@@ -38,6 +35,7 @@ class LargeRevision {
 
   std::shared_ptr<HubCore> core_;
   SubscribeOptions options_;
+  std::shared_ptr<void> kept_;
   int64_t compacted_;
   std::vector<EventRef> scanned_;  // and not yet returned
   kv::Revision unscanned_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/kept_revisions.h"
+
 namespace pintle::watch {
 
 absl::Status PreviousValues::Unreadable() {
@@ -43,8 +45,8 @@ void PreviousValues::FindInWindow(kv::Revision& prefetched) {
 bool PreviousValues::Read(size_t index, kv::EncodedKeyValue& previous) {
   const kv::Event& event = *events_[index];
   if (!IsWanted(event)) return true;
-  previous =
-      found_[index] != nullptr ? std::move(found_[index]) : core_.views()->Record(event.previous);
+  previous = found_[index] != nullptr ? std::move(found_[index])
+                                      : kv::KeptRevisions::PreviousRecord(*core_.views(), event);
   return previous != nullptr || event.revision.main <= core_.views()->compact_revision();
 }
 

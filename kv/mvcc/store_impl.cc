@@ -12,6 +12,7 @@
 #include "kv/auth/authorize.h"
 #include "kv/errors.h"
 #include "kv/hash/hash_chain.h"
+#include "kv/kept_revisions.h"
 #include "kv/mvcc/txn.h"
 #include "kv/mvcc/write_responses.h"
 #include "kv/record/record.h"
@@ -233,6 +234,7 @@ absl::StatusOr<bool> StoreImpl::CompactSlice() {
   const int64_t target = waiting_snapshots_.empty() ? shared_->compact_revision.load()
                                                     : waiting_snapshots_.front().compact_revision;
   FreezeForWriteResponses(*shared_);
+  KeptRevisions::Freeze(*shared_, target);
   if (absl::Status status = compaction_.Run(state_, target); !status.ok()) {
     state_.Fail(status);
     return status;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@
 namespace pintle::kv {
 
 class StoreView;
+struct FrozenRevisions;  // kept_revisions.cc
 
 // Reached by every view, from any thread. Outlives the store for as long as somebody holds a view,
 // and the backend with it.
@@ -60,6 +62,15 @@ struct SharedState {
   // Of the writes' plans since the last compaction slice (write_responses.h). Apply thread.
   using Frozen = Guarded<std::unique_ptr<const BackendReader>>;  // null before a compaction
   std::weak_ptr<Frozen> frozen_for_responses;
+
+  struct Kept {
+    bool is_held() const { return holders.use_count() > 1; }
+
+    std::shared_ptr<void> holders = std::make_shared<char>();
+    std::shared_ptr<const FrozenRevisions> frozen;  // null until a compaction reaches it
+    int64_t deadline_seconds = INT64_MAX;
+  };
+  Guarded<std::map<int64_t, Kept>> kept;  // by revision (kv/kept_revisions.h)
 
   struct Views {
     std::shared_ptr<const StoreView> newest;
@@ -120,6 +131,8 @@ class StoreView : public ReadView,
   }
 
  private:
+  friend class KeptRevisions;
+
   template <typename Request>
   absl::Status CheckKnown(const Request& request) const {
     if (content_.unknown_through == 0) return absl::OkStatus();
@@ -135,10 +148,13 @@ class StoreView : public ReadView,
   // A record that the index knows is not in the backend: compaction has overtaken this view, or it
   // is damage.
   absl::Status Explain(const absl::Status& status, int64_t at) const;
-  absl::StatusOr<History> ScanRecords(const ChangeFilter& filter, const EventScan& scan) const;
+  // Events up to revision `compacted` get no Event::previous.
+  absl::StatusOr<History> ScanRecords(const BackendReader& backend, const ChangeFilter& filter,
+                                      const EventScan& scan, int64_t compacted) const;
   // The first revision at which the gap may hold a matching change.
   std::optional<int64_t> FirstMatchIn(const ChangeFilter& filter, const Gap& gap) const;
-  Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded) const;
+  Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded,
+                int64_t compacted) const;
 
   const std::shared_ptr<SharedState> shared_;
   const Content content_;

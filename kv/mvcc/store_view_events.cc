@@ -75,15 +75,15 @@ void WalkChanges(const KeyTree::Root& keys, const ChangeFilter& filter, int64_t 
 
 }  // namespace
 
-Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair,
-                         EncodedKeyValue encoded) const {
+Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded,
+                         int64_t compacted) const {
   const KeyEntry* entry = KeyTree::Find(content_.keys, pair.key);
   return {.type = TypeOfRecord(id.tombstone),
           .revision = id.revision,
           .key = pair.key,
           .kv = std::move(encoded),
           .create_revision = pair.create_revision,
-          .previous = PreviousOf(entry, id.revision.main, ReadableFrom())};
+          .previous = PreviousOf(entry, id.revision.main, compacted)};
 }
 
 absl::StatusOr<ReadView::History> StoreView::ScanEvents(const ChangeFilter& filter,
@@ -91,7 +91,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanEvents(const ChangeFilter& filt
   if (scan.from.main < ReadableFrom()) return ErrCompacted();
   // Even a later event may have its previous version in the gap.
   if (unknown_through() > 0) return UnknownKeysError(unknown_through());
-  auto history = ScanRecords(filter, scan);
+  auto history = ScanRecords(*shared_->backend, filter, scan, ReadableFrom());
   // Deletion of records begins only after the new compact revision is known: unchanged now means
   // nothing is missing.
   if (scan.from.main < ReadableFrom()) return ErrCompacted();
@@ -116,8 +116,10 @@ std::optional<int64_t> StoreView::FirstMatchIn(const ChangeFilter& filter, const
   return first;
 }
 
-absl::StatusOr<ReadView::History> StoreView::ScanRecords(const ChangeFilter& filter,
-                                                         const EventScan& scan) const {
+absl::StatusOr<ReadView::History> StoreView::ScanRecords(const BackendReader& backend,
+                                                         const ChangeFilter& filter,
+                                                         const EventScan& scan,
+                                                         int64_t compacted) const {
   History history{.events = {}, .next = content_.revision + 1};
   size_t bytes = 0;
   size_t revision_bytes = 0;
@@ -148,7 +150,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanRecords(const ChangeFilter& fil
     if (history.cut) return stop_at(current);
     auto encoded = shared_->cache.Get(id->revision);
     if (encoded == nullptr) encoded = base::SharedBytes(value);
-    history.events.push_back(EventOf(*id, pair, std::move(encoded)));
+    history.events.push_back(EventOf(*id, pair, std::move(encoded), compacted));
     revision_bytes += MemoryOf(history.events.back());
     return true;
   };
@@ -161,7 +163,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanRecords(const ChangeFilter& fil
     return stop_at(*lost);
   };
   const RevisionSpan span{scan.from, RevisionBefore({content_.revision + 1, 0})};
-  PINTLE_RETURN_IF_ERROR(ScanAroundGaps(*shared_->backend, span, visit, visit_gap));
+  PINTLE_RETURN_IF_ERROR(ScanAroundGaps(backend, span, visit, visit_gap));
   PINTLE_RETURN_IF_ERROR(damage);
   return history;
 }
@@ -183,7 +185,7 @@ absl::StatusOr<Event> StoreView::EventAt(Revision revision) const {
     KeyValueView pair;
     if (!ParseKeyValue(*encoded, pair))
       return absl::DataLossError("stored record is not a valid key-value pair");
-    return EventOf({revision, /*tombstone=*/pair.version == 0}, pair, encoded);
+    return EventOf({revision, /*tombstone=*/pair.version == 0}, pair, encoded, ReadableFrom());
   };
   auto event = read();
   // After the read, as in ScanEvents.

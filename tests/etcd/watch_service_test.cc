@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "kv/kept_revisions.h"
 #include "server/etcd/http/local_call.h"
 #include "tests/etcd/harness.h"
 #include "tests/watch/damaged_records.h"
@@ -347,9 +348,17 @@ TEST_P(LargeDeletionTest, IsCanceledWhenNoRepairComes) {
   EXPECT_FALSE(stream_.call().ended() || stream_.call().paused());
 }
 
-TEST_P(LargeDeletionTest, NeverSendsAWrongLengthAfterACompaction) {
+TEST_P(LargeDeletionTest, OutlastsACompaction) {
   harness_.executor.Run();
   harness_.member.loop.Compact(harness_.member.loop.revision());
+  for (const int64_t now : {100, 159}) kv::KeptRevisions::Expire(*harness_.member.view(), now);
+  EXPECT_THAT(Read(), ElementsAre("0: 300 events, 300 previous", "1: 300 events, 300 previous"));
+}
+
+TEST_P(LargeDeletionTest, NeverSendsAWrongLengthLongAfterACompaction) {
+  harness_.executor.Run();
+  harness_.member.loop.Compact(harness_.member.loop.revision());
+  for (const int64_t now : {100, 160}) kv::KeptRevisions::Expire(*harness_.member.view(), now);
   EXPECT_THAT(Read(), SizeIs(GetParam() ? 2 : 0));
   EXPECT_EQ(absl::IsUnavailable(stream_.call().status()), !GetParam());
 }

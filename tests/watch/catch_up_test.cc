@@ -179,6 +179,36 @@ TEST(CatchUpTest, LargeRevisionsInPartsEqualWholeOnesWhileTheyAreWritten) {
   }
 }
 
+TEST(CatchUpTest, ALargeRevisionOutsideTheWindowOutlastsCompactions) {
+  ApplyLoop loop({.window_bytes = 0, .large_revision_bytes = 2000});
+  for (int i = 0; i < 300; ++i) loop.Put(absl::StrCat("k", i % 200), absl::StrCat(i));
+  loop.Delete("k", "l");
+  SubscribeOptions options{.range = {"k", "l"}, .start_revision = loop.revision(), .prev_kv = true};
+  loop.Put("other", "");
+  const std::vector<std::string> expected = Watcher(loop.hub(), options).Drain();
+  ASSERT_EQ(expected.size(), 200U);
+  options.large_revisions = LargeRevisions::kAsReader;
+  const Batch batch = Watcher(loop.hub(), options).subscription().Next(1000);
+  ASSERT_NE(batch.large, nullptr);
+  const auto read = [&] {
+    std::vector<std::string> texts;
+    LargeRevision large = *batch.large;
+    for (Batch part{.partial = true}; part.partial;) {
+      part = large.Next(1000);
+      for (const Delivered& each : part.events) texts.push_back(Text(each));
+    }
+    EXPECT_EQ(texts, expected);
+  };
+  loop.Apply({kv::CompactRequest{loop.revision()}});
+  read();  // nothing is removed yet
+  for (int i = 0; i < 2; ++i) {
+    loop.Put("k1", "again");
+    const std::jthread meanwhile(read);
+    loop.Compact(loop.revision());
+    read();
+  }
+}
+
 TEST(CatchUpTest, ReadsOnlyTheStartOfALargeRevisionOfFewEvents) {
   ApplyLoop loop;
   kv::TxnRequest txn;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kv/errors.h"
+#include "kv/kept_revisions.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/space/deletion_size.h"
 
@@ -56,6 +57,7 @@ void DiskSpace::Measure(bool with_store_files) {
   free_space_.Look({deps_.data_dir.log_folder(), store_folder}, write_failed());
   const uint64_t free = deps_.files.FreeBytes(store_folder).value_or(UINT64_MAX);
   if (options.archive_feed != nullptr) options.archive_feed->LimitHeld(deps_.store.size_bytes());
+  kv::KeptRevisions::Expire(*deps_.store.view(), absl::ToUnixSeconds(deps_.clock.Now()));
   deps_.frozen_readers.EndHoarders(deps_.clock.Now(), deps_.store.size_bytes(),
                                    free < kNearlyFullFactor * options.least_room_bytes);
 }
