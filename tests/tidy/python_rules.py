@@ -45,7 +45,7 @@ def complaint_about(path, node):
         return "sys.path: import by package, and run the file with tests/python"
     if not path.startswith("tests/"):
         return None
-    if has_literal_limit(node) and not path.startswith("tests/tidy/"):  # its tests quote such limits
+    if has_literal_limit(node) and path != "tests/tidy/tidy_test.py":  # it quotes such limits
         return "a literal time limit: use DEADLINE (tests/lib/deadline.py), or name a limit that is the test's subject"
     if isinstance(node, ast.ImportFrom) and re.search(r"(^|\.)test_\w+$", node.module or ""):
         return "imports a test: move what is shared into a module of its own"
