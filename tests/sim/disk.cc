@@ -96,6 +96,10 @@ absl::Status VirtualDisk::Write(Content& content, const std::string& path, uint6
 
 absl::Status VirtualDisk::ReadFrom(const Content& content, const std::string& path, uint64_t offset,
                                    size_t size, char* out) const {
+  if (failing_reads_ > 0 && path.find(failing_part_) != std::string::npos) {
+    --failing_reads_;
+    return absl::InternalError("read " + path + ": Input/output error");
+  }
   for (auto bad = content.unreadable.lower_bound(offset / kSectorBytes * kSectorBytes);
        bad != content.unreadable.end() && *bad < offset + size; ++bad) {
     const bool cached = std::ranges::any_of(content.dirty, [&](const auto& range) {
@@ -268,7 +272,9 @@ absl::Status VirtualDisk::Rename(const std::string& from, const std::string& to)
     for (Names* names : {&names_, &synced_names_}) {
       for (auto& [name, content] : std::exchange(*names, {})) (*names)[moved(name)] = content;
     }
-    for (const std::string& name : std::exchange(folders_, {})) folders_.insert(moved(name));
+    for (std::set<std::string>* paths : {&folders_, &lost_files_}) {
+      for (const std::string& name : std::exchange(*paths, {})) paths->insert(moved(name));
+    }
     return absl::OkStatus();
   }
   auto node = names_.extract(from);
@@ -280,11 +286,12 @@ absl::Status VirtualDisk::Rename(const std::string& from, const std::string& to)
 
 absl::Status VirtualDisk::Remove(const std::string& path) {
   const std::lock_guard lock(mutex_);
+  lost_files_.erase(path);
   const auto found = names_.find(path);
   if (found == names_.end()) return absl::NotFoundError(path);
   if (room_ != kUnlimited) room_ += found->second->now.size();
   names_.erase(found);
-  lost_files_.erase(path);
+  ++removals_;
   return absl::OkStatus();
 }
 
@@ -334,6 +341,7 @@ absl::Status VirtualDisk::RemoveFolder(const std::string& path) {
   std::erase_if(synced_names_, [&](const auto& item) { return inside(item.first); });
   std::erase_if(folders_, inside);
   std::erase_if(lost_files_, inside);
+  ++removals_;
   return absl::OkStatus();
 }
 

@@ -75,10 +75,16 @@ class VirtualDisk final : public server::storage::FileSystem {
     listener_ = std::move(listener);
   }
   uint64_t operations() const { return operations_; }
+  uint64_t removals() const { return removals_; }  // of files and directories
 
   void SetRoom(uint64_t bytes) { room_ = bytes; }
   void FailNextSync(bool fail = true) { fail_next_sync_ = fail; }
   void FailNextWrite(bool fail = true) { fail_next_write_ = fail; }
+  // The next reads of files whose path contains `part` fail, and later ones succeed again.
+  void FailNextReads(uint64_t count, std::string part) {
+    failing_reads_ = count;
+    failing_part_ = std::move(part);
+  }
   // Writes and syncs that have failed so, all of them together.
   uint64_t failed_syncs() const { return failed_syncs_; }
 
@@ -88,12 +94,15 @@ class VirtualDisk final : public server::storage::FileSystem {
   // they fall on a file whose path contains `onto`; kOldTail: the log). False: nothing there that
   // could be hit so.
   bool Damage(DiskDamage damage, const std::string& part, const std::string& onto = "/");
+  // Cuts off the end of one of those files.
+  bool TruncateFile(const std::string& part);
   // As if the last Damage had never been.
   void UndoDamage();
   // Whether a file whose path contains `part` is damaged, and has not been written anew or removed.
   bool IsDamaged(const std::string& part) const;
   // With 0xee in the place of every sector that cannot be read.
   std::string ReadWhatCanBeRead(const std::string& path) const;
+  bool HasUnreadableSector(const std::string& path) const;
 
   // ---- FileSystem ----
   absl::StatusOr<std::unique_ptr<server::storage::File>> OpenForWrite(
@@ -177,6 +186,9 @@ class VirtualDisk final : public server::storage::FileSystem {
   bool fail_next_write_ = false;
   uint64_t failed_syncs_ = 0;
   uint64_t operations_ = 0;
+  uint64_t removals_ = 0;
+  mutable uint64_t failing_reads_ = 0;
+  std::string failing_part_;
 };
 
 }  // namespace pintle::sim

@@ -210,6 +210,17 @@ bool VirtualDisk::Damage(DiskDamage damage, const std::string& part, const std::
   return false;
 }
 
+bool VirtualDisk::TruncateFile(const std::string& part) {
+  const std::lock_guard lock(mutex_);
+  const std::shared_ptr<Content> content = OneOf(part);
+  if (content == nullptr) return false;
+  const uint64_t size = random_.Below(content->synced.size());
+  content->damaged[size] = content->synced.size();
+  content->synced.resize(size);
+  content->now.resize(size);
+  return true;
+}
+
 void VirtualDisk::UndoDamage() {
   const std::lock_guard lock(mutex_);
   for (auto undo = undo_.rbegin(); undo != undo_.rend(); ++undo)
@@ -230,6 +241,11 @@ std::string VirtualDisk::ReadWhatCanBeRead(const std::string& path) const {
     if (sector < end) bytes.replace(sector, end - sector, end - sector, '\xee');
   }
   return bytes;
+}
+
+bool VirtualDisk::HasUnreadableSector(const std::string& path) const {
+  const std::lock_guard lock(mutex_);
+  return !names_.at(path)->unreadable.empty();
 }
 
 bool VirtualDisk::IsDamaged(const std::string& part) const {

@@ -20,6 +20,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "tests/sim/archive_simulation.h"
+#include "tests/sim/damage_simulation.h"
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/random.h"
 #include "tests/sim/simulation.h"
@@ -36,6 +37,7 @@ using pintle::sim::Simulation;
 constexpr uint64_t kTwiceOneIn = 20;
 constexpr uint64_t kTimelinesOneIn = 4;
 constexpr uint64_t kArchiveOneIn = 4;
+constexpr uint64_t kDamageOneIn = 4;
 
 struct Arguments {
   uint64_t seeds = 100;
@@ -48,6 +50,7 @@ struct Arguments {
   bool crash_points = false;
   bool timelines = false;
   bool archive = false;
+  bool damage = false;
   bool everything = false;
   std::vector<std::string> crash_at;  // NAME#N
   bool crash_at_every_operation = false;
@@ -75,6 +78,7 @@ char replay[1024];  // for the signal handler
 // What has to be asked for to see this run again, and nothing else.
 void NoteReplay(const Arguments& arguments, uint64_t seed, const Plan& plan) {
   std::string command = absl::StrCat("pintle-sim --seeds 1 --from ", seed);
+  if (arguments.damage) absl::StrAppend(&command, " --damage");
   if (arguments.members != 0) absl::StrAppend(&command, " --members ", arguments.members);
   if (arguments.seconds != 20) absl::StrAppend(&command, " --seconds ", arguments.seconds);
   if (arguments.everything || arguments.crash_points) absl::StrAppend(&command, " --everything");
@@ -99,6 +103,7 @@ void OnCrash(int signal) {
 
 Outcome RunSeed(const Arguments& arguments, uint64_t seed, const Settings& settings, Plan plan) {
   NoteReplay(arguments, seed, plan);
+  if (arguments.damage) return pintle::sim::SimulateDamage(seed, plan);
   Simulation simulation(settings, std::move(plan));
   return simulation.Run();
 }
@@ -169,6 +174,15 @@ void RunScenario(Outcome (*simulate)(uint64_t, const Plan&), const char* flag,
   Add(totals, outcome);
 }
 
+void RunScenariosAfter(const Arguments& arguments, uint64_t seed, Totals& totals) {
+  if (seed % kTimelinesOneIn == 0)
+    RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
+  if (seed % kDamageOneIn == 1)
+    RunScenario(pintle::sim::SimulateDamage, "--damage", arguments, seed, totals);
+  if (seed % kArchiveOneIn == 2)
+    RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
+}
+
 void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
   const Settings settings = SettingsOf(arguments, seed);
   const Outcome outcome = RunSeed(arguments, seed, settings, PlanOf(arguments));
@@ -176,10 +190,7 @@ void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
   Add(totals, outcome);
   ++totals.seeds;
   if (seed % kTwiceOneIn == 0) RunAgain(arguments, seed, settings, outcome, totals);
-  if (seed % kTimelinesOneIn == 0)
-    RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
-  if (seed % kArchiveOneIn == 2)
-    RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
+  if (!arguments.damage) RunScenariosAfter(arguments, seed, totals);
   if (!arguments.each) return;
   std::printf("seed %lu: %.1f s simulated\n", static_cast<unsigned long>(seed),
               absl::ToDoubleSeconds(outcome.simulated));
@@ -272,6 +283,8 @@ void AddOptions(CLI::App& app, Arguments& arguments) {
                "only the recovery or restore beside a partition that follows every fourth seed");
   app.add_flag("--archive", arguments.archive,
                "only the archive's scenario, which follows another fourth");
+  app.add_flag("--damage", arguments.damage,
+               "only the scenario with unlimited disk damage, which follows another fourth");
   app.add_option("--crash-at", arguments.crash_at,
                  "NAME#N: crash at the N-th passing of that point");
   app.add_flag("--everything", arguments.everything,

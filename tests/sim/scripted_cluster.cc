@@ -25,10 +25,13 @@ ScriptedCluster::ScriptedCluster(Settings settings, const Plan& plan, uint64_t s
   network_.on_arrived = [this](Place place) { machines_[place]->Wake(); };
   network_.run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
   network_.on_broken = [this](const std::string& what) { Fail(what); };
-  for (const Place place : AllPlaces()) {
-    machines_.push_back(std::make_unique<SimMember>(place, settings_, events_, network_, Hooks(),
-                                                    SimMember::Start{UrlOf(place)}));
-  }
+  while (machines_.size() < settings_.members) AddMachine(/*joins=*/false);
+}
+
+SimMember& ScriptedCluster::AddMachine(bool joins) {
+  const Place place = machines_.size();
+  return *machines_.emplace_back(std::make_unique<SimMember>(
+      place, settings_, events_, network_, Hooks(), SimMember::Start{UrlOf(place), joins}));
 }
 
 Outcome ScriptedCluster::Run() {
@@ -49,7 +52,10 @@ SimMember::Hooks ScriptedCluster::Hooks() {
           .restored = nothing,
           .rewound = nothing,
           .turned = [this](SimMember& machine) { Turned(machine); },
-          .event = nothing,
+          .event =
+              [this](SimMember& member, const std::string& what) {
+                Tell(absl::StrCat("member ", member.place(), " ", what));
+              },
           .broken = [this](const std::string& what) { Fail(what); },
           .refused =
               [this](SimMember& member, server::replica::Refusal reason) {
@@ -57,11 +63,11 @@ SimMember::Hooks ScriptedCluster::Hooks() {
                 if (reason != server::replica::Refusal::kMustYield)
                   Fail("a member has stopped without yielding");
               },
-          .urls = [] { return std::vector<std::string>(); }};
+          .urls = [] { return std::vector<std::string>{UrlOf(0)}; }};
 }
 
 ScriptedCluster::Places ScriptedCluster::AllPlaces() const {
-  Places all(settings_.members);
+  Places all(machines_.size());
   for (Place place = 0; place < all.size(); ++place) all[place] = place;
   return all;
 }

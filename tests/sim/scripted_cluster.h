@@ -30,6 +30,8 @@ class ScriptedCluster {
   virtual void Stopping(SimMember& /*machine*/) {}
   virtual void Turned(SimMember& /*machine*/) {}
 
+  // At the next place; not started.
+  SimMember& AddMachine(bool joins);
   Places AllPlaces() const;
   // Removes so many from `from`, at random.
   Places Take(Places& from, size_t count);

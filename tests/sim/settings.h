@@ -39,6 +39,7 @@ struct Settings {
   // One stored value becomes another, with a right checksum; where the whole log is kept.
   absl::Duration change_value_every = absl::InfiniteDuration();
   absl::Duration content_check_interval = absl::Seconds(4);
+  absl::Duration scrub_interval = absl::Seconds(10);
   absl::Duration index_every = absl::Milliseconds(500);
   absl::Duration full_disk_every = absl::InfiniteDuration();
   absl::Duration transfer_every = absl::InfiniteDuration();
@@ -68,6 +69,9 @@ struct Settings {
   // Members watch free space, and trim and bound their logs, at tiny thresholds.
   bool manages_space = false;
   bool archives = false;
+  // No fault atlas limits the damage, so a member may be unable to start. Members do not report
+  // their history either: reading it would reveal all damage at once.
+  bool unlimited_damage = false;
 
   uint64_t avoid_leadership = 0;  // a bit for each place
 

@@ -25,7 +25,6 @@ using server::replica::Refusal;
 
 constexpr absl::Duration kTick = absl::Milliseconds(100);
 constexpr absl::Duration kHandOver = absl::Microseconds(5);  // from one thread to another
-constexpr char kDataDir[] = "/disk/data";
 
 double RateOf(SimRandom& random, double drift) {
   return 1 + drift * (static_cast<double>(random.Below(2001)) / 1000 - 1);
@@ -92,7 +91,7 @@ SimMember::SimMember(Place place, const Settings& settings, EventQueue& events,
              RateOf(random_, settings.clock_drift)),
       rate_(RateOf(random_, settings.clock_drift)) {
   PINTLE_CHECK(disk_.MakeFolder("/disk").ok(), "the disk is empty");
-  if (settings_.damages()) disk_.RememberWrites();
+  if (settings_.damages() || settings_.unlimited_damage) disk_.RememberWrites();
 }
 
 SimMember::~SimMember() {
@@ -122,6 +121,7 @@ MemberOptions SimMember::Options() {
   options.retention = settings_.retention;
   SetSpaceOptions(settings_, options);
   options.content_check_interval = settings_.content_check_interval;
+  options.scrub_interval = settings_.scrub_interval;
   options.store = {.value_cache_bytes = settings_.value_cache_bytes,
                    .compaction_slice = settings_.compaction_slice};
   options.index = {
@@ -296,7 +296,8 @@ void SimMember::Boot() {
     }
     // The disk failed or is full, or nobody answers: the process ends, and tries again.
     if (absl::IsInternal(member.status()) || absl::IsResourceExhausted(member.status()) ||
-        absl::IsUnavailable(member.status())) {
+        absl::IsUnavailable(member.status()) ||
+        (settings_.unlimited_damage && absl::IsDataLoss(member.status()))) {
       Freeze(std::string(member.status().message()));
       return;
     }
@@ -330,7 +331,7 @@ void SimMember::Boot() {
       if (!frozen_) hooks_.rewound(*this, index);
     });
     LookForChangedValues();
-    SubscribeToTruth();
+    if (!settings_.unlimited_damage) SubscribeToTruth();
     PullTruth();
     Turn();
   });
@@ -528,7 +529,7 @@ void SimMember::SubscribeToTruth() {
 }
 
 void SimMember::PullTruth() {
-  for (;;) {
+  while (truth_ != nullptr) {
     const watch::Batch batch = truth_->Next(size_t{1} << 20);
     if (frozen_) return;
     truth_waits_ = !batch.error.ok();

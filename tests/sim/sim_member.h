@@ -31,6 +31,8 @@
 
 namespace pintle::sim {
 
+inline constexpr char kDataDir[] = "/disk/data";
+
 inline kv::KeyRange AllKeys() { return {std::string(1, '\0'), std::string(1, '\0')}; }
 
 // The pairs of a batch that a watch delivered, by revision.
@@ -142,7 +144,7 @@ class SimMember final : private server::replica::MemberHost {
   server::storage::WalContents LogOnDisk();
   // An answer that a damaged disk makes right.
   bool Excuses(const absl::Status& status) const {
-    return absl::IsDataLoss(status) && disk_.IsDamaged("/store-");
+    return absl::IsDataLoss(status) && (settings_.unlimited_damage || disk_.IsDamaged("/store-"));
   }
   // After an input from outside (a client's call, a message).
   void Wake();

@@ -65,7 +65,8 @@ absl::Status CompareOne(const SimMember& member, const kv::RecordId& id, std::st
   return same ? absl::OkStatus() : Differs("is not what was written", id.revision);
 }
 
-// Through a backup file, as Maintenance.Snapshot writes it and a restore reads it.
+}  // namespace
+
 absl::Status SaveAndRestore(std::shared_ptr<const kv::BackendReader> content,
                             kv::Backend& restored) {
   namespace backup = server::backup;
@@ -88,8 +89,6 @@ absl::Status SaveAndRestore(std::shared_ptr<const kv::BackendReader> content,
   const auto go_on = [](const char*, uint64_t, uint64_t) { return absl::OkStatus(); };
   return backup::FillStore(restored, *snapshot, {}, go_on).status();
 }
-
-}  // namespace
 
 StoreChecks::StoreChecks(const Settings& settings, EventQueue& events, const Members& members,
                          const history::History& history, Check check)

@@ -22,6 +22,10 @@
 
 namespace pintle::sim {
 
+// Through a backup file, as Maintenance.Snapshot writes it and a restore reads it.
+absl::Status SaveAndRestore(std::shared_ptr<const kv::BackendReader> content,
+                            kv::Backend& restored);
+
 class StoreChecks {
  public:
   using Check = std::function<void(const absl::Status&)>;

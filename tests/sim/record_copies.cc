@@ -1,0 +1,192 @@
+#include "tests/sim/record_copies.h"
+
+#include <leveldb/env.h>
+#include <leveldb/iterator.h>
+#include <leveldb/options.h>
+#include <leveldb/table.h>
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/hash64.h"
+#include "base/status_macros.h"
+#include "server/storage/store/manifest.h"
+
+namespace pintle::sim {
+namespace {
+
+constexpr size_t kTableFooterBytes = 48;
+
+class TableInMemory final : public leveldb::RandomAccessFile {
+ public:
+  explicit TableInMemory(std::string_view bytes) : bytes_(bytes) {}
+  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result,
+                       char* scratch) const override {
+    *result = {scratch, bytes_.copy(scratch, size, std::min<size_t>(offset, bytes_.size()))};
+    return leveldb::Status::OK();
+  }
+
+ private:
+  const std::string_view bytes_;
+};
+
+std::string BytesOrEmpty(VirtualDisk& disk, const std::string& path) {
+  return disk.Exists(path) ? disk.ReadWhatCanBeRead(path) : "";
+}
+
+// From a copy, because loading syncs the file.
+absl::StatusOr<server::storage::Committed> ReadManifest(VirtualDisk& disk,
+                                                        const std::string& path) {
+  if (!disk.Exists(path) || disk.HasUnreadableSector(path)) return absl::DataLossError(path);
+  const std::string bytes = disk.ReadWhatCanBeRead(path);
+  const std::string_view whole = bytes;
+  VirtualDisk copy(/*seed=*/1);
+  PINTLE_ASSIGN_OR_RETURN(const auto file, copy.OpenForWrite("/manifest"));
+  PINTLE_RETURN_IF_ERROR(file->WriteAt(0, {&whole, 1}));
+  return server::storage::Manifest(copy, "", /*min_growth_bytes=*/0).Load();
+}
+
+}  // namespace
+
+RecordCopies::Store RecordCopies::Read(SimMember& machine) {
+  VirtualDisk& disk = machine.disk();
+  Store store;
+  store.removals = disk.removals();
+  store.readable.resize(reference_.records().size());
+  const std::string pointer = absl::StrCat(kDataDir, "/member/store");
+  const std::string directory = absl::StrCat(
+      pointer, "-", server::storage::ParsePointer(BytesOrEmpty(disk, pointer)).value_or(1));
+  const auto manifest = ReadManifest(disk, directory + "/manifest");
+  if (!manifest.ok()) return store;
+  store.flushed = manifest->sequence.value();
+  for (const server::storage::Segment& segment : *manifest->segments) {
+    const std::string path = absl::StrFormat("%s/%06d.ldb", directory, segment.file->number);
+    const std::string bytes = BytesOrEmpty(disk, path);
+    // LevelDB would allocate whatever size a corrupt footer names.
+    if (bytes.size() != segment.file->file_bytes ||
+        base::Hash64(bytes.substr(bytes.size() - kTableFooterBytes), 0) !=
+            segment.file->footer_hash)
+      continue;
+    store.files[path] = &ReadTable(bytes);
+    for (const size_t number : *store.files[path]) store.readable[number] = true;
+  }
+  return store;
+}
+
+// The iterator skips corrupt blocks.
+const std::vector<size_t>& RecordCopies::ReadTable(const std::string& bytes) {
+  const auto [known, is_new] = tables_.try_emplace(base::Hash64(bytes, 0));
+  std::vector<size_t>& numbers = known->second;
+  TableInMemory file(bytes);
+  leveldb::Options options;
+  options.paranoid_checks = true;
+  leveldb::Table* opened = nullptr;
+  if (!is_new || !leveldb::Table::Open(options, &file, bytes.size(), &opened).ok()) return numbers;
+  const std::unique_ptr<leveldb::Table> table(opened);
+  leveldb::ReadOptions verified;
+  verified.verify_checksums = true;
+  const std::unique_ptr<leveldb::Iterator> at(table->NewIterator(verified));
+  for (at->SeekToFirst(); at->Valid(); at->Next()) {
+    if (const auto number = reference_.Find(at->key().ToString(), at->value().ToString()))
+      numbers.push_back(*number);
+  }
+  return numbers;
+}
+
+std::vector<bool> RecordCopies::InStoresOrLogs(const Members& members) {
+  std::vector<bool> found(reference_.records().size());
+  for (SimMember* machine : members) {
+    const Store store = Read(*machine);
+    const server::storage::WalContents log = machine->LogOnDisk();
+    const uint64_t base = log.base.index.value();
+    for (size_t number = 0; number < found.size(); ++number) {
+      const uint64_t index = reference_.records()[number].index;
+      if (store.Has(number) || (index > base && index <= base + log.entries.size()))
+        found[number] = true;
+    }
+  }
+  return found;
+}
+
+absl::Status RecordCopies::CheckRemovals(SimMember& machine, const Members& members) {
+  Store& now = seen_[machine.place()];
+  const Store before = std::exchange(now, Read(machine));
+  const auto is_lacking = [&](size_t number) {
+    return !now.Has(number) && reference_.records()[number].IsLive(reference_.compacted());
+  };
+  std::map<size_t, std::string>& dropped = dropped_[machine.place()];
+  std::erase_if(dropped, [&](const auto& each) { return !is_lacking(each.first); });
+  for (const auto& [path, numbers] : before.files) {
+    for (const size_t number : *numbers) {
+      if (is_lacking(number)) dropped[number] = path;
+    }
+  }
+  const auto is_removed = [&](const auto& each) { return !machine.disk().Exists(each.second); };
+  if (std::ranges::none_of(dropped, is_removed)) return absl::OkStatus();
+  const std::vector<bool> elsewhere = InStoresOrLogs(members);
+  for (const auto& [number, path] : dropped) {
+    if (elsewhere[number] || machine.disk().Exists(path)) continue;
+    return absl::InternalError(absl::StrCat("member ", machine.place(), " has removed ", path,
+                                            ", the last readable copy of the live ",
+                                            reference_.records()[number].Name()));
+  }
+  std::erase_if(dropped, is_removed);
+  return absl::OkStatus();
+}
+
+// An entry may need any record that was live before it. Peers keep none that is compacted since.
+bool RecordCopies::CanApplyAfter(uint64_t applied, const Store& own,
+                                 const std::vector<bool>& anywhere) const {
+  for (size_t number = 0; number < anywhere.size(); ++number) {
+    const ReferenceStore::Record& record = reference_.records()[number];
+    if (record.index > *own.flushed || own.Has(number) ||
+        !record.IsLive(reference_.CompactedAt(applied)))
+      continue;
+    if (!anywhere[number] || !record.IsLive(reference_.compacted())) return false;
+  }
+  return true;
+}
+
+bool RecordCopies::AllHaveACopy(const Members& running) {
+  const std::vector<ReferenceStore::Record>& records = reference_.records();
+  std::vector<bool> found(records.size());
+  uint64_t reached = 0;  // by a store, which also has the leases and the members
+  for (const bool with_logs : {false, true}) {
+    for (SimMember* machine : running) {
+      const Store store = Read(*machine);
+      if (!store.flushed) continue;
+      const server::replica::Member& member = machine->member();
+      uint64_t applied = machine->whole() ? member.store().sequence().value() : *store.flushed;
+      if (with_logs && member.replica().log().FirstIndex().value() <= applied + 1 &&
+          CanApplyAfter(applied, store, found))
+        applied = std::max(applied, member.raft_status().commit_index.value());
+      reached = std::max(reached, applied);
+      for (size_t number = 0; number < records.size(); ++number) {
+        const uint64_t index = records[number].index;
+        if (store.Has(number) || (index > *store.flushed && index <= applied)) found[number] = true;
+      }
+    }
+  }
+  for (size_t number = 0; number < records.size(); ++number) {
+    if (!found[number] && records[number].IsLive(reference_.compacted())) return false;
+  }
+  return reached >= reference_.last_index();
+}
+
+absl::Status RecordCopies::CheckWhole(SimMember& machine) {
+  const Store store = Read(machine);
+  if (!store.flushed) return absl::InternalError("its manifest is unreadable");
+  for (size_t number = 0; number < reference_.records().size(); ++number) {
+    const ReferenceStore::Record& record = reference_.records()[number];
+    if (record.index <= *store.flushed && record.IsLive(reference_.compacted()) &&
+        !store.Has(number))
+      return absl::InternalError(record.Name() + " is unreadable on its disk");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::sim
