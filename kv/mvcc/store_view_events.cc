@@ -159,7 +159,8 @@ absl::StatusOr<ReadView::History> StoreView::ScanRecords(const BackendReader& ba
     const std::optional<int64_t> lost = FirstMatchIn(filter, gap);
     if (!lost) return true;
     if (*lost == scan.from.main) damage = error;
-    std::erase_if(history.events, [&](const Event& each) { return each.revision.main == *lost; });
+    // A gap may begin before records that the scan has passed already.
+    std::erase_if(history.events, [&](const Event& each) { return each.revision.main >= *lost; });
     return stop_at(*lost);
   };
   const RevisionSpan span{scan.from, RevisionBefore({content_.revision + 1, 0})};
