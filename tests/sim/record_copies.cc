@@ -139,13 +139,11 @@ absl::Status RecordCopies::CheckRemovals(SimMember& machine, const Members& memb
 }
 
 // An entry may need any record that was live before it. Peers keep none that is compacted since.
-bool RecordCopies::CanApplyAfter(uint64_t applied, const Store& own,
+bool RecordCopies::CanApplyAfter(int64_t compacted, const Store& own,
                                  const std::vector<bool>& anywhere) const {
   for (size_t number = 0; number < anywhere.size(); ++number) {
     const ReferenceStore::Record& record = reference_.records()[number];
-    if (record.index > *own.flushed || own.Has(number) ||
-        !record.IsLive(reference_.CompactedAt(applied)))
-      continue;
+    if (record.index > *own.flushed || own.Has(number) || !record.IsLive(compacted)) continue;
     if (!anywhere[number] || !record.IsLive(reference_.compacted())) return false;
   }
   return true;
@@ -154,6 +152,7 @@ bool RecordCopies::CanApplyAfter(uint64_t applied, const Store& own,
 bool RecordCopies::AllHaveACopy(const Members& running) {
   const std::vector<ReferenceStore::Record>& records = reference_.records();
   std::vector<bool> found(records.size());
+  int64_t compacted = -1;
   uint64_t reached = 0;  // by a store, which also has the leases and the members
   for (const bool with_logs : {false, true}) {
     for (SimMember* machine : running) {
@@ -161,9 +160,16 @@ bool RecordCopies::AllHaveACopy(const Members& running) {
       if (!store.flushed) continue;
       const server::replica::Member& member = machine->member();
       uint64_t applied = machine->whole() ? member.store().sequence().value() : *store.flushed;
+      // Without the keys of its lost records, a store cannot tell whether a compaction removes
+      // them.
+      int64_t own = member.store().has_unknown_keys() ? member.store().finished_compaction()
+                                                      : reference_.CompactedAt(applied);
       if (with_logs && member.replica().log().FirstIndex().value() <= applied + 1 &&
-          CanApplyAfter(applied, store, found))
+          CanApplyAfter(own, store, found)) {
         applied = std::max(applied, member.raft_status().commit_index.value());
+        own = reference_.CompactedAt(applied);
+      }
+      compacted = std::max(compacted, own);
       reached = std::max(reached, applied);
       for (size_t number = 0; number < records.size(); ++number) {
         const uint64_t index = records[number].index;
@@ -172,7 +178,7 @@ bool RecordCopies::AllHaveACopy(const Members& running) {
     }
   }
   for (size_t number = 0; number < records.size(); ++number) {
-    if (!found[number] && records[number].IsLive(reference_.compacted())) return false;
+    if (!found[number] && records[number].IsLive(compacted)) return false;
   }
   return reached >= reference_.last_index();
 }

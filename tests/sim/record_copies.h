@@ -48,7 +48,7 @@ class RecordCopies {
 
   Store Read(SimMember& machine);
   const std::vector<size_t>& ReadTable(const std::string& bytes);
-  bool CanApplyAfter(uint64_t applied, const Store& own, const std::vector<bool>& anywhere) const;
+  bool CanApplyAfter(int64_t compacted, const Store& own, const std::vector<bool>& anywhere) const;
   std::vector<bool> InStoresOrLogs(const Members& members);
 
   const ReferenceStore& reference_;

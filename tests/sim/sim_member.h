@@ -144,6 +144,8 @@ class SimMember final : private server::replica::MemberHost {
   server::storage::WalContents LogOnDisk();
   // An answer that a damaged disk makes right.
   bool Excuses(const absl::Status& status) const {
+    // The key index is loaded again only after the last damaged file is gone.
+    if (absl::IsDataLoss(status) && running() && member_->store().has_unknown_keys()) return true;
     return absl::IsDataLoss(status) && (settings_.unlimited_damage || disk_.IsDamaged("/store-"));
   }
   // After an input from outside (a client's call, a message).

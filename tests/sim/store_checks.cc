@@ -163,6 +163,7 @@ absl::Status StoreChecks::CompareRecords(const SimMember& member,
 absl::Status StoreChecks::CompareIndex(const SimMember& member) const {
   const std::shared_ptr<const kv::ReadView> view = member.member().view();
   if (view->revision() > history_.last_revision()) return absl::OkStatus();
+  if (view->unknown_through() > 0) return absl::OkStatus();  // it serves no range
   std::set<std::string_view> expected;
   for (const ModelRecord& record : ModelRecords(history_, view->revision(), view->revision())) {
     if (!record.change->deleted) expected.insert(record.change->key);
