@@ -229,7 +229,7 @@ class DamageSimulation final : public ScriptedCluster {
     // Restarted members have yet to learn what is committed, and to complete their logs.
     const auto is_repairable = [&] {
       return voters > settings_.members / 2 && std::ranges::all_of(running, HasWholeLog) &&
-             copies_.AllHaveACopy(running);
+             copies_.AllHaveACopy(running, settings_.members);
     };
     for (int i = 0; i < 6 && outcome_.violation.ok(); ++i) {
       if (is_repairable()) return AwaitRepair(running);
@@ -312,10 +312,11 @@ class DamageSimulation final : public ScriptedCluster {
     machine->Freeze("at fault point " + point);
   }
 
-  // A snapshot may be damaged between its arrival and its installation.
+  // A snapshot may be damaged between its arrival and its installation. A restart follows.
   void OnFatal(std::string_view text) {
     SimMember& machine = *RunningMember();
-    if (!machine.disk().frozen() && !text.starts_with("loading the store from a snapshot"))
+    if (!machine.disk().frozen() && !text.starts_with("loading the store from a snapshot") &&
+        !text.starts_with("the manifest is readable again"))
       Fail(absl::StrCat("damage stops member ", machine.place(), ": ", std::string(text)));
     machine.Freeze(std::string(text));
   }

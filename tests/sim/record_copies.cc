@@ -14,6 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "base/hash64.h"
 #include "base/status_macros.h"
+#include "kv/record/record.h"
 #include "server/storage/store/manifest.h"
 
 namespace pintle::sim {
@@ -63,6 +64,8 @@ RecordCopies::Store RecordCopies::Read(SimMember& machine) {
   const auto manifest = ReadManifest(disk, directory + "/manifest");
   if (!manifest.ok()) return store;
   store.flushed = manifest->sequence.value();
+  store.finished_compaction =
+      kv::ParseNumber(manifest->state->Get(kv::FinishedCompactionKey()).value_or("")).value_or(-1);
   for (const server::storage::Segment& segment : *manifest->segments) {
     const std::string path = absl::StrFormat("%s/%06d.ldb", directory, segment.file->number);
     const std::string bytes = BytesOrEmpty(disk, path);
@@ -149,10 +152,10 @@ bool RecordCopies::CanApplyAfter(int64_t compacted, const Store& own,
   return true;
 }
 
-bool RecordCopies::AllHaveACopy(const Members& running) {
+bool RecordCopies::AllHaveACopy(const Members& running, size_t voters) {
   const std::vector<ReferenceStore::Record>& records = reference_.records();
   std::vector<bool> found(records.size());
-  int64_t compacted = -1;
+  int64_t compacted = -1, compacted_by_voter = -1;
   uint64_t reached = 0;  // by a store, which also has the leases and the members
   for (const bool with_logs : {false, true}) {
     for (SimMember* machine : running) {
@@ -164,13 +167,17 @@ bool RecordCopies::AllHaveACopy(const Members& running) {
       // them.
       int64_t own = member.store().has_unknown_keys() ? member.store().finished_compaction()
                                                       : reference_.CompactedAt(applied);
+      if (!machine->whole()) own = store.finished_compaction;  // the store that it has left
       if (with_logs && member.replica().log().FirstIndex().value() <= applied + 1 &&
           CanApplyAfter(own, store, found)) {
         applied = std::max(applied, member.raft_status().commit_index.value());
         own = reference_.CompactedAt(applied);
       }
       compacted = std::max(compacted, own);
-      reached = std::max(reached, applied);
+      if (machine->place() < voters) {
+        compacted_by_voter = std::max(compacted_by_voter, own);
+        reached = std::max(reached, applied);
+      }
       for (size_t number = 0; number < records.size(); ++number) {
         const uint64_t index = records[number].index;
         if (store.Has(number) || (index > *store.flushed && index <= applied)) found[number] = true;
@@ -180,7 +187,7 @@ bool RecordCopies::AllHaveACopy(const Members& running) {
   for (size_t number = 0; number < records.size(); ++number) {
     if (!found[number] && records[number].IsLive(compacted)) return false;
   }
-  return reached >= reference_.last_index();
+  return reached >= reference_.last_index() && compacted_by_voter == compacted;
 }
 
 absl::Status RecordCopies::CheckWhole(SimMember& machine) {

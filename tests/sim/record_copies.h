@@ -31,14 +31,16 @@ class RecordCopies {
   }
 
   // Whether each live record has a copy on one of these running members, is in its memory, or
-  // results from log entries that it can apply.
-  bool AllHaveACopy(const Members& running);
+  // results from log entries that it can apply. The first `voters` places vote. A learner sends
+  // records but no snapshot, so a voter must be able to get as far as any member.
+  bool AllHaveACopy(const Members& running, size_t voters);
   // Whether the member's store has a copy of each live record that it has flushed.
   absl::Status CheckWhole(SimMember& machine);
 
  private:
   struct Store {
     uint64_t removals = 0;
+    int64_t finished_compaction = -1;
     std::optional<uint64_t> flushed;  // a log index; nullopt: the manifest is unreadable
     std::map<std::string, const std::vector<size_t>*> files;  // the records' numbers, by path
     std::vector<bool> readable;                               // by number

@@ -16,6 +16,7 @@ constexpr absl::Duration kMaxRepairPause = absl::Seconds(5);
 constexpr int kPatientRounds = 4;
 // Later, a damaged file is read again about once a minute: a bad sector can take seconds.
 constexpr int kRoundsPerReread = 12;
+constexpr int kRoundsUntilRebuildIsStuck = 11;  // about half a minute
 // A peer that has compacted less has more records in a span than a segment holds.
 constexpr uint64_t kMaxFetchBytes = uint64_t{128} << 20;
 
@@ -215,8 +216,11 @@ void RecordRepair::End() {
     if (!round.lacking.empty() && !round.made_progress) FallBack();
   }
   log_.EndRound(*store.view());
-  const bool again =
-      deps_.source.ReleaseIfRebuilt() || round.unfinished || store.has_unknown_keys();
+  const bool rebuilds = !deps_.repair.usable();
+  if (!rebuilds) deps_.source.ReleaseKept();
+  if (rebuilds && futile_rounds_ >= kRoundsUntilRebuildIsStuck)
+    deps_.store.ExitIfManifestIsReadableAgain();
+  const bool again = rebuilds || round.unfinished || store.has_unknown_keys();
   const absl::Duration pause =
       std::min(kFirstRepairPause * (1 << std::min(futile_rounds_, 10)), kMaxRepairPause);
   due_ns_ = again ? absl::ToUnixNanos(deps_.clock.Now() + pause) : INT64_MAX;

@@ -107,9 +107,9 @@ class RecordRepair {
   void Continue(void (RecordRepair::*step)());
 
   const Dependencies deps_;
-  TaskSlot running_;                         // any thread
-  std::atomic<int64_t> due_ns_ = INT64_MAX;  // any thread
-  std::atomic<bool> noticed_ = false;        // any thread
+  TaskSlot running_;                   // any thread
+  std::atomic<int64_t> due_ns_ = 0;    // any thread
+  std::atomic<bool> noticed_ = false;  // any thread
   DamageLog log_;
   std::optional<Round> round_;
   std::set<raft::MemberId> differing_;  // at their last comparison

@@ -72,10 +72,9 @@ void RecordSource::KeepDuringRebuild() {
              deps_.store.chain()};
 }
 
-bool RecordSource::ReleaseIfRebuilt() {
+void RecordSource::ReleaseKept() {
   kApplyThread.Check();
-  if (deps_.repair.usable()) kept_.reset();
-  return kept_.has_value();
+  kept_.reset();
 }
 
 }  // namespace pintle::server::replica

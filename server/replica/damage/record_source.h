@@ -41,8 +41,7 @@ class RecordSource {
   // The store is about to be rebuilt, and remains the source until then: the leader may need its
   // records before it can send a snapshot.
   void KeepDuringRebuild();
-  // True: the rebuild goes on.
-  bool ReleaseIfRebuilt();
+  void ReleaseKept();
 
  private:
   struct Frozen {

@@ -32,7 +32,7 @@ void SnapshotSender::SendNext(raft::MemberId peer, Transfer& transfer) {
   piece.offset = transfer.writer->offset();
   absl::StatusOr<std::string> data = transfer.writer->Next(kPieceBytes);
   if (absl::IsDataLoss(data.status())) output_.ReportCorruption(data.status());
-  if (!data.ok()) return Fail(peer, transfer, data.status().ToString());
+  if (!data.ok()) return Fail(peer, transfer, std::string(data.status().message()));
   piece.data = base::SharedBytes(*data);
   piece.done = transfer.writer->done();
   if (piece.done) piece.total_bytes = transfer.writer->offset();

@@ -164,7 +164,7 @@ void Defragmenter::End(const absl::Status& result) {
   if (result.ok()) {
     counters_.defragmentations.Observe(now - pass_->begun);
   } else {
-    base::LogWarning("defragmentation is incomplete: {}", result.ToString());
+    base::LogWarning("defragmentation is incomplete: {}", std::string(result.message()));
   }
   const base::MutexLock lock(mutex_);
   retry_at_ = result.ok() ? absl::InfinitePast() : now + kRetryAfter;

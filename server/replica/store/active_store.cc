@@ -5,14 +5,25 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "server/replica/store/index_keeper.h"
+#include "server/storage/fatal.h"
+#include "server/storage/store/manifest.h"
 
 namespace pintle::server::replica {
 
 absl::Status ActiveStore::Open(const std::string& folder) {
   PINTLE_CHECK(!is_open() && writer_ == nullptr, "the store is open already");
   const ThreadRole::Scope role(kApplyThread);
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<kv::Backend> backend, host_.OpenBackend(folder));
-  return Replace(std::move(backend), folder);
+  absl::StatusOr<std::unique_ptr<kv::Backend>> backend = host_.OpenBackend(folder);
+  if (absl::IsDataLoss(backend.status())) folder_without_manifest_ = folder;
+  PINTLE_RETURN_IF_ERROR(backend.status());
+  return Replace(*std::move(backend), folder);
+}
+
+void ActiveStore::ExitIfManifestIsReadableAgain() {
+  kApplyThread.Check();
+  const std::string& folder = folder_without_manifest_;
+  if (!folder.empty() && storage::Manifest(files_, folder, /*min_growth_bytes=*/0).Load().ok())
+    storage::Fatal("the manifest is readable again; start the member again to return to " + folder);
 }
 
 void ActiveStore::Attach(Writer& writer, StoreRepair& repair) {

@@ -45,6 +45,10 @@ class ActiveStore {
   void Attach(Writer& writer, StoreRepair& repair);
 
   absl::Status Replace(std::unique_ptr<kv::Backend> backend, const std::string& folder);
+  // During a rebuild that does not finish. If it began because the manifest was unreadable, and
+  // that has passed, the old store may be the one that the cluster waits for. A restart returns to
+  // it.
+  void ExitIfManifestIsReadableAgain();
   // kv::Store::ReloadIndex.
   absl::Status ReloadIndex();
 
@@ -80,6 +84,7 @@ class ActiveStore {
   std::unique_ptr<kv::Store> store_;
   ClosedFlag closed_ ABSL_GUARDED_BY(kApplyThread);
   std::string folder_ ABSL_GUARDED_BY(kApplyThread);
+  std::string folder_without_manifest_ ABSL_GUARDED_BY(kApplyThread);
   ChainHistory chain_;
   mutable base::Mutex mutex_;
   std::shared_ptr<storage::WriteBehind> backend_ ABSL_GUARDED_BY(mutex_);
