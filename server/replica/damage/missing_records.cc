@@ -28,15 +28,20 @@ std::vector<kv::RevisionSpan> SpansWithout(const std::vector<kv::RevisionSpan>& 
 
 }  // namespace
 
-bool IsRemovedByCompaction(const RecordCopy& record, int64_t compacted, const kv::ReadView& view) {
-  kv::KeyValueView pair;
-  if (record.id.revision.main >= compacted || !kv::ParseKeyValue(*record.value, pair)) return false;
-  if (record.id.tombstone) return true;
-  const auto same = view.Range({.range = {std::string(pair.key), {}},
-                                .revision = std::min(compacted, view.revision()),
-                                .keys_only = true,
-                                .max_mod_revision = record.id.revision.main});
-  return same.ok() && same->kvs.empty();
+bool DropCompacted(std::vector<RecordCopy>& records, int64_t compacted, const kv::ReadView& view) {
+  bool certain = view.revision() >= compacted;
+  std::erase_if(records, [&](const RecordCopy& record) {
+    if (record.id.revision.main >= compacted) return false;
+    kv::KeyValueView pair;
+    if (record.id.tombstone || !kv::ParseKeyValue(*record.value, pair)) return true;
+    const auto same = view.Range({.range = {std::string(pair.key), {}},
+                                  .revision = std::min(compacted, view.revision()),
+                                  .keys_only = true,
+                                  .max_mod_revision = record.id.revision.main});
+    certain = certain && same.ok();
+    return same.ok() && same->kvs.empty();
+  });
+  return certain;
 }
 
 MissingRecords MissingRecords::Of(const storage::DamagedSegment& segment,

@@ -11,8 +11,9 @@
 
 namespace pintle::server::replica {
 
-// Whether `view` shows that a compaction at that revision removes the record. False if in doubt.
-bool IsRemovedByCompaction(const RecordCopy& record, int64_t compacted, const kv::ReadView& view);
+// Drops the records that, as `view` shows, a compaction at that revision removes. False: it cannot
+// tell of some that are left.
+bool DropCompacted(std::vector<RecordCopy>& records, int64_t compacted, const kv::ReadView& view);
 
 struct MissingRecords {
   // `view` is of the segment's store.

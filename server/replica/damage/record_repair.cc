@@ -104,12 +104,12 @@ void RecordRepair::Ask() {
                               round.missing.unknown.empty() ? -1 : round.position.compacted};
   if (request.spans.empty()) return EndFetch();
   const MemberOptions& options = deps_.options;
-  deps_.transport.Ask(round.peers[fetch.peer].id,
-                      {PeerTopic::kReport, EncodeRecordRequest(request)},
-                      futile_rounds_ == 0 ? options.election_timeout() : options.request_timeout(),
-                      [this](absl::StatusOr<std::string> body) {
-                        deps_.apply_mailbox.Post([this, body = std::move(body)] { Receive(body); });
-                      });
+  deps_.transport.Ask(
+      round.peers[fetch.peer].id, {PeerTopic::kReport, EncodeRecordRequest(request)},
+      futile_rounds_ <= kPatientRounds ? options.election_timeout() : options.request_timeout(),
+      [this](absl::StatusOr<std::string> body) {
+        deps_.apply_mailbox.Post([this, body = std::move(body)] { Receive(body); });
+      });
 }
 
 // At the older of the two positions, through which both stores have the records in question.
@@ -174,10 +174,7 @@ void RecordRepair::EndFetch() {
     // Such a peer may have records that this store has removed. If it lacks none of ours and the
     // store finds no surplus, it has sent exactly ours. Otherwise only the newer ones are certain.
     const int64_t compacted = round.position.compacted;
-    const std::shared_ptr<const kv::ReadView> view = deps_.store.store().view();
-    std::erase_if(fetch.records, [&](const RecordCopy& record) {
-      return IsRemovedByCompaction(record, compacted, *view);
-    });
+    DropCompacted(fetch.records, compacted, *deps_.store.store().view());
     added = !fetch.met_gap && !fetch.compacted_more && Add(fetch.records);
     std::erase_if(fetch.records,
                   [&](const RecordCopy& record) { return record.id.revision.main < compacted; });

@@ -56,9 +56,9 @@ void RecordSource::Respond(RecordRequest request, PeerHandler::Respond respond) 
     deps_.snapshot_mailbox.Post([this, request, respond, content, view, response]() mutable {
       if (content != nullptr) ReadRecordPage(*content, request, response);
       if (view->revision() < request.spans.back().last.main) response.met_gap = true;
-      std::erase_if(response.records, [&](const RecordCopy& record) {
-        return IsRemovedByCompaction(record, request.compacted, *view);
-      });
+      if (request.compacted > response.position.compacted &&
+          DropCompacted(response.records, request.compacted, *view))
+        response.position.compacted = request.compacted;
       --requests_;
       (*respond)(EncodeRecordResponse(response));
     });
