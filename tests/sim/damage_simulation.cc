@@ -249,6 +249,7 @@ class DamageSimulation final : public ScriptedCluster {
     ++outcome_.faults["damage-rounds-repairable"];
     const uint64_t fresh = reference_.last_index() + 1;
     const absl::Duration end = events_.now() + kRepairLimit;
+    const int64_t compacted = reference_.compacted();
     std::string missing;
     while (events_.now() < end && outcome_.violation.ok()) {
       SimMember& writer = AnyMember();
@@ -261,6 +262,14 @@ class DamageSimulation final : public ScriptedCluster {
           absl::StrAppend(&missing, "; member ", machine->place(), ": ", whole.message());
       }
       if (missing.empty()) return outcome_.violation;
+    }
+    // The verdict may have relied on log entries that a member had yet to apply. A compaction that
+    // was still under way can remove what those entries need.
+    Tell(absl::StrCat("compacted up to ", compacted, " before, and now ", reference_.compacted()));
+    if (reference_.compacted() > compacted && std::ranges::all_of(running, &SimMember::up) &&
+        !copies_.AllHaveACopy(running, settings_.members)) {
+      ++outcome_.faults["damage-rounds-overtaken-by-compaction"];
+      return outcome_.violation;
     }
     return absl::InternalError("no repair, although every live record had a copy" + missing);
   }
