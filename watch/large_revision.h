@@ -16,6 +16,10 @@
 
 namespace pintle::watch {
 
+// For a caller that is short of memory. If Subscription::Next is asked for no more than this, with
+// LargeRevisions::kAsReader, every revision above that size is large, even one of a single event.
+inline constexpr size_t kStrictBatchBytes = size_t{64} << 10;
+
 class LargeRevision {
  public:
   // `revision` has events that `options` wants. `compacted`: as for PreviousValues.

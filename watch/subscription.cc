@@ -218,6 +218,8 @@ size_t HubSubscription::Deliver(std::span<const EventRef> events, int64_t cut, i
   batch.events.reserve(events.size());
   size_t bytes = 0;
   size_t revision_bytes = 0;
+  const bool is_strict =
+      max_bytes <= kStrictBatchBytes && options_.large_revisions == LargeRevisions::kAsReader;
   for (size_t i = 0, first = 0; i < events.size(); ++i) {  // `first`: of this revision
     const kv::Event& event = *events[i];
     if (event.revision.main != events[first]->revision.main) {
@@ -226,8 +228,11 @@ size_t HubSubscription::Deliver(std::span<const EventRef> events, int64_t cut, i
       revision_bytes = 0;
     }
     Delivered delivered{.event = events[i], .prev_kv = nullptr};
-    const bool is_large = revision_bytes > max_revision_bytes_;
-    if (is_large || !previous.Take(i, delivered.prev_kv)) {
+    bool is_large = revision_bytes > max_revision_bytes_;
+    const bool is_read = !is_large && previous.Take(i, delivered.prev_kv);
+    revision_bytes += MemoryOf(event) + delivered.prev_kv->size();
+    is_large = is_large || (is_strict && revision_bytes > max_bytes);
+    if (is_large || !is_read) {
       batch.events.resize(first);
       batch.events.shrink_to_fit();
       if (first > 0) break;
@@ -236,7 +241,6 @@ size_t HubSubscription::Deliver(std::span<const EventRef> events, int64_t cut, i
       return 0;
     }
     bytes += event.kv->size() + delivered.prev_kv->size();
-    revision_bytes += MemoryOf(event) + delivered.prev_kv->size();
     batch.events.push_back(std::move(delivered));
   }
   core_->events_delivered.fetch_add(watches_ * std::ssize(batch.events), std::memory_order_relaxed);

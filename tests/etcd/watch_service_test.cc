@@ -249,31 +249,6 @@ TEST(WatchServiceTest, PeriodicProgress) {
   EXPECT_THAT(stream.Take(), ElementsAre("header { revision: 2 }"));
 }
 
-TEST(WatchServiceTest, LargeEventsWaitForRoom) {
-  for (const int keys : {1, 5}) {  // five make a large revision
-    Harness harness;
-    StreamClient stream(harness, kWatch);
-    for (int i = 0; i < keys; ++i)
-      harness.member.loop.Put("k" + std::to_string(i), std::string(400'000, 'v'));
-    stream.Send(R"(create_request { key: "k" range_end: "l" prev_kv: true })");
-    stream.Take();
-    stream.call().Drain();
-    stream.call().room.bytes = 100'000;
-    harness.member.loop.Delete("k", "l");
-    harness.member.loop.Put("k", "");
-    harness.executor.Run();
-    EXPECT_EQ(stream.call().unsent_bytes(), 0U);
-    stream.call().room.Give();
-    for (harness.executor.Run(); stream.call().unsent_bytes() > 0; harness.executor.Run())
-      stream.call().Drain();
-    etcdserverpb::WatchResponse all;
-    for (const std::string& bytes : stream.call().TakeSent())
-      ASSERT_TRUE(all.MergeFromString(bytes));
-    ASSERT_EQ(all.events_size(), keys + 1);
-    EXPECT_EQ(all.events(keys - 1).prev_kv().value().size(), 400'000U);
-  }
-}
-
 // The parameter: whether the watches accept fragments.
 class LargeDeletionTest : public ::testing::TestWithParam<bool> {
  protected:
@@ -361,6 +336,43 @@ TEST_P(LargeDeletionTest, NeverSendsAWrongLengthLongAfterACompaction) {
   for (const int64_t now : {100, 160}) kv::KeptRevisions::Expire(*harness_.member.view(), now);
   EXPECT_THAT(Read(), SizeIs(GetParam() ? 2 : 0));
   EXPECT_EQ(absl::IsUnavailable(stream_.call().status()), !GetParam());
+}
+
+// Reads all that comes, and joins the events.
+std::string DrainEvents(Harness& harness, FakeCall& call, size_t max_unsent_bytes) {
+  for (harness.executor.Run(); call.unsent_bytes() > 0; harness.executor.Run()) {
+    EXPECT_LT(call.unsent_bytes(), max_unsent_bytes);
+    call.Drain();
+  }
+  std::string events;
+  for (const std::string& bytes : call.TakeSent()) {
+    etcdserverpb::WatchResponse response;
+    EXPECT_TRUE(response.ParseFromString(bytes));
+    for (const auto& event : response.events()) events += event.SerializeAsString();
+  }
+  return events;
+}
+
+TEST(WatchServiceTest, SendsTheSameEventsInSmallPiecesWithoutRoom) {
+  for (const char* more : {"", "fragment: true", "start_revision: 2"}) {
+    Harness harness;
+    harness.member.loop.Put("k", std::string(500'000, 'v'));
+    StreamClient roomy(harness, kWatch);
+    StreamClient crowded(harness, kWatch);
+    crowded.call().room.bytes = net::Room::kSmallAnswerBytes + 1;
+    for (StreamClient* stream : {&roomy, &crowded})
+      stream->Send(
+          absl::StrCat(R"(create_request { key: "k" range_end: "l" prev_kv: true )", more, "}"));
+    for (const size_t size : {95'000, 10, 300'000, 70'000}) {
+      std::string value;
+      while (value.size() < size) absl::StrAppend(&value, value.size());
+      harness.member.loop.Put(absl::StrCat("k", size), value);
+    }
+    harness.member.loop.Delete("k", "l");
+    const std::string expected = DrainEvents(harness, roomy.call(), SIZE_MAX);
+    EXPECT_GT(expected.size(), 1'400'000U);
+    EXPECT_TRUE(DrainEvents(harness, crowded.call(), 140'000) == expected) << more;
+  }
 }
 
 TEST(WatchServiceTest, FragmentsOnlyWhenAsked) {

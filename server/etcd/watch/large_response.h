@@ -1,9 +1,10 @@
 // LargeResponse: the bytes that carry one large revision to one watch, a piece at a time.
 //
-// With fragments, each piece is a message. Otherwise all pieces form one message, whose length
-// comes first. The revision is then read twice, which also finds damage before the message has
-// begun. A piece holds whole events, which the JSON gateway relies on. One thread at a time; reads
-// the disk.
+// With fragments, each part of the revision is a message. Otherwise all parts form one message,
+// whose length comes first. The revision is then read twice, which also finds damage before the
+// message has begun. A piece is one part, of whole events, if the caller has room for it. If not,
+// the part is read again for each piece, so that a stalled client holds no large value.
+// One thread at a time; reads the disk.
 #pragma once
 
 #include <cstddef>
@@ -23,15 +24,14 @@ class LargeResponse {
                 bool fragment);
 
   struct Piece {
-    // Together, what net::GrpcCall::SendFramed takes. No events while it measures.
-    std::string head{};
-    watch::Batch events{};
-    size_t event_bytes = 0;
+    std::string bytes{};  // for net::GrpcCall::SendFramed; empty while it measures
     size_t messages = 0;  // that end in it
     bool last = false;
     std::optional<watch::Batch> failure{};  // compacted, or an error
   };
-  Piece Next();
+  Piece Next(size_t max_bytes);  // of events
+  // The `max_bytes` with which no part that it has seen would be cut.
+  size_t wanted_bytes() const { return largest_part_bytes_; }
 
   int64_t watch_id() const { return watch_id_; }
   // Nothing but the next piece can follow on the stream.
@@ -47,6 +47,9 @@ class LargeResponse {
   watch::LargeRevision unsent_;
   std::optional<watch::LargeRevision> unmeasured_;
   size_t owed_bytes_ = 0;  // of events that are measured and not sent
+  size_t largest_part_bytes_ = 0;
+  size_t part_bytes_ = 0;       // of the part that is being sent
+  size_t part_sent_bytes_ = 0;  // above 0: it is cut, and unsent_ is still before it
   bool mid_message_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "server/etcd/watch/watch_messages.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/byte_codec.h"
@@ -77,8 +78,18 @@ size_t EncodedBytesOf(const watch::Batch& batch) {
   return bytes;
 }
 
-void AppendEvents(const watch::Batch& batch, std::string& out) {
-  for (const watch::Delivered& event : batch.events) EventFraming(event).Append(event, out);
+void AppendEvents(const watch::Batch& batch, size_t offset, size_t count, std::string& out) {
+  const size_t end = out.size() + count;
+  for (const watch::Delivered& each : batch.events) {
+    const EventFraming framing(each);
+    for (const std::string_view bytes : std::initializer_list<std::string_view>{
+             framing.field.bytes(), framing.before_kv.bytes(), *each.event->kv,
+             framing.before_prev.bytes(), *each.prev_kv}) {
+      const size_t skipped = std::min(offset, bytes.size());
+      offset -= skipped;
+      out.append(bytes.substr(skipped, end - out.size()));
+    }
+  }
 }
 
 EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_t fragment_bytes)
@@ -91,27 +102,21 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
   size_t total = 0;
   for (const watch::Delivered& event : batch_.events)
     total += kMaxFramingBytes + event.event->kv->size() + event.prev_kv->size();
-  const bool eager = total <= kMaxEagerBytes;
-  if (eager) events_.reserve(total);
+  events_.reserve(total);
   Part part;
   for (const watch::Delivered& event : batch_.events) {
     const EventFraming framing(event);
     const size_t size = framing.size;
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
     if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
-      parts_.push_back(std::exchange(part, {.offset = event_bytes_}));
-    if (eager) framing.Append(event, events_);
-    event_bytes_ += size;
+      parts_.push_back(std::exchange(part, {.offset = events_.size()}));
+    framing.Append(event, events_);
     part.bytes += size;
   }
   parts_.push_back(part);
 }
 
-void EventMessages::AppendTo(std::string& out, int64_t watch_id) {
-  if (events_.empty()) [[unlikely]] {
-    events_.reserve(event_bytes_);
-    AppendEvents(batch_, events_);
-  }
+void EventMessages::AppendTo(std::string& out, int64_t watch_id) const {
   for (const Part& part : parts_) {
     base::WireFields own;  // between header and events
     own.Integer(kWatchId, static_cast<uint64_t>(watch_id))

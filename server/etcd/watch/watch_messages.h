@@ -26,28 +26,25 @@ std::string EncodeWatchControl(const HeaderFacts& facts, int64_t revision,
                                const WatchControl& control);
 
 // The pieces of a response with events: its gRPC prefix and the fields before `event_bytes` of
-// events; and the events.
+// events; and `count` bytes of the events, from `offset` on.
 std::string EncodeEventsHead(const HeaderFacts& facts, int64_t revision, int64_t watch_id,
                              bool fragment, size_t event_bytes);
 size_t EncodedBytesOf(const watch::Batch& batch);
-void AppendEvents(const watch::Batch& batch, std::string& out);
+void AppendEvents(const watch::Batch& batch, size_t offset, size_t count, std::string& out);
 
 // The responses that say one batch, for any number of watches: one, or with `fragment_bytes` > 0 as
 // many as it takes to stay below that size with more than one event in each; all but the last are
 // marked as fragments. What does not depend on the watch is made once.
 class EventMessages {
  public:
-  // Larger events stay shared with the store until AppendTo, since they may have to wait for room.
-  static constexpr size_t kMaxEagerBytes = size_t{256} << 10;
-
   EventMessages() = default;
   EventMessages(const HeaderFacts& facts, watch::Batch batch, size_t fragment_bytes);
 
   const watch::Batch& batch() const { return batch_; }
-  size_t count() const { return parts_.size(); }                       // for each watch
-  size_t bytes() const { return header_.size() + event_bytes_ + 16; }  // for each, roughly
+  size_t count() const { return parts_.size(); }                         // for each watch
+  size_t bytes() const { return header_.size() + events_.size() + 16; }  // for each, roughly
   // At the end of `out`, each behind its prefix (net::GrpcCall::SendFramed).
-  void AppendTo(std::string& out, int64_t watch_id);
+  void AppendTo(std::string& out, int64_t watch_id) const;
 
  private:
   struct Part {
@@ -58,7 +55,6 @@ class EventMessages {
   watch::Batch batch_;
   std::string header_;
   std::string events_;  // each as a field of the response
-  size_t event_bytes_ = 0;
   std::vector<Part> parts_;
 };
 

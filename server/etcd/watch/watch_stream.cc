@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
+#include "server/etcd/http/local_call.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -15,6 +16,9 @@ namespace {
 
 // Bytes of events taken from a subscription at a time.
 constexpr size_t kBatchBytes = size_t{128} << 10;
+static_assert(kBatchBytes > watch::kStrictBatchBytes);
+// Per I/O thread. What a worker reads is charged only once it is sent, so further reads are strict.
+constexpr int kMaxUnchargedReads = 8;
 // Messages for several watches that are handed to the connection together.
 constexpr size_t kPieceBytes = size_t{16} << 10;
 // Batches sent before the thread's other connections get their turn.
@@ -251,7 +255,7 @@ void WatchStream::Woken(const std::vector<int64_t>& feeds) {
 }
 
 bool WatchStream::MaySend() {
-  return call_ != nullptr && large_ == nullptr && !waits_for_room_ &&
+  return call_ != nullptr && large_ == nullptr &&
          call_->WantsMore(std::max(service_->options.watch_stream_bytes, net::Room::kDrainBytes));
 }
 
@@ -291,17 +295,19 @@ bool WatchStream::PumpOne(int64_t feed_id, Feed& feed) {
       behind_.push_back(feed_id);
       return false;
     }
-    feed.sending = {Pull(*service_, *feed.subscription, feed.wanted.fragment)};
+    feed.sending = {
+        Pull(*service_, *feed.subscription, feed.wanted.fragment, call_->HasRoom(kBatchBytes))};
   }
   return Send(feed_id, feed);
 }
 
 EventMessages WatchStream::Pull(const Service& service, watch::Subscription& subscription,
-                                bool fragment) {
+                                bool fragment, bool has_room) {
   const absl::Time begun = absl::Now();
   const size_t fragment_bytes =
       fragment ? service.options.max_request_bytes + kMessageAllowance : 0;
-  EventMessages pulled(FactsOf(service.member), subscription.Next(kBatchBytes), fragment_bytes);
+  const size_t max_bytes = has_room ? kBatchBytes : watch::kStrictBatchBytes;
+  EventMessages pulled(FactsOf(service.member), subscription.Next(max_bytes), fragment_bytes);
   if (pulled.count() == 0) return pulled;
   const absl::Duration took = absl::Now() - begun;
   service.counters->watch_turns.events.Observe(took);
@@ -334,10 +340,6 @@ bool WatchStream::Send(int64_t feed_id, Feed& feed) {
       next_id = *next;
       return true;
     }
-    if (WaitsForRoom(feed_id, messages.bytes())) {
-      next_id = *next;
-      return false;
-    }
     std::string piece;
     if (feed.watches.size() > 1)
       piece.reserve(std::min(2 * kPieceBytes, feed.watches.size() * messages.bytes()));
@@ -365,18 +367,6 @@ bool WatchStream::RetryLater(int64_t feed_id, const absl::Status& error) {
   return true;
 }
 
-bool WatchStream::WaitsForRoom(int64_t feed_id, size_t bytes) {
-  if (bytes <= EventMessages::kMaxEagerBytes || call_->HasRoom(bytes)) return false;
-  waits_for_room_ = true;
-  call_->OnRoom(bytes, [weak = weak_from_this(), feed_id] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->waits_for_room_ = false;
-    self->Retry(feed_id);
-  });
-  return true;
-}
-
 void WatchStream::Retry(int64_t feed_id) {
   if (large_ != nullptr && large_->feed == feed_id) large_->busy = false;
   Woken({feed_id});
@@ -398,9 +388,18 @@ void WatchStream::BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t
 void WatchStream::ReadLarge() {
   if (large_->busy || !call_->WantsMore(net::Room::kDrainBytes)) return;
   large_->busy = true;
-  if (large_->waiting) return SendLarge(*std::exchange(large_->waiting, std::nullopt));
-  const auto read = [weak = weak_from_this(), call = call_, response = large_->response] {
-    call->executor().Post([weak, piece = response->Next()]() mutable {
+  size_t max_bytes = net::Room::kSmallAnswerBytes;
+  net::Room::Reservation reservation;
+  if (const size_t wanted = large_->response->wanted_bytes();
+      wanted > max_bytes && call_->HasRoom(wanted)) {
+    max_bytes = wanted;
+    reservation = call_->Reserve(wanted);
+  }
+  // The JSON gateway converts whole events.
+  if (dynamic_cast<const LocalCall*>(call_.get()) != nullptr) max_bytes = SIZE_MAX;
+  const auto read = [weak = weak_from_this(), call = call_, response = large_->response, max_bytes,
+                     reservation] {
+    call->executor().Post([weak, reservation, piece = response->Next(max_bytes)]() mutable {
       const auto self = weak.lock();
       if (self != nullptr && self->call_ != nullptr) self->SendLarge(std::move(piece));
     });
@@ -414,14 +413,8 @@ void WatchStream::SendLarge(LargeResponse::Piece piece) {
     if (RetryLater(feed_id, piece.failure->error)) return;
     if (large_->response->mid_message()) return call_->Finish(ErrRevisionInterrupted());
     End(feed_id, *piece.failure);
-  } else if (WaitsForRoom(feed_id, piece.event_bytes)) {
-    large_->waiting = std::move(piece);
-    return;
   } else {
-    std::string bytes = std::move(piece.head);
-    bytes.reserve(bytes.size() + piece.event_bytes);
-    AppendEvents(piece.events, bytes);
-    if (!bytes.empty() && !call_->SendFramed(std::move(bytes), piece.messages)) return;
+    if (!piece.bytes.empty() && !call_->SendFramed(std::move(piece.bytes), piece.messages)) return;
     Feed& feed = feeds_.at(feed_id);
     feed.failed_reads = 0;
     large_->busy = false;
@@ -447,11 +440,14 @@ void WatchStream::ReadForNext() {
     const auto it = feeds_.find(id);
     if (it == feeds_.end() || !it->second.behind) continue;
     reading_ = true;
+    thread_local const auto permits = std::make_shared<char>();
+    const bool has_room = permits.use_count() <= kMaxUnchargedReads && call_->HasRoom(kBatchBytes);
     const auto read = [service = service_, weak = weak_from_this(), call = call_, id,
+                       permit = has_room ? permits : nullptr,
                        subscription = it->second.subscription,
                        fragment = it->second.wanted.fragment] {
-      EventMessages pulled = Pull(*service, *subscription, fragment);
-      call->executor().Post([weak, id, pulled = std::move(pulled)]() mutable {
+      EventMessages pulled = Pull(*service, *subscription, fragment, permit != nullptr);
+      call->executor().Post([weak, id, permit, pulled = std::move(pulled)]() mutable {
         if (const auto self = weak.lock()) self->HasRead(id, std::move(pulled));
       });
     };

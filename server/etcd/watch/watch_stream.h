@@ -8,7 +8,8 @@
 // else waits for it. Lives as long as its call; ends its subscriptions when that closes.
 // Limits: kMaxWatches per stream; nothing is pulled while unsent bytes are above
 // EtcdFaceOptions::watch_stream_bytes, or the connection's part is full (net/io/room.h): a stream
-// that does not read costs one such amount, and then lags in the hub, alone.
+// that does not read costs one such amount, and then lags in the hub, alone. Without room for a
+// large answer it continues in small pieces, whatever the size of a revision or a value.
 //
 // A large revision has the stream to itself while it goes to one watch: clientv3 cannot join
 // fragments that have other responses between them. Requests wait meanwhile.
@@ -84,7 +85,6 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     int64_t feed = 0;
     std::shared_ptr<LargeResponse> response;
     bool busy = false;  // a worker has the response, or it waits for a retry
-    std::optional<LargeResponse::Piece> waiting;  // for room
   };
 
   void Close();
@@ -110,12 +110,10 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void PostPump();
   bool PumpOne(int64_t feed_id, Feed& feed);  // true: there is more
   static EventMessages Pull(const Service& service, watch::Subscription& subscription,
-                            bool fragment);
+                            bool fragment, bool has_room);
   bool Send(int64_t feed_id, Feed& feed);  // true: there is more; the feed may have ended
   // False: the failure is final.
   bool RetryLater(int64_t feed_id, const absl::Status& error);
-  // True: there is no room for so large a piece, and the feed is tried again later.
-  bool WaitsForRoom(int64_t feed_id, size_t bytes);
   void Retry(int64_t feed_id);
   void BeginLarge(int64_t feed_id, const watch::Batch& batch, int64_t watch_id);
   void ReadLarge();
@@ -146,7 +144,6 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   std::deque<int64_t> ready_;   // feeds to pull from, in turn
   std::deque<int64_t> behind_;  // those that another thread reads for, one after the other
   std::unique_ptr<Large> large_;
-  bool waits_for_room_ = false;  // one feed does, and the others wait behind it
   bool reading_ = false;
   int64_t next_id_ = 0;
   bool counted_ = false;  // among the open streams
