@@ -29,6 +29,9 @@ class ForwardingExchange : public HttpExchange {
   void OnClose(absl::AnyInvocable<void()> callback) override {
     inner_->OnClose(std::move(callback));
   }
+  void OnShutdown(absl::AnyInvocable<void()> callback) override {
+    inner_->OnShutdown(std::move(callback));
+  }
   Executor& executor() override { return inner_->executor(); }
   std::shared_ptr<Account> account() const override { return inner_->account(); }
   void AssignConnection(const std::shared_ptr<Account>& account) override {

@@ -99,6 +99,9 @@ class HttpExchange : public Room {
   virtual void OnDrain(absl::AnyInvocable<void()> callback) = 0;
   virtual void OnClose(
       absl::AnyInvocable<void()> callback) = 0;  // client gone or answer finished; once
+  // The server is stopping, and soon cuts off what has not ended. Posted at most once, also if the
+  // stop has begun already. The callback must not own the exchange.
+  virtual void OnShutdown(absl::AnyInvocable<void()> /*callback*/) {}
 
   virtual Executor& executor() = 0;
 

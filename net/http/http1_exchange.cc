@@ -129,6 +129,15 @@ void Http1Exchange::OnClose(absl::AnyInvocable<void()> callback) {
   on_close_.Add(*this, std::move(callback));
 }
 
+void Http1Exchange::OnShutdown(absl::AnyInvocable<void()> callback) {
+  on_shutdown_ = std::move(callback);
+  if (session_ != nullptr && session_->shutdown_) NotifyShutdown();
+}
+
+void Http1Exchange::NotifyShutdown() {
+  if (on_shutdown_) Post(std::exchange(on_shutdown_, nullptr));
+}
+
 void Http1Exchange::OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) {
   assert(OnThread());
   if (session_ == nullptr) return;

@@ -31,6 +31,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   }
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
   void OnClose(absl::AnyInvocable<void()> callback) override;
+  void OnShutdown(absl::AnyInvocable<void()> callback) override;
   bool HasRoom(size_t answer_bytes) const override {
     return session_ == nullptr || session_->HasRoom(answer_bytes);
   }
@@ -49,6 +50,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
 
   bool started() const { return started_; }
   void Drained();
+  void NotifyShutdown();
   void LookAgain();                    // whether there is room now
   void Received(std::string message);  // after an upgrade
   void Detach();                       // answered, or the client is gone: OnClose runs
@@ -67,6 +69,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   WebSocketOpcode opcode_ = WebSocketOpcode::kText;
   absl::AnyInvocable<void(std::string)> on_message_;  // set after an upgrade
   absl::AnyInvocable<void()> on_drain_;
+  absl::AnyInvocable<void()> on_shutdown_;
   absl::AnyInvocable<void()> on_room_;
   size_t wanted_bytes_ = 0;  // of on_room_
   bool stopped_ = false;     // WantsMore was false, and not by what is unsent here

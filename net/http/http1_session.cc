@@ -367,6 +367,7 @@ bool Http1Session::done() const { return closing_ && exchange_ == nullptr && uns
 void Http1Session::Shutdown() {
   shutdown_ = true;
   keep_alive_ = false;
+  if (exchange_ != nullptr) exchange_->NotifyShutdown();
   if (exchange_ == nullptr && phase_ == Phase::kIdle && stash_.empty()) closing_ = true;
 }
 

@@ -130,6 +130,15 @@ void Http2Exchange::Finish() {
   stream_->End({});
 }
 
+void Http2Exchange::OnShutdown(absl::AnyInvocable<void()> callback) {
+  on_shutdown_ = std::move(callback);
+  if (stream_ != nullptr && stream_->is_shutting_down()) OnSessionShutdown();
+}
+
+void Http2Exchange::OnSessionShutdown() {
+  if (on_shutdown_) Post(std::exchange(on_shutdown_, nullptr));
+}
+
 void Http2Exchange::OnStreamData(std::string_view bytes) {
   if (ended_) return;
   body_bytes_ += bytes.size();

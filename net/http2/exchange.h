@@ -22,12 +22,14 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   bool Write(std::string chunk) override;
   bool WritePieces(ByteQueue chunk) override;
   void Finish() override;
+  void OnShutdown(absl::AnyInvocable<void()> callback) override;
   std::shared_ptr<Account> account() const override;
   void AssignConnection(const std::shared_ptr<Account>& account) override;
 
   void OnStreamData(std::string_view bytes) override;
   void OnStreamEnd() override;
   void OnStreamClose() override;
+  void OnSessionShutdown() override;
   void OnStreamDeadline() override { Refuse(408); }
   void OnOverShare() override { Refuse(429); }
   size_t held_bytes() const override { return ended_ ? 0 : request_.body.size(); }
@@ -50,6 +52,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   const AnswerLargeBody& answer_large_body_;  // the server's
   const std::shared_ptr<const Http2Request> head_;
   HttpRequest request_;
+  absl::AnyInvocable<void()> on_shutdown_;
   uint64_t body_bytes_ = 0;  // received, kept or not
   bool head_only_ = false;
 };

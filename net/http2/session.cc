@@ -219,6 +219,8 @@ void Http2Stream::BeginAnswer() {
 
 Backlog& Http2Stream::backlog() const { return session_.backlog_; }
 
+bool Http2Stream::is_shutting_down() const { return session_.final_goaway_ != nullptr; }
+
 bool Http2Stream::HasRoom(size_t answer_bytes) const { return session_.HasRoom(answer_bytes); }
 
 void Http2Stream::WaitForRoom(size_t answer_bytes) {
@@ -281,6 +283,9 @@ bool Http2Session::done() const { return failed_ || connection_.done(); }
 void Http2Session::Shutdown() {
   if (final_goaway_ != nullptr) return connection_.Goaway();
   connection_.AnnounceGoaway();
+  connection_.ForEach([](Http2Connection::Stream& stream) {
+    if (const auto& user = static_cast<Http2Stream&>(stream).user_) user->OnSessionShutdown();
+  });
   final_goaway_ = host_.executor().After(kShutdownWait, [this] {
     connection_.Goaway();
     host_.RequestFlush();

@@ -70,6 +70,7 @@ class Http2StreamUser {
   virtual ~Http2StreamUser() = default;
   virtual void OnStreamData(std::string_view bytes) = 0;
   virtual void OnStreamEnd() = 0;  // the client's half is complete
+  virtual void OnSessionShutdown() {}  // must not end the stream before it returns
   // The client holds more than its share: what is not rejected here is reset.
   virtual void OnOverShare() {}
   virtual void OnStreamDrain() = 0;  // unsent_bytes fell below Room::kDrainBytes, or it was stopped
@@ -122,6 +123,7 @@ class Http2Stream final : public Http2Connection::Stream, public base::Pooled<Ht
 
   const Http2Request& request() const { return *request_; }
   const std::shared_ptr<const Http2Request>& shared_request() const { return request_; }
+  bool is_shutting_down() const;
 
   // Within Http2Application::OnRequest: the value of the request's varying field.
   std::string_view varied_value() const;

@@ -90,6 +90,10 @@ void WatchStream::Start(const std::optional<StoreView>& view) {
   exchange.OnDrain([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->Pump();
   });
+  // Clients resume after a closed connection, even from the middle of a revision.
+  exchange.OnShutdown([weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->Finish();
+  });
   StartTimers();
   if (const auto& crd = call_->resource().crd)
     definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
@@ -326,9 +330,10 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
   if (!batch.events.empty())
     call_->face.metrics->RecordWatchEvents(call_->resource(), batch.events.size());
   for (const watch::Delivered& delivered : batch.events) {
+    mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
     SendEvent(delivered);
     if (finished_) return;
-    mid_revision_ = mid_revision_ || batch.partial;
+    mid_revision_ = batch.partial;
   }
   if (batch.compacted) return SendExpired(batch.compact_revision);
   // A new watch from the same revision would meet the same record, but a list gets past it.
