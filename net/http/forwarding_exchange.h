@@ -20,6 +20,7 @@ class ForwardingExchange : public HttpExchange {
   void Start(int status, Headers headers) override { inner_->Start(status, std::move(headers)); }
   bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
   bool WritePieces(ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
+  bool WritePartial(std::string chunk) override { return inner_->WritePartial(std::move(chunk)); }
   void Finish() override { inner_->Finish(); }
   size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
   bool WantsMore(size_t most_unsent_bytes) override { return inner_->WantsMore(most_unsent_bytes); }

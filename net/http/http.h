@@ -89,6 +89,8 @@ class HttpExchange : public Room {
   virtual bool Write(std::string chunk) = 0;  // false: the client is gone
   // The same, of pieces that need not be joined.
   virtual bool WritePieces(ByteQueue chunk);
+  // As Write, but a WebSocket message continues, up to and including the next Write.
+  virtual bool WritePartial(std::string chunk) { return Write(std::move(chunk)); }
   virtual void Finish() = 0;
 
   // Bytes taken by Write and not yet accepted by the kernel. A producer pauses when WantsMore is

@@ -67,9 +67,9 @@ void Http1Exchange::Start(int status, Headers headers) {
 bool Http1Exchange::Write(std::string chunk) {
   assert(OnThread());
   if (session_ == nullptr || !started_) return false;
-  if (head_only_ || chunk.empty()) return true;  // an empty chunk would mean the end
+  if (head_only_ || (chunk.empty() && !mid_message_)) return true;  // an empty chunk means the end
   if (framing_ == Framing::kWebSocket) {
-    session_->Queue(WebSocketFrame(opcode_, chunk));
+    QueueFrame(chunk, /*is_final=*/true);
     return true;
   }
   if (framing_ == Framing::kNone) {
@@ -80,6 +80,19 @@ bool Http1Exchange::Write(std::string chunk) {
   session_->Queue(std::move(chunk));
   session_->Queue("\r\n");
   return true;
+}
+
+bool Http1Exchange::WritePartial(std::string chunk) {
+  if (session_ == nullptr || head_only_ || framing_ != Framing::kWebSocket)
+    return Write(std::move(chunk));
+  QueueFrame(chunk, /*is_final=*/false);
+  return true;
+}
+
+void Http1Exchange::QueueFrame(std::string_view payload, bool is_final) {
+  const WebSocketOpcode opcode = mid_message_ ? WebSocketOpcode::kContinuation : opcode_;
+  mid_message_ = !is_final;
+  session_->Queue(WebSocketFrame(opcode, payload, is_final));
 }
 
 bool Http1Exchange::WritePieces(ByteQueue chunk) {

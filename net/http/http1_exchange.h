@@ -20,6 +20,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   void Start(int status, Headers headers) override;
   bool Write(std::string chunk) override;
   bool WritePieces(ByteQueue chunk) override;
+  bool WritePartial(std::string chunk) override;
   void Finish() override;
   bool Upgrade(Headers headers, absl::AnyInvocable<void(std::string)> on_message) override;
   void UseBinaryMessages() override { opcode_ = WebSocketOpcode::kBinary; }
@@ -60,6 +61,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
 
   std::string Describe() const override { return description_; }
   void Fail() override;
+  void QueueFrame(std::string_view payload, bool is_final);
 
   Http1Session* session_;  // null once detached
   const std::string description_;
@@ -67,6 +69,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   bool started_ = false;
   Framing framing_;
   WebSocketOpcode opcode_ = WebSocketOpcode::kText;
+  bool mid_message_ = false;
   absl::AnyInvocable<void(std::string)> on_message_;  // set after an upgrade
   absl::AnyInvocable<void()> on_drain_;
   absl::AnyInvocable<void()> on_shutdown_;

@@ -65,10 +65,10 @@ std::optional<std::string> WebSocketAccept(const Headers& offer) {
   return std::string(reinterpret_cast<const char*>(base64.data()), static_cast<size_t>(size));
 }
 
-std::string WebSocketFrame(WebSocketOpcode opcode, std::string_view payload) {
+std::string WebSocketFrame(WebSocketOpcode opcode, std::string_view payload, bool is_final) {
   std::string frame;
   frame.reserve(payload.size() + 10);
-  frame.push_back(static_cast<char>(kFinal | static_cast<uint8_t>(opcode)));
+  frame.push_back(static_cast<char>((is_final ? kFinal : 0) | static_cast<uint8_t>(opcode)));
   if (payload.size() < kTwoByteLength) {
     frame.push_back(static_cast<char>(payload.size()));
   } else if (payload.size() <= UINT16_MAX) {

@@ -37,7 +37,7 @@ inline constexpr uint16_t kWebSocketMessageTooBig = 1009;
 inline constexpr uint16_t kWebSocketInternalError = 1011;
 
 // One whole frame, as a server sends it.
-std::string WebSocketFrame(WebSocketOpcode opcode, std::string_view payload);
+std::string WebSocketFrame(WebSocketOpcode opcode, std::string_view payload, bool is_final = true);
 std::string WebSocketCloseFrame(uint16_t code);
 
 class WebSocketReader {

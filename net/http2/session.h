@@ -69,7 +69,7 @@ class Http2StreamUser {
  public:
   virtual ~Http2StreamUser() = default;
   virtual void OnStreamData(std::string_view bytes) = 0;
-  virtual void OnStreamEnd() = 0;  // the client's half is complete
+  virtual void OnStreamEnd() = 0;      // the client's half is complete
   virtual void OnSessionShutdown() {}  // must not end the stream before it returns
   // The client holds more than its share: what is not rejected here is reset.
   virtual void OnOverShare() {}

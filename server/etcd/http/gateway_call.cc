@@ -182,9 +182,9 @@ void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
     self->OnMessage(bytes);
   };
   options.on_end = [self = shared_from_this()](const absl::Status& status) { self->OnEnd(status); };
-  if (!socket_ && method_.name() == "Watch") {
+  if (method_.name() == "Watch") {
     options.on_part = [self = shared_from_this()](const std::string& bytes) {
-      self->StreamEvents(bytes, /*is_last=*/false);
+      self->StreamPart(bytes, /*is_last=*/false);
     };
   }
   options.outer = exchange_;
@@ -194,7 +194,7 @@ void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
 }
 
 void GatewayCall::OnMessage(const std::string& bytes) {
-  if (mid_line_) return StreamEvents(bytes, /*is_last=*/true);
+  if (partial_ != nullptr) return StreamPart(bytes, /*is_last=*/true);
   if (!method_.server_streaming()) {
     answer_ = bytes;
     return;
@@ -204,20 +204,20 @@ void GatewayCall::OnMessage(const std::string& bytes) {
   Stream(absl::StrCat("{\"result\":", *json, "}"));
 }
 
-// Each piece of a LargeResponse is a WatchResponse that ends with events, and all but the first
-// have nothing else. Their lists are joined into one line.
-void GatewayCall::StreamEvents(const std::string& bytes, bool is_last) {
-  constexpr std::string_view kOpen = R"({"events":[)";
-  constexpr std::string_view kClose = "]}";
+void GatewayCall::StreamPart(const std::string& bytes, bool is_last) {
   if (closed_) return;
-  const absl::StatusOr<std::string> json = BytesToJson(*method_.output_type(), bytes);
-  if (!json.ok()) return OnEnd(json.status());
-  std::string_view text = *json;
-  const bool continues = std::exchange(mid_line_, !is_last);
-  if (continues) text.remove_prefix(kOpen.size());
-  if (!is_last) text.remove_suffix(kClose.size());
-  exchange_->Write(
-      absl::StrCat(continues ? "," : "{\"result\":", ToAbsl(text), is_last ? "}\n" : ""));
+  std::string json;
+  if (partial_ == nullptr) {
+    partial_ = std::make_unique<JsonTranscoder>(*method_.output_type());
+    json = "{\"result\":";
+  }
+  if (!partial_->Add(bytes, is_last, json))
+    return OnEnd(absl::InternalError("the response cannot be converted to JSON"));
+  if (is_last) {
+    partial_.reset();
+    return Stream(std::move(json) + "}");
+  }
+  exchange_->WritePartial(std::move(json));
 }
 
 void GatewayCall::Stream(std::string json) {
@@ -228,7 +228,7 @@ void GatewayCall::Stream(std::string json) {
 void GatewayCall::OnEnd(const absl::Status& status) {
   if (std::exchange(closed_, true)) return;
   deadline_.reset();
-  if (mid_line_) exchange_->Write("\n");  // left invalid: it must not pass for a whole revision
+  if (partial_ != nullptr) Stream("");  // left invalid: it must not pass for a whole revision
   const bool streams = method_.server_streaming();
   if (started_ && (streams || !status.ok())) {
     if (!status.ok() && streams) Stream(absl::StrCat("{\"error\":", ErrorBody(status), "}"));

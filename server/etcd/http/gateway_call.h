@@ -20,6 +20,7 @@
 #include "net/http/http.h"
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/gateway_json.h"
+#include "server/etcd/http/json_transcoder.h"
 #include "server/etcd/http/local_call.h"
 
 namespace pintle::server::etcd {
@@ -48,7 +49,7 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
   void TakeFromSocket(std::string_view text);
   absl::Status TakePiece(std::string_view text);
   void OnMessage(const std::string& bytes);
-  void StreamEvents(const std::string& bytes, bool is_last);
+  void StreamPart(const std::string& bytes, bool is_last);
   void OnEnd(const absl::Status& status);
   void OnTimeout();
   void Stream(std::string json);
@@ -62,9 +63,9 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
   std::string answer_;   // a unary method's
   bool socket_ = false;  // a WebSocket
   JsonStream pieces_;
-  bool asked_ = false;  // all that the method wants to know has come
+  std::unique_ptr<JsonTranscoder> partial_;  // of the response whose line has begun
+  bool asked_ = false;                       // all that the method wants to know has come
   bool started_ = false;
-  bool mid_line_ = false;
   bool closed_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "net/http/forwarding_exchange.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -40,42 +41,20 @@ net::Headers PlainText() {
   return headers;
 }
 
-// The exchange with three more headers.
-class ForOrigin final : public net::HttpExchange {
+// The exchange with three more headers. As in etcd, a WebSocket does not get them.
+class ForOrigin final : public net::ForwardingExchange {
  public:
   ForOrigin(std::shared_ptr<net::HttpExchange> inner, std::string origin)
-      : inner_(std::move(inner)), origin_(std::move(origin)) {}
+      : ForwardingExchange(std::move(inner)), origin_(std::move(origin)) {}
 
   void Respond(int status, net::Headers headers, std::string body) override {
     AddHeaders(headers);
-    inner_->Respond(status, std::move(headers), std::move(body));
+    inner().Respond(status, std::move(headers), std::move(body));
   }
   void Start(int status, net::Headers headers) override {
     AddHeaders(headers);
-    inner_->Start(status, std::move(headers));
+    inner().Start(status, std::move(headers));
   }
-  bool Write(std::string chunk) override { return inner_->Write(std::move(chunk)); }
-  bool WritePieces(net::ByteQueue chunk) override { return inner_->WritePieces(std::move(chunk)); }
-  void Finish() override { inner_->Finish(); }
-  // As with etcd, which is not asked by a browser's script then.
-  bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
-    return inner_->Upgrade(std::move(headers), std::move(on_message));
-  }
-  void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
-  bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
-  Reservation Reserve(size_t answer_bytes) override { return inner_->Reserve(answer_bytes); }
-  void OnRoom(size_t answer_bytes, absl::AnyInvocable<void()> work) override {
-    inner_->OnRoom(answer_bytes, std::move(work));
-  }
-  bool WantsMore(size_t most_unsent_bytes) override { return inner_->WantsMore(most_unsent_bytes); }
-  size_t unsent_bytes() const override { return inner_->unsent_bytes(); }
-  void OnDrain(absl::AnyInvocable<void()> callback) override {
-    inner_->OnDrain(std::move(callback));
-  }
-  void OnClose(absl::AnyInvocable<void()> callback) override {
-    inner_->OnClose(std::move(callback));
-  }
-  net::Executor& executor() override { return inner_->executor(); }
 
  private:
   void AddHeaders(net::Headers& headers) const {
@@ -84,7 +63,6 @@ class ForOrigin final : public net::HttpExchange {
     headers.Add("access-control-allow-headers", "accept, content-type, authorization");
   }
 
-  const std::shared_ptr<net::HttpExchange> inner_;
   const std::string origin_;
 };
 

@@ -82,9 +82,11 @@ bool LocalCall::Send(std::string message) {
 void LocalCall::Queue(std::string bytes, bool is_part) {
   undelivered_bytes_ += bytes.size();
   if (!is_part) stats_.Sent();
-  executor_->Post([self = shared_from_this(), bytes = std::move(bytes), is_part]() mutable {
-    self->Deliver(std::move(bytes), is_part);
-  });
+  // Otherwise all watches that one event wakes would find the same room.
+  const Reservation reservation =
+      bytes.size() > kSmallAnswerBytes ? Reserve(bytes.size()) : nullptr;
+  executor_->Post([self = shared_from_this(), bytes = std::move(bytes), is_part,
+                   reservation]() mutable { self->Deliver(std::move(bytes), is_part); });
 }
 
 bool LocalCall::SendFramed(std::string messages, size_t count) {

@@ -2,7 +2,7 @@
 //
 // With fragments, each part of the revision is a message. Otherwise all parts form one message,
 // whose length comes first. The revision is then read twice, which also finds damage before the
-// message has begun. A piece is one part, of whole events, if the caller has room for it. If not,
+// message has begun. A piece is one part if the caller has room for it. If not,
 // the part is read again for each piece, so that a stalled client holds no large value.
 // One thread at a time; reads the disk.
 #pragma once

@@ -8,7 +8,6 @@
 #include "absl/time/clock.h"
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
-#include "server/etcd/http/local_call.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -395,8 +394,6 @@ void WatchStream::ReadLarge() {
     max_bytes = wanted;
     reservation = call_->Reserve(wanted);
   }
-  // The JSON gateway converts whole events.
-  if (dynamic_cast<const LocalCall*>(call_.get()) != nullptr) max_bytes = SIZE_MAX;
   const auto read = [weak = weak_from_this(), call = call_, response = large_->response, max_bytes,
                      reservation] {
     call->executor().Post([weak, reservation, piece = response->Next(max_bytes)]() mutable {
