@@ -229,8 +229,13 @@ class FakeExchange final : public net::HttpExchange {
   void OnRoom(size_t /*answer_bytes*/, absl::AnyInvocable<void()> work) override {
     room.waiting = std::move(work);
   }
+  Reservation Reserve(size_t answer_bytes) override {
+    reserved_bytes += answer_bytes;
+    return nullptr;
+  }
 
   FakeRoom room;
+  size_t reserved_bytes = 0;  // ever
 
  private:
   FakeExecutor& executor_;

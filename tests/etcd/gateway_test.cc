@@ -14,6 +14,7 @@
 
 #include "absl/strings/escaping.h"
 #include "server/etcd/http/gateway_json.h"
+#include "server/etcd/http/json_transcoder.h"
 #include "tests/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
@@ -325,6 +326,37 @@ TEST_F(GatewayTest, LargeRevisionIsOneLineThatLeavesAsFastAsTheClientReads) {
   for (std::string line; std::getline(lines, line);)
     events.push_back(nlohmann::json::parse(line)["result"]["events"].size());
   EXPECT_THAT(events, ElementsAre(150, 1));
+}
+
+TEST_F(GatewayTest, LargeValueLeavesInSmallPiecesWithoutRoom) {
+  const std::string request = R"({"create_request":{"key":"aw=="}})";
+  const auto roomy = Begin("/v3/watch", request);
+  const auto crowded = Begin("/v3/watch", request);
+  crowded->room.bytes = net::Room::kSmallAnswerBytes + 1;
+  harness_.member.loop.Put("k", std::string(500'000, 'v'));
+  for (harness_.executor.Run(); crowded->unsent_bytes() > 0; harness_.executor.Run()) {
+    EXPECT_LT(crowded->unsent_bytes(), 200'000U);
+    crowded->Drain();
+  }
+  EXPECT_TRUE(crowded->body() == roomy->body());
+  EXPECT_GT(roomy->reserved_bytes, 500'000U) << "while it waited to be converted";
+}
+
+TEST(JsonTranscoderTest, EqualsBytesToJsonWhereverTheMessageIsCut) {
+  const auto* type = FindMethod("etcdserverpb.Watch/Watch")->output_type();
+  const std::string bytes = Encode(type, R"(
+      header { cluster_id: 18446744073709551615 revision: 300 } watch_id: -2 fragment: true
+      events { kv { key: "a" version: 1 value: "12345???>>>" lease: -7 } prev_kv {} }
+      events { type: DELETE kv { key: "abc" } prev_kv { key: "ab" value: "1234" } })");
+  for (size_t step = 1; step <= bytes.size(); ++step) {
+    JsonTranscoder transcoder(*type);
+    std::string json;
+    for (size_t at = 0; at < bytes.size(); at += step)
+      ASSERT_TRUE(transcoder.Add(bytes.substr(at, step), at + step >= bytes.size(), json));
+    ASSERT_EQ(json, *BytesToJson(*type, bytes)) << step;
+  }
+  std::string json;
+  EXPECT_FALSE(JsonTranscoder(*type).Add(bytes.substr(0, bytes.size() - 1), true, json));
 }
 
 TEST_F(GatewayTest, SeveralRequestsInOneBody) {

@@ -53,6 +53,7 @@ class Exchange final : public net::HttpExchange {
   size_t unsent_bytes() const override { return unsent_; }
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
   void OnClose(absl::AnyInvocable<void()> callback) override { on_close_ = std::move(callback); }
+  void OnShutdown(absl::AnyInvocable<void()> callback) override { shut_down = std::move(callback); }
   net::Executor& executor() override { return executor_; }
   bool HasRoom(size_t answer_bytes) const override { return room.Has(answer_bytes); }
   void OnRoom(size_t /*answer_bytes*/, absl::AnyInvocable<void()> work) override {
@@ -84,6 +85,7 @@ class Exchange final : public net::HttpExchange {
     return frames;
   }
 
+  absl::AnyInvocable<void()> shut_down = [] {};
   bool hold_unsent = false;
   bool takes_websocket = false;
   etcd::testing::FakeRoom room;

@@ -7,7 +7,7 @@ import struct
 
 from tests.lib.deadline import DEADLINE
 
-TEXT, CLOSE, PING, PONG = 1, 8, 9, 10
+CONTINUATION, TEXT, CLOSE, PING, PONG = 0, 1, 8, 9, 10
 
 
 class WebSocket:
@@ -15,6 +15,7 @@ class WebSocket:
         host, port = url.removeprefix("http://").rsplit(":", 1)
         self.socket = socket.create_connection((host, int(port)), timeout=timeout)
         self.buffer = b""
+        self.final = True  # the last frame ended its message
         given = {"Host": f"{host}:{port}", "Upgrade": "websocket", "Connection": "keep-alive, Upgrade",
                  "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": base64.b64encode(os.urandom(16)).decode(), **(headers or {})}
         lines = [f"GET {path} HTTP/1.1"] + [f"{name}: {value}" for name, value in given.items()]
@@ -65,14 +66,22 @@ class WebSocket:
     def frame(self):
         """(opcode, payload) of the next one."""
         first, length = self.take(2)
+        self.final = bool(first & 0x80)
         if length == 126:
             length, = struct.unpack(">H", self.take(2))
         elif length == 127:
             length, = struct.unpack(">Q", self.take(8))
         return first & 15, self.take(length)
 
+    def fragments(self):
+        """The payloads of the next message's frames."""
+        payloads = []
+        while not payloads or not self.final:
+            opcode, payload = self.frame()
+            if opcode != (CONTINUATION if payloads else TEXT):
+                raise ConnectionError(f"opcode {opcode}: {payload!r}")
+            payloads.append(payload)
+        return payloads
+
     def message(self):
-        opcode, payload = self.frame()
-        if opcode != TEXT:
-            raise ConnectionError(f"opcode {opcode}: {payload!r}")
-        return payload.decode()
+        return b"".join(self.fragments()).decode()

@@ -284,6 +284,23 @@ TEST(Server, DrainTakesNothingNewAndCutsNothingOff) {
   EXPECT_TRUE(busy.AtEnd());
 }
 
+TEST(Server, DrainNotifiesExchangesAlsoAfterItHasBegun) {
+  TestServer server({}, {}, [](const HttpRequest&, const std::shared_ptr<HttpExchange>& exchange) {
+    exchange->OnShutdown(
+        [raw = exchange.get()] { raw->OnShutdown([raw] { raw->Write("last"); }); });
+    exchange->Start(200, {});
+    exchange->Write("first");
+  });
+  RawSocket http1(server.port()), http2(server.port());
+  const std::string head = Field(":method", "GET") + Field(":scheme", "http") + Field(":path", "/");
+  ASSERT_TRUE(http1.Send(Get("/")));
+  ASSERT_TRUE(http2.Send(Hello() + Frame(kHeadersFrame, kEndStream | kEndHeaders, 1, head)));
+  for (RawSocket* socket : {&http1, &http2}) socket->ReadUntil("first");
+  server.server().Drain();
+  for (RawSocket* socket : {&http1, &http2})
+    EXPECT_THAT(socket->ReadUntil("last"), HasSubstr("last"));
+}
+
 TEST(Server, StopEndsWhatOutlastsTheGrace) {
   std::atomic<bool> closed = false;
   TestServer server({}, {}, [&closed](HttpRequest, std::shared_ptr<HttpExchange> exchange) {

@@ -280,6 +280,20 @@ class BesideEtcd(EtcdTest):
             self.assertEqual(watch.frame(), (CLOSE, struct.pack(">H", 1009)))
         wait_for("no watch to be left", lambda: self.cluster.metrics()["etcd_debugging_mvcc_watch_stream_total"] == 0)
 
+    def test_4_a_large_revision_is_one_websocket_message_of_small_frames(self):
+        keys = {"key": encoded("large/"), "range_end": encoded("large0")}
+        with WebSocket(self.cluster.client_url(0), "/v3/watch") as watch:
+            watch.send(json.dumps({"create_request": {**keys, "prev_kv": True, "filters": ["NOPUT"]}}))
+            watch.message()
+            for url in (self.cluster.client_url(0), self.etcd.client_url):  # whose revisions are compared
+                for i in range(30):
+                    post(url, "/v3/kv/put", json.dumps({"key": encoded(f"large/{i}"), "value": "QUFB" * 15000}))
+                post(url, "/v3/kv/deleterange", json.dumps(keys))
+            fragments = watch.fragments()
+        self.assertLess(max(map(len, fragments)), 200_000)
+        events = json.loads(b"".join(fragments))["result"]["events"]
+        self.assertEqual([event["prev_kv"]["value"] for event in events], ["QUFB" * 15000] * 30)
+
     def test_5_auth(self):
         """In both: users, roles and rights, with the token in the Authorization header."""
         tokens = ["", ""]

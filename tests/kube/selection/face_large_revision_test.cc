@@ -44,5 +44,26 @@ TEST_F(LargeRevisionTest, ForcesARelistWhenTheWatchEndsInsideIt) {
   EXPECT_EQ(watch->TakeFrames().back()["object"]["code"], 410);
 }
 
+TEST_F(LargeRevisionTest, ForcesARelistOnlyWhenTheServerStopsInsideIt) {
+  for (const bool inside : {true, false}) {
+    const auto watch = DeleteUnderWatch("");
+    for (; !inside && watch->unsent_bytes() > 0; executor_.Run()) watch->Drain();
+    watch->shut_down();
+    ASSERT_TRUE(watch->finished());
+    EXPECT_EQ(watch->TakeFrames().back()["object"]["code"] == 410, inside);
+  }
+}
+
+TEST_F(LargeRevisionTest, ForcesARelistWhenALaterEventOfASmallRevisionFails) {
+  member_.loop.Put("/registry/configmaps/default/m2", "undecodable");
+  const Json last = Must(201, "POST", kMaps, ConfigMap("m1"));
+  const auto watch = Watch(kMaps + ("?watch=1&resourceVersion=" + Version(last)));
+  member_.loop.Delete("/registry/configmaps/default/m", "/registry/configmaps/default/n");
+  executor_.Run();
+  std::vector<Json> frames = watch->TakeFrames();
+  ASSERT_EQ(frames.size(), 2U);
+  EXPECT_EQ(frames[1]["object"]["code"], 410);
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing

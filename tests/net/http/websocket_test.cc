@@ -148,6 +148,15 @@ TEST_F(WebSocketSessionTest, TalksUntilTheServerEndsIt) {
   EXPECT_FALSE(socket_->Write("nobody hears"));
 }
 
+TEST_F(WebSocketSessionTest, APartialMessageEndsWithTheNextWrite) {
+  Exchange(Offer("/"));
+  socket_->WritePartial("x");
+  socket_->WritePartial("y");
+  socket_->Write("");
+  socket_->Write("z");
+  EXPECT_EQ(host_.Flush(session_), std::string("\x01\x01x\x00\x01y\x80\x00\x81\x01z", 11));
+}
+
 TEST_F(WebSocketSessionTest, TheClientMayEndIt) {
   Exchange(Offer("/"));
   EXPECT_EQ(Exchange(Masked(0x88, "\x03\xe9")), WebSocketCloseFrame(1000));
