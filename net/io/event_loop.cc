@@ -13,10 +13,11 @@ namespace {
 // Of what is ready, in one turn: somebody waits for its end.
 constexpr int kMostHandlers = 256;
 constexpr std::chrono::microseconds kMostTime(5000);
+constexpr size_t kMaxSpareCapacity = 1024;
 
 }  // namespace
 
-class EventLoop::LoopTimer final : public Executor::Timer {
+class EventLoop::LoopTimer final : public Executor::Timer, public base::Pooled<LoopTimer> {
  public:
   explicit LoopTimer(std::shared_ptr<TimerQueue> queue) : queue_(std::move(queue)) {}
   ~LoopTimer() override {
@@ -52,7 +53,7 @@ void EventLoop::Post(absl::AnyInvocable<void()> work) {
 }
 
 void EventLoop::RunPosted() {
-  std::vector<absl::AnyInvocable<void()>> batch;
+  std::vector<absl::AnyInvocable<void()>> batch = std::exchange(spare_, {});
   {
     std::lock_guard lock(mutex_);
     batch.swap(posted_);
@@ -62,6 +63,8 @@ void EventLoop::RunPosted() {
     work();
     work = nullptr;  // what it holds goes now, not when the whole batch is done
   }
+  batch.clear();
+  if (batch.capacity() <= kMaxSpareCapacity) spare_ = std::move(batch);
 }
 
 void EventLoop::PostTask(std::unique_ptr<Task> task) {

@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "base/pool.h"
 #include "net/io/executor.h"
 #include "net/io/poller.h"
 
@@ -112,7 +113,9 @@ class EventLoop final : public Executor {
     absl::AnyInvocable<void()> work;
     LoopTimer* owner = nullptr;
   };
-  using TimerMap = std::multimap<Clock::time_point, TimerEntry>;
+  using TimerMap =
+      std::multimap<Clock::time_point, TimerEntry, std::less<>,
+                    base::PoolAllocator<std::pair<const Clock::time_point, TimerEntry>>>;
   // Our own queue before one Asio timer: a deadline per call must not cost a kernel timer, and most
   // are cancelled.
   struct TimerQueue {
@@ -132,7 +135,8 @@ class EventLoop final : public Executor {
   // std::mutex, not Abseil's: ThreadSanitizer cannot see into the packaged Abseil.
   std::mutex mutex_;  // guards posted_
   std::vector<absl::AnyInvocable<void()>> posted_;
-  std::atomic<Task*> tasks_ = nullptr;  // the newest first
+  std::vector<absl::AnyInvocable<void()>> spare_;  // empty; the loop reuses its capacity
+  std::atomic<Task*> tasks_ = nullptr;             // the newest first
   BeforeWaiting before_waiting_;
   std::thread thread_;
   std::atomic<bool> running_ = false;
