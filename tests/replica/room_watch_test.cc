@@ -25,6 +25,18 @@ TEST(RoomWatch, IsLowUntilThereIsHalfAsMuchMore) {
   }
 }
 
+TEST(RoomWatch, IsAmpleOnlyFarFromTheLimit) {
+  storage::MemoryFileSystem files;
+  RoomWatch watch(files, kLeast);
+  EXPECT_FALSE(watch.ample());
+  constexpr uint64_t kGiB = uint64_t{1} << 30;
+  for (const uint64_t free : {2 * kGiB, kGiB, 2 * kGiB, kLeast - 1, 2 * kGiB}) {
+    files.SetRoom(free);
+    watch.Look({"/log", "/store"});
+    EXPECT_EQ(watch.ample(), free > kGiB) << free;
+  }
+}
+
 TEST(RoomWatch, IsNeverLowWithoutABound) {
   storage::MemoryFileSystem files;
   RoomWatch watch(files, 0);

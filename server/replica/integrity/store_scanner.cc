@@ -10,13 +10,15 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr int kHashSlicesPerTick = 4;  // a fifth of a core, while no client waits
+constexpr uint64_t kMeasureAmpleSpaceTicks = 5;
 constexpr uint64_t kMeasureStoreTicks = 10;
 
 }  // namespace
 
 void StoreScanner::ScheduleTick() {
-  const bool has_work =
-      deps_.disk_space.is_monitored() || deps_.content_check.busy() || deps_.kv_hashes.busy();
+  const bool measures = ++ticks_ % kMeasureAmpleSpaceTicks == 0 || !deps_.disk_space.is_ample();
+  const bool has_work = (measures && deps_.disk_space.is_monitored()) ||
+                        deps_.content_check.busy() || deps_.kv_hashes.busy();
   if (has_work && tick_.Claim()) deps_.snapshot_mailbox.Post([this] { Tick(); });
 }
 
@@ -25,8 +27,9 @@ void StoreScanner::Tick() {
   tick_.Release();
   StepHashes();
   StepContentCheck();
-  if (deps_.disk_space.is_monitored())
-    deps_.disk_space.Measure(/*with_store_files=*/++ticks_ % kMeasureStoreTicks == 0);
+  if (!deps_.disk_space.is_monitored()) return;
+  const uint64_t period = ticks_ / kMeasureStoreTicks;
+  deps_.disk_space.Measure(/*with_store_files=*/std::exchange(measured_period_, period) != period);
 }
 
 void StoreScanner::StepContentCheck() {

@@ -4,6 +4,7 @@
 // Thread: snapshot. The Schedule functions post to it from any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 
 #include "server/replica/clock.h"
@@ -52,7 +53,8 @@ class StoreScanner {
 
   const Dependencies deps_;
   TaskSlot tick_, hashing_;
-  uint64_t ticks_ ABSL_GUARDED_BY(kSnapshotThread) = 0;
+  std::atomic<uint64_t> ticks_ = 0;
+  uint64_t measured_period_ ABSL_GUARDED_BY(kSnapshotThread) = 0;
 };
 
 }  // namespace pintle::server::replica

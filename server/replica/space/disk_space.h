@@ -44,6 +44,7 @@ class DiskSpace {
   absl::Status Check(RequestKind kind, std::string_view body);
   // Free space is low, or a write has failed for lack of it.
   bool full() const;
+  bool is_ample() const { return free_space_.ample() && !write_failed(); }
   // The other voters that are up and have disk space form a quorum.
   bool OthersHaveSpace() const;
   bool is_monitored() const { return deps_.options.least_room_bytes > 0; }

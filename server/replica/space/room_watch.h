@@ -26,11 +26,14 @@ class RoomWatch {
   // `folders`: where things are written now. After a failed write, the higher threshold applies.
   void Look(const std::vector<std::string>& folders, bool write_failed = false);
   bool low() const { return low_.load(std::memory_order_relaxed); }
+  // Every disk is so far from low that it may be checked less often.
+  bool ample() const { return ample_.load(std::memory_order_relaxed); }
 
  private:
   storage::FileSystem& files_;
   const uint64_t least_bytes_;
   std::atomic<bool> low_{false};
+  std::atomic<bool> ample_{false};
 };
 
 }  // namespace pintle::server::replica

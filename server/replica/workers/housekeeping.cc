@@ -22,6 +22,7 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   deps_.timelines.Tick();
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
+  deps_.store_mailbox.WakeIfDirty();
 }
 
 void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {
@@ -53,7 +54,6 @@ void Housekeeping::CatchUp() {
 
 void Housekeeping::TickStorage(bool leads, RaftControl& control) {
   const absl::Time now = deps_.clock.Now();
-  deps_.store_mailbox.WakeIfDirty();
   deps_.snapshot_mailbox.TickIfBusy();
   deps_.scanner.ScheduleTick();
   deps_.scrubber.Tick();
