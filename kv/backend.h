@@ -40,7 +40,9 @@ struct DeadRecord {
 class BackendKey {
  public:
   // NOLINTBEGIN(*-explicit-*)
-  BackendKey(std::string_view key) : bytes_(key.begin(), key.end()) {}
+  BackendKey(std::string_view key) : bytes_(key.size()) {
+    key.copy(bytes_.data(), key.size());  // the range constructor copies byte by byte
+  }
   BackendKey(const std::string& key) : BackendKey(std::string_view(key)) {}
   operator std::string_view() const { return {bytes_.data(), bytes_.size()}; }
   // NOLINTEND(*-explicit-*)

@@ -121,8 +121,9 @@ void EventMessages::AppendTo(std::string& out, int64_t watch_id) const {
     base::WireFields own;  // between header and events
     own.Integer(kWatchId, static_cast<uint64_t>(watch_id))
         .Integer(kFragment, &part == &parts_.back() ? 0 : 1);
-    out += net::GrpcPrefix(header_.size() + own.bytes().size() + part.bytes);
-    out.append(header_).append(own.bytes()).append(events_, part.offset, part.bytes);
+    const auto prefix = net::GrpcPrefixBytes(header_.size() + own.bytes().size() + part.bytes);
+    out.append(prefix.data(), prefix.size()).append(header_).append(own.bytes());
+    out.append(events_, part.offset, part.bytes);
   }
 }
 
