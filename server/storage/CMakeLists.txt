@@ -30,6 +30,7 @@ pintle_sources(pintle_member
     store/state_table.cc
     store/store_contents.cc
     store/store_invariants.cc
+    store/table_block.cc
     store/write_behind.cc
   COLD
     overlay_file_system.cc

@@ -10,6 +10,7 @@
 #include "kv/record/gap.h"
 #include "kv/store.h"
 #include "server/storage/store/key_list.h"
+#include "server/storage/store/table_block.h"
 #include "tests/storage/segment_fixture.h"
 
 namespace pintle::server::storage {
@@ -57,6 +58,26 @@ class SegmentDamageTest : public SegmentTest {
     for (const size_t offset : offsets) bytes[offset] ^= 4;
     files_.Plant(path_, bytes);
     Restart();
+  }
+  // A fourth segment, which the other functions then refer to.
+  void AddSegment(const std::vector<std::string>& values) {
+    int key = kKeys;
+    for (const std::string& value : values)
+      ASSERT_TRUE(Run(kv::PutRequest{Key(key++), value}).ok());
+    ASSERT_TRUE(store_->Flush().ok());
+    records_ = PairsOf(*store_, "", "l").value();
+    path_ = SegmentPaths().back();
+    intact_ = files_.ReadWhole(path_).value();
+  }
+  std::string Noise(size_t size) {
+    std::string bytes(size, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(batches_.Below(256));
+    return bytes;
+  }
+  size_t CountLostWith(const std::string& bytes) {
+    files_.Plant(path_, bytes);
+    Restart();
+    return CountLost();
   }
   size_t InKeyList() const { return intact_.size() - 100; }
   absl::StatusOr<kv::RangeResult> Get(int i) { return kv_->view()->Range({.range = {Key(i), {}}}); }
@@ -119,6 +140,88 @@ TEST_F(SegmentDamageTest, ATruncatedFileKeepsItsFirstBlocks) {
   files_.Plant(path_, intact_.substr(0, intact_.size() * 2 / 3));
   Restart();
   EXPECT_THAT(CountLost(), ::testing::AllOf(::testing::Gt(0U), ::testing::Lt(25U)));
+}
+
+TEST_F(SegmentDamageTest, ALostIndexAddsNothingToTheCostOfABadBlock) {
+  for (size_t at = 0; at + 6000 < intact_.size(); at += at < 30 ? 1 : 397) {
+    std::string bytes = intact_;
+    bytes[at] ^= 4;
+    if (at % 3 == 2) bytes.replace(at, 4096, 4096, '\0');
+    const size_t lost = CountLostWith(bytes);
+    bytes.back() ^= 4;
+    ASSERT_EQ(CountLostWith(bytes), lost) << at;
+    ASSERT_FALSE(kv_->has_unknown_keys()) << at;
+    ASSERT_EQ(CountLostWith(bytes.substr(0, InKeyList())), lost) << at;
+  }
+}
+
+TEST_F(SegmentDamageTest, ARebuiltIndexHasACompressedBlockBetweenBadOnes) {
+  constexpr size_t kBlocks = 40;
+  AddSegment(std::vector(kBlocks, Noise(200) + std::string(5000, 'v')));
+  std::string bytes = intact_;
+  for (size_t block = 0, at = 0; block < kBlocks; ++block) {
+    if (block % 2 == 0) bytes[at + 150] ^= 4;
+    at += DeclaredBlockBytes(intact_.substr(at));
+  }
+  bytes.back() ^= 4;
+  EXPECT_EQ(CountLostWith(bytes), kBlocks / 2);
+}
+
+TEST_F(SegmentDamageTest, AnIndexIsRebuiltForBlocksOfAnySize) {
+  std::vector<std::string> values(700, "small");
+  for (size_t i = 200; i < 500; ++i) values[i] = Noise(i / 2);
+  values[600] = std::string(100'000, 'v') + Noise(70'000);
+  values[601] = Noise(70'000);
+  AddSegment(values);
+  EXPECT_EQ(CountLostWith(intact_.substr(0, InKeyList())), 0U);
+}
+
+TEST_F(SegmentDamageTest, ABlockWithinAValueIsNotTakenForTheSegments) {
+  std::string block{0, 17, 1};
+  block += kv::RecordKey({kv_->applied_revision() + 2, 0}, /*tombstone=*/false) + "x";
+  base::AppendFixed64(block, uint64_t{1} << 32);  // one restart point
+  AppendBlockTrailer(block);
+  ASSERT_TRUE(RecordsOfBlock(block));
+  AddSegment({Noise(5000), Noise(3000) + block + Noise(3000), Noise(5000)});
+  const size_t end = intact_.find(block) + block.size();
+  EXPECT_EQ(CountLostWith(intact_.substr(0, end)), 2U);
+  Flip({end, intact_.size() - 1});
+  EXPECT_EQ(CountLost(), 1U);
+}
+
+TEST_F(SegmentDamageTest, AMisplacedBlockFailsEveryScanOfTheRecordsThatItReplaced) {
+  constexpr size_t kBlocks = 5;
+  const int64_t first = kv_->applied_revision() + 1;
+  AddSegment(std::vector(kBlocks, Noise(5000)));
+  const size_t size = DeclaredBlockBytes(intact_);
+  for (size_t pair = 0; pair < kBlocks * kBlocks; ++pair) {
+    const size_t from = pair / kBlocks, to = pair % kBlocks;
+    if (from == to) continue;
+    std::string bytes = intact_;
+    bytes.replace(to * size, size, intact_, from * size, size);
+    ASSERT_TRUE(HasValidChecksum(bytes.substr(to * size, size)));
+    for (const int footer_flip : {0, 4}) {
+      bytes.back() = static_cast<char>(bytes.back() ^ footer_flip);
+      files_.Plant(path_, bytes);
+      kv_.reset();  // its start would scan the whole file
+      store_ = SegmentStore::Open(Options()).value();
+      const int64_t lost = first + static_cast<int64_t>(to);
+      EXPECT_TRUE(kv::IsUnreadable(
+          PairsOf(*store_, kv::FirstRecordKey(lost - 1), kv::FirstRecordKey(lost + 1)).status()))
+          << pair;
+      EXPECT_EQ(CountLost(), 1U) << pair;
+    }
+  }
+}
+
+TEST_F(SegmentDamageTest, AnUnlinkedFileThatIsStillOpenLosesNothing) {
+  ASSERT_TRUE(files_.Remove(path_).ok());
+  for (kv::Revision next; store_->ScrubSegment(next).value() > 0;) continue;
+  EXPECT_TRUE(store_->TakeNoticed());
+  EXPECT_EQ(Examine().missing, 0U);
+  EXPECT_TRUE(store_->RewriteDamaged(2).value());
+  Restart();
+  EXPECT_EQ(CountLost(), 0U);
 }
 
 TEST_F(SegmentDamageTest, AnotherFileWithTheSameRevisionsIsNotRead) {

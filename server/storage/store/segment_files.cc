@@ -27,6 +27,18 @@ leveldb::Slice CacheKeyOf(const uint64_t& number) {
   return {reinterpret_cast<const char*>(&number), sizeof number};
 }
 
+// An unlinked file is readable for as long as it is open, and may be the last copy of its records.
+// Null: it is not open.
+std::unique_ptr<SegmentDamage> SurveyUnlinked(leveldb::Cache& tables, const SegmentInfo& info) {
+  leveldb::Cache::Handle* const handle = tables.Lookup(CacheKeyOf(info.number));
+  if (handle == nullptr) return nullptr;
+  std::unique_ptr<SegmentDamage> found = static_cast<SegmentTable*>(tables.Value(handle))->Survey();
+  tables.Release(handle);
+  if (found == nullptr) found = std::make_unique<SegmentDamage>();
+  found->error = SegmentTable::kFileMissing;
+  return found;
+}
+
 }  // namespace
 
 SegmentFiles::SegmentFiles(FileSystem& files, std::string directory, int max_open_files,
@@ -79,9 +91,12 @@ void SegmentFiles::Suspect(const SegmentFile& file) const {
 absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> opened, Open(file));
   if (opened != nullptr) opened->DropCache();
-  std::unique_ptr<SegmentDamage> found = SegmentTable(std::move(opened), file, nullptr).Survey();
-  // The open table may stem from a passing error, or from a file that has been replaced.
-  if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
+  std::unique_ptr<SegmentDamage> found = opened ? nullptr : SurveyUnlinked(*tables_, file);
+  if (found == nullptr) {
+    found = SegmentTable(std::move(opened), file, nullptr).Survey();
+    // The open table may stem from a passing error, or from a file that has been replaced.
+    if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
+  }
   if (found && file.damage() == nullptr)
     found->copies = DecodeCopies(files_.ReadWhole(CopiesPathOf(file.number)).value_or(""), file);
   file.UpdateDamage([&](std::shared_ptr<const SegmentDamage>& damage) {
@@ -157,7 +172,7 @@ absl::Status SegmentFiles::Scan(const Segment& segment, kv::RevisionSpan span,
       return Unreadable(file, std::string(status.message()), {span});
     // Only a survey tells whether the unreadable block has any live records.
     PINTLE_RETURN_IF_ERROR(Survey(file));
-    // If blocks are misplaced within the file, records may have been skipped before this one.
+    // If a block stems from another file, records may have been skipped before this one.
     const std::shared_ptr<const SegmentDamage> damage = file.damage();
     if (span.first > begin && damage && damage->lost_count == file.records)
       return Unreadable(file, damage->error, {{begin, span.last}});

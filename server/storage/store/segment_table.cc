@@ -12,6 +12,7 @@
 #include "kv/record/record.h"
 #include "server/storage/store/key_list.h"
 #include "server/storage/store/read_with_retries.h"
+#include "server/storage/store/table_block.h"
 #include "server/storage/store/table_index.h"
 
 namespace pintle::server::storage {
@@ -24,7 +25,6 @@ constexpr char kRecordsMissing[] = "records are missing";
 std::string_view ViewOf(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 leveldb::Slice SliceOf(std::string_view view) { return {view.data(), view.size()}; }
 
-// A block's checksum does not cover its position, so each record's place is checked too.
 std::optional<kv::Revision> RevisionIn(kv::RevisionSpan span, const leveldb::Slice& key) {
   const std::optional<kv::RecordId> id = kv::ParseRecordKey(ViewOf(key));
   return id && span.Contains(id->revision) ? std::optional(id->revision) : std::nullopt;
@@ -39,8 +39,7 @@ SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info,
   if (base::Hash64(footer, 0) == info.footer_hash) {
     index_error_ = OpenTable(info.file_bytes, blocks);
   } else {
-    index_error_ = file_ ? "its footer does not match the manifest"
-                         : "the file is missing or cannot be opened";
+    index_error_ = file_ ? "its footer does not match the manifest" : kFileMissing;
   }
   if (index_error_.empty()) return;
   const uint64_t size = file_ ? file_->Size().value_or(0) : 0;
@@ -52,7 +51,7 @@ SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info,
     bytes.clear();
   }
   bytes.resize(std::min<uint64_t>(bytes.size(), info.file_bytes));
-  rebuilt_index_ = RebuildTableIndex(bytes, info.file_bytes);
+  rebuilt_index_ = RebuildTableIndex(bytes, info);
   OpenTable(info.file_bytes + rebuilt_index_.size(), blocks);
   PINTLE_CHECK(table_ != nullptr, "a rebuilt index is well-formed");
 }
@@ -80,17 +79,28 @@ leveldb::Status SegmentTable::Read(uint64_t offset, size_t size, leveldb::Slice*
   const absl::StatusOr<size_t> got = ReadWithRetries(*file_, offset, size, scratch);
   if (!got.ok()) return leveldb::Status::IOError(std::string(got.status().message()));
   *result = {scratch, *got};
+  // An open table reads only data blocks.
+  if (table_ != nullptr && IsMisplaced(ViewOf(*result), offset))
+    return leveldb::Status::Corruption(kOutOfPlace);
   return leveldb::Status::OK();
+}
+
+// A block's checksum does not cover its position, and an iterator would pass the records that
+// belong there without an error. LevelDB reports a bad checksum itself.
+bool SegmentTable::IsMisplaced(std::string_view block, uint64_t offset) const {
+  if (const auto first = FirstRevisionOfBlock(block);
+      first && *first >= info_.first && *first <= info_.last) {
+    const kv::InlineRecordKey key(*first, /*tombstone=*/false);
+    if (table_->ApproximateOffsetOf(SliceOf(key.view())) == offset) return false;
+  }
+  return HasValidChecksum(block);
 }
 
 std::string SegmentTable::ReadOrZeros(uint64_t offset, size_t size) const {
   constexpr size_t kPageBytes = 4096;
   std::string bytes(size, '\0');
-  leveldb::Slice read;
-  // No caller can use what follows an unreadable page.
-  for (size_t at = 0; at < size; at += kPageBytes) {
-    if (!Read(offset + at, std::min(kPageBytes, size - at), &read, &bytes[at]).ok()) break;
-  }
+  for (size_t at = 0; file_ != nullptr && at < size; at += kPageBytes)
+    ReadWithRetries(*file_, offset + at, std::min(kPageBytes, size - at), &bytes[at]).IgnoreError();
   return bytes;
 }
 
@@ -104,34 +114,21 @@ std::unique_ptr<leveldb::Iterator> SegmentTable::Seek(std::string_view key, bool
   return at;
 }
 
-// A seek passes a misplaced block of older records without an error.
-bool SegmentTable::SkippedForeignBlock(std::string_view sought, std::string_view found) const {
-  if (found.starts_with(sought) ||
-      table_->ApproximateOffsetOf(SliceOf(sought)) == table_->ApproximateOffsetOf(SliceOf(found)))
-    return false;
-  const std::unique_ptr<leveldb::Iterator> at = Seek(found, /*fill_cache=*/false);
-  if (!at->Valid() || ViewOf(at->key()) != found) return true;
-  at->Prev();
-  return !at->Valid() || !RevisionIn({info_.first, info_.last}, at->key()) ||
-         ViewOf(at->key()) >= sought;
-}
-
 absl::Status SegmentTable::Scan(kv::RevisionSpan span, bool fill_cache, Visit visit) const {
   const bool whole = span.first == info_.first && span.last == info_.last;
   const kv::InlineRecordKey first(span.first, /*tombstone=*/false);
   const std::unique_ptr<leveldb::Iterator> at = Seek(first.view(), fill_cache);
   for (uint64_t records = 1; at->Valid() && at->status().ok(); at->Next(), ++records) {
     const std::optional<kv::Revision> revision = RevisionIn({span.first, info_.last}, at->key());
-    if (!revision || (records == 1 && SkippedForeignBlock(first.view(), ViewOf(at->key()))))
-      return absl::DataLossError(kOutOfPlace);
+    if (!revision) return absl::DataLossError(kOutOfPlace);
     if (*revision > span.last) return absl::OkStatus();
     if (whole && *revision == span.last && records != info_.records) break;
     if (!visit(*revision, ViewOf(at->key()), ViewOf(at->value())) || *revision == span.last)
       return absl::OkStatus();
     span.first = kv::RevisionAfter(*revision);
   }
-  if (!at->status().ok()) return absl::DataLossError(at->status().ToString());
-  return absl::DataLossError(has_own_index() ? kRecordsMissing : index_error_);
+  if (!has_own_index()) return absl::DataLossError(index_error_);
+  return absl::DataLossError(at->status().ok() ? kRecordsMissing : at->status().ToString());
 }
 
 void SegmentTable::Prefetch(std::string_view key) const {
@@ -166,7 +163,7 @@ void SegmentTable::FindHoles(SegmentDamage& damage) const {
   }
   if (!at->status().ok()) note(at->status().ToString());
   if (next <= info_.last) damage.holes.push_back({next, info_.last});
-  // Blocks are misplaced within the file, so it is unknown where records are missing.
+  // A block stems from another file of these revisions, so it is unknown where records are missing.
   if (!in_order || readable > info_.records || (readable < info_.records) == damage.holes.empty()) {
     damage.holes = {all};
     readable = 0;

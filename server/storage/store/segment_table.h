@@ -30,6 +30,7 @@ namespace pintle::server::storage {
 class SegmentTable final : private leveldb::RandomAccessFile {
  public:
   static constexpr size_t kFooterBytes = 48;
+  static constexpr char kFileMissing[] = "the file is missing or cannot be opened";
 
   // `file` is null if it is missing; `blocks` may be null.
   SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info, leveldb::Cache* blocks);
@@ -52,7 +53,7 @@ class SegmentTable final : private leveldb::RandomAccessFile {
   std::string ReadOrZeros(uint64_t offset, size_t size) const;
   std::string OpenTable(uint64_t bytes, leveldb::Cache* blocks);
   std::unique_ptr<leveldb::Iterator> Seek(std::string_view key, bool fill_cache) const;
-  bool SkippedForeignBlock(std::string_view sought, std::string_view found) const;
+  bool IsMisplaced(std::string_view block, uint64_t offset) const;
   void FindHoles(SegmentDamage& damage) const;
 
   const std::unique_ptr<File> file_;

@@ -1,64 +1,79 @@
 #include "server/storage/store/table_index.h"
 
-#include <snappy.h>
-
-#include <bit>
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/byte_codec.h"
-#include "base/crc32c.h"
+#include "kv/record/record.h"
+#include "server/storage/store/table_block.h"
 
 namespace pintle::server::storage {
 namespace {
 
-constexpr size_t kBlockTrailerBytes = 5;  // the compression type and the checksum
-constexpr char kPlainBlock = 0;
-constexpr char kSnappyBlock = 1;
 constexpr size_t kFooterHandleBytes = 40;
 constexpr uint64_t kTableMagic = 0xdb4775248b80fb57;
 
-uint32_t MaskedBlockCrc(uint32_t crc) { return std::rotr(crc, 15) + 0xa282ead8; }
+struct FoundBlock : BlockRecords {
+  uint64_t offset = 0;
+  std::string_view stored;
+  bool is_duplicate = false;  // so its neighbours in the file may not be its own
 
-// Only the index has a block's length, so look for the trailer whose checksum fits.
-std::optional<size_t> FirstBlockBytes(std::string_view bytes) {
-  uint32_t crc = 0;
-  size_t covered = 0;
-  for (size_t size = 0; size + kBlockTrailerBytes <= bytes.size(); ++size) {
-    if (bytes[size] != kPlainBlock && bytes[size] != kSnappyBlock) continue;
-    uint32_t stored = 0;
-    base::ByteReader(bytes.substr(size + 1)).TakeFixed32(stored);
-    crc = base::ExtendCrc32c(crc, bytes.substr(covered, size + 1 - covered));
-    covered = size + 1;
-    if (stored == MaskedBlockCrc(crc)) return size;
+  uint64_t end() const { return offset + stored.size(); }
+};
+
+// After damage, any offset may begin a block. A value may contain what looks like blocks, so a run
+// of them counts only if it reaches the declared end of the damaged block before it.
+std::vector<FoundBlock> FindBlocks(std::string_view file, kv::RevisionSpan span) {
+  std::vector<FoundBlock> blocks;
+  size_t confirmed = 0;
+  uint64_t expected = 0;  // where the next block should begin
+  for (uint64_t offset = 0; offset <= file.size();) {
+    const std::string_view rest = file.substr(offset);
+    const std::optional<kv::Revision> first = FirstRevisionOfBlock(rest);
+    const uint64_t size = first && span.Contains(*first) ? DeclaredBlockBytes(rest) : 0;
+    const std::optional<BlockRecords> records = RecordsOfBlock(rest.substr(0, size));
+    if (records && size <= rest.size() && span.Contains(records->span.last)) {
+      blocks.push_back({*records, offset, rest.substr(0, size)});
+      offset += size;
+      if (offset < expected) continue;
+      confirmed = blocks.size();
+      expected = offset;
+    } else {
+      blocks.resize(confirmed);
+      // Only there: the byte before a compressed block often reads as the start of a longer one.
+      if (offset == expected) expected += size;
+      ++offset;
+    }
   }
-  return std::nullopt;
+  return blocks;
 }
 
-// Empty if the block is malformed or has no keys, like the one that follows the data blocks.
-std::string LastKeyOfBlock(std::string_view block, char type) {
-  std::string plain;
-  if (type == kSnappyBlock) {
-    if (!snappy::IsValidCompressedBuffer(block.data(), block.size())) return "";
-    snappy::Uncompress(block.data(), block.size(), &plain);
-    block = plain;
+// Sorts them by revision. Of different blocks with the same revisions, none can be trusted.
+std::vector<FoundBlock> WithoutOverlaps(std::vector<FoundBlock> blocks) {
+  std::ranges::sort(blocks, {}, [](const FoundBlock& block) { return block.span.first; });
+  std::vector<FoundBlock> kept;
+  kv::Revision covered;
+  for (const FoundBlock& block : blocks) {
+    if (block.span.first > covered) {
+      kept.push_back(block);
+    } else if (!kept.empty() && kept.back().span.last >= block.span.first) {
+      kept.back().is_duplicate = true;
+      if (kept.back().stored != block.stored) kept.pop_back();
+    }
+    covered = std::max(covered, block.span.last);
   }
-  uint32_t restarts = 0;
-  if (block.size() < sizeof restarts) return "";
-  base::ByteReader(block.substr(block.size() - sizeof restarts)).TakeFixed32(restarts);
-  const uint64_t restart_bytes = (uint64_t{restarts} + 1) * sizeof restarts;
-  if (restart_bytes > block.size()) return "";
-  std::string key;
-  for (base::ByteReader reader(block.substr(0, block.size() - restart_bytes)); !reader.empty();) {
-    uint64_t shared = 0, rest_size = 0, value_size = 0;
-    for (uint64_t* number : {&shared, &rest_size, &value_size}) reader.TakeVarint(*number);
-    std::string_view rest, value;
-    if (!reader.TakeBytes(rest_size, rest) || !reader.TakeBytes(value_size, value) ||
-        shared > key.size())
-      return "";
-    key.erase(shared).append(rest);
+  return kept;
+}
+
+bool HoldAllRecords(const std::vector<FoundBlock>& blocks, const SegmentInfo& info) {
+  uint64_t count = 0, bytes = 0;
+  for (const FoundBlock& block : blocks) {
+    count += block.count;
+    bytes += block.bytes;
   }
-  return key;
+  return count == info.records && bytes == info.record_bytes;
 }
 
 std::string BlockHandleOf(uint64_t offset, uint64_t size) {
@@ -85,29 +100,37 @@ bool HasIntactIndex(std::string_view file) {
   for (uint64_t* number : {&meta, &meta_bytes, &index, &index_bytes}) reader.TakeVarint(*number);
   return footer == FooterOf(BlockHandleOf(meta, meta_bytes) + BlockHandleOf(index, index_bytes)) &&
          index == meta + meta_bytes + kBlockTrailerBytes && index < file.size() &&
-         FirstBlockBytes(file.substr(index)) == index_bytes;
+         HasValidChecksum(file.substr(index, index_bytes + kBlockTrailerBytes));
 }
 
-std::string RebuildTableIndex(std::string_view file, uint64_t index_offset) {
-  std::string index, restarts, previous_key;
-  for (size_t offset = 0; const auto size = FirstBlockBytes(file.substr(offset));) {
-    const std::string key = LastKeyOfBlock(file.substr(offset, *size), file[offset + *size]);
-    if (key <= previous_key) break;
-    const std::string handle = BlockHandleOf(offset, *size);
+std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info) {
+  std::string index, restarts;
+  const auto add = [&](kv::Revision last, const std::string& handle) {
+    const std::string key = kv::RecordKey(last, /*tombstone=*/true);
     base::AppendFixed32(restarts, static_cast<uint32_t>(index.size()));
     for (const size_t number : {size_t{0}, key.size(), handle.size()})
       base::AppendVarint(index, number);
     index.append(key).append(handle);
-    previous_key = key;
-    offset += *size + kBlockTrailerBytes;
+  };
+  const std::vector<FoundBlock> blocks = WithoutOverlaps(FindBlocks(file, {info.first, info.last}));
+  const bool complete = HoldAllRecords(blocks, info);
+  const FoundBlock* previous = nullptr;
+  for (const FoundBlock& block : blocks) {
+    const bool adjoins = previous != nullptr && previous->end() == block.offset &&
+                         !previous->is_duplicate && !block.is_duplicate;
+    const kv::Revision next =
+        previous != nullptr ? kv::RevisionAfter(previous->span.last) : info.first;
+    if (!complete && !adjoins && next < block.span.first)
+      add(kv::RevisionBefore(block.span.first), /*handle=*/"");  // LevelDB reports it as corrupt
+    add(block.span.last, BlockHandleOf(block.offset, block.stored.size() - kBlockTrailerBytes));
+    previous = &block;
   }
   index += restarts;
   base::AppendFixed32(index, static_cast<uint32_t>(restarts.size() / sizeof(uint32_t)));
   // The first handle is that of the meta blocks, which are read only for a filter.
   const std::string footer =
-      FooterOf(BlockHandleOf(0, 0) + BlockHandleOf(index_offset, index.size()));
-  index.push_back(kPlainBlock);
-  base::AppendFixed32(index, MaskedBlockCrc(base::Crc32c(index)));
+      FooterOf(BlockHandleOf(0, 0) + BlockHandleOf(info.file_bytes, index.size()));
+  AppendBlockTrailer(index);
   return index + footer;
 }
 

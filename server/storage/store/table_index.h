@@ -2,15 +2,16 @@
 // or the footer would cost the whole segment. Layout: LevelDB's doc/table_format.md. Pure.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "server/storage/store/segment.h"
+
 namespace pintle::server::storage {
 
-// An index block and a footer that, placed at `index_offset` behind `file`, make a table of the
-// blocks before the first damaged one.
-std::string RebuildTableIndex(std::string_view file, uint64_t index_offset);
+// An index block and a footer that, placed at `info.file_bytes`, make a table of the intact blocks
+// in `file`. Wherever records may be missing before one of them, reading the table fails.
+std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info);
 
 // Whether `file` ends with an undamaged footer that leads to an undamaged index.
 bool HasIntactIndex(std::string_view file);
