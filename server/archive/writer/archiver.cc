@@ -7,7 +7,9 @@
 #include "base/hash64.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "kv/record/gap.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -96,7 +98,7 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
     const bool fills_gap = !intervals.empty() && end->last < intervals.back().base.last;
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
-  if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase());
+  if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase(capture));
   failures_in_a_row_ = 0;
   return absl::OkStatus();
 }
@@ -241,13 +243,17 @@ void Archiver::BeginBase(Capture capture) {
                 std::exchange(damaged_piece_, {}));
 }
 
-absl::Status Archiver::ContinueBase() {
+absl::Status Archiver::ContinueBase(const Capture& capture) {
   const absl::StatusOr<bool> is_complete = base_->Step();
   if (absl::IsDataLoss(is_complete.status())) {
     damaged_piece_ = base_->cursor();
-    // Neither a repair nor a compaction changes a held store, which BeginBase would choose again.
+    // No compaction changes a held store, which BeginBase would choose again.
     const std::optional<replica::HeldStore> held = feed_->HeldAfter(base_->name().last);
-    if (held && finder_.unverified_head()) feed_->DropHeldThrough(held->revision);
+    if (held && finder_.unverified_head()) {
+      const bool waits = kv::IsUnreadable(is_complete.status()) &&
+                         MayBeRepaired(*held, damaged_piece_, capture.store);
+      if (!waits) feed_->DropHeldThrough(held->revision);
+    }
   }
   // The member has ended the frozen store, or that is corrupt.
   if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))

@@ -64,7 +64,7 @@ class Archiver {
   bool MayContinue(const FileName& end) const;
   bool NeedsBase(const Capture& capture) const;
   void BeginBase(Capture capture);
-  absl::Status ContinueBase();
+  absl::Status ContinueBase(const Capture& capture);
   absl::Status WriteSegment(const Capture& capture, const FileName& end);
   void ContinueRetention();
   void Publish(const Capture& capture, const absl::Status& result);

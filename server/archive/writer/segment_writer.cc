@@ -7,6 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
+#include "kv/record/gap.h"
+#include "kv/record/record.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -40,7 +42,11 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   if (end.writer != 0) contents.previous_path = PathOf(series, end);
   if (contents.previous_path != last_path_) archived_auth_.clear();
   const absl::StatusOr<int64_t> last = Read(*store, end.last, contents);
-  if (!last.ok() && is_held) feed_.DropHeldThrough(store->revision);
+  if (!last.ok() && is_held) {
+    const bool waits = kv::IsUnreadable(last.status()) &&
+                       MayBeRepaired(*store, kv::FirstRecordKey(end.last + 1), capture.store);
+    if (!waits) feed_.DropHeldThrough(store->revision);
+  }
   if (absl::IsOutOfRange(last.status())) unreadable_after_ = end.last;
   PINTLE_RETURN_IF_ERROR(last.status());
 

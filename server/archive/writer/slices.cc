@@ -100,6 +100,25 @@ absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived
   return store.Scan(kv::auth::UserKey(""), kv::auth::EndOfUserKeys(), add);
 }
 
+bool MayBeRepaired(const replica::HeldStore& held, const std::string& from,
+                   const replica::HeldStore& current) {
+  const auto first_gap = [](const replica::HeldStore& store, kv::RevisionSpan span) {
+    std::optional<kv::RevisionSpan> found;
+    const auto note = [&](const kv::Gap& gap, const absl::Status&) {
+      found = gap.span;
+      return false;
+    };
+    kv::ScanAroundGaps(
+        *store.content, span, [](auto, auto) { return true; }, note)
+        .IgnoreError();
+    return found;
+  };
+  const kv::Revision first = kv::ParseRecordKey(from).value_or(kv::RecordId()).revision;
+  const std::optional<kv::RevisionSpan> gap = first_gap(held, {first, kv::kLastRevision});
+  // The repair may come between two of these reads.
+  return !gap || first_gap(current, *gap) || !first_gap(held, *gap);
+}
+
 absl::StatusOr<uint64_t> ReadWitness(const replica::HeldStore& store, int64_t revision) {
   uint64_t witness = 0;
   if (revision <= store.compacted) return witness;

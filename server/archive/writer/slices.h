@@ -24,6 +24,11 @@ absl::Status AddPiece(const replica::HeldStore& store, std::string& cursor, size
 absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived_auth,
                      Contents& contents);
 
+// After reading `held` from the key `from` has met an unreadable record: whether that is repaired
+// by now, or may yet be. The member repairs only what its `current` store cannot read either.
+bool MayBeRepaired(const replica::HeldStore& held, const std::string& from,
+                   const replica::HeldStore& current);
+
 // 0: it is compacted, or has no record.
 absl::StatusOr<uint64_t> ReadWitness(const replica::HeldStore& store, int64_t revision);
 absl::StatusOr<int64_t> ReadFirstReadable(const kv::BackendReader& store);
