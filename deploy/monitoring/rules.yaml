@@ -158,8 +158,12 @@ groups:
         annotations:
           summary: A member's store is damaged, and has not been repaired.
           description: '{{ $labels.instance }}: run pintle status on that machine for the keys and the next step.'
+      # A repair at startup ends before the first scrape, and shows no increase.
       - alert: pintleStoreRepaired
-        expr: increase(pintle_store_repaired_records_total{job=~".*(etcd|pintle).*"}[1h]) > 0
+        expr: |
+          increase(pintle_store_repaired_records_total{job=~".*(etcd|pintle).*"}[1h]) > 0
+          or (pintle_store_repaired_records_total{job=~".*(etcd|pintle).*"} > 0
+            and time() - process_start_time_seconds{job=~".*(etcd|pintle).*"} < 3600)
         for: 1m
         labels: {severity: warning}
         annotations:

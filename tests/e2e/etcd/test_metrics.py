@@ -228,6 +228,34 @@ class Metrics(EtcdTest):
         self.cluster.etcdctl("get", "a", "--rev=999999", endpoints=url, check=False)
         self.assertEqual(self.cluster.metrics(1)[name], before + 1)
 
+    def test_the_damage_alerts_fire(self):
+        damaged, repaired = "pintle_store_damaged", "pintle_store_repaired_records_total"
+        scrubbed, started = "pintle_store_last_scrub_timestamp_seconds", "process_start_time_seconds"
+        for name in (damaged, repaired, scrubbed, started):
+            self.assertIn(f"\n{name} ", self.page(0))
+        # A sample each minute, from time 0; the alerts are read after 20.
+        two_days_ago = "-172800+0x20"
+        healthy = {damaged: "0+0x20", repaired: "0+0x20", scrubbed: "-40000+0x20", started: two_days_ago}
+        cases = [({}, []),
+                 ({damaged: "0+0x10 1+0x9"}, ["pintleStoreDamaged"]),
+                 ({damaged: "0+0x18 1 1"}, []),
+                 ({repaired: "0+0x10 3+0x9"}, ["pintleStoreRepaired"]),
+                 ({repaired: "3+0x20", started: "0+0x20"}, ["pintleStoreRepaired"]),
+                 ({repaired: "3+0x20"}, []),
+                 ({scrubbed: two_days_ago}, ["pintleStoreNotScrubbed"]),
+                 ({scrubbed: two_days_ago, started: "0+0x20"}, [])]
+        tests = [{"interval": "1m",
+                  "input_series": [{"series": name + '{job="pintle",instance="m1"}', "values": values}
+                                   for name, values in {**healthy, **series}.items()],
+                  "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "20m",
+                                        "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]}]}
+                 for series, firing in cases]
+        path = os.path.join(self.folder, "alerts.json")
+        with open(path, "w", encoding="utf-8") as f:
+            json.dump({"rule_files": [os.path.join(MONITORING, "rules.yaml")], "tests": tests}, f)
+        done = self.promtool("test", "rules", path)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_prometheus_and_rules(self):
         rules = os.path.join(MONITORING, "rules.yaml")
         done = self.promtool("check", "rules", rules)
