@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/backup/etcd_schema.h"
+#include "server/replica/membership/member_list.h"
 
 namespace pintle::server::backup {
 
@@ -27,6 +28,12 @@ absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
   base::AppendMessageField(
       out, 5, timeline.value_or(EncodeTimeline(replica::FirstTimeline(origin.cluster_id))));
   base::AppendVarintField(out, 6, index);
+  if (replica::MemberList list;
+      DecodeMemberList(content.Get(kv::ServerKey(replica::kMembersMeta)).value_or(""), list)) {
+    for (const replica::ClusterMember& each : list.members) {
+      if (each.data_dir.low != 0) base::AppendVarintField(out, 7, each.data_dir.low);
+    }
+  }
   return out;
 }
 
@@ -49,6 +56,7 @@ absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& databas
     if (field.number == 4) origin.had_leader = field.integer != 0;
     if (field.number == 5 && !DecodeTimeline(field.bytes, origin.timeline)) return std::nullopt;
     if (field.number == 6) taken_at_index = field.integer;
+    if (field.number == 7) origin.data_dirs.push_back(field.integer);
   }
   // An etcd that was restored from the backup keeps the key, and copies it into its own backups.
   if (bytes.empty() || !reader.ok() || index != taken_at_index) return std::nullopt;

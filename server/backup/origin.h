@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -22,6 +23,8 @@ struct BackupOrigin {
   std::string member;
   bool had_leader = false;
   replica::Timeline timeline{};
+  // Of the members. Unlike the IDs above, they differ between clusters with the same flags.
+  std::vector<uint64_t> data_dirs{};
 
   std::string Text() const;
 };
@@ -29,7 +32,7 @@ struct BackupOrigin {
 inline constexpr char kTakenWithoutLeader[] =
     "the backup was taken from a member that had no leader, so it may lack acknowledged writes";
 
-// With the timeline and position of `content`, whatever `origin.timeline` is.
+// With the timeline, data directories and position of `content`, whatever `origin` has.
 absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
                                          const kv::BackendReader& content, uint64_t index);
 // nullopt: etcd or release 1.0.0 has written the file.

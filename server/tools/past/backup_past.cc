@@ -32,7 +32,7 @@ class BackupPast final : public Past {
     PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
                             backup::ReadOrigin(database));
     state_.time = origin ? origin->time : absl::InfiniteFuture();
-    if (origin) state_.origin = {origin->cluster_id, origin->timeline};
+    if (origin) state_.origin = {origin->cluster_id, origin->timeline, origin->data_dirs};
     PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMetaBucket, [&](auto key, auto value) {
       const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(value);
       if (id && (key == backup::kScheduledCompactionName || key == backup::kFinishedCompactionName))

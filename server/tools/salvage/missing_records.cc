@@ -72,8 +72,10 @@ void MissingRecords::Compare(const kv::RecordOutline& outline, std::string_view 
   }
   const bool may_be_compacted = revision.main <= member_->scheduled_compaction;
   if (may_be_compacted) {
-    if (const auto replaced = offer.newest.extract(outline.key))
-      offer.records.erase(replaced.mapped());
+    if (const auto replaced = offer.newest.extract(outline.key)) {
+      auto record = offer.records.extract(replaced.mapped());
+      if (revision.main > member_->finished_compaction) offer.outdated.insert(std::move(record));
+    }
   }
   const auto own = std::ranges::lower_bound(readable_, revision, {}, &Hashed::first);
   const auto missing = records_.find(revision);
@@ -110,7 +112,8 @@ size_t MissingRecords::Accept(Offer offer, int64_t first, int64_t last) {
     if (auto copy = offer.records.extract(revision)) record = std::move(copy.mapped());
   }
   const int64_t finished = member_->finished_compaction;
-  if (last >= member_->scheduled_compaction) {
+  const bool reaches_compaction = last >= member_->scheduled_compaction;
+  if (reaches_compaction) {
     records_.merge(offer.records);
     for (kv::RevisionSpan& span : spans_) {
       // Otherwise the source has compacted records that the store still needs.
@@ -118,8 +121,11 @@ size_t MissingRecords::Accept(Offer offer, int64_t first, int64_t last) {
         span.first = std::max(span.first, kv::Revision{last + 1, 0});
     }
     std::erase_if(spans_, [](const kv::RevisionSpan& span) { return span.first > span.last; });
+  } else {
+    offer.records.merge(offer.outdated);  // the manifest still counts them as live
   }
-  if ((first <= last || offer.records.empty()) && finished == member_->scheduled_compaction) {
+  if ((first <= last || offer.records.empty()) &&
+      (!reaches_compaction || finished == member_->scheduled_compaction)) {
     for (const storage::Segment& segment : member_->segments) {
       if (segment.file->last.main <= last) AcceptIfCountMatches(segment, offer.records);
     }

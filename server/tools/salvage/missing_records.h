@@ -37,6 +37,7 @@ class MissingRecords {
   // What one source has. Nothing of it counts before all of it has been compared.
   struct Offer {
     Records records;
+    Records outdated;                            // which only an unfinished compaction removes
     std::map<std::string, kv::Revision> newest;  // of `records` in unknown spans, by key
     size_t agreeing = 0;                         // records that equal the store's
     std::optional<int64_t> conflict;             // a revision that differs

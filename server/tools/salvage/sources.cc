@@ -57,9 +57,13 @@ void CompareChange(const archive::Change& change, const MissingRecords& missing,
 absl::Status SearchGeneration(const std::string& name, const Past& past, archive::Moment moment,
                               const StoppedMember& member, MissingRecords& missing,
                               NewestSources& newest) {
-  PINTLE_ASSIGN_OR_RETURN(const archive::Replayed head,
+  PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
+  // All of a backup's members may have been replaced since, and then only its records can tell.
+  if (past.is_backup() && member.removed_members >= head.origin.data_dirs.size() &&
+      !member.origin.SharesDataWith(head.origin))
+    head.origin.data_dirs.clear();
   const std::optional<int64_t> shared = LastSharedRevision(member.origin, head.origin);
   // etcd's backups have no IDs, and a restored store gets its timeline's from the WAL.
   const bool lacks_ids =
@@ -94,7 +98,7 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
   if (head.first_readable <= last) last = LastRevisionWithStateOf(last, member.origin.timeline);
   const size_t taken = missing.Accept(std::move(offer), head.first_readable, last);
   Say(absl::StrCat("Took ", taken, taken == 1 ? " record" : " records", " from ", name, "."));
-  if (taken > 0 && !is_compared && head.origin.data_dirs.empty())
+  if (taken > 0 && !is_compared && past.is_backup() && !member.origin.SharesDataWith(head.origin))
     Warn(name + " matches by its IDs alone, which clusters with the same flags share");
   return absl::OkStatus();
 }

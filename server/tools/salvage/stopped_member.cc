@@ -50,6 +50,7 @@ absl::Status OpenStoreOf(StoppedMember& member) {
       DecodeMemberList(read(kv::ServerKey(replica::kMembersMeta)), list)) {
     for (const replica::ClusterMember& each : list.members)
       member.origin.data_dirs.push_back(each.data_dir.low);
+    member.removed_members = list.removed.size();
   }
   return absl::OkStatus();
 }

@@ -237,10 +237,41 @@ class Salvage(DamagedMemberTest):
             self.put(key + "1", "b1")
             self.delete("b")
             backups.append(self.backup())
+            # After a removal, other data directories prove nothing.
+            added = self.member.gateway.must("cluster/member/add", {"peerURLs": [self.new_member().peer_url], "isLearner": True})
+            self.member.gateway.must("cluster/member/remove", {"ID": added["member"]["ID"]})
             held = self.stop()
         self.flip("own1", "*.wal")
         self.file_with("own1").unlink()
         self.assertIn("another history", self.salvage(*backups))
+        self.assertEqual(self.salvaged_pairs(), held)
+
+    def test_an_earlier_cluster_that_differs_only_in_the_lost_value_is_no_source(self):
+        backups = []
+        for tag in ("b1", "b2"):
+            shutil.rmtree(self.member.data_dir, ignore_errors=True)
+            self.start()
+            self.put("a1", tag, "c1")
+            backups.append(self.backup())
+            held = self.stop()
+        self.flip("a1", "*.wal")
+        self.flip("b2")
+        self.assertIn(f"not using {backups[0]}: it is of another cluster", self.salvage(*backups))
+        self.assertEqual(self.salvaged_pairs(), held)
+
+    def test_an_unfinished_compaction_does_not_rule_out_an_older_backup(self):
+        self.begin()
+        self.put("a1", "a2", "deleted1", *(f"kept{i}-1" for i in range(20)))
+        old = self.backup()
+        self.end_segment()
+        self.delete("deleted")
+        revision = self.put("later1")
+        held = self.stop()
+        self.file_with("a2").unlink()
+        self.start()
+        self.member.gateway.must("kv/compaction", {"revision": revision})  # unknown keys keep it from finishing
+        self.member.stop()
+        self.salvage(old)
         self.assertEqual(self.salvaged_pairs(), held)
 
     def test_the_index_file_names_the_keys_of_a_lost_file(self):
