@@ -266,10 +266,11 @@ class Salvage(DamagedMemberTest):
         self.end_segment()
         self.delete("deleted")
         revision = self.put("later1")
-        held = self.stop()
+        self.end_segment()
+        self.member.gateway.must("kv/compaction", {"revision": revision})
+        held = self.stop(signal.SIGKILL)
         self.file_with("a2").unlink()
-        self.start()
-        self.member.gateway.must("kv/compaction", {"revision": revision})  # unknown keys keep it from finishing
+        self.start()  # replays the compaction, which unknown keys keep from finishing
         self.member.stop()
         self.salvage(old)
         self.assertEqual(self.salvaged_pairs(), held)
