@@ -6,12 +6,14 @@
 #include <string_view>
 #include <utility>
 
+#include "base/byte_codec.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 
 namespace pintle::kv {
 namespace {
 
+constexpr size_t kMinPackedRows = 64;
 constexpr size_t kPairFramingBytes = 6;
 constexpr size_t kMaxPairNumbersBytes = 50;  // all of a pair but its key and value
 
@@ -176,9 +178,11 @@ size_t Selection::scratch_bytes() const {
 }
 
 void Selection::ForEachRecord(absl::FunctionRef<void(Revision)> visit) const {
-  for (const Row& row : rows_) {
+  const auto visit_row = [&](const Row& row) {
     if (NeedsRecord(row)) visit(row.revision);
-  }
+  };
+  for (const Row& row : rows_) visit_row(row);
+  if (!packed_rows_.empty()) ForEachPackedRow(visit_row);
 }
 
 void Selection::Detach() {
@@ -188,6 +192,35 @@ void Selection::Detach() {
       row.held = static_cast<uint32_t>(held_.size());
     }
     row.entry = nullptr;
+  }
+  if (rows_.size() >= kMinPackedRows) Pack();
+}
+
+// A write's selection waits for its client outside any memory budget. Varints take a fifth.
+void Selection::Pack() {
+  for (const Row& row : std::exchange(rows_, {})) {
+    for (const int64_t field :
+         {row.revision.main, row.revision.sub, row.number,
+          int64_t{row.record_bytes} * 2 + (row.unchecked ? 1 : 0), int64_t{row.held}})
+      base::AppendVarint(packed_rows_, static_cast<uint64_t>(field));
+  }
+  packed_rows_.shrink_to_fit();
+}
+
+void Selection::ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) const {
+  base::ByteReader reader(packed_rows_);
+  const auto take = [&reader] {
+    uint64_t field = 0;
+    PINTLE_CHECK(reader.TakeVarint(field), "packed rows are complete");
+    return static_cast<int64_t>(field);
+  };
+  while (!reader.empty()) {
+    Row row{.revision = {take(), take()}, .number = take()};
+    const auto bytes_and_flag = static_cast<uint32_t>(take());
+    row.record_bytes = bytes_and_flag >> 1;
+    row.unchecked = (bytes_and_flag & 1) != 0;
+    row.held = static_cast<uint32_t>(take());
+    visit(row);
   }
 }
 
@@ -219,6 +252,10 @@ void Selection::DropCandidates(const RecordReader& records) {
 
 absl::Status Selection::Read(const RecordReader& records, RangeResult& result) {
   if (!failure_.ok()) return failure_;
+  if (!packed_rows_.empty()) {
+    ForEachPackedRow([this](const Row& row) { rows_.push_back(row); });
+    packed_rows_.clear();
+  }
   if (!decided()) PINTLE_RETURN_IF_ERROR(Decide(records, /*hold=*/true));
   result.more = more_;
   if (!request_.keys_only && held_.empty()) {

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -43,7 +44,7 @@ class Selection {
   size_t candidates() const { return rows_.size() / 2 > limit_ ? rows_.size() : 0; }
   // Decides ahead of Read, and keeps no values. An error is left for Read to return.
   void DropCandidates(const RecordReader& records);
-  // Copies what Read needs from the index.
+  // Copies what Read needs from the index. Only ForEachRecord, Read and the sizes may follow.
   void Detach();
 
   // Sets `kvs` and `more`. Errors: those of the records.
@@ -70,6 +71,8 @@ class Selection {
   bool Classify(Row& row, int64_t create_revision, int64_t version) const;
   void SortAndLimit();
   void Measure();
+  void Pack();
+  void ForEachPackedRow(absl::FunctionRef<void(const Row&)> visit) const;
 
   void Hold(Row& row, EncodedKeyValue pair);
   absl::Status Decide(const RecordReader& records, bool hold);
@@ -83,6 +86,7 @@ class Selection {
   size_t limit_;
   bool plain_;  // in key order and unfiltered
   Rows rows_;
+  std::string packed_rows_;            // instead of many rows_, from Detach until Read
   std::vector<EncodedKeyValue> held_;  // as the response has them
   absl::Status failure_;
   int64_t count_ = 0;

@@ -2,6 +2,7 @@
 #include "kv/read_plan.h"
 
 #include <gmock/gmock.h>
+#include <malloc.h>
 
 #include <atomic>
 #include <random>
@@ -186,6 +187,17 @@ TEST_F(ReadPlanTest, AWriteAppliesWhenItsResponseIsUnreadable) {
                 ErrAppliedButUnreadable(model_.revision, absl::DataLossError("bad block")));
     }
   }
+}
+
+TEST_F(ReadPlanTest, AWaitingWriteHoldsAFewBytesPerKey) {
+  constexpr size_t kKeys = 10'000;
+  Fill(kKeys);
+  Written written = Write(TxnRequest{.success = {PutOf("x", ""), RangeOf(All())}});
+  ASSERT_NE(written.plan, nullptr);
+  const auto used = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  const size_t with_plan = used();
+  written.plan = nullptr;
+  EXPECT_LT(with_plan, used() + 12 * kKeys);
 }
 
 TEST_F(ReadPlanTest, ACompactionOvertakesAReadButNotAWrite) {
