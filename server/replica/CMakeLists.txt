@@ -97,4 +97,5 @@ pintle_sources(pintle_member
     damage/record_messages.cc
     damage/record_repair.cc
     damage/record_source.cc
-    damage/scrubber.cc)
+    damage/scrubber.cc
+    integrity/abstention.cc)

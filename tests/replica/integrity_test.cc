@@ -3,6 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <filesystem>
+
+#include "server/replica/integrity/abstention.h"
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -435,19 +440,25 @@ TEST_F(IntegrityTest, ASnapshotIsFollowedByACheckUnlessThereWasOneLately) {
 }
 
 // What it got from the leader would make two of what the leader has.
-TEST_F(IntegrityTest, WhoGotASnapshotIsNoWitnessInTheNextCheck) {
-  integrity_.Installed();
-  integrity_.Reached(HashAt(1000, 7, Checkpoint::Kind::kContent));
-  integrity_.Reached(HashAt(1024, 5));
-  Pass(2, /*is_leader=*/false);
-  MemberReport report;
-  ASSERT_TRUE(DecodeReport(sent_.back(), report));
-  const Checkpoint abstains = HashAt(1000, Checkpoint::kNoWitness, Checkpoint::Kind::kContent);
-  EXPECT_EQ(report.checkpoints, (std::vector<Checkpoint>{abstains, HashAt(1024, 5)}));
-  integrity_.Reached(HashAt(2000, 8, Checkpoint::Kind::kContent));
-  Pass(2, /*is_leader=*/false);
-  ASSERT_TRUE(DecodeReport(sent_.back(), report));
-  EXPECT_EQ(report.checkpoints.at(1), HashAt(2000, 8, Checkpoint::Kind::kContent));
+TEST(Abstention, CoversTheNextCheckAndItsRepetitionsAcrossRestarts) {
+  const auto files = storage::MakePosixFileSystem();
+  std::string directory = ::testing::TempDir() + "abstention-XXXXXX";
+  ASSERT_NE(mkdtemp(directory.data()), nullptr);
+  ASSERT_TRUE(files->MakeFolder(directory + "/member").ok());
+  const auto start = [&](uint64_t last) {
+    return Abstention(*files, directory, raft::Index(last));
+  };
+  Abstention first = start(0);
+  EXPECT_TRUE(first.MayVoteIn(raft::Index(5)));
+  first.Begin(raft::Index(10));
+  EXPECT_FALSE(first.MayVoteIn(raft::Index(8))) << "began before the copy";
+  EXPECT_FALSE(start(12).MayVoteIn(raft::Index(8))) << "replayed";
+  Abstention later = start(12);
+  EXPECT_FALSE(later.MayVoteIn(raft::Index(20)));
+  EXPECT_TRUE(later.MayVoteIn(raft::Index(30)));
+  EXPECT_FALSE(start(35).MayVoteIn(raft::Index(20))) << "replayed";
+  EXPECT_TRUE(start(35).MayVoteIn(raft::Index(30)));
+  std::filesystem::remove_all(directory);
 }
 
 TEST(HashVotesTest, WhoAbstainsHasSpokenAndIsNoVote) {

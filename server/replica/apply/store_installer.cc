@@ -24,6 +24,7 @@ absl::Status StoreInstaller::InstallSnapshot(ReceivedStore received) {
   const raft::Index index = received.meta.last_entry.index;
   if (deps_.repair.usable() && deps_.store.position().index >= index)
     return Discard(std::move(received.backend));
+  deps_.abstention.Begin(index);
   base::FaultPoint("member.before_install");
   PINTLE_RETURN_IF_ERROR(SwitchDirectory());
   absl::Status loaded =
@@ -32,7 +33,6 @@ absl::Status StoreInstaller::InstallSnapshot(ReceivedStore received) {
   PINTLE_CHECK(deps_.store.position() == received.meta.last_entry, "the receiver has checked it");
   base::FaultPoint("member.installed");
   ResetDerivedState();
-  deps_.integrity.Installed();
   deps_.repair.SnapshotInstalled();
   deps_.proposals.SentMayBeApplied();
   if (restored_) restored_(received.meta);

@@ -20,6 +20,7 @@
 #include "server/replica/core/proposals.h"
 #include "server/replica/core/read_gate.h"
 #include "server/replica/counters.h"
+#include "server/replica/integrity/abstention.h"
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/integrity/kv_hashes.h"
@@ -49,6 +50,7 @@ class StoreInstaller {
     ReadGate& reads;
     StoreRepair& repair;
     Integrity& integrity;
+    Abstention& abstention;
     ContentCheck& content_check;
     KvHashes& kv_hashes;
     FrozenReaders& frozen_readers;

@@ -169,17 +169,17 @@ void RecordRepair::EndFetch() {
   Fetch fetch = std::exchange(round.fetch, {.peer = round.fetch.peer + 1});
   if (round.peers[fetch.peer].votes && !fetch.met_gap && !fetch.is_behind)
     round.has_whole_voter = true;
-  bool added = false;
+  if (!fetch.records.empty()) deps_.abstention.Begin(raft::Index(round.position.index));
   if (!round.missing.unknown.empty() && fetch.compacted_less) {
     // Such a peer may have records that this store has removed. If it lacks none of ours and the
     // store finds no surplus, it has sent exactly ours. Otherwise only the newer ones are certain.
     const int64_t compacted = round.position.compacted;
     DropCompacted(fetch.records, compacted, *deps_.store.store().view());
-    added = !fetch.met_gap && !fetch.compacted_more && Add(fetch.records);
+    if (!fetch.met_gap && !fetch.compacted_more && Add(fetch.records)) return Ask();
     std::erase_if(fetch.records,
                   [&](const RecordCopy& record) { return record.id.revision.main < compacted; });
   }
-  if (added || Add(std::move(fetch.records))) deps_.integrity.Installed();
+  Add(std::move(fetch.records));
   Ask();
 }
 

@@ -24,7 +24,7 @@
 #include "server/replica/damage/damage_log.h"
 #include "server/replica/damage/missing_records.h"
 #include "server/replica/damage/record_source.h"
-#include "server/replica/integrity/integrity.h"
+#include "server/replica/integrity/abstention.h"
 
 namespace pintle::server::replica {
 
@@ -39,7 +39,7 @@ class RecordRepair {
     const Cluster& cluster;
     const PublishedRaftStatus& raft_status;
     StoreRepair& repair;
-    Integrity& integrity;
+    Abstention& abstention;
     RecordSource& source;
     ApplyMailbox& apply_mailbox;
     SnapshotMailbox& snapshot_mailbox;

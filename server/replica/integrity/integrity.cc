@@ -28,8 +28,7 @@ void Integrity::Reached(const Checkpoint& checkpoint) {
   if (reached.kind == Checkpoint::Kind::kContent) {
     last_check_ = now_;
     next_check_ = now_ + check_interval_;
-    if (std::exchange(borrowed_, false) || reached.index <= lost_check_)
-      reached.hash = Checkpoint::kNoWitness;
+    if (reached.index <= lost_check_) reached.hash = Checkpoint::kNoWitness;
   }
   votes_.Note(self_, reached);
 }
@@ -37,11 +36,6 @@ void Integrity::Reached(const Checkpoint& checkpoint) {
 void Integrity::ContentReplaced() {
   const std::lock_guard lock(mutex_);
   votes_.Forget(self_);
-}
-
-void Integrity::Installed() {
-  const std::lock_guard lock(mutex_);
-  borrowed_ = true;
 }
 
 void Integrity::SnapshotSent() {

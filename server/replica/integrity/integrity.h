@@ -14,8 +14,8 @@
 //
 // A snapshot could give what is wrong with the leader's store to others, and make it the
 // majority's: so one that is sent is followed by a check, unless there was one lately, and who has
-// got it is no witness in the next one. While there is a CORRUPT alarm nobody throws its store
-// away.
+// got it is no witness in the next one (abstention.h). While there is a CORRUPT alarm nobody throws
+// its store away.
 //
 // Threads: any; one mutex, never held across a call to the host. Owner: Member. Reasons:
 // docs/decisions/0008.
@@ -73,8 +73,6 @@ class Integrity {
   void Reached(const Checkpoint& checkpoint);
   // It has another content: what we reached is reached again, or not.
   void ContentReplaced();
-  // With another member's.
-  void Installed();
   // Ours goes to another member; the leader's.
   void SnapshotSent();
   // By whomever. Whoever disarms it, however soon, knows of what was seen before.
@@ -123,7 +121,6 @@ class Integrity {
   // The last content check that we lost. A rebuild from the log repeats it, and if the majority was
   // wrong, would lose it again and again: so we abstain.
   raft::Index lost_check_;
-  bool borrowed_ = false;  // our content is another member's, and no check has been since
 };
 
 }  // namespace pintle::server::replica

@@ -36,7 +36,9 @@ void StoreScanner::StepContentCheck() {
   const absl::StatusOr<std::optional<Checkpoint>> result = deps_.content_check.Step();
   if (absl::IsDataLoss(result.status())) deps_.repair.ReportCorruption(result.status());
   if (!result.ok() || !result->has_value()) return;
-  deps_.integrity.Reached(**result);
+  Checkpoint reached = **result;
+  if (!deps_.abstention.MayVoteIn(reached.index)) reached.hash = Checkpoint::kNoWitness;
+  deps_.integrity.Reached(reached);
   base::FaultPoint("check.done");
 }
 

@@ -12,6 +12,7 @@
 #include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/counters.h"
+#include "server/replica/integrity/abstention.h"
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/integrity/kv_hashes.h"
@@ -31,6 +32,7 @@ class StoreScanner {
     KvHashes& kv_hashes;
     ContentCheck& content_check;
     Integrity& integrity;
+    Abstention& abstention;
     StoreRepair& repair;
     DiskSpace& disk_space;
     SnapshotMailbox& snapshot_mailbox;

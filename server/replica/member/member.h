@@ -212,6 +212,7 @@ class Member final : public LocalMember {
   KvHashes kv_hashes_;
   IntegrityHost integrity_host_;
   Integrity integrity_;
+  Abstention abstention_;
   StoreScanner scanner_;
 
   // damage/

@@ -7,6 +7,8 @@ from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
 from tests.lib.processes import BUILD, main, run
 
+REWRITE = os.path.join(BUILD, "e2e_rewrite_value")
+
 
 def put_if_unchanged(key):
     return {"compare": [{"key": encoded(key), "target": "VALUE", "value": encoded(VALUES[key])}],
@@ -69,7 +71,7 @@ class ClusterTest(DamagedCluster):
         self.assertIsNone(gateway.get("k11"))
 
     def test_a_peer_with_another_history_is_no_source(self):
-        run(os.path.join(BUILD, "e2e_rewrite_value"), str(self.segment_of(1, "k10").parent))
+        run(REWRITE, self.segment_of(1, "k10").parent)
         self.flip(0, "k10")
         self.cluster.start_member(0)
         self.restart(1)
@@ -77,6 +79,26 @@ class ClusterTest(DamagedCluster):
         self.assertEqual(self.read(0, "k10"), DATA_LOSS)
         self.restart(2)
         wait_for("the repair", lambda: self.read(0, "k10") is True)
+
+    def test_a_copied_value_outvotes_no_member_after_a_restart(self):
+        self.cluster.start()
+        self.cluster.gateway().put("victim", "right")
+        self.wait_until_whole()
+        self.stop_all()
+        run(REWRITE, self.segment_of(1, "k10").parent, "victim", "wrong")
+        max(self.segment_of(0, "k10").parent.glob("*.ldb")).unlink()
+        self.all = [0, 1]
+        for i in self.all:
+            self.cluster.start_member(i)
+        self.cluster.wait_ready(0)
+        self.cluster.wait_ready(1)
+        self.wait_until_whole()
+        self.stop_all()
+        for member in self.cluster.members:
+            member.arguments.append("--corrupt-check-time=2s")
+        self.cluster.start()
+        wait_for("a verdict", lambda: "no majority" in self.log(2) or "does not match" in self.log(2))
+        self.assertNotIn("does not match", self.log(2))
 
 
 class SingleMemberTest(DamagedCluster):
