@@ -94,6 +94,7 @@ pintle_sources(pintle_member
     cluster/downgrade_check.cc
     damage/damage_log.cc
     damage/missing_records.cc
+    damage/peer_history.cc
     damage/record_messages.cc
     damage/record_repair.cc
     damage/record_source.cc

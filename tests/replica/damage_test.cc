@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/damage/missing_records.h"
+#include "server/replica/damage/peer_history.h"
 #include "server/replica/requests/value_check.h"
 #include "server/replica/store/chain_history.h"
 
@@ -55,6 +56,25 @@ TEST(ChainHistory, KnowsOnlyTheNewestEntriesSinceItsReset) {
     ASSERT_TRUE(chain.At(index) == index && chain.At(oldest) == oldest) << index;
     ASSERT_EQ(chain.At(index + 1) + chain.At(oldest - 1), 0U) << index;
   }
+}
+
+TEST(PeerHistory, DoesWithoutACommonHashOnlyIfWaitingBringsNone) {
+  using Verdict = PeerHistory::Verdict;
+  ChainHistory chain;
+  chain.Reset(100, 7);
+  PeerHistory history;
+  const auto compare = [&](StorePosition peer, uint64_t round) {
+    return history.Compare({.index = 100, .hash = 7}, chain, {.position = peer}, round);
+  };
+  EXPECT_EQ(compare({.index = 10, .hash = 1}, 1), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 20, .hash = 2}, 2), Verdict::kUndecided) << "it catches up";
+  EXPECT_EQ(compare({.index = 20, .hash = 2}, 2), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 20, .hash = 2}, 3), Verdict::kUnverifiable);
+  EXPECT_EQ(compare({.timeline = 1, .index = 20, .hash = 2}, 4), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 100, .hash = 8}, 5), Verdict::kDifferent);
+  EXPECT_EQ(compare({.index = 20, .hash = 2}, 6), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 100, .hash = 7}, 7), Verdict::kEqual);
+  EXPECT_EQ(compare({.index = 30}, 8), Verdict::kUnverifiable) << "a store without a chain";
 }
 
 bool ParsedTxnNeedsValues(const kv::TxnRequest& txn) {

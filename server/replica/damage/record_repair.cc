@@ -112,30 +112,18 @@ void RecordRepair::Ask() {
       });
 }
 
-// At the older of the two positions, through which both stores have the records in question.
-RecordRepair::History RecordRepair::Compare(const RecordResponse& response) const {
-  const StorePosition& own = round_->position;
-  const StorePosition& peer = response.position;
-  std::pair hashes(deps_.store.chain().At(peer.index), peer.hash);
-  if (hashes.first == 0) hashes = {own.hash, response.hash_at_requested_index};
-  if (hashes.first == 0 || hashes.second == 0) return History::kNotComparable;
-  return hashes.first == hashes.second ? History::kEqual : History::kDifferent;
-}
-
 // Members that restarted far apart share no hash until one catches up, which may need this repair.
 // Then only Raft vouches for the history: both have applied a prefix of one timeline's log.
 bool RecordRepair::Trusts(const Peer& peer, const RecordResponse& response) {
-  if (response.position.index == 0) return false;
-  const History history = Compare(response);
-  if (history == History::kDifferent && peer.votes) ++round_->differing_voters;
-  if (history == History::kDifferent && round_->rereads)
+  using Verdict = PeerHistory::Verdict;
+  const Verdict verdict =
+      histories_[peer.id].Compare(round_->position, deps_.store.chain(), response, rounds_);
+  if (verdict == Verdict::kDifferent && peer.votes) ++round_->differing_voters;
+  if (verdict == Verdict::kDifferent && round_->rereads)
     base::LogWarning("not copying records from member {:x}, which has another history",
                      peer.id.value());
-  if (history == History::kDifferent) differing_.insert(peer.id);
-  if (history == History::kEqual) differing_.erase(peer.id);
-  if (history != History::kNotComparable) return history == History::kEqual;
-  return futile_rounds_ >= kPatientRounds && !differing_.contains(peer.id) &&
-         response.position.timeline == round_->position.timeline;
+  return verdict == Verdict::kEqual ||
+         (verdict == Verdict::kUnverifiable && futile_rounds_ >= kPatientRounds);
 }
 
 void RecordRepair::Receive(const absl::StatusOr<std::string>& body) {

@@ -11,9 +11,9 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +23,7 @@
 #include "server/replica/counters.h"
 #include "server/replica/damage/damage_log.h"
 #include "server/replica/damage/missing_records.h"
+#include "server/replica/damage/peer_history.h"
 #include "server/replica/damage/record_source.h"
 #include "server/replica/integrity/abstention.h"
 
@@ -50,7 +51,6 @@ class RecordRepair {
   void Tick();
 
  private:
-  enum class History { kEqual, kDifferent, kNotComparable };
   struct Peer {
     raft::MemberId id;
     bool votes = false;
@@ -91,7 +91,6 @@ class RecordRepair {
   // Apply thread.
   void Begin();
   void Receive(const absl::StatusOr<std::string>& body);
-  History Compare(const RecordResponse& response) const;
   bool Trusts(const Peer& peer, const RecordResponse& response);
   void End();
   void FallBack();
@@ -112,7 +111,7 @@ class RecordRepair {
   std::atomic<bool> noticed_ = false;  // any thread
   DamageLog log_;
   std::optional<Round> round_;
-  std::set<raft::MemberId> differing_;  // at their last comparison
+  std::map<raft::MemberId, PeerHistory> histories_;
   uint64_t rounds_ = 0;
   int futile_rounds_ = 0;
 };
