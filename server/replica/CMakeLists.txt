@@ -99,4 +99,5 @@ pintle_sources(pintle_member
     damage/record_repair.cc
     damage/record_source.cc
     damage/scrubber.cc
+    damage/snapshot_trial.cc
     integrity/abstention.cc)

@@ -2,17 +2,22 @@
 
 Those members run on segments that this build has written."""
 
-from tests.e2e.faults.damaged_cluster import DamagedCluster
+from tests.e2e.faults.damaged_cluster import DATA_LOSS, DamagedCluster
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
 from tests.lib.processes import main
 from tests.upgrade import released
 
 
 class MixedRepairTest(DamagedCluster):
-    def repair(self, old, damaged):
-        """Returns the members that needed a snapshot."""
+    def start(self, old):
         for i in old:
             self.cluster.members[i].arguments[0] = released.binary("e7457e30")
         self.cluster.start()
+
+    def repair(self, old, damaged):
+        """Returns the members that needed a snapshot."""
+        self.start(old)
         for i, key in damaged.items():
             self.flip(i, key)
         self.wait_until_whole()
@@ -26,6 +31,33 @@ class MixedRepairTest(DamagedCluster):
 
     def test_only_the_old_member_has_the_record(self):
         self.assertTrue(self.repair(old=[2], damaged={0: "k10", 1: "k10"}))
+
+    def lead_beside_an_old_member(self):
+        self.start(old=[1])
+        self.cluster.gateway(self.cluster.leader()).must("maintenance/transfer-leadership", {"targetID": self.member_id(0)})
+        self.cluster.members[2].stop()
+        self.flip(0, "k10")
+
+    def test_a_leader_that_takes_writes_while_the_third_member_is_down(self):
+        self.lead_beside_an_old_member()
+
+        def is_repaired():
+            self.cluster.gateway(1).request("kv/put", {"key": encoded("new")})
+            return self.read(0, "k10") is True
+        wait_for("the repair", is_repaired)
+
+    def test_it_keeps_serving_if_the_old_member_is_damaged_too(self):
+        self.lead_beside_an_old_member()
+        self.flip(1, "k30")
+        self.assertEqual(self.read(0, "k10"), DATA_LOSS)
+        self.cluster.members[1].wait_for_log("rebuilding the store")
+        self.assertNotIn("rebuilding the store", self.log(0))
+        self.cluster.members[0].wait_for_log("failed to send a snapshot", times=2)
+        self.cluster.gateway(0).put("new", "value")
+        self.assertIs(self.read(0, "k30"), True)
+        self.restart(2)
+        self.wait_until_whole()
+        self.assertNotIn("rebuilding the store", self.log(0))
 
 
 if __name__ == "__main__":

@@ -25,7 +25,8 @@ constexpr uint64_t kMaxFetchBytes = uint64_t{128} << 20;
 void RecordRepair::Tick() {
   if (deps_.store.TakeNoticedDamage()) noticed_ = true;
   // The round's tasks also make a waiting apply try again.
-  const bool due = noticed_ || absl::ToUnixNanos(deps_.clock.Now()) >= due_ns_ ||
+  const bool due = noticed_ || deps_.trial.passed() ||
+                   absl::ToUnixNanos(deps_.clock.Now()) >= due_ns_ ||
                    (due_ns_ == INT64_MAX && deps_.counters.apply_waits_for_repair);
   if (due && running_.Claim()) deps_.apply_mailbox.Post([this] { Begin(); });
 }
@@ -132,7 +133,7 @@ void RecordRepair::Receive(const absl::StatusOr<std::string>& body) {
   if (round.backend != deps_.store.write_queue()) return End();
   Fetch& fetch = round.fetch;
   Peer& peer = round.peers[fetch.peer];
-  if (body.ok() && body->empty() && peer.votes) round.has_older_voter = true;
+  if (body.ok() && body->empty() && peer.votes) round.older_voters.push_back(peer.id);
   std::optional<RecordResponse> response = body.ok() ? DecodeRecordResponse(*body) : std::nullopt;
   peer.given_up = !response || !Trusts(peer, *response) || response->through < fetch.next ||
                   fetch.bytes > kMaxFetchBytes;
@@ -200,6 +201,7 @@ void RecordRepair::End() {
     }
     if (!round.lacking.empty() && !round.made_progress) FallBack();
   }
+  if (!round.awaits_trial) deps_.trial.End();
   log_.EndRound(*store.view());
   const bool rebuilds = !deps_.repair.usable();
   if (!rebuilds) deps_.source.ReleaseKept();
@@ -216,18 +218,24 @@ void RecordRepair::End() {
 
 // A rebuild takes the member out of service, so it needs a reason to expect success.
 void RecordRepair::FallBack() {
-  const Round& round = *round_;
+  Round& round = *round_;
   if (futile_rounds_ < kPatientRounds || !deps_.raft_status.has_leader()) return;
+  const kv::Store& store = deps_.store.store();
+  const bool stuck = deps_.counters.apply_waits_for_repair || store.has_unknown_keys();
+  // The operator may want to keep this store. But one that is stuck would never see the alarm end.
+  const std::vector<kv::Alarm> alarms = store.view()->Alarms();
+  if (!stuck && std::ranges::count(alarms, kv::AlarmType::kCorrupt, &kv::Alarm::type) > 0) return;
   if (round.differing_voters > deps_.cluster.voters().size() / 2) {
     return deps_.repair.ReportDivergence(
         absl::DataLossError("the hash chain does not match the other members"));
   }
   // The peers have compacted what this member needs before it can apply that compaction.
-  const bool stuck =
-      deps_.counters.apply_waits_for_repair || deps_.store.store().has_unknown_keys();
-  if (!round.has_older_voter && !deps_.repair.log_is_whole() &&
-      !(stuck && round.snapshot_would_help))
+  const bool left_behind = stuck && round.snapshot_would_help;
+  if (!left_behind && !deps_.repair.log_is_whole() && !deps_.trial.passed()) {
+    round.awaits_trial = !round.older_voters.empty();
+    if (round.awaits_trial) deps_.trial.Run(round.older_voters);
     return;
+  }
   deps_.source.KeepDuringRebuild();
   deps_.repair.Rebuild(absl::DataLossError(
       absl::StrCat(round.lacking, " is corrupt, and no member can send its records")));

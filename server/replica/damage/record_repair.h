@@ -25,6 +25,7 @@
 #include "server/replica/damage/missing_records.h"
 #include "server/replica/damage/peer_history.h"
 #include "server/replica/damage/record_source.h"
+#include "server/replica/damage/snapshot_trial.h"
 #include "server/replica/integrity/abstention.h"
 
 namespace pintle::server::replica {
@@ -42,6 +43,7 @@ class RecordRepair {
     StoreRepair& repair;
     Abstention& abstention;
     RecordSource& source;
+    SnapshotTrial& trial;
     ApplyMailbox& apply_mailbox;
     SnapshotMailbox& snapshot_mailbox;
   };
@@ -83,7 +85,8 @@ class RecordRepair {
     bool unfinished = false;
     bool has_unknown_keys = false;
     std::string lacking;  // a segment that still misses records
-    bool has_older_voter = false;
+    std::vector<raft::MemberId> older_voters;  // of an earlier release
+    bool awaits_trial = false;
     bool snapshot_would_help = false;
     size_t differing_voters = 0;
   };

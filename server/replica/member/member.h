@@ -217,6 +217,7 @@ class Member final : public LocalMember {
 
   // damage/
   RecordSource record_source_;
+  SnapshotTrial snapshot_trial_;
   RecordRepair record_repair_;
   Scrubber scrubber_;
 

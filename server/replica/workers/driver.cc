@@ -424,6 +424,7 @@ void Driver::Dispatch(Work work) {
   PublishStatus();  // first: nobody may hear of a commit that our own status does not show
   NoteHeartbeats(work.send);
   if (throttle_.campaigns) std::erase_if(work.send, IsPreVote);
+  if (deps_.snapshot_trial.running()) deps_.snapshot_trial.Request(work.send);
   if (!work.send.empty()) deps_.transport.Send(std::move(work.send));
   for (PersistJob& job : work.persist) {
     if (soft_state_.role == raft::Role::kLeader) deps_.lease_expiry.Appended(job.entries);
@@ -451,7 +452,7 @@ void Driver::TakeSnapshotMessage(raft::Message message) {
   if (piece != nullptr && !replica_->node().WantsSnapshot(piece->meta)) {
     return replica_->node().SendSnapshotMessage(
         message.from,
-        raft::InstallSnapshotResponse{.transfer_id = piece->transfer_id, .done = true});
+        deps_.snapshot_trial.Discard(message.from, *piece));
   }
   if (piece != nullptr) deps_.space_control.SnapshotOffered(replica_->node().commit_index());
   deps_.snapshot_mailbox.Push(std::move(message));

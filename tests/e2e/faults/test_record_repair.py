@@ -80,6 +80,16 @@ class ClusterTest(DamagedCluster):
         self.restart(2)
         wait_for("the repair", lambda: self.read(0, "k10") is True)
 
+    def test_a_corrupt_alarm_keeps_a_damaged_store(self):
+        self.cluster.start()
+        self.cluster.gateway(0).must("maintenance/alarm", {"action": "ACTIVATE", "alarm": "CORRUPT"})
+        self.cluster.members[0].stop()
+        run(REWRITE, self.segment_of(0, "k10").parent)
+        self.flip(0, "k10")
+        self.cluster.start_member(0)
+        wait_for("six rounds", lambda: self.log(0).count("has another history") >= 12 or "rebuilding" in self.log(0))
+        self.assert_no_rebuild()
+
     def test_a_copied_value_outvotes_no_member_after_a_restart(self):
         self.cluster.start()
         self.cluster.gateway().put("victim", "right")
