@@ -3,12 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-
-#include "server/replica/integrity/abstention.h"
-
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +14,7 @@
 
 #include "kv/record/memory_backend.h"
 #include "kv/store.h"
+#include "server/replica/integrity/abstention.h"
 
 namespace pintle::server::replica {
 namespace {

@@ -21,6 +21,8 @@ namespace {
 
 constexpr int kDamageRounds = 3;
 constexpr absl::Duration kRepairLimit = absl::Seconds(90);
+// A member that finds no copy may still fall back to a rebuild, which must destroy nothing.
+constexpr absl::Duration kWatchUnrepaired = absl::Seconds(20);
 
 Settings DamageSettings(uint64_t seed) {
   SimRandom random(seed ^ 0xda3a6e);
@@ -84,8 +86,10 @@ class DamageSimulation final : public ScriptedCluster {
       PINTLE_RETURN_IF_ERROR(outcome_.violation);
       PINTLE_RETURN_IF_ERROR(Settle());
     }
+    if (beyond_repair_) Pass(kWatchUnrepaired);
+    CheckRemovals();
     Mix(outcome_.answered);
-    return absl::OkStatus();
+    return outcome_.violation;
   }
 
   absl::Status AddLearner() {
@@ -212,7 +216,7 @@ class DamageSimulation final : public ScriptedCluster {
   // No client reads meanwhile, so members must find the damage by themselves.
   absl::Status Settle() {
     Tell("faults end");
-    active_ = false;
+    active_ = beyond_repair_ = false;
     network_.HealAll();
     for (SimMember* machine : left_) machine->disk().FailNextReads(0, "");
     BootAll();
@@ -236,6 +240,7 @@ class DamageSimulation final : public ScriptedCluster {
       Pass(absl::Seconds(1));
       BootAll();
     }
+    beyond_repair_ = true;
     ++outcome_.faults["damage-rounds-beyond-repair"];
     return outcome_.violation;
   }
@@ -340,6 +345,7 @@ class DamageSimulation final : public ScriptedCluster {
   Members left_;                   // not lost for good
   std::set<Place> may_not_start_;  // as the only voter: its log or manifest was damaged
   bool active_ = false;            // clients and crashes
+  bool beyond_repair_ = false;     // after the latest round
 };
 
 }  // namespace

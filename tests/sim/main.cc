@@ -232,6 +232,20 @@ void SweepOperations(const Arguments& arguments, uint64_t seed, Totals& totals) 
   }
 }
 
+// The oracle reads the members' state, so a bug could excuse every round. It excuses about a third.
+void CheckRepairsWereDemanded(Totals& totals) {
+  constexpr uint64_t kMinExcusedRounds = 50;
+  const auto rounds = [&](const std::string& kind) -> uint64_t {
+    const auto found = totals.faults.find("damage-rounds-" + kind);
+    return found == totals.faults.end() ? 0 : found->second;
+  };
+  const uint64_t overtaken = rounds("overtaken-by-compaction");
+  const uint64_t excused = rounds("beyond-repair") + overtaken;
+  if (excused < kMinExcusedRounds || excused <= 3 * (rounds("repairable") - overtaken)) return;
+  ++totals.violations;
+  std::printf("\nVIOLATION: fewer than a quarter of the damage rounds required a repair\n");
+}
+
 // Of all threads of this process.
 double CpuSeconds() {
   timespec used{};
@@ -354,5 +368,6 @@ int main(int argc, char** argv) {
     if (arguments.minutes > 0 && elapsed() > arguments.minutes * 60) break;
     if (arguments.first && totals.violations > 0) break;
   }
+  if (!arguments.crash_points) CheckRepairsWereDemanded(totals);
   return Finish(arguments, totals, elapsed());
 }

@@ -106,10 +106,12 @@ std::vector<bool> RecordCopies::InStoresOrLogs(const Members& members) {
     const Store store = Read(*machine);
     const server::storage::WalContents log = machine->LogOnDisk();
     const uint64_t base = log.base.index.value();
+    // Entries yield records only on top of the store, or in a replay from the first one.
+    const uint64_t after = base == 0 ? 0 : store.flushed.value_or(0);
+    const uint64_t last = base <= after ? base + log.entries.size() : 0;
     for (size_t number = 0; number < found.size(); ++number) {
       const uint64_t index = reference_.records()[number].index;
-      if (store.Has(number) || (index > base && index <= base + log.entries.size()))
-        found[number] = true;
+      if (store.Has(number) || (index > after && index <= last)) found[number] = true;
     }
   }
   return found;

@@ -84,7 +84,7 @@ class RecordRepair {
     bool made_progress = false;
     bool unfinished = false;
     bool has_unknown_keys = false;
-    std::string lacking;  // a segment that still misses records
+    std::string lacking;                       // a segment that still misses records
     std::vector<raft::MemberId> older_voters;  // of an earlier release
     bool awaits_trial = false;
     bool snapshot_would_help = false;

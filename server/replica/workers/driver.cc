@@ -450,9 +450,8 @@ void Driver::OfferSnapshot(raft::MemberId follower) {
 void Driver::TakeSnapshotMessage(raft::Message message) {
   const auto* piece = std::get_if<raft::InstallSnapshot>(&message.body);
   if (piece != nullptr && !replica_->node().WantsSnapshot(piece->meta)) {
-    return replica_->node().SendSnapshotMessage(
-        message.from,
-        deps_.snapshot_trial.Discard(message.from, *piece));
+    return replica_->node().SendSnapshotMessage(message.from,
+                                                deps_.snapshot_trial.Discard(message.from, *piece));
   }
   if (piece != nullptr) deps_.space_control.SnapshotOffered(replica_->node().commit_index());
   deps_.snapshot_mailbox.Push(std::move(message));
