@@ -46,6 +46,11 @@ class MixedRepairTest(DamagedCluster):
             return self.read(0, "k10") is True
         wait_for("the repair", is_repaired)
 
+    def test_an_old_member_that_avoids_leadership(self):
+        self.cluster.members[1].arguments.append("--avoid-leadership")
+        self.lead_beside_an_old_member()
+        wait_for("the repair", lambda: self.read(0, "k10") is True)
+
     def test_it_keeps_serving_if_the_old_member_is_damaged_too(self):
         self.lead_beside_an_old_member()
         self.flip(1, "k30")

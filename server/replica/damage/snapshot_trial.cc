@@ -9,15 +9,17 @@ namespace pintle::server::replica {
 
 void SnapshotTrial::Run(const std::vector<raft::MemberId>& voters) {
   const raft::SoftState state = raft_status_.Get().soft_state;
-  const uint64_t sender = std::ranges::count(voters, state.leader) > 0 ? state.leader.value() : 0;
-  if (sender_.exchange(sender) != sender && sender != 0)
-    base::LogInfo("member {:x} cannot send records; testing its snapshot", sender);
+  // Before it leads: with --avoid-leadership, it would otherwise hand back before the next round.
+  const raft::MemberId sender =
+      std::ranges::count(voters, state.leader) > 0 ? state.leader : voters.front();
+  if (sender_.exchange(sender.value()) == 0)
+    base::LogInfo("member {:x} cannot send records; testing its snapshot", sender.value());
   if (state.role != raft::Role::kLeader) return;
-  loop_mailbox_.Post([this, voters](Replica& replica) {
+  loop_mailbox_.Post([this, sender](Replica& replica) {
     const raft::Status status = replica.node().GetStatus();
     for (const raft::PeerStatus& peer : status.peers) {
-      if (std::ranges::count(voters, peer.id) > 0 && !peer.store_needs_snapshot &&
-          !peer.behind_log && peer.state == raft::ProgressState::kReplicate)
+      if (peer.id == sender && !peer.store_needs_snapshot && !peer.behind_log &&
+          peer.state == raft::ProgressState::kReplicate)
         return loop_mailbox_.TransferLeadership(peer.id, [](raft::TransferOutcome) {});
     }
   });

@@ -23,8 +23,8 @@ class SnapshotTrial {
   SnapshotTrial(const PublishedRaftStatus& raft_status, LoopMailbox& loop_mailbox)
       : raft_status_(raft_status), loop_mailbox_(loop_mailbox) {}
 
-  // Begins or continues with the one of `voters` that leads. If this member leads, it transfers
-  // leadership to one of them instead.
+  // Begins or continues with the one of `voters` that leads, or else with the first. If this member
+  // leads, it transfers leadership to that one.
   void Run(const std::vector<raft::MemberId>& voters);
   void End();
   bool running() const { return sender_.load(std::memory_order_relaxed) != 0 && !passed_; }
