@@ -70,9 +70,10 @@ TEST(PeerHistory, DoesWithoutACommonHashOnlyIfWaitingBringsNone) {
   EXPECT_EQ(compare({.index = 20, .hash = 2}, 2), Verdict::kUndecided) << "it catches up";
   EXPECT_EQ(compare({.index = 20, .hash = 2}, 2), Verdict::kUndecided);
   EXPECT_EQ(compare({.index = 20, .hash = 2}, 3), Verdict::kUnverifiable);
-  EXPECT_EQ(compare({.timeline = 1, .index = 20, .hash = 2}, 4), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 21, .hash = 3}, 3), Verdict::kUnverifiable) << "the next segment";
+  EXPECT_EQ(compare({.timeline = 1, .index = 21, .hash = 3}, 4), Verdict::kUndecided);
   EXPECT_EQ(compare({.index = 100, .hash = 8}, 5), Verdict::kDifferent);
-  EXPECT_EQ(compare({.index = 20, .hash = 2}, 6), Verdict::kUndecided);
+  EXPECT_EQ(compare({.index = 21, .hash = 3}, 6), Verdict::kUndecided);
   EXPECT_EQ(compare({.index = 100, .hash = 7}, 7), Verdict::kEqual);
   EXPECT_EQ(compare({.index = 30}, 8), Verdict::kUnverifiable) << "a store without a chain";
 }

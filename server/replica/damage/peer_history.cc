@@ -18,7 +18,8 @@ PeerHistory::Verdict PeerHistory::Compare(const StorePosition& own, const ChainH
   }
   const uint64_t older = std::min(own.index, peer.index);
   if (std::exchange(older_index_, older) != older) since_round_ = round;
-  const bool catches_up = since_round_ == round && own.hash != 0 && peer.hash != 0;
+  if (since_round_ != round) stalled_round_ = round;
+  const bool catches_up = stalled_round_ != round && own.hash != 0 && peer.hash != 0;
   return catches_up || differed_ || own.timeline != peer.timeline ? Verdict::kUndecided
                                                                   : Verdict::kUnverifiable;
 }

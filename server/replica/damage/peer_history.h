@@ -19,7 +19,7 @@ class PeerHistory {
     kUnverifiable,
   };
 
-  // `own`: the position that the request named. `round`: that of the repair.
+  // `own`: the position that the request named. `round`: that of the repair, from 1.
   Verdict Compare(const StorePosition& own, const ChainHistory& chain,
                   const RecordResponse& response, uint64_t round);
 
@@ -28,6 +28,8 @@ class PeerHistory {
   // The position of the member that is behind, and the first round that found it there.
   uint64_t older_index_ = 0;
   uint64_t since_round_ = 0;
+  // The last round that found it still there. That round's own copies may let it advance.
+  uint64_t stalled_round_ = 0;
 };
 
 }  // namespace pintle::server::replica
