@@ -4,8 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +13,7 @@
 #include "kv/record/memory_backend.h"
 #include "kv/store.h"
 #include "server/replica/integrity/abstention.h"
+#include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -439,13 +438,9 @@ TEST_F(IntegrityTest, ASnapshotIsFollowedByACheckUnlessThereWasOneLately) {
 
 // What it got from the leader would make two of what the leader has.
 TEST(Abstention, CoversTheNextCheckAndItsRepetitionsAcrossRestarts) {
-  const auto files = storage::MakePosixFileSystem();
-  std::string directory = ::testing::TempDir() + "abstention-XXXXXX";
-  ASSERT_NE(mkdtemp(directory.data()), nullptr);
-  ASSERT_TRUE(files->MakeFolder(directory + "/member").ok());
-  const auto start = [&](uint64_t last) {
-    return Abstention(*files, directory, raft::Index(last));
-  };
+  storage::MemoryFileSystem files;
+  files.Plant("/data/member/lock", "");
+  const auto start = [&](uint64_t last) { return Abstention(files, "/data", raft::Index(last)); };
   Abstention first = start(0);
   EXPECT_TRUE(first.MayVoteIn(raft::Index(5)));
   first.Begin(raft::Index(10));
@@ -456,7 +451,19 @@ TEST(Abstention, CoversTheNextCheckAndItsRepetitionsAcrossRestarts) {
   EXPECT_TRUE(later.MayVoteIn(raft::Index(30)));
   EXPECT_FALSE(start(35).MayVoteIn(raft::Index(20))) << "replayed";
   EXPECT_TRUE(start(35).MayVoteIn(raft::Index(30)));
-  std::filesystem::remove_all(directory);
+}
+
+TEST(Abstention, IsSavedOnceThereIsSpace) {
+  storage::MemoryFileSystem files;
+  files.Plant("/data/member/lock", "");
+  Abstention abstention(files, "/data", raft::Index{});
+  files.SetRoom(0);
+  abstention.Begin(raft::Index(10));
+  files.SetRoom(100);
+  abstention.Retry();
+  files.Crash();
+  EXPECT_FALSE(Abstention(files, "/data", raft::Index(10)).MayVoteIn(raft::Index(20)));
+}
 }
 
 TEST(HashVotesTest, WhoAbstainsHasSpokenAndIsNoVote) {

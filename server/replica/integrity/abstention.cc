@@ -24,8 +24,7 @@ Abstention::Abstention(storage::FileSystem& files, const std::string& data_dir,
 void Abstention::Begin(raft::Index position) {
   const base::MutexLock lock(mutex_);
   through_ = std::max(through_, position);
-  and_next_ = true;
-  Save();
+  if (!std::exchange(and_next_, true) || unsaved_) Save();
 }
 
 bool Abstention::MayVoteIn(raft::Index check) {
@@ -37,11 +36,15 @@ bool Abstention::MayVoteIn(raft::Index check) {
   return check > through_;
 }
 
+void Abstention::Retry() {
+  const base::MutexLock lock(mutex_);
+  if (unsaved_) Save();
+}
+
 void Abstention::Save() {
-  std::string text = and_next_ ? "next\n" : absl::StrCat(through_.value(), "\n");
-  if (text == saved_) return;
+  const std::string text = and_next_ ? "next\n" : absl::StrCat(through_.value(), "\n");
   const absl::Status written = storage::WriteDurably(files_, path_, storage::WithChecksum(text));
-  saved_ = storage::DieUnlessOkOrFull(written, "writing " + path_).ok() ? std::move(text) : "";
+  unsaved_ = !storage::DieUnlessOkOrFull(written, "writing " + path_).ok();
 }
 
 }  // namespace pintle::server::replica

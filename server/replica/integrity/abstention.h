@@ -2,7 +2,7 @@
 // which a wrong value of that peer would count twice. A file keeps this across restarts
 // (docs/formats/data-dir.md).
 //
-// Threads: any that may wait for the disk. Errors: with a full disk, it holds until a restart; any
+// Threads: any that may wait for the disk. Errors: with a full disk, the file waits for Retry; any
 // other failed write stops the process.
 #pragma once
 
@@ -23,6 +23,8 @@ class Abstention {
   void Begin(raft::Index position);
   // The check at that entry has ended. Returns whether its hash counts.
   bool MayVoteIn(raft::Index check);
+  // Writes the file if there was no space for it.
+  void Retry();
 
  private:
   void Save() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -32,7 +34,7 @@ class Abstention {
   base::Mutex mutex_;
   raft::Index through_ ABSL_GUARDED_BY(mutex_);    // no vote in the checks up to this entry,
   bool and_next_ ABSL_GUARDED_BY(mutex_) = false;  // nor in the first one after it
-  std::string saved_ ABSL_GUARDED_BY(mutex_);
+  bool unsaved_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace pintle::server::replica

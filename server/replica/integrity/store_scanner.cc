@@ -27,6 +27,7 @@ void StoreScanner::Tick() {
   tick_.Release();
   StepHashes();
   StepContentCheck();
+  deps_.abstention.Retry();
   if (!deps_.disk_space.is_monitored()) return;
   const uint64_t period = ticks_ / kMeasureStoreTicks;
   deps_.disk_space.Measure(/*with_store_files=*/std::exchange(measured_period_, period) != period);
