@@ -2,14 +2,17 @@
 
 Those members run on segments that this build has written."""
 
+import os
+
 from tests.e2e.faults.damaged_cluster import DATA_LOSS, DamagedCluster
+from tests.e2e.faults.full_disk import FullDisk
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
 from tests.lib.processes import main
 from tests.upgrade import released
 
 
-class MixedRepairTest(DamagedCluster):
+class MixedRepairTest(DamagedCluster, FullDisk):
     def start(self, old):
         for i in old:
             self.cluster.members[i].arguments[0] = released.binary("e7457e30")
@@ -31,6 +34,17 @@ class MixedRepairTest(DamagedCluster):
 
     def test_only_the_old_member_has_the_record(self):
         self.assertTrue(self.repair(old=[2], damaged={0: "k10", 1: "k10"}))
+
+    def test_a_snapshot_waits_for_space(self):
+        self.start(old=[1, 2])
+        ballast = self.fill(self.on_small_disk(0, 128))
+        self.wait_for_report(0)
+        self.flip(0, "k10")
+        self.assertEqual(self.read(0, "k10", serializable=True), DATA_LOSS)
+        wait_for("a decision", lambda: "keeping the damaged" in self.log(0) or "rebuilding" in self.log(0))
+        self.assertIs(self.read(0, "k30", serializable=True), True)
+        os.remove(ballast)
+        self.wait_until_whole()
 
     def lead_beside_an_old_member(self):
         self.start(old=[1])

@@ -231,10 +231,14 @@ void RecordRepair::FallBack() {
   }
   // The peers have compacted what this member needs before it can apply that compaction.
   const bool left_behind = stuck && round.snapshot_would_help;
-  if (!left_behind && !deps_.repair.log_is_whole() && !deps_.trial.passed()) {
-    round.awaits_trial = !round.older_voters.empty();
-    if (round.awaits_trial) deps_.trial.Run(round.older_voters);
-    return;
+  if (!left_behind && !deps_.repair.log_is_whole()) {
+    if (round.older_voters.empty()) return;
+    if (deps_.counters.disk_full) {
+      if (round.rereads) base::LogWarning("keeping the damaged store: no space for a snapshot");
+      return;
+    }
+    round.awaits_trial = !deps_.trial.passed();
+    if (round.awaits_trial) return deps_.trial.Run(round.older_voters);
   }
   deps_.source.KeepDuringRebuild();
   deps_.repair.Rebuild(absl::DataLossError(
