@@ -464,7 +464,6 @@ TEST(Abstention, IsSavedOnceThereIsSpace) {
   files.Crash();
   EXPECT_FALSE(Abstention(files, "/data", raft::Index(10)).MayVoteIn(raft::Index(20)));
 }
-}
 
 TEST(HashVotesTest, WhoAbstainsHasSpokenAndIsNoVote) {
   HashVotes votes;
