@@ -90,7 +90,7 @@ volumeMounts:
 {{- if $archive.keySecret }}
 - {name: archive-key, mountPath: /etc/pintle-archive, readOnly: true}
 {{- end }}
-{{- range .Values.extraVolumeMounts }}
+{{- range .Values.extraVolumeMounts | default list }}
 - {{ toJson . }}
 {{- end }}
 {{- end }}

@@ -4,6 +4,10 @@
 {{- $restores := and .Values.bootstrap (.Values.restore | default dict).from -}}
 apiVersion: apps/v1
 kind: StatefulSet
+{{- /* `helm template` prints no notes. */}}
+{{- with include "pintle.unknownValuesWarning" . }}
+# {{ . }}
+{{- end }}
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
@@ -71,7 +75,7 @@ spec:
           capabilities: {drop: [ALL]}
         volumeMounts:
         - {name: data, mountPath: /var/lib/etcd}
-        {{- range $.Values.extraVolumeMounts }}
+        {{- range $.Values.extraVolumeMounts | default list }}
         - {{ toJson . }}
         {{- end }}
       {{- end }}
@@ -95,7 +99,7 @@ spec:
       {{- with (.Values.archive | default dict).keySecret }}
       - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
       {{- end }}
-      {{- range .Values.extraVolumes }}
+      {{- range .Values.extraVolumes | default list }}
       - {{ toJson . }}
       {{- end }}
   volumeClaimTemplates:

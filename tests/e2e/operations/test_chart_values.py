@@ -21,7 +21,7 @@ class ChartValues(unittest.TestCase):
     def test_the_defaults_have_three_members_and_nothing_optional(self):
         text = self.text()
         self.assertIn("replicas: 3", text)
-        self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy")
+        self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy|WARNING")
         # As after an upgrade with --reuse-values from a chart that lacked them.
         self.assertEqual(self.text(replicas=None, archive=None, restore=None, podMonitor=None, networkPolicy=None,
                                    extraVolumes=None, extraVolumeMounts=None), text)
@@ -50,12 +50,28 @@ class ChartValues(unittest.TestCase):
         self.assertRegex(text, r'kind: PodMonitor\nmetadata:\n.*\n.*"release":"prometheus"')
         self.assertIn('- from: [{"podSelector":{}}]\n    ports:\n    - {port: 2379}', text)
 
-    def test_mistyped_values_are_reported(self):
-        for values, name in (({"replicaCount": 3}, "replicaCount"), ({"replicas": 2}, "replicas"),
+    def test_values_that_the_first_chart_took_still_render(self):
+        default = self.text()
+        for values in ({"recoverFrom": False}, {"keyringSecret": False}, {"affinity": []}, {"storage": {"className": False}},
+                       {"image": {"tag": False}}, {"replicas": "3"}, {"enabled": "yes", "global": {"a": 1}},
+                       {"archive": False, "restore": "", "podMonitor": [], "networkPolicy": False},
+                       {"extraVolumes": False, "extraVolumeMounts": ""}):
+            self.assertEqual(self.text(**values), default, values)
+        self.assertIn('storageClassName: "1"', self.text(storage={"className": 1}))
+        self.assertRegex(self.text(image={"pullPolicy": ""}), "imagePullPolicy: *\n")
+
+    def test_unknown_values_cause_a_warning_and_nothing_else(self):
+        values = {"replicaCount": 5, "archive": {"URL": "s3://b"}, "storage": {"storageClass": "fast"}, "two\nlines": {}}
+        warning = 'WARNING: unknown values have no effect: "archive.URL", "replicaCount", "storage.storageClass", "two\\nlines"\n'
+        before, found, after = self.text(**values).partition("# " + warning)
+        self.assertTrue(found)
+        self.assertEqual(before + after, self.text())
+
+    def test_invalid_values_are_rejected(self):
+        for values, name in (({"replicas": 2}, "replicas"), ({"kubernetesApi": "false"}, "kubernetesApi"),
                              ({"insecure": "false"}, "insecure"), ({"restore": {"from": "s3://b"}}, "restore.at"),
                              ({"restore": {"from": "/archive", "at": "latest"}}, "restore.at"),
-                             ({"archive": {"URL": "s3://b"}}, "URL"), ({"archive": {"retention": "7d"}}, "retention"),
-                             ({"storage": {"storageClass": "fast"}}, "storageClass")):
+                             ({"archive": {"retention": "7d"}}, "retention")):
             done = render(values)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(name, done.stderr)
