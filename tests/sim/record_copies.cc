@@ -16,6 +16,7 @@
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/storage/store/manifest.h"
+#include "server/storage/store/table_index.h"
 
 namespace pintle::sim {
 namespace {
@@ -117,6 +118,20 @@ std::vector<bool> RecordCopies::InStoresOrLogs(const Members& members) {
   return found;
 }
 
+// A segment in the directory of `path` that holds the record, whatever the manifest lists.
+std::optional<std::string> RecordCopies::FindBeside(VirtualDisk& disk, const std::string& path,
+                                                    size_t number) {
+  const std::string directory = path.substr(0, path.rfind('/'));
+  for (const std::string& name : disk.List(directory).value_or(std::vector<std::string>())) {
+    std::string other = absl::StrCat(directory, "/", name);
+    const std::string bytes = BytesOrEmpty(disk, other);
+    if (name.ends_with(".ldb") && server::storage::HasIntactIndex(bytes) &&
+        std::ranges::count(ReadTable(bytes), number) > 0)
+      return other;
+  }
+  return std::nullopt;
+}
+
 absl::Status RecordCopies::CheckRemovals(SimMember& machine, const Members& members) {
   Store& now = seen_[machine.place()];
   const Store before = std::exchange(now, Read(machine));
@@ -133,14 +148,27 @@ absl::Status RecordCopies::CheckRemovals(SimMember& machine, const Members& memb
   const auto is_removed = [&](const auto& each) { return !machine.disk().Exists(each.second); };
   if (std::ranges::none_of(dropped, is_removed)) return absl::OkStatus();
   const std::vector<bool> elsewhere = InStoresOrLogs(members);
-  for (const auto& [number, path] : dropped) {
+  for (auto& [number, path] : dropped) {
     if (elsewhere[number] || machine.disk().Exists(path)) continue;
+    // A member rewrites segments until it notices that the disk has damaged its manifest.
+    if (const auto moved = FindBeside(machine.disk(), path, number);
+        moved && !now.flushed && machine.disk().IsDamaged("/manifest")) {
+      path = *moved;
+      continue;
+    }
     return absl::InternalError(absl::StrCat("member ", machine.place(), " has removed ", path,
                                             ", the last readable copy of the live ",
                                             reference_.records()[number].Name()));
   }
   std::erase_if(dropped, is_removed);
   return absl::OkStatus();
+}
+
+void RecordCopies::AcceptDamage(SimMember& machine) {
+  seen_[machine.place()] = Read(machine);
+  // CheckRemovals has just found all these files, so the disk has lost those that are gone.
+  std::erase_if(dropped_[machine.place()],
+                [&](const auto& each) { return !machine.disk().Exists(each.second); });
 }
 
 // An entry may need any record that was live before it. Peers keep none that is compacted since.

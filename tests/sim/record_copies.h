@@ -25,7 +25,7 @@ class RecordCopies {
   // Fails if the member has removed the last copy of a live record among `members`. Call it before
   // the disk is damaged, and AcceptDamage afterwards: what the disk destroys is not a violation.
   absl::Status CheckRemovals(SimMember& machine, const Members& members);
-  void AcceptDamage(SimMember& machine) { seen_[machine.place()] = Read(machine); }
+  void AcceptDamage(SimMember& machine);
   bool HasRemovedFiles(const SimMember& machine) {
     return seen_[machine.place()].removals != machine.disk().removals();
   }
@@ -50,6 +50,7 @@ class RecordCopies {
 
   Store Read(SimMember& machine);
   const std::vector<size_t>& ReadTable(const std::string& bytes);
+  std::optional<std::string> FindBeside(VirtualDisk& disk, const std::string& path, size_t number);
   bool CanApplyAfter(int64_t compacted, const Store& own, const std::vector<bool>& anywhere) const;
   std::vector<bool> InStoresOrLogs(const Members& members);
 
