@@ -37,4 +37,5 @@ pintle_sources(pintle_member
     store/copies_file.cc
     store/segment_damage.cc
     store/segment_store_repair.cc
-    store/table_index.cc)
+    store/table_index.cc
+    store/unlisted_segments.cc)

@@ -12,6 +12,7 @@
 #include "base/hash64.h"
 #include "server/storage/fatal.h"
 #include "server/storage/store/compression_guess.h"
+#include "server/storage/store/unlisted_segments.h"
 #include "server/storage/store/write_behind.h"
 #include "tests/storage/segment_fixture.h"
 
@@ -198,7 +199,34 @@ TEST_F(SegmentStoreTest, ATornCommitIsLeftOutButALostOneIsDataLoss) {
   Change(kManifest, 0, old_header);
   ASSERT_TRUE(Open().ok());
   EXPECT_EQ(PairsOf(*store_).value(), before);
+}
+
+TEST_F(SegmentStoreTest, SegmentsOfLostCommitsStayUntilTheStoreHasCaughtUp) {
+  Write(1);
+  const std::string outdated = files_.ReadWhole(kManifest).value();
+  const std::vector<kv::BackendBatch> log = {batches_.Records(1, 10), batches_.Records(1, 10)};
+  for (const kv::BackendBatch& batch : log) ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok());
+  EXPECT_FALSE(HasUnlistedRecordsAfter(files_, "/store", 0));
+  std::string damaged = files_.ReadWhole(kManifest).value();
+  damaged[0] ^= 1;
+  damaged[outdated.size()] ^= 1;
+  for (const std::string& manifest : {outdated, damaged}) {
+    files_.Plant(kManifest, manifest);
+    ASSERT_TRUE(Open().ok());
+    kv::BackendBatch without_entry;
+    without_entry.Put("lx", "y");
+    ASSERT_TRUE(Apply(without_entry).ok() && store_->Flush().ok());
+    store_.reset();
+    EXPECT_EQ(SegmentPaths().size(), 3U);
+  }
+  ASSERT_TRUE(Open().ok());
+  EXPECT_TRUE(HasUnlistedRecordsAfter(files_, "/store", 0));
+  EXPECT_FALSE(HasUnlistedRecordsAfter(files_, "/store", 1000));
+  ASSERT_TRUE(store_->Apply(log[0]).ok());
+  EXPECT_EQ(SegmentPaths().size(), 2U);
+  ASSERT_TRUE(store_->Apply(log[1]).ok());
   EXPECT_EQ(SegmentPaths().size(), 1U);
+  EXPECT_TRUE(EqualsModel());
 }
 
 TEST_F(SegmentStoreTest, TheManifestIsBounded) {

@@ -123,6 +123,7 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
                       uint64_t flushed_bytes);
   void Unlink(uint64_t number);
   absl::Status AfterWriting(absl::Status status);
+  void RemoveUnlisted();
 
   const SegmentStoreOptions options_;
   const std::unique_ptr<FileSystem> own_files_;
@@ -138,7 +139,8 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
   // Since the last flush: the work that the next one saves or does, and the newly dead records.
   uint64_t unflushed_bytes_ = 0;
   std::map<uint64_t, std::shared_ptr<const DeadSet>> unflushed_dead_;
-  std::vector<uint64_t> uncommitted_;  // segment files that no commit names
+  std::vector<uint64_t> uncommitted_;          // segment files that no commit names
+  std::map<uint64_t, kv::Revision> unlisted_;  // files found at startup, and their last records
   std::vector<Retired> retired_;
   absl::Status no_space_;  // why the last flush failed
   absl::Status failure_;

@@ -14,6 +14,7 @@
 #include "server/storage/store/rewrite_plan.h"
 #include "server/storage/store/segment_store.h"
 #include "server/storage/store/segment_writer.h"
+#include "server/storage/store/unlisted_segments.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -63,6 +64,7 @@ absl::Status SegmentStore::Load() {
   invariants_.Opened(*found);
   PINTLE_RETURN_IF_ERROR(CheckFiles(segments));
   if (!segments.empty()) newest_record_ = segments.back().file->last;
+  RemoveUnlisted();
   applied_ = found->sequence;
   const base::MutexLock lock(mutex_);
   contents_.segments = found->segments;
@@ -89,8 +91,8 @@ absl::Status SegmentStore::Create() {
   return files_.SyncFolder(ParentOf(directory));
 }
 
-// Removes what a crash has left, but only if every segment is there: the manifest may be outdated,
-// and the other files the only copy of its records.
+// Finds what a crash has left. The manifest may be outdated, and the other files the only copy of
+// their records, so they go only if every segment is there and once the store has caught up.
 absl::Status SegmentStore::CheckFiles(const Segments& segments) {
   std::set<uint64_t> listed;
   bool complete = true;
@@ -111,9 +113,18 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
     const std::optional<uint64_t> number = SegmentFiles::NumberOf(name);
     if (!number) continue;
     next_number_ = std::max(next_number_, *number + 1);
-    if (complete && !listed.contains(*number)) Unlink(*number);
+    if (complete && !listed.contains(*number))
+      unlisted_[*number] = LastRevisionInFile(files_, segment_files_.PathOf(*number));
   }
   return absl::OkStatus();
+}
+
+void SegmentStore::RemoveUnlisted() {
+  std::erase_if(unlisted_, [this](const auto& file) {
+    if (file.second > newest_record_) return false;
+    Unlink(file.first);
+    return true;
+  });
 }
 
 absl::Status SegmentStore::Flush() {

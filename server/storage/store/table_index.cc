@@ -103,6 +103,13 @@ bool HasIntactIndex(std::string_view file) {
          HasValidChecksum(file.substr(index, index_bytes + kBlockTrailerBytes));
 }
 
+kv::Revision LastRevisionInTable(std::string_view file) {
+  kv::Revision last;
+  for (const FoundBlock& block : FindBlocks(file, {{}, kv::kLastRevision}))
+    last = std::max(last, block.span.last);
+  return last;
+}
+
 std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info) {
   std::string index, restarts;
   const auto add = [&](kv::Revision last, const std::string& handle) {

@@ -13,6 +13,9 @@ namespace pintle::server::storage {
 // in `file`. Wherever records may be missing before one of them, reading the table fails.
 std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info);
 
+// Of the intact blocks in `file`, or zero.
+kv::Revision LastRevisionInTable(std::string_view file);
+
 // Whether `file` ends with an undamaged footer that leads to an undamaged index.
 bool HasIntactIndex(std::string_view file);
 
