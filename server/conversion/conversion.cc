@@ -23,6 +23,7 @@
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/set_aside.h"
 #include "server/storage/store/segment_store.h"
+#include "server/storage/store/unlisted_segments.h"
 
 namespace pintle::server::conversion {
 namespace {
@@ -228,6 +229,12 @@ absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::Da
   PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
   if (log.base.index.value() > state.sequence.value())
     return absl::DataLossError("the store was lost or is outdated, and the WAL cannot refill it");
+  if ((log.entries.empty() || log.damaged) &&
+      storage::HasUnlistedRecordsAfter(overlay, dir.store_folder(), state.revision)) {
+    return absl::DataLossError(
+        "the store has segments that are newer than its manifest, and no readable WAL holds their "
+        "records: mount the WAL, or start and stop this release once");
+  }
   // With other voters, the leader sends the lost entries again.
   if (log.damaged &&
       std::ranges::count(list.members, false, &replica::ClusterMember::is_learner) == 1)

@@ -14,6 +14,7 @@
 #include "raft/membership.h"
 #include "server/backup/backup_file.h"
 #include "server/replica/member/replica_node.h"
+#include "server/storage/store/unlisted_segments.h"
 #include "server/tools/past/scratch.h"
 #include "server/tools/plan.h"
 #include "server/tools/salvage/log_replay.h"
@@ -114,6 +115,11 @@ class SalvagedStore {
           "any writes after revision ", revision(), ", deletions included. The WAL in ",
           member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
           log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
+      storage::OverlayFileSystem files(*member_.disk);
+      if (storage::HasUnlistedRecordsAfter(files, member_.store_folder, revision())) {
+        absl::StrAppend(&losses_.others.back(), ". Keep ", member_.store_folder,
+                        ": it has segments with later records, which its manifest does not list");
+      }
     }
     return replay.doubtful_entries();
   }

@@ -201,6 +201,21 @@ class Salvage(DamagedMemberTest):
         next(Path(self.member.data_dir).rglob("manifest")).write_bytes(b"x" * 9000)
         self.assertIn("manifest is lost", self.salvage(status=1))
 
+    def test_segments_beyond_an_outdated_manifest_are_kept_and_named(self):
+        wal = self.new_path()
+        self.begin(f"--wal-dir={wal}")
+        self.put("a1")
+        self.end_segment()
+        manifest = next(Path(self.member.data_dir).rglob("manifest"))
+        outdated = manifest.read_bytes()
+        self.put("b1")
+        self.stop()
+        manifest.write_bytes(outdated)
+        shutil.rmtree(wal)
+        self.assertIn("segments with later records", self.salvage(status=LOSSES))
+        self.assertIn("newer than its manifest", pintle("downgrade", "--data-dir", self.member.data_dir, check=False).stderr)
+        self.assertEqual(self.file_with("b1").parent, manifest.parent)
+
     def test_a_damaged_wal_is_a_loss(self):
         self.begin()
         revision = self.put("a1")
