@@ -97,6 +97,15 @@ absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint
   return WriteDurably(files, path, PointerText(number));
 }
 
+constexpr char kUsedMark[] = "/used";
+
+// Tells a store that an outdated pointer precedes from an unfinished one. None precedes the first.
+// After a failure, the next start tries again.
+void MarkUsed(FileSystem& files, const std::string& folder, uint64_t number) {
+  if (number > 1 && !files.Exists(folder + kUsedMark))
+    files.OpenForWrite(folder + kUsedMark).status().IgnoreError();
+}
+
 // Returns the new path.
 absl::StatusOr<std::string> SetAsideStore(FileSystem& files, const std::string& member,
                                           const std::string& name) {
@@ -228,6 +237,9 @@ absl::Status DataDir::SetFormat(DataDirFormat format) {
 absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
   const absl::Status read = ReadIdentity();
   created_ = absl::IsNotFound(read);
+  // A new identity would disown this WAL. LogPlace rejects one in another directory.
+  if (created_ && log_folder() == member_ + "/log" && log_.HasSegments())
+    return absl::DataLossError(read.message());
   if (created_) {
     id_ = fresh;
     identity_ = {wanted.cluster_id, wanted.member_id, id_.high};
@@ -269,8 +281,9 @@ absl::Status DataDir::LoadPointer() {
     named = ParsePointer(*text);
   if (named.ok()) {
     store_ = pointer_ = *named;
-    if (files_.Exists(StoreFolder(store_))) return absl::OkStatus();
-    return SetAsideOtherStores(files_, member_, store_);
+    if (!files_.Exists(StoreFolder(store_))) return SetAsideOtherStores(files_, member_, store_);
+    MarkUsed(files_, StoreFolder(store_), store_);
+    return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
   uint64_t lowest = 0;
@@ -287,6 +300,7 @@ absl::Status DataDir::WritePointer(uint64_t number) {
   PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member_ + "/store", PointerText(number)));
   store_ = pointer_ = number;
   base::FaultPoint("data_dir.after_pointer");
+  MarkUsed(files_, StoreFolder(number), number);
   return absl::OkStatus();
 }
 
@@ -364,13 +378,17 @@ absl::Status DataDir::RemoveStores(bool newer) {
     if (number == 0 || number == store_ || number == pointer_) continue;
     if (number > store_ && !newer) continue;
     base::FaultPoint("data_dir.before_remove_store");
-    if (number != diverged_ && !files_.Exists(StoreFolder(number) + kDivergedMark)) {
+    const bool is_successor = number > store_ && files_.Exists(StoreFolder(number) + kUsedMark);
+    if (!is_successor && number != diverged_ &&
+        !files_.Exists(StoreFolder(number) + kDivergedMark)) {
       PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(StoreFolder(number)));
       continue;
     }
-    // The majority may have been wrong.
+    // The pointer or the majority may have been wrong.
     PINTLE_ASSIGN_OR_RETURN(const std::string target, SetAsideStore(files_, member_, name));
-    base::LogWarning("keeping the store that differed from the majority's as {}", target);
+    base::LogWarning("keeping the store that {} as {}",
+                     is_successor ? "is newer than member/store" : "differed from the majority's",
+                     target);
   }
   return absl::OkStatus();
 }

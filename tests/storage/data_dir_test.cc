@@ -240,6 +240,28 @@ TEST_F(DataDirTest, KeepsTheOnlyStoreWhenThePointerNamesAnother) {
   EXPECT_EQ(files_->ReadWhole(path + "/member/set-aside-store-3/manifest").value_or(""), "data");
 }
 
+TEST_F(DataDirTest, KeepsTheSuccessorOfAnOutdatedPointersStore) {
+  const std::string path = root_ + "/data";
+  {
+    const auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
+    const std::string outdated = files_->ReadWhole(path + "/member/store").value();
+    Write(dir->store_folder() + "/manifest", "old");
+    Write(*dir->NewStoreFolder() + "/manifest", "new");
+    ASSERT_TRUE(dir->UseNewStore().ok());
+    Write(path + "/member/store", outdated);
+  }
+  ASSERT_TRUE(DataDir::Claim(*files_, path, kClaimant, kFresh).ok());
+  EXPECT_EQ(files_->ReadWhole(path + "/member/set-aside-store-2/manifest").value_or(""), "new");
+}
+
+TEST_F(DataDirTest, InventsNoIdentityBesideAWal) {
+  const std::string path = root_ + "/data";
+  Write(path + "/member/lock", "");
+  Write(path + "/member/log/0000000000000001.wal", "entries");
+  EXPECT_TRUE(absl::IsDataLoss(DataDir::Claim(*files_, path, kClaimant, kFresh).status()));
+  EXPECT_FALSE(files_->Exists(path + "/member/identity"));
+}
+
 TEST_F(DataDirTest, AProvisionalStoreCountsOnlyOnceItIsConfirmed) {
   const std::string path = root_ + "/data";
   const auto exists = [&](const char* name) { return files_->Exists(path + "/member/" + name); };
