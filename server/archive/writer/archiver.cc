@@ -270,6 +270,9 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
 
 absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end) {
   SeriesIndex& index = *finder_.own();
+  // An empty segment would date the new base's revision before it existed.
+  if (base_ && end.last == capture.store.revision && capture.time < end.time)
+    return absl::OkStatus();
   next_segment_ = clock_.Now() + options_.segment_interval;
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<FileName> written,

@@ -64,7 +64,12 @@ HeldStore StoreFreezer::FreezeForArchive() {
 
 void StoreFreezer::ScheduleForArchive(ArchiveDone done) {
   deps_.apply_mailbox.Post([this, done = std::move(done)]() mutable {
-    done(deps_.repair.usable() ? std::optional(FreezeForArchive()) : std::nullopt);
+    if (!deps_.repair.usable()) return done(std::nullopt);
+    HeldStore held = FreezeForArchive();
+    // A snapshot's revisions have no time yet, and may be newer than the archiver's request.
+    if (deps_.archive_feed != nullptr)
+      deps_.archive_feed->NoteTime(0, {held.revision, deps_.clock.WallTime(), /*is_late=*/true});
+    done(std::move(held));
   });
 }
 
