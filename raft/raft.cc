@@ -263,7 +263,9 @@ bool Raft::MayVoteFor(const Message& message, const RequestVote& request) const 
 void Raft::HandleRequestVote(const Message& message, const RequestVote& request) {
   const bool granted = MayVoteFor(message, request);
   const RequestVoteResponse response = Answer(request.pre_vote, granted);
-  if (auto* follower = std::get_if<Follower>(&role_); follower != nullptr &&
+  // Members that hurry together can split the vote, and would do so in every term.
+  const bool has_lost = core_.hard_state.vote == core_.id() && core_.log.last().term < core_.term();
+  if (auto* follower = std::get_if<Follower>(&role_); follower != nullptr && !has_lost &&
                                                       core_.config.campaigns_late && !InLease() &&
                                                       !core_.log.IsUpToDate(request.last_entry))
     follower->Hurry();

@@ -26,6 +26,8 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 # The same seed in two processes.
 pintle_process_test(sim_same_seed_same_hash LABELS short NEEDS pintle-sim
   COMMAND ${here}/same_seed_same_hash $<TARGET_FILE:pintle-sim>)
+# Four members that avoid leadership refuse the fifth, and split the vote.
+pintle_process_test(sim_split_vote LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --seeds 1 --from 4004491)
 # A snapshot arrives while a former leader's archiver waits for a quorum.
 pintle_process_test(sim_archive_after_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 3000762)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
