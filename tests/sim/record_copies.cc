@@ -150,9 +150,9 @@ absl::Status RecordCopies::CheckRemovals(SimMember& machine, const Members& memb
   const std::vector<bool> elsewhere = InStoresOrLogs(members);
   for (auto& [number, path] : dropped) {
     if (elsewhere[number] || machine.disk().Exists(path)) continue;
-    // A member rewrites segments until it notices that the disk has damaged its manifest.
+    // A member goes by the manifest that it wrote, until it notices that the disk has another.
     if (const auto moved = FindBeside(machine.disk(), path, number);
-        moved && !now.flushed && machine.disk().IsDamaged("/manifest")) {
+        moved && machine.disk().IsDamaged("/manifest")) {
       path = *moved;
       continue;
     }
