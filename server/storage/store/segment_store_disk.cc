@@ -94,7 +94,6 @@ absl::Status SegmentStore::Create() {
 // Finds what a crash has left. The manifest may be outdated, and the other files the only copy of
 // their records, so they go only if every segment is there and once the store has caught up.
 absl::Status SegmentStore::CheckFiles(const Segments& segments) {
-  std::set<uint64_t> listed;
   bool complete = true;
   for (const Segment& segment : segments) {
     const SegmentFile& file = *segment.file;
@@ -105,17 +104,11 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
       segment_files_.Suspect(file);
       complete = false;
     }
-    listed.insert(file.number);
     next_number_ = std::max(next_number_, file.number + 1);
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(options_.directory));
-  for (const std::string& name : names) {
-    const std::optional<uint64_t> number = SegmentFiles::NumberOf(name);
-    if (!number) continue;
-    next_number_ = std::max(next_number_, *number + 1);
-    if (complete && !listed.contains(*number))
-      unlisted_[*number] = LastRevisionInFile(files_, segment_files_.PathOf(*number));
-  }
+  PINTLE_ASSIGN_OR_RETURN(unlisted_, FindUnlistedSegments(files_, options_.directory, segments));
+  if (!unlisted_.empty()) next_number_ = std::max(next_number_, unlisted_.rbegin()->first + 1);
+  if (!complete) unlisted_.clear();
   return absl::OkStatus();
 }
 

@@ -3,15 +3,21 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "kv/types.h"
 #include "server/storage/file_system.h"
+#include "server/storage/store/segment.h"
 
 namespace pintle::server::storage {
 
-// Of the file's intact blocks, or zero. kv::kLastRevision if the file cannot be read.
-kv::Revision LastRevisionInFile(FileSystem& files, const std::string& path);
+// By file number, the last record of its intact blocks: zero if it has none, and kv::kLastRevision
+// if the file cannot be read.
+absl::StatusOr<std::map<uint64_t, kv::Revision>> FindUnlistedSegments(FileSystem& files,
+                                                                      const std::string& directory,
+                                                                      const Segments& segments);
 
 // Whether an unlisted segment may hold records after `revision`. False without a readable manifest.
 bool HasUnlistedRecordsAfter(FileSystem& files, const std::string& directory, int64_t revision);
