@@ -1,6 +1,9 @@
 #include "server/replica/damage/missing_records.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
 #include <utility>
 
 namespace pintle::server::replica {
@@ -26,6 +29,26 @@ std::vector<kv::RevisionSpan> SpansWithout(const std::vector<kv::RevisionSpan>& 
   return parts;
 }
 
+// Around unknown keys, a view cannot tell a key's last version. But any later one that it knows
+// proves that a record is not the last.
+void DropReplaced(std::vector<RecordCopy>& records, int64_t through, const kv::ReadView& view) {
+  if (records.empty()) return;
+  std::map<std::string, kv::Revision, std::less<>> newest;
+  const auto key_of = [](const RecordCopy& record) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*record.value, pair);
+    return pair.key;
+  };
+  for (const RecordCopy& record : records) newest.emplace(key_of(record), kv::Revision());
+  for (const kv::RecordOutline& known :
+       view.RecordsIn({records.front().id.revision, kv::RevisionBefore({through + 1, 0})})) {
+    if (const auto at = newest.find(known.key); at != newest.end()) at->second = known.revision;
+  }
+  std::erase_if(records, [&](const RecordCopy& record) {
+    return record.id.revision.main < newest.find(key_of(record))->second.main;
+  });
+}
+
 }  // namespace
 
 bool DropCompacted(std::vector<RecordCopy>& records, int64_t compacted, const kv::ReadView& view) {
@@ -41,6 +64,7 @@ bool DropCompacted(std::vector<RecordCopy>& records, int64_t compacted, const kv
     certain = certain && same.ok();
     return same.ok() && same->kvs.empty();
   });
+  if (!certain && view.unknown_through() > 0) DropReplaced(records, compacted, view);
   return certain;
 }
 
