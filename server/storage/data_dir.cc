@@ -237,8 +237,9 @@ absl::Status DataDir::SetFormat(DataDirFormat format) {
 absl::Status DataDir::LoadIdentity(const WalIdentity& wanted, DataDirId fresh) {
   const absl::Status read = ReadIdentity();
   created_ = absl::IsNotFound(read);
-  // A new identity would disown this WAL. LogPlace rejects one in another directory.
-  if (created_ && log_folder() == member_ + "/log" && log_.HasSegments())
+  // A new identity would disown the WAL, which may be in a directory that is not mounted.
+  if (created_ && (files_.Exists(member_ + "/store") ||
+                   (log_folder() == member_ + "/log" && log_.HasSegments())))
     return absl::DataLossError(read.message());
   if (created_) {
     id_ = fresh;

@@ -262,6 +262,15 @@ TEST_F(DataDirTest, InventsNoIdentityBesideAWal) {
   EXPECT_FALSE(files_->Exists(path + "/member/identity"));
 }
 
+TEST_F(DataDirTest, InventsNoIdentityBesideAStore) {
+  const std::string path = root_ + "/data";
+  Write(path + "/member/lock", "");
+  Write(path + "/member/store", "store-1");
+  for (const std::string& wal : {std::string(), root_ + "/unmounted"})
+    EXPECT_TRUE(absl::IsDataLoss(DataDir::Claim(*files_, path, kClaimant, kFresh, wal).status()));
+  EXPECT_FALSE(files_->Exists(path + "/member/identity"));
+}
+
 TEST_F(DataDirTest, AProvisionalStoreCountsOnlyOnceItIsConfirmed) {
   const std::string path = root_ + "/data";
   const auto exists = [&](const char* name) { return files_->Exists(path + "/member/" + name); };
