@@ -229,12 +229,6 @@ absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::Da
   PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
   if (log.base.index.value() > state.sequence.value())
     return absl::DataLossError("the store was lost or is outdated, and the WAL cannot refill it");
-  if ((log.entries.empty() || log.damaged) &&
-      storage::HasUnlistedRecordsAfter(overlay, dir.store_folder(), state.revision)) {
-    return absl::DataLossError(
-        "the store has segments that are newer than its manifest, and no readable WAL holds their "
-        "records: mount the WAL, or start and stop this release once");
-  }
   // With other voters, the leader sends the lost entries again.
   if (log.damaged &&
       std::ranges::count(list.members, false, &replica::ClusterMember::is_learner) == 1)
@@ -259,7 +253,16 @@ absl::Status BuildLeveldbStore(storage::FileSystem& files, storage::DataDir& dir
   PINTLE_ASSIGN_OR_RETURN(const auto old, OpenAnyStore(overlay, dir.store_folder()));
   StoreCopy copy(files, dir, DataDirFormat::kLeveldb, progress);
   PINTLE_RETURN_IF_ERROR(copy.CheckSpace());
-  return copy.Build(*old, ResurrectedRecords());
+  // They would go with the old store, and the WAL may not hold their records.
+  PINTLE_ASSIGN_OR_RETURN(const std::string position, ValueIn(*old, kv::StateKey()));
+  const int64_t revision = kv::ParseState(position).value_or(kv::StoredState()).revision;
+  storage::OverlayFileSystem unchanged(files);
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> later,
+                          storage::UnlistedSegmentsAfter(unchanged, dir.store_folder(), revision));
+  PINTLE_RETURN_IF_ERROR(copy.Build(*old, ResurrectedRecords()));
+  for (const std::string& path : later)
+    PINTLE_RETURN_IF_ERROR(storage::SetAsideSegment(files, path));
+  return absl::OkStatus();
 }
 
 }  // namespace

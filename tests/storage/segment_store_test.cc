@@ -22,6 +22,7 @@ namespace {
 using ::testing::HasSubstr;
 
 constexpr char kManifest[] = "/store/manifest";
+constexpr char kSetAside[] = "/set-aside-segment";
 constexpr size_t kPage = 4096;
 
 class SegmentStoreTest : public SegmentTest {
@@ -206,7 +207,7 @@ TEST_F(SegmentStoreTest, SegmentsOfLostCommitsStayUntilTheStoreHasCaughtUp) {
   const std::string outdated = files_.ReadWhole(kManifest).value();
   const std::vector<kv::BackendBatch> log = {batches_.Records(1, 10), batches_.Records(1, 10)};
   for (const kv::BackendBatch& batch : log) ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok());
-  EXPECT_FALSE(HasUnlistedRecordsAfter(files_, "/store", 0));
+  EXPECT_TRUE(UnlistedSegmentsAfter(files_, "/store", 0)->empty());
   std::string damaged = files_.ReadWhole(kManifest).value();
   damaged[0] ^= 1;
   damaged[outdated.size()] ^= 1;
@@ -220,13 +221,43 @@ TEST_F(SegmentStoreTest, SegmentsOfLostCommitsStayUntilTheStoreHasCaughtUp) {
     EXPECT_EQ(SegmentPaths().size(), 3U);
   }
   ASSERT_TRUE(Open().ok());
-  EXPECT_TRUE(HasUnlistedRecordsAfter(files_, "/store", 0));
-  EXPECT_FALSE(HasUnlistedRecordsAfter(files_, "/store", 1000));
+  EXPECT_EQ(UnlistedSegmentsAfter(files_, "/store", 0)->size(), 2U);
+  EXPECT_TRUE(UnlistedSegmentsAfter(files_, "/store", 1000)->empty());
   ASSERT_TRUE(store_->Apply(log[0]).ok());
   EXPECT_EQ(SegmentPaths().size(), 2U);
   ASSERT_TRUE(store_->Apply(log[1]).ok());
   EXPECT_EQ(SegmentPaths().size(), 1U);
   EXPECT_TRUE(EqualsModel());
+  EXPECT_FALSE(files_.Exists(kSetAside));
+}
+
+TEST_F(SegmentStoreTest, AnUnlistedSegmentOfAnotherHistoryIsSetAside) {
+  for (const int skipped_revisions : {0, 3}) {
+    Write(1);
+    const std::string outdated = files_.ReadWhole(kManifest).value();
+    BatchMaker other = batches_;
+    Write(1, 100);
+    const std::string segment = files_.ReadWhole(SegmentPaths().back()).value();
+    files_.Plant(kManifest, outdated);
+    ASSERT_TRUE(Open().ok());
+    for (int i = 0; i < skipped_revisions; ++i) other.Records(0, 0);
+    ASSERT_TRUE(store_->Apply(other.Records(1, 50)).ok());
+    EXPECT_EQ(files_.ReadWhole(kSetAside).value_or(""), segment);
+    ASSERT_TRUE(files_.Remove(kSetAside).ok());
+  }
+}
+
+TEST_F(SegmentStoreTest, AnUnlistedCopyGoesOnlyIfTheListedOneIsReadable) {
+  Write(3);
+  const std::string listed = SegmentPaths().back();
+  const std::string copy = files_.ReadWhole(listed).value();
+  for (const bool is_damaged : {false, true}) {
+    files_.Plant("/store/000099.ldb", copy);
+    if (is_damaged) Change(listed, 100, "damage");
+    ASSERT_TRUE(Open().ok());
+    EXPECT_EQ(SegmentPaths().size(), 1U);
+    EXPECT_EQ(files_.ReadWhole(kSetAside).value_or(""), is_damaged ? copy : "");
+  }
 }
 
 TEST_F(SegmentStoreTest, TheManifestIsBounded) {

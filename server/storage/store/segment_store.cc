@@ -88,7 +88,7 @@ absl::Status SegmentStore::Apply(const kv::BackendBatch& batch) {
   }
   marked.reset();  // it pins segments that the flush may remove
   PINTLE_RETURN_IF_ERROR(failure_);
-  if (!unlisted_.empty()) RemoveUnlisted();
+  if (!unlisted_.empty()) RemoveUnlisted(/*were_ahead=*/true);
   if (batch.sequence) applied_ = batch.sequence;
   if (!no_space_.ok()) return no_space_;
   return unflushed_bytes_ >= options_.segment_bytes ? Flush() : absl::OkStatus();

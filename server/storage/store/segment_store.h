@@ -123,7 +123,7 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
                       uint64_t flushed_bytes);
   void Unlink(uint64_t number);
   absl::Status AfterWriting(absl::Status status);
-  void RemoveUnlisted();
+  void RemoveUnlisted(bool were_ahead);
 
   const SegmentStoreOptions options_;
   const std::unique_ptr<FileSystem> own_files_;

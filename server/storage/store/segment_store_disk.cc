@@ -50,6 +50,7 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> SegmentStore::Open(
   std::unique_ptr<SegmentStore> store(new SegmentStore(options));
   store->failure_ = store->Load();
   PINTLE_RETURN_IF_ERROR(store->failure_);
+  store->RemoveUnlisted(/*were_ahead=*/false);
   return store;
 }
 
@@ -64,7 +65,6 @@ absl::Status SegmentStore::Load() {
   invariants_.Opened(*found);
   PINTLE_RETURN_IF_ERROR(CheckFiles(segments));
   if (!segments.empty()) newest_record_ = segments.back().file->last;
-  RemoveUnlisted();
   applied_ = found->sequence;
   const base::MutexLock lock(mutex_);
   contents_.segments = found->segments;
@@ -112,10 +112,17 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
   return absl::OkStatus();
 }
 
-void SegmentStore::RemoveUnlisted() {
-  std::erase_if(unlisted_, [this](const auto& file) {
-    if (file.second > newest_record_) return false;
-    Unlink(file.first);
+// After a failure, the next start tries again.
+void SegmentStore::RemoveUnlisted(bool were_ahead) {
+  std::erase_if(unlisted_, [&](const auto& file) {
+    const bool was_unreadable = file.second == kv::kLastRevision;
+    if (file.second > newest_record_ && !was_unreadable) return false;
+    const std::string path = segment_files_.PathOf(file.first);
+    if (!was_unreadable && IsRedundantSegment(files_, path, *this, were_ahead)) {
+      Unlink(file.first);
+    } else if (const absl::Status moved = SetAsideSegment(files_, path); !moved.ok()) {
+      base::LogWarning("failed to set a segment aside: {}", moved.ToString());
+    }
     return true;
   });
 }

@@ -127,7 +127,7 @@ void AppendBlockTrailer(std::string& plain_block) {
   base::AppendFixed32(plain_block, MaskedBlockCrc(plain_block));
 }
 
-std::optional<BlockRecords> RecordsOfBlock(std::string_view block) {
+std::optional<BlockRecords> RecordsOfBlock(std::string_view block, const VisitRecord& visit) {
   if (!HasValidChecksum(block)) return std::nullopt;
   block.remove_suffix(kBlockTrailerBytes);
   std::string plain, key;
@@ -148,6 +148,7 @@ std::optional<BlockRecords> RecordsOfBlock(std::string_view block) {
     if (records.count++ == 0) records.span.first = id->revision;
     records.span.last = id->revision;
     records.bytes += key.size() + value.size();
+    if (visit) visit(key, value);
   }
   return records.count > 0 ? std::optional(records) : std::nullopt;
 }

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,7 +30,8 @@ struct BlockRecords {
   uint64_t count = 0;
   uint64_t bytes = 0;  // of keys and values
 };
+using VisitRecord = std::function<void(std::string_view key, std::string_view value)>;
 // nullopt: it is damaged, or no data block.
-std::optional<BlockRecords> RecordsOfBlock(std::string_view block);
+std::optional<BlockRecords> RecordsOfBlock(std::string_view block, const VisitRecord& visit = {});
 
 }  // namespace pintle::server::storage

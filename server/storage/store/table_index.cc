@@ -103,11 +103,9 @@ bool HasIntactIndex(std::string_view file) {
          HasValidChecksum(file.substr(index, index_bytes + kBlockTrailerBytes));
 }
 
-kv::Revision LastRevisionInTable(std::string_view file) {
-  kv::Revision last;
+void VisitIntactRecords(std::string_view file, const VisitRecord& visit) {
   for (const FoundBlock& block : FindBlocks(file, {{}, kv::kLastRevision}))
-    last = std::max(last, block.span.last);
-  return last;
+    RecordsOfBlock(block.stored, visit);
 }
 
 std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "server/storage/store/segment.h"
+#include "server/storage/store/table_block.h"
 
 namespace pintle::server::storage {
 
@@ -13,8 +14,8 @@ namespace pintle::server::storage {
 // in `file`. Wherever records may be missing before one of them, reading the table fails.
 std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info);
 
-// Of the intact blocks in `file`, or zero.
-kv::Revision LastRevisionInTable(std::string_view file);
+// Needs neither the index nor the manifest.
+void VisitIntactRecords(std::string_view file, const VisitRecord& visit);
 
 // Whether `file` ends with an undamaged footer that leads to an undamaged index.
 bool HasIntactIndex(std::string_view file);

@@ -6,8 +6,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/record/gap.h"
+#include "kv/record/record.h"
+#include "server/storage/fatal.h"
+#include "server/storage/log/log_place.h"
+#include "server/storage/set_aside.h"
 #include "server/storage/store/manifest.h"
 #include "server/storage/store/segment_files.h"
 #include "server/storage/store/table_index.h"
@@ -25,18 +30,51 @@ absl::StatusOr<std::map<uint64_t, kv::Revision>> FindUnlistedSegments(FileSystem
     const std::optional<uint64_t> number = SegmentFiles::NumberOf(name);
     if (!number || listed.contains(*number)) continue;
     const absl::StatusOr<std::string> bytes = files.ReadWhole(absl::StrCat(directory, "/", name));
-    unlisted[*number] = bytes.ok() ? LastRevisionInTable(*bytes) : kv::kLastRevision;
+    kv::Revision& last = unlisted[*number] = bytes.ok() ? kv::Revision() : kv::kLastRevision;
+    if (!bytes.ok()) continue;
+    VisitIntactRecords(*bytes, [&](std::string_view key, std::string_view) {
+      last = std::max(last, kv::ParseRecordKey(key)->revision);
+    });
   }
   return unlisted;
 }
 
-bool HasUnlistedRecordsAfter(FileSystem& files, const std::string& directory, int64_t revision) {
+absl::StatusOr<std::vector<std::string>> UnlistedSegmentsAfter(FileSystem& files,
+                                                               const std::string& directory,
+                                                               int64_t revision) {
+  std::vector<std::string> paths;
   const absl::StatusOr<Committed> manifest = Manifest(files, directory, 0).Load();
-  if (!manifest.ok()) return false;
-  const auto unlisted = FindUnlistedSegments(files, directory, *manifest->segments);
-  return !unlisted.ok() || std::ranges::any_of(*unlisted, [&](const auto& file) {
-    return file.second.main > revision;
+  if (!manifest.ok()) return paths;
+  PINTLE_ASSIGN_OR_RETURN(const auto unlisted,
+                          FindUnlistedSegments(files, directory, *manifest->segments));
+  const SegmentFiles names(files, directory, /*max_open_files=*/0, /*block_cache_bytes=*/0);
+  for (const auto& [number, last] : unlisted) {
+    if (last.main > revision) paths.push_back(names.PathOf(number));
+  }
+  return paths;
+}
+
+bool IsRedundantSegment(FileSystem& files, const std::string& path, const kv::BackendReader& store,
+                        bool was_ahead) {
+  const absl::StatusOr<std::string> bytes = files.ReadWhole(path);
+  if (!bytes.ok()) return absl::IsNotFound(bytes.status());
+  bool any_equal = false, any_needed = false;
+  VisitIntactRecords(*bytes, [&](std::string_view key, std::string_view value) {
+    if (any_needed) return;
+    const absl::StatusOr<std::string> stored = store.Get(key);
+    any_needed = stored.ok() ? *stored != value : !absl::IsNotFound(stored.status());
+    any_equal |= stored.ok();
   });
+  return !any_needed && (any_equal || !was_ahead);
+}
+
+absl::Status SetAsideSegment(FileSystem& files, const std::string& path) {
+  const std::string store = ParentOf(path);
+  const std::string target = UnusedPath(
+      files, absl::StrCat(store.substr(0, store.rfind('/') + 1), kSetAsidePrefix, "segment"));
+  PINTLE_RETURN_IF_ERROR(files.Rename(path, target));
+  base::LogWarning("keeping {} as {}: it may hold records that the store lacks", path, target);
+  return DieUnlessOkOrFull(files.SyncFolder(ParentOf(store)), "writing the store");
 }
 
 }  // namespace pintle::server::storage

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "kv/backend.h"
 #include "kv/types.h"
 #include "server/storage/file_system.h"
 #include "server/storage/store/segment.h"
@@ -19,7 +21,17 @@ absl::StatusOr<std::map<uint64_t, kv::Revision>> FindUnlistedSegments(FileSystem
                                                                       const std::string& directory,
                                                                       const Segments& segments);
 
-// Whether an unlisted segment may hold records after `revision`. False without a readable manifest.
-bool HasUnlistedRecordsAfter(FileSystem& files, const std::string& directory, int64_t revision);
+// The paths of those that may hold records after `revision`. None without a readable manifest.
+absl::StatusOr<std::vector<std::string>> UnlistedSegmentsAfter(FileSystem& files,
+                                                               const std::string& directory,
+                                                               int64_t revision);
+
+// Whether `store` reads the same for each record of the file, or has compacted it. If the file
+// `was_ahead` of the store, one equal record has to show that both have the same history.
+bool IsRedundantSegment(FileSystem& files, const std::string& path, const kv::BackendReader& store,
+                        bool was_ahead);
+
+// Moves it out of the store's directory, with a warning.
+absl::Status SetAsideSegment(FileSystem& files, const std::string& path);
 
 }  // namespace pintle::server::storage

@@ -115,11 +115,16 @@ class SalvagedStore {
           "any writes after revision ", revision(), ", deletions included. The WAL in ",
           member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
           log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
-      storage::OverlayFileSystem files(*member_.disk);
-      if (storage::HasUnlistedRecordsAfter(files, member_.store_folder, revision())) {
-        absl::StrAppend(&losses_.others.back(), ". Keep ", member_.store_folder,
-                        ": it has segments with later records, which its manifest does not list");
-      }
+    }
+    storage::OverlayFileSystem files(*member_.disk);
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> later,
+                            storage::UnlistedSegmentsAfter(files, member_.store_folder,
+                                                           revision() + replay.doubtful_entries()));
+    if (!later.empty()) {
+      losses_.others.push_back(
+          absl::StrCat("the writes in segments with later records, which the manifest does not "
+                       "list. Keep them: ",
+                       absl::StrJoin(later, ", ")));
     }
     return replay.doubtful_entries();
   }

@@ -208,13 +208,19 @@ class Salvage(DamagedMemberTest):
         self.end_segment()
         manifest = next(Path(self.member.data_dir).rglob("manifest"))
         outdated = manifest.read_bytes()
+        outdated_wal = {path: path.read_bytes() for path in Path(wal).rglob("*.wal")}
         self.put("b1")
         self.stop()
         manifest.write_bytes(outdated)
+        for path, content in outdated_wal.items():
+            path.write_bytes(content)
+        self.assertIn("segments with later records", self.salvage(status=LOSSES))
+        segment = self.file_with("b1").read_bytes()
+        (manifest.parent / "000099.ldb").mkdir()  # cannot be read
         shutil.rmtree(wal)
         self.assertIn("segments with later records", self.salvage(status=LOSSES))
-        self.assertIn("newer than its manifest", pintle("downgrade", "--data-dir", self.member.data_dir, check=False).stderr)
-        self.assertEqual(self.file_with("b1").parent, manifest.parent)
+        self.assertIn("set-aside-segment-2", pintle("downgrade", "--data-dir", self.member.data_dir).stderr)
+        self.assertEqual((manifest.parents[1] / "set-aside-segment").read_bytes(), segment)
 
     def test_a_damaged_wal_is_a_loss(self):
         self.begin()
