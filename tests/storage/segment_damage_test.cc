@@ -9,6 +9,7 @@
 #include "kv/errors.h"
 #include "kv/record/gap.h"
 #include "kv/store.h"
+#include "server/replica/damage/missing_records.h"
 #include "server/storage/store/key_list.h"
 #include "server/storage/store/table_block.h"
 #include "tests/storage/segment_fixture.h"
@@ -140,6 +141,25 @@ TEST_F(SegmentDamageTest, ATruncatedFileKeepsItsFirstBlocks) {
   files_.Plant(path_, intact_.substr(0, intact_.size() * 2 / 3));
   Restart();
   EXPECT_THAT(CountLost(), ::testing::AllOf(::testing::Gt(0U), ::testing::Lt(25U)));
+}
+
+TEST_F(SegmentDamageTest, ADeletionBeforeUnknownKeysStillShowsWhatACompactionRemoves) {
+  const auto kept_by_compactions = [&] {
+    std::map<int64_t, std::vector<int64_t>> kept;
+    for (int64_t compacted = 2; compacted < 100; ++compacted) {
+      std::vector<RecordBuffer::Record> copies = Copies();
+      copies.resize(30);  // of the first segment
+      replica::DropCompacted(copies, compacted, *kv_->view());
+      for (const auto& copy : copies) kept[compacted].push_back(copy.id.revision.main);
+    }
+    return kept;
+  };
+  const auto without_damage = kept_by_compactions();
+  ASSERT_LT(without_damage.at(99).size(), 30U);
+  files_.Plant(path_, "");
+  Restart();
+  ASSERT_TRUE(kv_->has_unknown_keys());
+  EXPECT_EQ(kept_by_compactions(), without_damage);
 }
 
 TEST_F(SegmentDamageTest, ALostIndexAddsNothingToTheCostOfABadBlock) {
