@@ -253,15 +253,14 @@ absl::Status BuildLeveldbStore(storage::FileSystem& files, storage::DataDir& dir
   PINTLE_ASSIGN_OR_RETURN(const auto old, OpenAnyStore(overlay, dir.store_folder()));
   StoreCopy copy(files, dir, DataDirFormat::kLeveldb, progress);
   PINTLE_RETURN_IF_ERROR(copy.CheckSpace());
-  // They would go with the old store, and the WAL may not hold their records.
-  PINTLE_ASSIGN_OR_RETURN(const std::string position, ValueIn(*old, kv::StateKey()));
-  const int64_t revision = kv::ParseState(position).value_or(kv::StoredState()).revision;
-  storage::OverlayFileSystem unchanged(files);
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> later,
-                          storage::UnlistedSegmentsAfter(unchanged, dir.store_folder(), revision));
+  PINTLE_ASSIGN_OR_RETURN(const auto unlisted,
+                          storage::UnlistedSegmentsIn(files, dir.store_folder()));
   PINTLE_RETURN_IF_ERROR(copy.Build(*old, ResurrectedRecords()));
-  for (const std::string& path : later)
-    PINTLE_RETURN_IF_ERROR(storage::SetAsideSegment(files, path));
+  // They would go with the old store, and the WAL may not hold their records.
+  for (const auto& [path, last] : unlisted) {
+    if (!storage::IsRedundantSegment(files, path, *old, /*was_ahead=*/false))
+      PINTLE_RETURN_IF_ERROR(storage::SetAsideSegment(files, path));
+  }
   return absl::OkStatus();
 }
 

@@ -185,7 +185,7 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> OpenAnyStore(storage::OverlayFileSy
                                                           const std::string& folder) {
   if (LeveldbStore::IsIn(files, folder)) return LeveldbStore::Open(files, folder);
   return storage::SegmentStore::Open(
-      {.directory = folder, .files = &files, .flush_on_close = false});
+      {.directory = folder, .files = &files, .flush_on_close = false, .removes_unlisted = false});
 }
 
 }  // namespace pintle::server::conversion

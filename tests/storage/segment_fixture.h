@@ -66,6 +66,7 @@ class BatchMaker {
     });
     kv::BackendBatch batch;
     batch.dead = std::move(dead);
+    batch.Put(kv::ScheduledCompactionKey(), kv::EncodeNumber(revision_));
     batch.Put(kv::FinishedCompactionKey(), std::to_string(random_()));
     return batch;
   }

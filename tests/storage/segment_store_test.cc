@@ -207,7 +207,7 @@ TEST_F(SegmentStoreTest, SegmentsOfLostCommitsStayUntilTheStoreHasCaughtUp) {
   const std::string outdated = files_.ReadWhole(kManifest).value();
   const std::vector<kv::BackendBatch> log = {batches_.Records(1, 10), batches_.Records(1, 10)};
   for (const kv::BackendBatch& batch : log) ASSERT_TRUE(Apply(batch).ok() && store_->Flush().ok());
-  EXPECT_TRUE(UnlistedSegmentsAfter(files_, "/store", 0)->empty());
+  EXPECT_TRUE(UnlistedSegmentsIn(files_, "/store")->empty());
   std::string damaged = files_.ReadWhole(kManifest).value();
   damaged[0] ^= 1;
   damaged[outdated.size()] ^= 1;
@@ -221,8 +221,7 @@ TEST_F(SegmentStoreTest, SegmentsOfLostCommitsStayUntilTheStoreHasCaughtUp) {
     EXPECT_EQ(SegmentPaths().size(), 3U);
   }
   ASSERT_TRUE(Open().ok());
-  EXPECT_EQ(UnlistedSegmentsAfter(files_, "/store", 0)->size(), 2U);
-  EXPECT_TRUE(UnlistedSegmentsAfter(files_, "/store", 1000)->empty());
+  EXPECT_EQ(UnlistedSegmentsIn(files_, "/store")->size(), 2U);
   ASSERT_TRUE(store_->Apply(log[0]).ok());
   EXPECT_EQ(SegmentPaths().size(), 2U);
   ASSERT_TRUE(store_->Apply(log[1]).ok());
@@ -245,6 +244,16 @@ TEST_F(SegmentStoreTest, AnUnlistedSegmentOfAnotherHistoryIsSetAside) {
     EXPECT_EQ(files_.ReadWhole(kSetAside).value_or(""), segment);
     ASSERT_TRUE(files_.Remove(kSetAside).ok());
   }
+}
+
+TEST_F(SegmentStoreTest, ACommonPrefixDoesNotMakeAnUnlistedSegmentRedundant) {
+  const std::string outdated = files_.ReadWhole(kManifest).value();
+  BatchMaker other = batches_;
+  Write(2, 100);
+  files_.Plant(kManifest, outdated);
+  ASSERT_TRUE(Open().ok());
+  for (const int records : {1, 0, 1}) ASSERT_TRUE(store_->Apply(other.Records(records, 100)).ok());
+  EXPECT_TRUE(files_.Exists(kSetAside));
 }
 
 TEST_F(SegmentStoreTest, AnUnlistedCopyGoesOnlyIfTheListedOneIsReadable) {

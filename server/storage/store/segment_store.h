@@ -54,6 +54,7 @@ struct SegmentStoreOptions {
   uint64_t min_manifest_growth_bytes = uint64_t{1} << 20;
   // Off: what a crash leaves behind (tests).
   bool flush_on_close = true;
+  bool removes_unlisted = true;  // unlisted_segments.h
 };
 
 class SegmentStore final : public kv::Backend, public Rewritable, public Repairable {

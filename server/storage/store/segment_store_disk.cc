@@ -108,7 +108,7 @@ absl::Status SegmentStore::CheckFiles(const Segments& segments) {
   }
   PINTLE_ASSIGN_OR_RETURN(unlisted_, FindUnlistedSegments(files_, options_.directory, segments));
   if (!unlisted_.empty()) next_number_ = std::max(next_number_, unlisted_.rbegin()->first + 1);
-  if (!complete) unlisted_.clear();
+  if (!complete || !options_.removes_unlisted) unlisted_.clear();
   return absl::OkStatus();
 }
 

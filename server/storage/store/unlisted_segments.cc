@@ -12,6 +12,7 @@
 #include "kv/record/record.h"
 #include "server/storage/fatal.h"
 #include "server/storage/log/log_place.h"
+#include "server/storage/overlay_file_system.h"
 #include "server/storage/set_aside.h"
 #include "server/storage/store/manifest.h"
 #include "server/storage/store/segment_files.h"
@@ -39,18 +40,16 @@ absl::StatusOr<std::map<uint64_t, kv::Revision>> FindUnlistedSegments(FileSystem
   return unlisted;
 }
 
-absl::StatusOr<std::vector<std::string>> UnlistedSegmentsAfter(FileSystem& files,
-                                                               const std::string& directory,
-                                                               int64_t revision) {
-  std::vector<std::string> paths;
-  const absl::StatusOr<Committed> manifest = Manifest(files, directory, 0).Load();
+absl::StatusOr<std::map<std::string, kv::Revision>> UnlistedSegmentsIn(
+    FileSystem& files, const std::string& directory) {
+  std::map<std::string, kv::Revision> paths;
+  OverlayFileSystem read_only(files);
+  const absl::StatusOr<Committed> manifest = Manifest(read_only, directory, 0).Load();
   if (!manifest.ok()) return paths;
   PINTLE_ASSIGN_OR_RETURN(const auto unlisted,
                           FindUnlistedSegments(files, directory, *manifest->segments));
   const SegmentFiles names(files, directory, /*max_open_files=*/0, /*block_cache_bytes=*/0);
-  for (const auto& [number, last] : unlisted) {
-    if (last.main > revision) paths.push_back(names.PathOf(number));
-  }
+  for (const auto& [number, last] : unlisted) paths[names.PathOf(number)] = last;
   return paths;
 }
 
@@ -58,11 +57,15 @@ bool IsRedundantSegment(FileSystem& files, const std::string& path, const kv::Ba
                         bool was_ahead) {
   const absl::StatusOr<std::string> bytes = files.ReadWhole(path);
   if (!bytes.ok()) return absl::IsNotFound(bytes.status());
+  const int64_t compacted =
+      kv::ParseNumber(store.Get(kv::ScheduledCompactionKey()).value_or("")).value_or(-1);
   bool any_equal = false, any_needed = false;
   VisitIntactRecords(*bytes, [&](std::string_view key, std::string_view value) {
     if (any_needed) return;
     const absl::StatusOr<std::string> stored = store.Get(key);
-    any_needed = stored.ok() ? *stored != value : !absl::IsNotFound(stored.status());
+    const bool is_compacted =
+        absl::IsNotFound(stored.status()) && kv::ParseRecordKey(key)->revision.main <= compacted;
+    any_needed = stored.ok() ? *stored != value : !is_compacted;
     any_equal |= stored.ok();
   });
   return !any_needed && (any_equal || !was_ahead);
@@ -70,8 +73,8 @@ bool IsRedundantSegment(FileSystem& files, const std::string& path, const kv::Ba
 
 absl::Status SetAsideSegment(FileSystem& files, const std::string& path) {
   const std::string store = ParentOf(path);
-  const std::string target = UnusedPath(
-      files, absl::StrCat(store.substr(0, store.rfind('/') + 1), kSetAsidePrefix, "segment"));
+  const std::string target =
+      UnusedPath(files, absl::StrCat(store.substr(0, store.rfind('/') + 1), kSetAsideSegment));
   PINTLE_RETURN_IF_ERROR(files.Rename(path, target));
   base::LogWarning("keeping {} as {}: it may hold records that the store lacks", path, target);
   return DieUnlessOkOrFull(files.SyncFolder(ParentOf(store)), "writing the store");

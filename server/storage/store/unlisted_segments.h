@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "kv/backend.h"
@@ -21,15 +20,16 @@ absl::StatusOr<std::map<uint64_t, kv::Revision>> FindUnlistedSegments(FileSystem
                                                                       const std::string& directory,
                                                                       const Segments& segments);
 
-// The paths of those that may hold records after `revision`. None without a readable manifest.
-absl::StatusOr<std::vector<std::string>> UnlistedSegmentsAfter(FileSystem& files,
-                                                               const std::string& directory,
-                                                               int64_t revision);
+// The same by path, for a store that is not open. None without a readable manifest.
+absl::StatusOr<std::map<std::string, kv::Revision>> UnlistedSegmentsIn(
+    FileSystem& files, const std::string& directory);
 
 // Whether `store` reads the same for each record of the file, or has compacted it. If the file
 // `was_ahead` of the store, one equal record has to show that both have the same history.
 bool IsRedundantSegment(FileSystem& files, const std::string& path, const kv::BackendReader& store,
                         bool was_ahead);
+
+inline constexpr char kSetAsideSegment[] = "set-aside-segment";  // and a number after the first
 
 // Moves it out of the store's directory, with a warning.
 absl::Status SetAsideSegment(FileSystem& files, const std::string& path);

@@ -77,6 +77,7 @@ class SalvagedStore {
     PINTLE_RETURN_IF_ERROR(missing.Fill(backend_, placeholder_));
     PINTLE_ASSIGN_OR_RETURN(store_, kv::Store::Open(backend_, {}));
     PINTLE_ASSIGN_OR_RETURN(const int64_t doubtful_entries, ReplayLog());
+    PINTLE_RETURN_IF_ERROR(NoteUnusedSegments(doubtful_entries));
     NoteLaterWrites(newest, doubtful_entries);
     PINTLE_RETURN_IF_ERROR(FinishCompaction());
     PINTLE_RETURN_IF_ERROR(FindLosses());
@@ -116,17 +117,27 @@ class SalvagedStore {
           member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
           log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
     }
-    storage::OverlayFileSystem files(*member_.disk);
-    PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> later,
-                            storage::UnlistedSegmentsAfter(files, member_.store_folder,
-                                                           revision() + replay.doubtful_entries()));
-    if (!later.empty()) {
-      losses_.others.push_back(
-          absl::StrCat("the writes in segments with later records, which the manifest does not "
-                       "list. Keep them: ",
-                       absl::StrJoin(later, ", ")));
-    }
     return replay.doubtful_entries();
+  }
+
+  absl::Status NoteUnusedSegments(int64_t doubtful_entries) {
+    storage::FileSystem& disk = *member_.disk;
+    PINTLE_ASSIGN_OR_RETURN(auto unused, storage::UnlistedSegmentsIn(disk, member_.store_folder));
+    const std::string parent = storage::ParentOf(member_.store_folder);
+    PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.List(parent));
+    for (const std::string& name : names) {
+      if (name.starts_with(storage::kSetAsideSegment))
+        unused.try_emplace(absl::StrCat(parent, "/", name));
+    }
+    for (const auto& [path, last] : unused) {
+      if (last != kv::kLastRevision && last.main > revision() + doubtful_entries) {
+        losses_.others.push_back(absl::StrCat(
+            "the later records in ", path, ", which the manifest does not list. Keep that file."));
+      } else if (!storage::IsRedundantSegment(disk, path, backend_, /*was_ahead=*/false)) {
+        Warn(absl::StrCat("keep ", path, ": it may hold records that the backup lacks"));
+      }
+    }
+    return absl::OkStatus();
   }
 
   void NoteLaterWrites(const NewestSources& newest, int64_t doubtful_entries) {

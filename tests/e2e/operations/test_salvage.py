@@ -214,13 +214,34 @@ class Salvage(DamagedMemberTest):
         manifest.write_bytes(outdated)
         for path, content in outdated_wal.items():
             path.write_bytes(content)
-        self.assertIn("segments with later records", self.salvage(status=LOSSES))
+        self.assertIn("the later records in", self.salvage(status=LOSSES))
         segment = self.file_with("b1").read_bytes()
         (manifest.parent / "000099.ldb").mkdir()  # cannot be read
         shutil.rmtree(wal)
-        self.assertIn("segments with later records", self.salvage(status=LOSSES))
+        self.assertIn("the later records in", self.salvage(status=LOSSES))
         self.assertIn("set-aside-segment-2", pintle("downgrade", "--data-dir", self.member.data_dir).stderr)
         self.assertEqual((manifest.parents[1] / "set-aside-segment").read_bytes(), segment)
+
+    def test_unused_segments_that_are_not_ahead_are_named_and_kept(self):
+        self.begin()
+        self.put("a1")
+        self.stop()
+        foreign = self.file_with("a1").read_bytes()
+        shutil.rmtree(self.member.data_dir)
+        self.begin()
+        self.put("b1")
+        self.stop()
+        store = self.file_with("b1").parent
+        files = [store / "000098.ldb", store / "000099.ldb", store.parent / "set-aside-segment"]
+        files[0].write_bytes(foreign)
+        files[1].mkdir()  # cannot be read
+        files[2].write_bytes(foreign)
+        output = self.salvage()
+        for file in files:
+            self.assertIn(f"keep {file}:", output)
+        self.assertNotIn("keeping", output)
+        pintle("downgrade", "--data-dir", self.member.data_dir)
+        self.assertEqual((store.parent / "set-aside-segment-2").read_bytes(), foreign)
 
     def test_a_damaged_wal_is_a_loss(self):
         self.begin()
