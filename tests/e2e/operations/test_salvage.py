@@ -224,11 +224,15 @@ class Salvage(DamagedMemberTest):
 
     def test_unused_segments_that_are_not_ahead_are_named_and_kept(self):
         self.begin()
+        self.stop()
+        earlier = shutil.copytree(self.member.data_dir, self.new_path())
+        self.start()
         self.put("a1")
         self.stop()
         foreign = self.file_with("a1").read_bytes()
         shutil.rmtree(self.member.data_dir)
-        self.begin()
+        shutil.move(earlier, self.member.data_dir)
+        self.start()
         self.put("b1")
         self.stop()
         store = self.file_with("b1").parent
