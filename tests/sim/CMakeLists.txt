@@ -30,6 +30,8 @@ pintle_process_test(sim_same_seed_same_hash LABELS short NEEDS pintle-sim
 pintle_process_test(sim_split_vote LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --seeds 1 --from 4004491)
 # A lost write uncovers the valid manifest of a commit that a crash interrupted.
 pintle_process_test(sim_uncovered_manifest LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --damage --seeds 1 --from 4007505)
+# No member can tell whether the only copy of a record is live.
+pintle_process_test(sim_ambiguous_copy LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --damage --seeds 1 --from 7001669)
 # A snapshot arrives while a former leader's archiver waits for a quorum.
 pintle_process_test(sim_archive_after_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 3000762)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)

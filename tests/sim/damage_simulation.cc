@@ -271,9 +271,16 @@ class DamageSimulation final : public ScriptedCluster {
     // The verdict may have relied on log entries that a member had yet to apply. A compaction that
     // was still under way can remove what those entries need.
     Tell(absl::StrCat("compacted up to ", compacted, " before, and now ", reference_.compacted()));
-    if (reference_.compacted() > compacted && std::ranges::all_of(running, &SimMember::up) &&
+    const bool all_up = std::ranges::all_of(running, &SimMember::up);
+    if (reference_.compacted() > compacted && all_up &&
         !copies_.AllHaveACopy(running, settings_.members)) {
       ++outcome_.faults["damage-rounds-overtaken-by-compaction"];
+      return outcome_.violation;
+    }
+    // A guess could bring a deleted key back, and hide another.
+    if (const auto doubt = all_up ? copies_.FindAmbiguousCopy(running) : std::nullopt) {
+      Tell(*doubt);
+      ++outcome_.faults["damage-rounds-ambiguous"];
       return outcome_.violation;
     }
     return absl::InternalError("no repair, although every live record had a copy" + missing);

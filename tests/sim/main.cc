@@ -239,7 +239,7 @@ void CheckRepairsWereDemanded(Totals& totals) {
     const auto found = totals.faults.find("damage-rounds-" + kind);
     return found == totals.faults.end() ? 0 : found->second;
   };
-  const uint64_t overtaken = rounds("overtaken-by-compaction");
+  const uint64_t overtaken = rounds("overtaken-by-compaction") + rounds("ambiguous");
   const uint64_t excused = rounds("beyond-repair") + overtaken;
   if (excused < kMinExcusedRounds || excused <= 3 * (rounds("repairable") - overtaken)) return;
   ++totals.violations;

@@ -220,6 +220,33 @@ bool RecordCopies::AllHaveACopy(const Members& running, size_t voters) {
   return reached >= reference_.last_index() && compacted_by_voter == compacted;
 }
 
+std::optional<std::string> RecordCopies::FindAmbiguousCopy(const Members& running) {
+  const std::vector<ReferenceStore::Record>& records = reference_.records();
+  std::vector<Store> stores;
+  for (SimMember* machine : running) stores.push_back(Read(*machine));
+  const int64_t compacted =
+      std::ranges::max_element(stores, {}, &Store::finished_compaction)->finished_compaction;
+  for (size_t i = 0; i < stores.size(); ++i) {
+    const kv::Store& store = running[i]->member().store();
+    if (store.view()->revision() >= compacted && !store.has_unknown_keys()) return std::nullopt;
+  }
+  for (size_t lost = 0; lost < records.size(); ++lost) {
+    const auto has_it = [&](const Store& store) { return store.Has(lost); };
+    if (records[lost].IsLive(compacted) || std::ranges::any_of(stores, has_it)) continue;
+    for (size_t live = 0; live < lost; ++live) {
+      const auto is_certain = [&](const Store& store) {
+        return store.Has(live) && !records[lost].IsLive(store.finished_compaction);
+      };
+      const auto holds_it = [&](const Store& store) { return store.Has(live); };
+      if (records[live].IsLive(compacted) && std::ranges::any_of(stores, holds_it) &&
+          std::ranges::none_of(stores, is_certain))
+        return absl::StrCat(records[live].Name(), " may have been deleted by the lost ",
+                            records[lost].Name(), " before the compaction at ", compacted);
+    }
+  }
+  return std::nullopt;
+}
+
 absl::Status RecordCopies::CheckWhole(SimMember& machine) {
   const Store store = Read(machine);
   if (!store.flushed) return absl::InternalError("its manifest is unreadable");

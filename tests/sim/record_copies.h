@@ -34,6 +34,9 @@ class RecordCopies {
   // results from log entries that it can apply. The first `voters` places vote. A learner sends
   // records but no snapshot, so a voter must be able to get as far as any member.
   bool AllHaveACopy(const Members& running, size_t voters);
+  // Describes a live record that no member can know to be live: those that have compacted the most
+  // have lost it with its key, and its holders have lost a later record that might have deleted it.
+  std::optional<std::string> FindAmbiguousCopy(const Members& running);
   // Whether the member's store has a copy of each live record that it has flushed.
   absl::Status CheckWhole(SimMember& machine);
 
