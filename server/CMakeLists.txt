@@ -12,7 +12,6 @@ pintle_library(pintle_member
 add_subdirectory(crypto)
 add_subdirectory(backup)
 add_subdirectory(conversion)
-add_subdirectory(inspect)
 add_subdirectory(takeover)
 add_subdirectory(etcd)
 add_subdirectory(admin)
@@ -37,9 +36,7 @@ add_subdirectory(keyring)
 add_subdirectory(config)
 add_subdirectory(logging)
 add_subdirectory(startup)
-add_subdirectory(tools)
-add_subdirectory(envtest)
-add_subdirectory(commands)
+add_subdirectory(cli)
 pintle_library(pintle_server
   COLD certificate_metrics.cc own_facts.cc process_host.cc server.cc
   DEPS pintle_kube pintle_archive pintle_controllers spdlog::spdlog

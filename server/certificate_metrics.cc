@@ -14,9 +14,9 @@ void CertificateMetrics::AddTo(const Config& config, admin::Page& page) {
     read_at_ = now;
     std::optional<keyring::Keyring> keys;
     if (auto read = keyring::ReadKeyring(config.keyring); read.ok()) keys = *std::move(read);
-    certificates_ = tools::ExamineCertificates(config, keys);
+    certificates_ = cli::ExamineCertificates(config, keys);
   }
-  for (const tools::CertificateReport& certificate : certificates_) {
+  for (const cli::CertificateReport& certificate : certificates_) {
     page.Gauge("pintle_certificate_expiration_timestamp_seconds",
                "When one of this member's certificates or CAs expires.",
                static_cast<double>(absl::ToUnixSeconds(certificate.expires)),

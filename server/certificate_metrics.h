@@ -7,8 +7,8 @@
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "server/admin/page.h"
+#include "server/cli/host/machine_report.h"
 #include "server/config/config.h"
-#include "server/tools/host/machine_report.h"
 
 namespace pintle::server {
 
@@ -20,7 +20,7 @@ class CertificateMetrics {
  private:
   base::Mutex mutex_;
   absl::Time read_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
-  std::vector<tools::CertificateReport> certificates_ ABSL_GUARDED_BY(mutex_);
+  std::vector<cli::CertificateReport> certificates_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server

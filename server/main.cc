@@ -18,21 +18,22 @@
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/architecture.h"
-#include "server/commands/archive_main.h"
-#include "server/commands/certs_main.h"
-#include "server/commands/controllers_main.h"
-#include "server/commands/downgrade_main.h"
-#include "server/commands/envtest_main.h"
-#include "server/commands/history_main.h"
-#include "server/commands/inspect_main.h"
-#include "server/commands/join_main.h"
-#include "server/commands/member_main.h"
-#include "server/commands/migrate_main.h"
-#include "server/commands/rollback_main.h"
-#include "server/commands/salvage_main.h"
-#include "server/commands/snapshot_main.h"
-#include "server/commands/status_main.h"
-#include "server/commands/undo_main.h"
+#include "server/cli/backup/snapshot_command.h"
+#include "server/cli/certs/certs_command.h"
+#include "server/cli/certs/join_command.h"
+#include "server/cli/controllers/controllers_command.h"
+#include "server/cli/envtest/envtest_command.h"
+#include "server/cli/inspect/inspect_command.h"
+#include "server/cli/member/downgrade_command.h"
+#include "server/cli/member/member_command.h"
+#include "server/cli/member/procedures.h"
+#include "server/cli/migrate/migrate_command.h"
+#include "server/cli/migrate/rollback_command.h"
+#include "server/cli/past/archive_command.h"
+#include "server/cli/past/history_command.h"
+#include "server/cli/salvage/salvage_command.h"
+#include "server/cli/status/status_command.h"
+#include "server/cli/undo/undo_command.h"
 #include "server/config/config.h"
 #include "server/config/flags.h"
 #include "server/etcd/version.h"
@@ -41,7 +42,6 @@
 #include "server/logging/logging.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
-#include "server/tools/procedures/procedures.h"
 
 namespace pintle::server {
 namespace {
@@ -127,7 +127,7 @@ int EndBySignal(int number, const sigset_t& signals) {
 
 // Until a signal comes. Meanwhile, once, says that the member is ready.
 int WaitForSignal(const sigset_t& signals, Server& server, const Config& config,
-                  const envtest::ServeHooks& hooks) {
+                  const cli::envtest::ServeHooks& hooks) {
   constexpr timespec kPoll = {.tv_sec = 0, .tv_nsec = 10'000'000};
   int number = -1;
   while (number < 0 && !server.Ready()) number = sigtimedwait(&signals, nullptr, &kPoll);
@@ -147,7 +147,7 @@ void SayClosing(std::string_view message, const Config& config) {
        {"advertise-client-urls", absl::StrJoin(config.advertise_client_urls, ",")}});
 }
 
-int Serve(const Config& given, const envtest::ServeHooks& hooks) {
+int Serve(const Config& given, const cli::envtest::ServeHooks& hooks) {
   Config config = given;
   if (const absl::Status status = OpenLog(config); !status.ok()) {
     return Fail("failed to open the log", status);
@@ -155,7 +155,7 @@ int Serve(const Config& given, const envtest::ServeHooks& hooks) {
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
-  if (const absl::Status taken = tools::TakeRecoveryRequest(config); !taken.ok())
+  if (const absl::Status taken = cli::TakeRecoveryRequest(config); !taken.ok())
     return Fail("failed to start", taken);
   End end;
   int number = 0;
@@ -201,11 +201,11 @@ int Envtest(int argc, char** argv) {
     preload = std::jthread(kube::KubeFace::Preload);
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
-  return commands::EnvtestMain(argc, argv, Serve);
+  return cli::EnvtestMain(argc, argv, Serve);
 }
 
 int MemberCommand(int argc, char** argv) {
-  return commands::MemberMain(argc, argv, [](const Config& config) { return Serve(config, {}); });
+  return cli::MemberMain(argc, argv, [](const Config& config) { return Serve(config, {}); });
 }
 
 int Version(int /*argc*/, char** /*argv*/) {
@@ -221,26 +221,26 @@ struct Command {
   LogReader reader = LogReader::kPerson;
 };
 constexpr Command kCommands[] = {
-    {"archive", commands::ArchiveMain},
-    {"certs", commands::CertsMain},
-    {"controllers", commands::ControllersMain},
-    {"downgrade", commands::DowngradeMain},
+    {"archive", cli::ArchiveMain},
+    {"certs", cli::CertsMain},
+    {"controllers", cli::ControllersMain},
+    {"downgrade", cli::DowngradeMain},
     {"envtest", Envtest, LogReader::kMachine},
     {"help", Help},
-    {"history", commands::HistoryMain},
-    {"inspect", commands::InspectMain},
-    {"join-command", commands::JoinCommandMain},
-    {"kubeconfig", commands::KubeconfigMain},
+    {"history", cli::HistoryMain},
+    {"inspect", cli::InspectMain},
+    {"join-command", cli::JoinCommandMain},
+    {"kubeconfig", cli::KubeconfigMain},
     {"member", MemberCommand},
-    {"migrate", commands::MigrateMain},
-    {"page", commands::PageMain},  // web-ui's name in 1.0.0
-    {"rollback", commands::RollbackMain},
-    {"salvage", commands::SalvageMain},
-    {"snapshot", commands::SnapshotMain},
-    {"status", commands::StatusMain},
-    {"undo", commands::UndoMain},
+    {"migrate", cli::MigrateMain},
+    {"page", cli::PageMain},  // web-ui's name in 1.0.0
+    {"rollback", cli::RollbackMain},
+    {"salvage", cli::SalvageMain},
+    {"snapshot", cli::SnapshotMain},
+    {"status", cli::StatusMain},
+    {"undo", cli::UndoMain},
     {"version", Version},
-    {"web-ui", commands::PageMain},
+    {"web-ui", cli::PageMain},
 };
 
 // argv[0] is the command's name.
@@ -274,8 +274,8 @@ int Help(int argc, char** argv) {
 int Main(int argc, char** argv) {
   if (argc > 1 && argv[1][0] != '-' && argv[1][0] != '\0') return RunCommand(argc - 1, argv + 1);
   OpenEarlyLog();
-  const absl::StatusOr<Invocation> invocation = ParseCommandLine(
-      std::vector<std::string>(argv + 1, argv + argc), tools::ProcessEnvironment());
+  const absl::StatusOr<Invocation> invocation =
+      ParseCommandLine(std::vector<std::string>(argv + 1, argv + argc), cli::ProcessEnvironment());
   if (!invocation.ok()) return FailBeforeStart(invocation.status());
   switch (invocation->kind) {
     case Invocation::Kind::kHelp:

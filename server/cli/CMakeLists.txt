@@ -1,17 +1,27 @@
 pintle_sources(pintle_server
   COLD
-    api_switch/api_check.cc
-    api_switch/api_server.cc
-    api_switch/api_switch.cc
-    api_switch/kubeadm_config.cc
-    api_switch/kubeadm_manifests.cc
-    api_switch/stored_objects.cc
+    backup/restore.cc
+    backup/save.cc
+    backup/snapshot_command.cc
+    certs/certs_command.cc
+    certs/join_command.cc
     client/client.cc
     client/connector.cc
     client/credentials.cc
     client/download.cc
     client/live_keys.cc
     client/survey.cc
+    command/operator_options.cc
+    controllers/controllers_command.cc
+    core/plan.cc
+    core/terminal.cc
+    envtest/apiserver_program.cc
+    envtest/assets.cc
+    envtest/controllers_process.cc
+    envtest/envtest_command.cc
+    envtest/etcd_program.cc
+    envtest/files.cc
+    envtest/handover.cc
     host/data_files.cc
     host/installation.cc
     host/machine_report.cc
@@ -23,48 +33,63 @@ pintle_sources(pintle_server
     host/systemctl.cc
     host/systemd_unit.cc
     host/unit_launch.cc
-    migration/agreement.cc
-    migration/comparison.cc
-    migration/coordinator.cc
-    migration/own_endpoint.cc
-    migration/preflight.cc
-    migration/setting_differences.cc
-    migration/standby_link.cc
-    migration/token_copier.cc
+    inspect/inspect_command.cc
+    inspect/inspect_snapshot.cc
+    inspect/inspect_store.cc
+    inspect/inspect_wal.cc
+    member/cluster_changes.cc
+    member/downgrade_command.cc
+    member/join.cc
+    member/keyring_update.cc
+    member/member_command.cc
+    member/own_writes.cc
+    member/recover.cc
+    member/remove.cc
+    member/resume.cc
+    migrate/api/api_check.cc
+    migrate/api/api_server.cc
+    migrate/api/api_switch.cc
+    migrate/api/kubeadm_config.cc
+    migrate/api/kubeadm_manifests.cc
+    migrate/api/stored_objects.cc
+    migrate/etcd/agreement.cc
+    migrate/etcd/comparison.cc
+    migrate/etcd/coordinator.cc
+    migrate/etcd/own_endpoint.cc
+    migrate/etcd/preflight.cc
+    migrate/etcd/setting_differences.cc
+    migrate/etcd/standby_link.cc
+    migrate/etcd/token_copier.cc
+    migrate/migrate.cc
+    migrate/migrate_command.cc
+    migrate/rollback.cc
+    migrate/rollback_command.cc
+    past/archive_command.cc
     past/archive_listing.cc
     past/archive_past.cc
     past/backup_past.cc
     past/differences.cc
     past/export.cc
     past/history.cc
+    past/history_command.cc
     past/object_decoder.cc
     past/past.cc
+    past/past_options.cc
     past/read_only_member.cc
     past/scratch.cc
     past/serve.cc
     past/target.cc
     past/verify.cc
-    plan.cc
-    procedures/cluster_changes.cc
-    procedures/join.cc
-    procedures/keyring_update.cc
-    procedures/machine_findings.cc
-    procedures/migrate.cc
-    procedures/own_writes.cc
-    procedures/recover.cc
-    procedures/remove.cc
-    procedures/restore.cc
-    procedures/resume.cc
-    procedures/rollback.cc
-    procedures/save.cc
-    procedures/status_output.cc
     salvage/log_replay.cc
     salvage/losses.cc
     salvage/missing_records.cc
     salvage/salvage.cc
+    salvage/salvage_command.cc
     salvage/sources.cc
     salvage/stopped_member.cc
-    terminal.cc
+    status/machine_findings.cc
+    status/status_command.cc
+    status/status_output.cc
     undo/deletion.cc
     undo/earlier_deletions.cc
     undo/live_api.cc
@@ -72,5 +97,6 @@ pintle_sources(pintle_server
     undo/object_rules.cc
     undo/object_writer.cc
     undo/past_objects.cc
+    undo/undo_command.cc
     undo/undo_keys.cc
     undo/undo_objects.cc)

@@ -13,12 +13,12 @@
 #include "kv/record/record.h"
 #include "kv/store.h"
 #include "raft/membership.h"
+#include "server/cli/salvage/missing_records.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal.h"
-#include "server/tools/salvage/missing_records.h"
 #include "tests/conversion/contents.h"
 #include "tests/sim/disk.h"
 #include "tests/storage/memory_file_system.h"
@@ -199,14 +199,14 @@ TEST_F(ConversionTest, SurvivesAKillOrAPowerFailureAtEveryOperation) {
 
 TEST_F(ConversionTest, SalvageLeavesOutResurrectedRecordsToo) {
   MakeOldDirectory(disk_, WithOneResurrected());
-  tools::StoppedMember member;
+  cli::StoppedMember member;
   member.store_folder = ActiveFolder(disk_);
   ASSERT_TRUE(member.files.MakeFolder(member.store_folder).ok());  // in memory
   for (const auto& [path, bytes] : FilesIn(disk_, member.store_folder))
     ASSERT_TRUE(storage::WriteDurably(member.files, path, bytes).ok());
   member.store = *OpenAnyStore(member.files, member.store_folder);
   kv::MemoryBackend salvaged;
-  ASSERT_EQ(tools::MissingRecords::Find(member)->Fill(salvaged, ""), absl::OkStatus());
+  ASSERT_EQ(cli::MissingRecords::Find(member)->Fill(salvaged, ""), absl::OkStatus());
   EXPECT_EQ(*EntriesOf(salvaged), Live());
 }
 

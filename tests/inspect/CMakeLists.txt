@@ -1,3 +1,3 @@
 pintle_test(inspect_test
   SOURCES inspect_test.cc
-  DEPS pintle_etcd)
+  DEPS pintle_server)

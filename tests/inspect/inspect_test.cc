@@ -1,5 +1,5 @@
 // What `pintle inspect` says of intact and of damaged files, and that it leaves them alone.
-#include "server/inspect/inspect.h"
+#include "server/cli/inspect/inspect.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@
 #include "server/storage/store/segment_store.h"
 #include "tests/storage/memory_file_system.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 namespace {
 
 using storage::MemoryFileSystem;
@@ -242,4 +242,4 @@ TEST_F(InspectTest, ShowsASnapshotFileAndWhatIsWrongWithIt) {
 }
 
 }  // namespace
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

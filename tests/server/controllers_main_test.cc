@@ -1,5 +1,3 @@
-#include "server/commands/controllers_main.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,7 +6,9 @@
 #include <utility>
 #include <vector>
 
-namespace pintle::server::commands {
+#include "server/cli/controllers/controllers_command.h"
+
+namespace pintle::server::cli {
 namespace {
 
 int RunMain(std::vector<std::string> arguments) {
@@ -53,4 +53,4 @@ TEST(ControllersMain, HelpNamesEveryFlag) {
 }
 
 }  // namespace
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

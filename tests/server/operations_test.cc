@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "server/cli/host/settings_files.h"
+#include "server/cli/host/unit_launch.h"
+#include "server/cli/member/keyring_update.h"
+#include "server/cli/status/machine_findings.h"
+#include "server/cli/status/status_output.h"
 #include "server/keyring/member_addresses.h"
-#include "server/tools/host/settings_files.h"
-#include "server/tools/host/unit_launch.h"
-#include "server/tools/procedures/keyring_update.h"
-#include "server/tools/procedures/machine_findings.h"
-#include "server/tools/procedures/status_output.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using testing::ElementsAre;
@@ -259,4 +259,4 @@ TEST(ParseMembers, RejectsWhatOnlyLooksLikeAnAddress) {
 }
 
 }  // namespace
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

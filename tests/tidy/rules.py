@@ -48,10 +48,6 @@ MAY_INCLUDE = [
                         "server/archive/report.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/health/", "server/replica/", "server/page/",
                       "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
-    ("server/inspect/", ["base/", "raft/types.h", "raft/entry.h", "kv/", "server/storage/", "server/backup/",
-                         "server/conversion/", "server/inspect/"]),
-    ("server/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/envtest/", "server/etcd/version.h",
-                         "client/controllers/controller_choice.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
     ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/document/", "server/kube/request/",
                         "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
@@ -61,7 +57,10 @@ MAY_INCLUDE = [
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/",
                          "server/storage/", "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
-    ("server/commands/", ["base/", "object/", "net/", "server/", "client/"]),
+    ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
+    ("server/cli/undo/undo_command.cc", ["base/", "object/", "net/", "server/", "client/"]),
+    ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
+                             "client/controllers/controller_choice.h"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),
@@ -75,12 +74,14 @@ LAYERS = {
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "crypto", "backup", "archive", "conversion", "inspect", "takeover", "etcd", "health",
-                "admin", "kube", "page", "keyring", "config", "logging", "startup", "tools", "envtest", "commands", "."],
+    "server/": ["storage", "replica", "crypto", "backup", "archive", "conversion", "takeover", "etcd", "health",
+                "admin", "kube", "page", "keyring", "config", "logging", "startup", "cli", "."],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
-    "server/tools/": [".", "host", "client", "migration", "api_switch", "past", "undo", "salvage", "procedures"],
+    "server/cli/": ["core", "host", "client", "command", "inspect", "member", "status", "migrate", "past", "backup", "undo",
+                    "salvage", "certs", "controllers", "envtest", "."],
+    "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
                      "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
@@ -97,7 +98,7 @@ WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
-                     "server::tools", "server::archive")
+                     "server::cli", "server::archive")
 
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
@@ -106,8 +107,8 @@ THIRD_PARTY = [
       "server/backup/sha256", "tests/replica/peer_transport_test", "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
-    (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/commands/", "tests/")),
-    (re.compile(r"^CLI/"), ("server/commands/", "bench/", "tests/")),
+    (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/cli/", "tests/")),
+    (re.compile(r"^CLI/"), ("server/cli/", "bench/", "tests/")),
     (re.compile(r"^leveldb/"), ("server/storage/", "server/conversion/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
     (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.")),

@@ -18,17 +18,17 @@
 #include "base/status_macros.h"
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/host/settings_files.h"
+#include "server/cli/member/own_writes.h"
+#include "server/cli/member/procedures.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/membership.h"
 #include "server/takeover/origin.h"
-#include "server/tools/client/survey.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/host/settings_files.h"
-#include "server/tools/procedures/own_writes.h"
-#include "server/tools/procedures/procedures.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // Members that are restored with different lists do not form a cluster.
@@ -213,4 +213,4 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   return plan;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

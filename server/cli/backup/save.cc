@@ -8,12 +8,12 @@
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/status_text.h"
-#include "server/tools/client/download.h"
-#include "server/tools/procedures/cluster_changes.h"
-#include "server/tools/procedures/procedures.h"
-#include "server/tools/terminal.h"
+#include "server/cli/client/download.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/member/cluster_changes.h"
+#include "server/cli/member/procedures.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // A member that was cut off a moment ago still names a leader, but cannot confirm a read.
@@ -67,4 +67,4 @@ absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

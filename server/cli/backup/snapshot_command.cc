@@ -1,4 +1,4 @@
-#include "server/commands/snapshot_main.h"
+#include "server/cli/backup/snapshot_command.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -13,16 +13,16 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
-#include "server/commands/past_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/member/procedures.h"
+#include "server/cli/past/export.h"
+#include "server/cli/past/past_options.h"
+#include "server/cli/past/scratch.h"
 #include "server/config/config.h"
-#include "server/tools/past/export.h"
-#include "server/tools/past/scratch.h"
-#include "server/tools/procedures/procedures.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutSnapshot[] =
@@ -66,11 +66,11 @@ absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
 }
 
 // nullopt: connect as etcdctl does, with the flags alone.
-absl::StatusOr<std::optional<tools::Installation>> InstallationForSave(
+absl::StatusOr<std::optional<Installation>> InstallationForSave(
     const OperatorOptions& options, const std::vector<std::string>& endpoints) {
-  if (NamesMember(options.member)) return tools::FindInstallation(options.member);
+  if (NamesMember(options.member)) return FindInstallation(options.member);
   if (endpoints.size() == 1 || (endpoints.empty() && options.client.tls.any())) return std::nullopt;
-  absl::StatusOr<tools::Installation> local = tools::FindInstallation(options.member);
+  absl::StatusOr<Installation> local = FindInstallation(options.member);
   if (endpoints.size() > 1) {
     // A list in the environment is meant for etcdctl's other commands.
     if (!local.ok()) return NotOneEndpoint(endpoints);
@@ -83,24 +83,24 @@ absl::StatusOr<std::optional<tools::Installation>> InstallationForSave(
 }
 
 absl::Status RunSave(const SnapshotArguments& arguments) {
-  const tools::ClientFlags& flags = arguments.options.client;
+  const ClientFlags& flags = arguments.options.client;
   if (arguments.endpoints.size() > 1) return NotOneEndpoint(arguments.endpoints);
   const std::vector<std::string> endpoints =
       arguments.endpoints.empty() ? EndpointsOfEnvironment() : arguments.endpoints;
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<tools::Installation> installation,
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
                           InstallationForSave(arguments.options, endpoints));
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          installation ? tools::Connector::ForMember(*installation, flags)
-                                       : tools::Connector::ForFlags(flags));
-  std::string url = installation ? tools::LocalClientUrl(installation->config) : kDefaultEndpoint;
+  PINTLE_ASSIGN_OR_RETURN(
+      const Connector connector,
+      installation ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
+  std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
   if (endpoints.size() == 1) url = endpoints.front();
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> client, connector.Connect(url));
-  return tools::SaveBackup(*client, arguments.file, arguments.options.run.dry_run);
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
+  return SaveBackup(*client, arguments.file, arguments.options.run.dry_run);
 }
 
 absl::Status RunStatus(const SnapshotArguments& arguments) {
   const auto files = storage::MakePosixFileSystem();
-  const backup::Progress progress = tools::TerminalProgress();
+  const backup::Progress progress = TerminalProgress();
   PINTLE_ASSIGN_OR_RETURN(
       const std::unique_ptr<backup::EtcdSnapshot> snapshot,
       backup::EtcdSnapshot::Open(*files, arguments.file, backup::HashCheck::kIfPresent, progress));
@@ -112,7 +112,7 @@ absl::Status RunStatus(const SnapshotArguments& arguments) {
   if (arguments.write_out == "fields") text = backup::FieldsText(status);
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
-  return tools::ReportOrigin(*snapshot);
+  return ReportOrigin(*snapshot);
 }
 
 // The member's own checks of these flags.
@@ -129,15 +129,14 @@ absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
 }
 
 absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
-                                  const tools::RestoreRequest& request) {
+                                  const RestoreRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(Config config, ConfigOf(arguments));
   config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, tools::OpenBackup(*files, request));
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
   PINTLE_ASSIGN_OR_RETURN(
       const backup::Restored restored,
-      backup::Restore(*files, *snapshot, tools::RestoreOptionsFor(config, request),
-                      request.progress));
+      backup::Restore(*files, *snapshot, RestoreOptionsFor(config, request), request.progress));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
       "Restore every member %s, then start this one with --name=%s --data-dir=%s%s "
@@ -148,30 +147,26 @@ absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
       arguments.wal_dir.empty() ? "" : (" --wal-dir=" + arguments.wal_dir).c_str(),
       arguments.initial_cluster_token == "etcd-cluster" ? "" : " and --initial-cluster-token");
   std::fflush(stdout);
-  return tools::ReportOrigin(*snapshot);
+  return ReportOrigin(*snapshot);
 }
 
 // A backup in a scratch directory, which the rest of the restore takes like any other.
-absl::StatusOr<std::unique_ptr<tools::Scratch>> ExportForRestore(PastOptions options,
-                                                                 bool is_unattended,
-                                                                 tools::RestoreRequest& request) {
-  PINTLE_ASSIGN_OR_RETURN(const archive::When when, tools::ParseWhen(options.at, absl::Now()));
+absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, bool is_unattended,
+                                                          RestoreRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(options.at, absl::Now()));
   options.source.from = request.file;
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
   // The members that start first would archive a newer state for the others.
   const bool is_fixed =
-      when.revision ||
-      (when.time && when.time == tools::ParseWhen(options.at, absl::UnixEpoch())->time);
+      when.revision || (when.time && when.time == ParseWhen(options.at, absl::UnixEpoch())->time);
   if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
     return absl::InvalidArgumentError(
         "with --if-new, --at must be a revision or a time, the same for all members");
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> past,
-                          tools::Past::Open(options.source));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<tools::Scratch> scratch, tools::Scratch::Create());
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<Scratch> scratch, Scratch::Create());
   request.file = scratch->PathOf("backup.db");
-  PINTLE_ASSIGN_OR_RETURN(request.name,
-                          tools::ExportState(*past, moment, scratch->files(), request.file));
+  PINTLE_ASSIGN_OR_RETURN(request.name, ExportState(*past, moment, scratch->files(), request.file));
   absl::StrAppend(&request.name, " of the archive");
   // Members that do not share their archive can have different revisions for one time.
   request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
@@ -186,35 +181,34 @@ absl::Status RunRestore(SnapshotArguments& arguments) {
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
     return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
   }
-  tools::RestoreRequest request{.file = arguments.file,
-                                .name = arguments.file,
-                                .skip_hash_check = arguments.skip_hash_check,
-                                .bump_revision = arguments.bump_revision,
-                                .saves_backup = !arguments.no_backup,
-                                .dry_run = arguments.options.run.dry_run,
-                                .progress = tools::TerminalProgress()};
-  tools::MemberHints& hints = arguments.options.member;
+  RestoreRequest request{.file = arguments.file,
+                         .name = arguments.file,
+                         .skip_hash_check = arguments.skip_hash_check,
+                         .bump_revision = arguments.bump_revision,
+                         .saves_backup = !arguments.no_backup,
+                         .dry_run = arguments.options.run.dry_run,
+                         .progress = TerminalProgress()};
+  MemberHints& hints = arguments.options.member;
   hints.may_be_stopped = true;
   if (arguments.if_new) {
-    PINTLE_ASSIGN_OR_RETURN(const tools::Installation member, tools::FindInstallation(hints));
-    PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                            tools::Connector::ForMember(member, {}));
-    if (!tools::IsNewMember(member, connector)) {
-      tools::Say("The member is not new, so nothing is restored.");
+    PINTLE_ASSIGN_OR_RETURN(const Installation member, FindInstallation(hints));
+    PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
+    if (!IsNewMember(member, connector)) {
+      Say("The member is not new, so nothing is restored.");
       return absl::OkStatus();
     }
   }
-  std::unique_ptr<tools::Scratch> exported;
-  if (arguments.file.empty() || tools::IsArchive(arguments.file)) {
+  std::unique_ptr<Scratch> exported;
+  if (arguments.file.empty() || IsArchive(arguments.file)) {
     PINTLE_ASSIGN_OR_RETURN(exported, ExportForRestore(arguments.past, arguments.if_new, request));
   } else if (!arguments.past.at.empty() || !arguments.past.source.series.empty()) {
     return absl::InvalidArgumentError("--at and --series need an archive, not a backup file");
   }
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
   request.raises_revision = !arguments.keep_revisions;
-  return RunProcedure(tools::FindInstallation(hints), arguments.options,
+  return RunProcedure(FindInstallation(hints), arguments.options,
                       [&request](const auto& installation, const auto& connector) {
-                        return tools::PlanRestore(installation, connector, request);
+                        return PlanRestore(installation, connector, request);
                       });
 }
 
@@ -313,4 +307,4 @@ int SnapshotMain(int argc, char** argv) {
   return Finish(done) == 0 ? 0 : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

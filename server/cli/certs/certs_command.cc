@@ -1,4 +1,4 @@
-#include "server/commands/certs_main.h"
+#include "server/cli/certs/certs_command.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -14,17 +14,17 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/parse_tool.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/parse_tool.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/kubeconfig.h"
 #include "server/keyring/member_addresses.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
-#include "server/tools/client/connector.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutCerts[] =
@@ -274,9 +274,9 @@ absl::Status PrintPageLink(Arguments arguments) {
                               : arguments.servers.front();
   // No longer than the browser is signed in.
   PINTLE_ASSIGN_OR_RETURN(
-      const tools::Connector connector,
-      tools::Connector::ForApi(keyring, arguments.user, arguments.groups, absl::Hours(8)));
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> api, connector.Connect(url));
+      const Connector connector,
+      Connector::ForApi(keyring, arguments.user, arguments.groups, absl::Hours(8)));
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> api, connector.Connect(url));
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
                           api->Send({.method = "POST", .target = "/page/links"}));
   if (answer.status != 200) {
@@ -374,4 +374,4 @@ int PageMain(int argc, char** argv) {
   return Finish(PrintPageLink(arguments));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/join_main.h"
+#include "server/cli/certs/join_command.h"
 
 #include <arpa/inet.h>
 
@@ -16,13 +16,13 @@
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/parse_tool.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/parse_tool.h"
 #include "server/keyring/join_objects.h"
 #include "server/keyring/member_addresses.h"
-#include "server/tools/client/connector.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutJoin[] =
@@ -97,7 +97,7 @@ absl::Status Rejected(const std::string& path, const net::HttpClientResponse& re
 }
 
 // By convention the tenth address of the service range, whose first is the API's.
-absl::StatusOr<std::string> DefaultClusterDns(tools::Client& api) {
+absl::StatusOr<std::string> DefaultClusterDns(Client& api) {
   const std::string path = "/api/v1/namespaces/default/services/kubernetes";
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response, api.Send({.target = path}));
   const nlohmann::json service = base::ParseJson(response.body);
@@ -113,7 +113,7 @@ absl::StatusOr<std::string> DefaultClusterDns(tools::Client& api) {
 }
 
 // False: it existed, and was left alone.
-absl::StatusOr<bool> WriteJoinObject(tools::Client& api, const keyring::JoinObject& wanted) {
+absl::StatusOr<bool> WriteJoinObject(Client& api, const keyring::JoinObject& wanted) {
   const auto send = [&](const char* method, const std::string& path, const char* type) {
     net::HttpClientRequest request{
         .method = method, .target = path + "?fieldManager=pintle", .body = wanted.object.dump()};
@@ -136,10 +136,9 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   PINTLE_ASSIGN_OR_RETURN(keyring::JoinSettings settings, SettingsOf(arguments, keyring));
   PINTLE_ASSIGN_OR_RETURN(
-      const tools::Connector connector,
-      tools::Connector::ForApi(keyring, "kubernetes-admin", {"system:masters"}, absl::Hours(1)));
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> api,
-                          connector.Connect(settings.server));
+      const Connector connector,
+      Connector::ForApi(keyring, "kubernetes-admin", {"system:masters"}, absl::Hours(1)));
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> api, connector.Connect(settings.server));
   if (settings.cluster_dns.empty()) {
     PINTLE_ASSIGN_OR_RETURN(settings.cluster_dns, DefaultClusterDns(*api));
   }
@@ -183,4 +182,4 @@ int JoinCommandMain(int argc, char** argv) {
   return Finish(PrintJoinCommand(arguments));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

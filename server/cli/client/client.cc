@@ -1,4 +1,4 @@
-#include "server/tools/client/client.h"
+#include "server/cli/client/client.h"
 
 #include <atomic>
 #include <future>
@@ -9,7 +9,7 @@
 #include "proto/etcd/health.pb.h"
 #include "proto/etcd/rpc.pb.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // With --client-cert-auth, a request without a token is that of the certificate's user, who need
@@ -167,4 +167,4 @@ absl::Status Client::ReceiveOnce(const std::string& path, const std::string& req
   return end.future().get();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -16,9 +16,9 @@
 #include "net/client/http_client.h"
 #include "net/io_threads.h"
 #include "net/tls/memory_file.h"
-#include "server/tools/client/credentials.h"
+#include "server/cli/client/credentials.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 using MemoryFiles = std::vector<std::shared_ptr<net::MemoryFile>>;
 
@@ -83,4 +83,4 @@ class Client {
   std::unique_ptr<net::HttpClient> http_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

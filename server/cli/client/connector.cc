@@ -1,4 +1,4 @@
-#include "server/tools/client/connector.h"
+#include "server/cli/client/connector.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "server/keyring/member_certificates.h"
 #include "server/kube/request/config_object.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 net::TlsOptions ForDialing(const net::TlsOptions& own, bool self_signed) {
@@ -108,4 +108,4 @@ absl::Status Connector::Keep(const std::string& pem, std::string& path) {
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "net/client/endpoint.h"
-#include "server/tools/client/client.h"
-#include "server/tools/host/installation.h"
+#include "server/cli/client/client.h"
+#include "server/cli/host/installation.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // etcdctl's flags, which take precedence on the client port.
 struct ClientFlags {
@@ -52,4 +52,4 @@ class Connector {
   std::optional<Credentials> credentials_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

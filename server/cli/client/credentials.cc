@@ -1,4 +1,4 @@
-#include "server/tools/client/credentials.h"
+#include "server/cli/client/credentials.h"
 
 #include <termios.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 
 #include "base/status_macros.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // What is typed is not shown while it lives.
@@ -54,4 +54,4 @@ absl::StatusOr<std::optional<Credentials>> CredentialsOf(const std::string& user
   return Credentials{user, std::move(typed)};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct Credentials {
   std::string user;
@@ -21,4 +21,4 @@ struct Credentials {
 absl::StatusOr<std::optional<Credentials>> CredentialsOf(const std::string& user,
                                                          const std::string& password);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/client/download.h"
+#include "server/cli/client/download.h"
 
 #include <memory>
 #include <span>
@@ -12,7 +12,7 @@
 #include "server/storage/file_system.h"
 #include "server/storage/log/log_place.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // The disk is often a member's, whose log would wait while the kernel writes gigabytes at once.
@@ -87,4 +87,4 @@ absl::Status DownloadSnapshot(Client& client, const std::string& path,
   return saved;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,13 +5,13 @@
 
 #include "absl/status/status.h"
 #include "server/backup/progress.h"
-#include "server/tools/client/client.h"
+#include "server/cli/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Writes "<path>.part", which gets its name once its SHA-256 is right and it is synced, and is
 // removed after an error.
 absl::Status DownloadSnapshot(Client& client, const std::string& path,
                               const backup::Progress& progress);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/client/live_keys.h"
+#include "server/cli/client/live_keys.h"
 
 #include <string>
 
@@ -7,7 +7,7 @@
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 kv::KeyRange PrefixRange(const std::string& prefix) {
   const std::string unbounded(1, '\0');
@@ -42,4 +42,4 @@ absl::StatusOr<LiveState> ForEachLiveKey(Client& client, const kv::KeyRange& ran
   }
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,9 +7,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "kv/types.h"
-#include "server/tools/client/client.h"
+#include "server/cli/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Of every key that begins with `prefix`, which may be empty.
 kv::KeyRange PrefixRange(const std::string& prefix);
@@ -21,4 +21,4 @@ struct LiveState {
 absl::StatusOr<LiveState> ForEachLiveKey(Client& client, const kv::KeyRange& range,
                                          absl::FunctionRef<void(const kv::KeyValueView&)> visit);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

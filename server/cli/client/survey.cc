@@ -1,4 +1,4 @@
-#include "server/tools/client/survey.h"
+#include "server/cli/client/survey.h"
 
 #include <algorithm>
 #include <future>
@@ -10,11 +10,11 @@
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/data_files.h"
 #include "server/replica/peers/peer_join.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // One attempt lasts a second, which a busy member can miss.
@@ -208,4 +208,4 @@ absl::Status CheckQuorum(const Survey& survey) {
                   "on the survivor that `pintle status` names.");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/cli/client/connector.h"
 #include "server/health/survey.h"
-#include "server/tools/client/connector.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 using health::MemberReport;
 using health::Survey;
@@ -35,4 +35,4 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
 // An error, with advice, unless the cluster can change its members.
 absl::Status CheckQuorum(const Survey& survey);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

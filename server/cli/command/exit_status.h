@@ -6,9 +6,9 @@
 
 #include "absl/status/status.h"
 #include "base/advice.h"
-#include "server/commands/parse_tool.h"
+#include "server/cli/command/parse_tool.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // Prints the error, if there is one, and returns the exit status.
 inline int Finish(const absl::Status& done) {
@@ -19,4 +19,4 @@ inline int Finish(const absl::Status& done) {
   return absl::IsInvalidArgument(done) ? kExitUsage : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

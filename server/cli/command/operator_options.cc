@@ -1,4 +1,4 @@
-#include "server/commands/operator_options.h"
+#include "server/cli/command/operator_options.h"
 
 #include <algorithm>
 #include <csignal>
@@ -7,7 +7,7 @@
 
 #include "base/status_macros.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
   char** const end = argv + argc;
@@ -19,7 +19,7 @@ int TakeMemberFlags(int argc, char** argv, OperatorOptions& options) {
   return static_cast<int>(separator - argv);
 }
 
-bool NamesMember(const tools::MemberHints& hints) {
+bool NamesMember(const MemberHints& hints) {
   return !hints.config_file.empty() || !hints.keyring.empty() || !hints.member_flags.empty() ||
          !hints.supervisor.empty();
 }
@@ -89,19 +89,19 @@ void AddPlanOptions(CLI::App& app, OperatorOptions& options) {
   app.add_flag("-y,--yes", options.run.confirmed, "Do not ask for confirmation on a terminal");
 }
 
-absl::StatusOr<tools::Installation> FindRunningMember(const std::string& data_dir) {
-  PINTLE_ASSIGN_OR_RETURN(tools::MemberProcess process, tools::MemberProcess::Find(data_dir));
-  return tools::InstallationOf(std::move(process));
+absl::StatusOr<Installation> FindRunningMember(const std::string& data_dir) {
+  PINTLE_ASSIGN_OR_RETURN(MemberProcess process, MemberProcess::Find(data_dir));
+  return InstallationOf(std::move(process));
 }
 
-absl::Status RunProcedure(const absl::StatusOr<tools::Installation>& installation,
+absl::Status RunProcedure(const absl::StatusOr<Installation>& installation,
                           const OperatorOptions& options, const Planner& planner) {
   std::signal(SIGPIPE, SIG_IGN);
   PINTLE_RETURN_IF_ERROR(installation.status());
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          tools::Connector::ForMember(*installation, options.client));
-  PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan, planner(*installation, connector));
-  return tools::Execute(plan, options.run);
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
+                          Connector::ForMember(*installation, options.client));
+  PINTLE_ASSIGN_OR_RETURN(const Plan plan, planner(*installation, connector));
+  return Execute(plan, options.run);
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -6,23 +6,23 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/tools/client/connector.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/plan.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/installation.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 struct OperatorOptions {
-  tools::MemberHints member;
-  tools::ClientFlags client;
+  MemberHints member;
+  ClientFlags client;
   std::string endpoint;
-  tools::RunOptions run;
+  RunOptions run;
 };
 
 // Takes what follows "--" as the member's flags, and returns the number of arguments before it.
 int TakeMemberFlags(int argc, char** argv, OperatorOptions& options);
 
-bool NamesMember(const tools::MemberHints& hints);
+bool NamesMember(const MemberHints& hints);
 std::string VariableOrEmpty(const char* name);
 
 // Rejects an empty value: an unset shell variable must not select this machine's member.
@@ -37,11 +37,10 @@ void AddLoginOptions(CLI::App& app, OperatorOptions& options);
 void AddEndpointOptions(CLI::App& app, OperatorOptions& options);
 void AddPlanOptions(CLI::App& app, OperatorOptions& options);
 
-using Planner =
-    std::function<absl::StatusOr<tools::Plan>(const tools::Installation&, const tools::Connector&)>;
+using Planner = std::function<absl::StatusOr<Plan>(const Installation&, const Connector&)>;
 // etcd or Pintle. `data_dir` chooses among several; it may be empty.
-absl::StatusOr<tools::Installation> FindRunningMember(const std::string& data_dir);
-absl::Status RunProcedure(const absl::StatusOr<tools::Installation>& installation,
+absl::StatusOr<Installation> FindRunningMember(const std::string& data_dir);
+absl::Status RunProcedure(const absl::StatusOr<Installation>& installation,
                           const OperatorOptions& options, const Planner& planner);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

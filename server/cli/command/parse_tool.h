@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 inline constexpr int kExitUsage = 2;
 
@@ -30,4 +30,4 @@ inline std::optional<int> ParseTool(CLI::App& app, int argc, char** argv) {
   return std::nullopt;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/controllers_main.h"
+#include "server/cli/controllers/controllers_command.h"
 
 #include <cstdio>
 #include <string>
@@ -12,11 +12,11 @@
 #include "client/config_file.h"
 #include "client/controllers/manager.h"
 #include "object/release.h"
-#include "server/commands/parse_tool.h"
+#include "server/cli/command/parse_tool.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr int kMaxSimulatedNodes = 1000;
@@ -215,4 +215,4 @@ int ControllersMain(int argc, char** argv) {
   return 0;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -2,10 +2,10 @@
 // thread.
 #pragma once
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // argv[0] is "controllers". Returns the exit code: 0 after SIGTERM or SIGINT, 2 for wrong flags
 // (one line on stderr).
 int ControllersMain(int argc, char** argv);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

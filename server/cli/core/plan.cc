@@ -1,10 +1,10 @@
-#include "server/tools/plan.h"
+#include "server/cli/core/plan.h"
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 std::string QuestionAbout(const Plan& plan) {
@@ -41,4 +41,4 @@ absl::Status Obstacle(const std::string& what, const std::string& advice) {
   return base::WithAdvice(absl::FailedPreconditionError(what), advice);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct Step {
   std::string description;  // in the imperative
@@ -35,4 +35,4 @@ void PrintProgress(const std::string& text);
 // FAILED_PRECONDITION, for a check that fails.
 absl::Status Obstacle(const std::string& what, const std::string& advice);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

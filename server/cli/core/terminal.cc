@@ -1,4 +1,4 @@
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
 
 #include <unistd.h>
 
@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/backup/status_text.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 void Say(const std::string& text) {
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
@@ -73,4 +73,4 @@ bool Interrupted() {
   return kInstalled && interrupted != 0;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

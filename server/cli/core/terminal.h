@@ -6,7 +6,7 @@
 
 #include "server/backup/progress.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // A line on the standard output.
 void Say(const std::string& text);
@@ -25,4 +25,4 @@ bool Confirm(const std::string& question);
 // From the first call on, a first signal asks for a clean end, and a second ends the process.
 bool Interrupted();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

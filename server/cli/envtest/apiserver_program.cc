@@ -1,4 +1,4 @@
-#include "server/envtest/apiserver_program.h"
+#include "server/cli/envtest/apiserver_program.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -11,13 +11,13 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/cli/envtest/controllers_process.h"
+#include "server/cli/envtest/handover.h"
 #include "server/config/apiserver_flag_table.h"
 #include "server/config/apiserver_flags.h"
 #include "server/config/flag_setters.h"
-#include "server/envtest/controllers_process.h"
-#include "server/envtest/handover.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 namespace {
 
 absl::StatusOr<Config> MemberConfigOf(const MemberSettings& etcd, const ApiServerFlags& flags) {
@@ -98,4 +98,4 @@ absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, Serv
                         .on_stopping = [&controllers] { controllers.Stop(); }});
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

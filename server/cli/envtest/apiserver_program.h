@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/envtest/serve.h"
+#include "server/cli/envtest/serve.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // Runs until SIGTERM or SIGINT, or until etcd exits. Returns the exit status.
 absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve);
 
 void PrintApiServerHelp(std::ostream& out);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

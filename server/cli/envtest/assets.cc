@@ -1,4 +1,4 @@
-#include "server/envtest/assets.h"
+#include "server/cli/envtest/assets.h"
 
 #include <unistd.h>
 
@@ -12,11 +12,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
+#include "server/cli/envtest/apiserver_program.h"
+#include "server/cli/envtest/files.h"
 #include "server/config/config.h"
-#include "server/envtest/apiserver_program.h"
-#include "server/envtest/files.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 namespace {
 
 namespace fs = std::filesystem;
@@ -90,4 +90,4 @@ absl::StatusOr<std::string> WriteAssets(const std::string& directory) {
   return fs::absolute(path, error).string();
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

@@ -8,10 +8,10 @@
 
 #include "absl/status/statusor.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // Returns the absolute path. An empty `directory` means one per binary in the user's cache.
 // Idempotent and safe to run concurrently; programs that it did not write are never replaced.
 absl::StatusOr<std::string> WriteAssets(const std::string& directory);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

@@ -1,4 +1,4 @@
-#include "server/envtest/controllers_process.h"
+#include "server/cli/envtest/controllers_process.h"
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -16,10 +16,10 @@
 #include "base/status_macros.h"
 #include "client/controllers/controller_choice.h"
 #include "net/tls/certificates.h"
+#include "server/cli/envtest/files.h"
 #include "server/config/flag_setters.h"
-#include "server/envtest/files.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 namespace {
 
 // Returns the directory with client.crt and client.key.
@@ -115,4 +115,4 @@ void ControllersProcess::Stop() {
   waitpid(std::exchange(child_, 0), nullptr, 0);
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

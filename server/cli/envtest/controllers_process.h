@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 inline constexpr char kControllersVariable[] = "PINTLE_ENVTEST_CONTROLLERS";
 
@@ -37,4 +37,4 @@ class ControllersProcess {
   pid_t child_ = 0;
 };
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

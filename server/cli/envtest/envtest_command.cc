@@ -1,4 +1,4 @@
-#include "server/commands/envtest_main.h"
+#include "server/cli/envtest/envtest_command.h"
 
 #include <CLI/CLI.hpp>
 #include <iostream>
@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
-#include "server/commands/parse_tool.h"
-#include "server/envtest/apiserver_program.h"
-#include "server/envtest/assets.h"
-#include "server/envtest/etcd_program.h"
+#include "server/cli/command/parse_tool.h"
+#include "server/cli/envtest/apiserver_program.h"
+#include "server/cli/envtest/assets.h"
+#include "server/cli/envtest/etcd_program.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kDescription[] =
@@ -53,4 +53,4 @@ int EnvtestMain(int argc, char** argv, envtest::ServeFunction serve) {
   return absl::IsInvalidArgument(exit_status.status()) ? kExitUsage : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

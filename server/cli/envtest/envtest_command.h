@@ -4,11 +4,11 @@
 // Main thread, before any other exists. Exit status: 0 done, 1 failed, 2 usage.
 #pragma once
 
-#include "server/envtest/serve.h"
+#include "server/cli/envtest/serve.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // argv[0] is the command's name.
 int EnvtestMain(int argc, char** argv, envtest::ServeFunction serve);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/envtest/etcd_program.h"
+#include "server/cli/envtest/etcd_program.h"
 
 #include <poll.h>
 #include <sys/prctl.h>
@@ -16,12 +16,12 @@
 
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/cli/envtest/files.h"
+#include "server/cli/envtest/handover.h"
 #include "server/config/flag_setters.h"
-#include "server/envtest/files.h"
-#include "server/envtest/handover.h"
 #include "server/etcd/version.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 namespace {
 
 // An exiting kube-apiserver may close the connection just before it releases the data directory
@@ -162,4 +162,4 @@ absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunc
   return Supervisor(std::move(config), std::move(settings), std::move(listener), serve).Run();
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/envtest/serve.h"
+#include "server/cli/envtest/serve.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // Runs until SIGTERM or SIGINT, and returns the exit status.
 absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunction serve);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

@@ -1,4 +1,4 @@
-#include "server/envtest/files.h"
+#include "server/cli/envtest/files.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,7 +9,7 @@
 #include <cstring>
 #include <fstream>
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 absl::Status ErrnoError(const std::string& what) {
   return absl::FailedPreconditionError(what + ": " + std::strerror(errno));
@@ -44,4 +44,4 @@ absl::Status ReplaceFile(const std::string& path, std::string_view content, mode
   return error;
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

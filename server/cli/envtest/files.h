@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // `what`, followed by the text for errno.
 absl::Status ErrnoError(const std::string& what);
@@ -20,4 +20,4 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path);
 // Atomic, because parallel test runs share the assets directory.
 absl::Status ReplaceFile(const std::string& path, std::string_view content, mode_t mode);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

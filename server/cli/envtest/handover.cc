@@ -1,4 +1,4 @@
-#include "server/envtest/handover.h"
+#include "server/cli/envtest/handover.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "server/envtest/files.h"
+#include "server/cli/envtest/files.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 namespace {
 
 constexpr size_t kMaxMessageBytes = size_t{64} << 10;
@@ -129,4 +129,4 @@ absl::StatusOr<Handover> RequestHandover(const Url& client_url) {
   return Handover{std::move(connection), *std::move(settings)};
 }
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "server/config/config.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // Owns a file descriptor.
 class Descriptor {
@@ -57,4 +57,4 @@ struct Handover {
 };
 absl::StatusOr<Handover> RequestHandover(const Url& client_url);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

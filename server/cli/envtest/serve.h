@@ -5,7 +5,7 @@
 
 #include "server/config/config.h"
 
-namespace pintle::server::envtest {
+namespace pintle::server::cli::envtest {
 
 // Called on the main thread; either may be null.
 struct ServeHooks {
@@ -17,4 +17,4 @@ struct ServeHooks {
 // failure.
 using ServeFunction = int (*)(const Config& config, const ServeHooks& hooks);
 
-}  // namespace pintle::server::envtest
+}  // namespace pintle::server::cli::envtest

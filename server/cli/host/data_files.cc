@@ -1,4 +1,4 @@
-#include "server/tools/host/data_files.h"
+#include "server/cli/host/data_files.h"
 
 #include <pwd.h>
 #include <sys/stat.h>
@@ -18,7 +18,7 @@
 #include "server/takeover/layout.h"
 #include "server/takeover/live_files.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 struct FileOwner {
@@ -286,4 +286,4 @@ absl::Status GiveToMember(const Installation& installation) {
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -9,12 +9,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/installation.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Pintle's own directory, which after a migration from etcd is inside --data-dir.
 std::string OwnDataDir(const Config& config);
@@ -52,4 +52,4 @@ absl::Status RemoveUnfinishedRestore(const Config& config);
 // Gives what this process has created in the directories to the member's user.
 absl::Status GiveToMember(const Installation& installation);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/host/installation.h"
+#include "server/cli/host/installation.h"
 
 #include <unistd.h>
 
@@ -11,10 +11,10 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
+#include "server/cli/host/systemd_unit.h"
 #include "server/takeover/layout.h"
-#include "server/tools/host/systemd_unit.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kPackagedConfig[] = "/etc/pintle/pintle.yaml";
@@ -217,4 +217,4 @@ std::vector<std::string> ProcessEnvironment() {
   return variables;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/cli/host/member_process.h"
+#include "server/cli/host/supervisor.h"
 #include "server/config/config.h"
 #include "server/keyring/keyring.h"
-#include "server/tools/host/member_process.h"
-#include "server/tools/host/supervisor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // What the operator has said about the member. The first that is set counts.
 struct MemberHints {
@@ -52,4 +52,4 @@ absl::StatusOr<Installation> InstallationOf(MemberProcess process);
 
 std::vector<std::string> ProcessEnvironment();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

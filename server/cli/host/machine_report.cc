@@ -1,16 +1,16 @@
-#include "server/tools/host/machine_report.h"
+#include "server/cli/host/machine_report.h"
 
 #include <utility>
 
 #include "net/tls/certificates.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/host/systemctl.h"
 #include "server/health/damage.h"
 #include "server/keyring/member_certificates.h"
 #include "server/kube/request/config_object.h"
 #include "server/storage/file_system.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/host/systemctl.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::vector<CertificateReport> ExamineCertificates(const Config& config,
                                                    const std::optional<keyring::Keyring>& keys) {
@@ -60,4 +60,4 @@ MachineReport ExamineMachine(const Installation& installation) {
   return report;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

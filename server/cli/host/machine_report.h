@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/cli/host/installation.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
-#include "server/tools/host/installation.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct DiskReport {
   std::string name;
@@ -42,4 +42,4 @@ std::vector<CertificateReport> ExamineCertificates(const Config& config,
                                                    const std::optional<keyring::Keyring>& keys);
 MachineReport ExamineMachine(const Installation& installation);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/host/member_process.h"
+#include "server/cli/host/member_process.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -17,10 +17,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "server/cli/host/proc.h"
 #include "server/takeover/live_files.h"
-#include "server/tools/host/proc.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // By the files that it has open: in a container, Pintle is called etcd too.
@@ -187,4 +187,4 @@ absl::Status MemberProcess::Kill() const {
   return absl::ErrnoToStatus(errno, absl::StrCat("cannot kill etcd, process ", pid));
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

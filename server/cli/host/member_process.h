@@ -13,7 +13,7 @@
 #include "server/config/config.h"
 #include "server/storage/descriptor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // How a member is started.
 struct Launch {
@@ -57,4 +57,4 @@ struct MemberProcess {
 
 bool IsSameFile(const std::string& a, const std::string& b);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

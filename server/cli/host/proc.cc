@@ -1,4 +1,4 @@
-#include "server/tools/host/proc.h"
+#include "server/cli/host/proc.h"
 
 #include <filesystem>
 #include <fstream>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::string ProcPath(pid_t pid, const char* name) { return absl::StrCat("/proc/", pid, "/", name); }
 
@@ -40,4 +40,4 @@ std::vector<int> NumbersIn(const std::string& directory) {
   return numbers;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::string ProcPath(pid_t pid, const char* name);
 std::string ProcText(pid_t pid, const char* name);
@@ -16,4 +16,4 @@ std::string LinkTarget(const std::string& path);
 // The entries of a directory whose names are numbers.
 std::vector<int> NumbersIn(const std::string& directory);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

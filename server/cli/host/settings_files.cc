@@ -1,4 +1,4 @@
-#include "server/tools/host/settings_files.h"
+#include "server/cli/host/settings_files.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,7 +18,7 @@
 #include "server/kube/request/config_object.h"
 #include "server/takeover/layout.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status ReplaceContents(const std::string& path, const std::string& text) {
@@ -96,4 +96,4 @@ absl::Status PlanKeyringFile(const Installation& installation, const keyring::Ke
                          installation.config.keyring, keyring::ToText(next), plan);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,10 +5,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/plan.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/installation.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `text` with the top-level `key` set to `value`, or removed if `value` is empty.
 std::string WithConfigKey(const std::string& text, const std::string& key,
@@ -23,4 +23,4 @@ absl::Status PlanStartMode(const Installation& installation,
 absl::Status PlanKeyringFile(const Installation& installation, const keyring::Keyring& next,
                              Plan& plan);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,7 +1,7 @@
 // In a migration, Pintle gets a copy of etcd's manifest under another name, since the kubelet runs
 // only one pod of a name at a time. The labels and annotations stay, by which kubeadm finds the
 // members.
-#include "server/tools/host/static_pod.h"
+#include "server/cli/host/static_pod.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -10,15 +10,15 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/cli/host/proc.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
 #include "server/takeover/layout.h"
-#include "server/tools/host/proc.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using kube::Json;
@@ -194,4 +194,4 @@ SupervisorPtr StaticPod(const std::string& manifest) {
   return std::make_shared<Pod>(storage::AbsolutePath(manifest));
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "server/tools/host/supervisor.h"
+#include "server/cli/host/supervisor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 inline constexpr char kKubeadmManifest[] = "/etc/kubernetes/manifests/etcd.yaml";
 inline constexpr char kCopiedManifest[] = "/etc/kubernetes/manifests/pintle.yaml";
@@ -18,4 +18,4 @@ absl::Status WriteManifest(const std::string& path, const std::string& text);
 // Those that a migration has written into kubeadm's directory.
 std::vector<std::string> CopiedManifests();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

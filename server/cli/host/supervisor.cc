@@ -1,9 +1,9 @@
-#include "server/tools/host/supervisor.h"
+#include "server/cli/host/supervisor.h"
 
-#include "server/tools/host/static_pod.h"
-#include "server/tools/host/systemd_unit.h"
+#include "server/cli/host/static_pod.h"
+#include "server/cli/host/systemd_unit.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 SupervisorPtr SupervisorNamed(const std::string& name) {
   if (name.find('/') != std::string::npos) return StaticPod(name);
@@ -24,4 +24,4 @@ std::vector<SupervisorPtr> SupervisorsOfMigrations() {
   return found;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/tools/host/member_process.h"
+#include "server/cli/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class Supervisor {
  public:
@@ -49,4 +49,4 @@ SupervisorPtr SupervisorOf(const MemberProcess& process);
 // Those that may run a migrated member, whether it runs at the moment or not.
 std::vector<SupervisorPtr> SupervisorsOfMigrations();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/host/systemctl.h"
+#include "server/cli/host/systemctl.h"
 
 #include <fcntl.h>
 #include <spawn.h>
@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "server/storage/descriptor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 bool HasSystemd() { return access("/run/systemd/system", F_OK) == 0; }
 
@@ -46,4 +46,4 @@ std::string UnitProperty(const std::string& unit, const std::string& name) {
   return value;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

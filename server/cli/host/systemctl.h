@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 bool HasSystemd();
 
@@ -15,4 +15,4 @@ absl::StatusOr<std::string> Systemctl(std::vector<std::string> arguments);
 // Empty if it cannot be read.
 std::string UnitProperty(const std::string& unit, const std::string& name);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,6 +1,6 @@
 // In a migration, conditions on the data directory decide whether etcd's unit or its copy may
 // start. So both stay enabled, and a reboot at any moment starts the right one.
-#include "server/tools/host/systemd_unit.h"
+#include "server/cli/host/systemd_unit.h"
 
 #include <filesystem>
 #include <utility>
@@ -14,13 +14,13 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/systemctl.h"
+#include "server/cli/host/unit_launch.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/live_files.h"
-#include "server/tools/host/systemctl.h"
-#include "server/tools/host/unit_launch.h"
-#include "server/tools/plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kUnits[] = "/etc/systemd/system/";
@@ -203,4 +203,4 @@ std::vector<std::string> CopiedUnits() {
   return names;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "server/tools/host/supervisor.h"
+#include "server/cli/host/supervisor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 inline constexpr char kPackagedUnit[] = "pintle.service";
 
@@ -16,4 +16,4 @@ std::string UnitOf(const MemberProcess& process);
 // The units that StartCopy has written.
 std::vector<std::string> CopiedUnits();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

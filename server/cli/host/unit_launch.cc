@@ -1,4 +1,4 @@
-#include "server/tools/host/unit_launch.h"
+#include "server/cli/host/unit_launch.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using Variables = std::map<std::string, std::string>;
@@ -103,4 +103,4 @@ absl::StatusOr<Launch> ParseUnitLaunch(const std::string& shown) {
   return launch;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/tools/host/member_process.h"
+#include "server/cli/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // For `systemctl show --property=`.
 inline constexpr char kLaunchProperties[] =
@@ -15,4 +15,4 @@ inline constexpr char kLaunchProperties[] =
 // `shown`: that command's output. Reads the environment files. NOT_FOUND: the unit does not exist.
 absl::StatusOr<Launch> ParseUnitLaunch(const std::string& shown);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "server/storage/file_system.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 
 struct InspectOptions {
   bool entries = false;  // wal: every entry, not only every write
@@ -33,4 +33,4 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
 absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::string& path,
                                      const InspectOptions& options, std::ostream& out);
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

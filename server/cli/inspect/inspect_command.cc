@@ -1,13 +1,13 @@
-#include "server/commands/inspect_main.h"
+#include "server/cli/inspect/inspect_command.h"
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <iostream>
 
-#include "server/commands/parse_tool.h"
-#include "server/inspect/inspect.h"
+#include "server/cli/command/parse_tool.h"
+#include "server/cli/inspect/inspect.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutInspect[] =
@@ -63,4 +63,4 @@ int InspectMain(int argc, char** argv) {
   return *intact ? 0 : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
-#include "server/inspect/inspect.h"
-#include "server/inspect/printable.h"
+#include "server/cli/inspect/inspect.h"
+#include "server/cli/inspect/printable.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 namespace {
 
 const backup::Progress kSilent = [](const char*, uint64_t, uint64_t) {};
@@ -101,4 +101,4 @@ absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::stri
   return intact;
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

@@ -12,14 +12,14 @@
 #include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
+#include "server/cli/inspect/inspect.h"
+#include "server/cli/inspect/printable.h"
 #include "server/conversion/leveldb_store.h"
-#include "server/inspect/inspect.h"
-#include "server/inspect/printable.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/store/manifest.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 namespace {
 
 absl::StatusOr<std::string> FindStore(storage::FileSystem& files, const std::string& path,
@@ -148,4 +148,4 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   return PrintKeys(*view, options, out) && intact;
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

@@ -6,12 +6,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
-#include "server/inspect/inspect.h"
+#include "server/cli/inspect/inspect.h"
 #include "server/storage/log/log_place.h"
 #include "server/storage/log/wal_recovery.h"
 #include "server/storage/log/wal_witness.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 namespace {
 
 using storage::BatchHead;
@@ -183,4 +183,4 @@ absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& p
   return contents.findings.empty();
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

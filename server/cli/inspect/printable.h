@@ -7,7 +7,7 @@
 
 #include "absl/strings/escaping.h"
 
-namespace pintle::server::inspect {
+namespace pintle::server::cli::inspect {
 
 inline std::string Printable(std::string_view bytes) {
   constexpr size_t kMostBytes = 200;
@@ -15,4 +15,4 @@ inline std::string Printable(std::string_view bytes) {
   return bytes.size() > kMostBytes ? text + "…" : text;
 }
 
-}  // namespace pintle::server::inspect
+}  // namespace pintle::server::cli::inspect

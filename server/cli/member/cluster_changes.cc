@@ -1,4 +1,4 @@
-#include "server/tools/procedures/cluster_changes.h"
+#include "server/cli/member/cluster_changes.h"
 
 #include <utility>
 
@@ -9,7 +9,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/errors.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr absl::Duration kChangeTimeout = absl::Seconds(10);
@@ -109,4 +109,4 @@ Step WaitStep(const std::string& description, const Supervisor& supervisor,
           }};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

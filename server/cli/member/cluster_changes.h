@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/tools/client/client.h"
-#include "server/tools/client/survey.h"
-#include "server/tools/plan.h"
+#include "server/cli/client/client.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/core/plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 using AdminClient = std::shared_ptr<Client>;
 
@@ -34,4 +34,4 @@ Step WaitStep(const std::string& description, const Supervisor& supervisor,
               uint64_t cluster_id,
               std::function<std::optional<std::string>(const Survey&)> pending);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/downgrade_main.h"
+#include "server/cli/member/downgrade_command.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,16 +13,16 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/backup/status_text.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
 #include "server/conversion/conversion.h"
 #include "server/storage/disk_reserve.h"
 #include "server/storage/set_aside.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/plan.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutDowngrade[] =
@@ -34,8 +34,8 @@ constexpr char kAboutDowngrade[] =
 // A bar on a terminal; otherwise a line now and then, for a container's log.
 backup::StoppableProgress DowngradeProgress() {
   using Clock = std::chrono::steady_clock;
-  return [bar = tools::TerminalProgress(), next = Clock::time_point()](
-             const char* what, uint64_t done, uint64_t all) mutable {
+  return [bar = TerminalProgress(), next = Clock::time_point()](const char* what, uint64_t done,
+                                                                uint64_t all) mutable {
     bar(what, done, all);
     if (isatty(STDERR_FILENO) != 0 || Clock::now() < next) return absl::OkStatus();
     next = Clock::now() + std::chrono::seconds(5);
@@ -89,27 +89,26 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
   Config config;
   config.data_dir = given_dir;
   if (given_dir.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const tools::Installation installation,
-                            tools::FindInstallation(options.member));
+    PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(options.member));
     config = installation.config;
   }
   // Without permission, a migrated member's directory would look like none.
   PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + "/pintle").status());
-  const std::string own_dir = storage::AbsolutePath(tools::OwnDataDir(config));
+  const std::string own_dir = storage::AbsolutePath(OwnDataDir(config));
   PINTLE_ASSIGN_OR_RETURN(const std::optional<struct stat> identity, StatIdentity(own_dir));
   if (!identity) {
     // A configured member may never have started; a path on the command line may be mistyped.
     if (!given_dir.empty() && !IsUnusedDataDir(given_dir))
       return absl::NotFoundError("found no member's data in " + given_dir);
-    PINTLE_RETURN_IF_ERROR(tools::RemoveFormatGuard(config.data_dir));
+    PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));
     std::cout << own_dir << " holds no member's data; nothing to convert.\n";
     return absl::OkStatus();
   }
-  PINTLE_RETURN_IF_ERROR(tools::CheckStopped(config));
-  const bool is_migrated = tools::OwnDataDir(config) != config.data_dir;
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  const bool is_migrated = OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
   PINTLE_RETURN_IF_ERROR(ConvertBack(path));
-  PINTLE_RETURN_IF_ERROR(tools::RemoveFormatGuard(is_migrated ? path + "/.." : path));
+  PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(is_migrated ? path + "/.." : path));
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();
 }
@@ -129,4 +128,4 @@ int DowngradeMain(int argc, char** argv) {
   return Finish(RunDowngrade(data_dir, options));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -2,9 +2,9 @@
 // failure, 2 usage error.
 #pragma once
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // argv[0] is the command's name.
 int DowngradeMain(int argc, char** argv);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

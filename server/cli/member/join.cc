@@ -10,19 +10,19 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/host/settings_files.h"
+#include "server/cli/member/cluster_changes.h"
+#include "server/cli/member/keyring_update.h"
+#include "server/cli/member/own_writes.h"
+#include "server/cli/member/procedures.h"
 #include "server/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/startup/stored_meta.h"
 #include "server/storage/descriptor.h"
 #include "server/takeover/layout.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/host/settings_files.h"
-#include "server/tools/procedures/cluster_changes.h"
-#include "server/tools/procedures/keyring_update.h"
-#include "server/tools/procedures/own_writes.h"
-#include "server/tools/procedures/procedures.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using Identity = std::optional<storage::DataDirIdentity>;
@@ -368,4 +368,4 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   return config;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

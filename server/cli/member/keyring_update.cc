@@ -1,4 +1,4 @@
-#include "server/tools/procedures/keyring_update.h"
+#include "server/cli/member/keyring_update.h"
 
 #include <algorithm>
 #include <string>
@@ -7,7 +7,7 @@
 #include "server/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 keyring::Members MembersFor(const keyring::Keyring& known, const replica::MemberList& list,
                             uint64_t without) {
@@ -32,4 +32,4 @@ keyring::Members MembersFor(const keyring::Keyring& known, const replica::Member
   return members;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/member_main.h"
+#include "server/cli/member/member_command.h"
 
 #include <csignal>
 #include <string>
@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/member/procedures.h"
 #include "server/keyring/member_addresses.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/procedures/procedures.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kAboutMember[] =
@@ -61,36 +61,35 @@ absl::Status RunJoin(const MemberCommand& command) {
   if (command.old_member.find('=') != std::string::npos)
     return absl::InvalidArgumentError(
         "name the lost member first: pintle member replace OLD NAME=ADDRESS");
-  tools::JoinRequest request{.replaced = command.old_member,
-                             .check_address = !command.skip_address_check,
-                             .saves_backup = !command.no_backup};
+  JoinRequest request{.replaced = command.old_member,
+                      .check_address = !command.skip_address_check,
+                      .saves_backup = !command.no_backup};
   if (!command.new_member.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Members members,
                             keyring::ParseMembers({command.new_member}));
     request.name = members.begin()->first;
     request.hosts = members.begin()->second;
   }
-  tools::MemberHints hints = command.options.member;
+  MemberHints hints = command.options.member;
   hints.may_be_stopped = true;
-  return RunProcedure(tools::FindInstallation(hints), command.options,
+  return RunProcedure(FindInstallation(hints), command.options,
                       [&request](const auto& installation, const auto& connector) {
-                        return tools::PlanJoin(installation, connector, request);
+                        return PlanJoin(installation, connector, request);
                       });
 }
 
 absl::StatusOr<Config> PrepareUnattendedStart(std::vector<std::string> flags) {
   std::signal(SIGPIPE, SIG_IGN);
   PINTLE_ASSIGN_OR_RETURN(
-      tools::Installation installation,
-      tools::FindInstallation({.member_flags = std::move(flags), .is_to_be_run = true}));
-  const tools::ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
-                                          .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
-                                          .key_file = VariableOrEmpty("ETCDCTL_KEY")},
-                                  .user = VariableOrEmpty("ETCDCTL_USER"),
-                                  .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          tools::Connector::ForMember(installation, client));
-  return tools::RejoinIfLost(std::move(installation), connector);
+      Installation installation,
+      FindInstallation({.member_flags = std::move(flags), .is_to_be_run = true}));
+  const ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
+                                   .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
+                                   .key_file = VariableOrEmpty("ETCDCTL_KEY")},
+                           .user = VariableOrEmpty("ETCDCTL_USER"),
+                           .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(installation, client));
+  return RejoinIfLost(std::move(installation), connector);
 }
 
 }  // namespace
@@ -102,7 +101,7 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
   if (is(1, "run") && !is(2, "--help") && !is(2, "-h")) {
     const absl::StatusOr<Config> config = PrepareUnattendedStart({argv + 2, argv + argc});
     if (!config.ok()) return Finish(config.status());
-    const auto lock = tools::LockFormatGuard(*config);
+    const auto lock = LockFormatGuard(*config);
     return lock.ok() ? serve(*config) : Finish(lock.status());
   }
   CLI::App app(kAboutMember, "pintle member");
@@ -135,20 +134,20 @@ int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& s
     return *ended;
 
   const auto run = [&options](const Planner& planner) {
-    return Finish(RunProcedure(tools::FindInstallation(options.member), options, planner));
+    return Finish(RunProcedure(FindInstallation(options.member), options, planner));
   };
-  if (sync->parsed()) return run(tools::PlanSync);
+  if (sync->parsed()) return run(PlanSync);
   options.member.may_be_stopped = recover->parsed() || resume->parsed();
-  if (resume->parsed()) return run(tools::PlanResume);
+  if (resume->parsed()) return run(PlanResume);
   if (recover->parsed()) {
     return run([&command](const auto& installation, const auto& connector) {
-      return tools::PlanRecover(installation, connector, command.keep_revisions);
+      return PlanRecover(installation, connector, command.keep_revisions);
     });
   }
   if (!remove->parsed()) return Finish(RunJoin(command));
   return run([&command](const auto& installation, const auto& connector) {
-    return tools::PlanRemove(installation, connector, command.old_member);
+    return PlanRemove(installation, connector, command.old_member);
   });
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -5,9 +5,9 @@
 
 #include "server/config/config.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // `serve` runs a member until it stops, for `pintle member run`.
 int MemberMain(int argc, char** argv, const std::function<int(const Config&)>& serve);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/procedures/own_writes.h"
+#include "server/cli/member/own_writes.h"
 
 #include <algorithm>
 #include <memory>
@@ -9,13 +9,13 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/backup/backup_file.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/host/data_files.h"
 #include "server/logging/logging.h"
 #include "server/startup/stored_meta.h"
 #include "server/takeover/replayed_member.h"
-#include "server/tools/client/survey.h"
-#include "server/tools/host/data_files.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using Lineage = std::vector<replica::Timeline::Ancestor>;
@@ -175,4 +175,4 @@ absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
   return revision;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

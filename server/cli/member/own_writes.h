@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/tools/client/connector.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/plan.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/installation.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // What takes the place of the data.
 struct Successor {
@@ -29,4 +29,4 @@ absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
                                         const Connector& connector, const Successor& successor,
                                         bool saves_backup, Plan& plan);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

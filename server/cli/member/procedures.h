@@ -8,11 +8,11 @@
 
 #include "absl/status/statusor.h"
 #include "server/backup/restore.h"
-#include "server/tools/client/connector.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/plan.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/host/installation.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct JoinRequest {
   std::string replaced;  // a name or an ID; empty: none
@@ -76,4 +76,4 @@ absl::Status ReportOrigin(const backup::EtcdSnapshot& snapshot);
 absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSystem& files,
                                                                  const RestoreRequest& request);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

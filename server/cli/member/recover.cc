@@ -11,12 +11,12 @@
 #include "absl/time/clock.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/member/cluster_changes.h"
+#include "server/cli/member/procedures.h"
 #include "server/storage/log/checked_text.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/procedures/cluster_changes.h"
-#include "server/tools/procedures/procedures.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr absl::Duration kRequestLifetime = absl::Minutes(10);
@@ -181,4 +181,4 @@ absl::Status TakeRecoveryRequest(Config& config) {
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

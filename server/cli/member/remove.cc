@@ -1,12 +1,12 @@
 // Removing a member, and updating a keyring after any change of members.
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "server/tools/host/settings_files.h"
-#include "server/tools/procedures/cluster_changes.h"
-#include "server/tools/procedures/keyring_update.h"
-#include "server/tools/procedures/procedures.h"
+#include "server/cli/host/settings_files.h"
+#include "server/cli/member/cluster_changes.h"
+#include "server/cli/member/keyring_update.h"
+#include "server/cli/member/procedures.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status PlanMemberList(const Installation& installation, const Survey& survey,
@@ -73,4 +73,4 @@ absl::StatusOr<Plan> PlanSync(const Installation& installation, const Connector&
   return plan;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "server/tools/host/data_files.h"
-#include "server/tools/procedures/procedures.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/member/procedures.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting) {
@@ -59,4 +59,4 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
   return plan;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

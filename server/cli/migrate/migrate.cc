@@ -1,18 +1,18 @@
-#include "server/tools/procedures/migrate.h"
+#include "server/cli/migrate/migrate.h"
 
 #include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/migrate/api/api_check.h"
+#include "server/cli/migrate/api/api_switch.h"
+#include "server/cli/migrate/api/kubeadm_config.h"
+#include "server/cli/migrate/etcd/preflight.h"
 #include "server/takeover/live_files.h"
-#include "server/tools/api_switch/api_check.h"
-#include "server/tools/api_switch/api_switch.h"
-#include "server/tools/api_switch/kubeadm_config.h"
-#include "server/tools/migration/preflight.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using CoordinatorPtr = std::shared_ptr<Coordinator>;
@@ -164,4 +164,4 @@ absl::StatusOr<Plan> PlanAbort(const Installation& installation, const Connector
                                               : "start etcd again"}};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/migrate/etcd/coordinator.h"
 #include "server/health/finding.h"
 #include "server/takeover/layout.h"
-#include "server/tools/migration/coordinator.h"
-#include "server/tools/plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct MigrateRequest {
   MigrationOptions options;
@@ -47,4 +47,4 @@ absl::StatusOr<Plan> PlanApiRollback(const Installation& installation, const Con
                                      const std::string& endpoint);
 absl::StatusOr<Plan> PlanApiRollbackOfStoppedMember();
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

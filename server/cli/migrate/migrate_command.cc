@@ -1,4 +1,4 @@
-#include "server/commands/migrate_main.h"
+#include "server/cli/migrate/migrate_command.h"
 
 #include <CLI/CLI.hpp>
 #include <array>
@@ -7,17 +7,17 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/migrate/migrate.h"
 #include "server/storage/log/log_place.h"
-#include "server/tools/procedures/migrate.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 struct MigrateArguments {
   OperatorOptions options;
-  tools::MigrateRequest request;
+  MigrateRequest request;
   std::string data_dir;
   bool as_json = false;
 };
@@ -32,7 +32,7 @@ nlohmann::json Section(const std::vector<health::Finding>& findings, std::string
   return section;
 }
 
-int PrintReport(const tools::MigrationReport& found, const MigrateArguments& arguments) {
+int PrintReport(const MigrationReport& found, const MigrateArguments& arguments) {
   const bool with_api = arguments.request.api_server;
   const bool go = !health::HasProblem(found.store) && !(with_api && health::HasProblem(found.api));
   std::string lines;
@@ -51,22 +51,22 @@ int PrintReport(const tools::MigrationReport& found, const MigrateArguments& arg
   return go ? 0 : 1;
 }
 
-tools::MigrationReport ExamineMigration(const MigrateArguments& arguments) {
+MigrationReport ExamineMigration(const MigrateArguments& arguments) {
   const auto problem = [](const char* topic, const absl::Status& status) {
-    return tools::MigrationReport{
+    return MigrationReport{
         .store = {{health::Finding::Level::kProblem, topic, std::string(status.message())}}};
   };
-  absl::StatusOr<tools::MemberProcess> process = tools::MemberProcess::Find(arguments.data_dir);
+  absl::StatusOr<MemberProcess> process = MemberProcess::Find(arguments.data_dir);
   if (!process.ok()) return problem("process", process.status());
-  const auto installation = tools::InstallationOf(*std::move(process));
+  const auto installation = InstallationOf(*std::move(process));
   if (!installation.ok()) return problem("flags", installation.status());
-  const auto connector = tools::Connector::ForMember(*installation, arguments.options.client);
+  const auto connector = Connector::ForMember(*installation, arguments.options.client);
   if (!connector.ok()) return problem("access", connector.status());
-  return tools::CheckMigration(*installation, *connector, arguments.request);
+  return CheckMigration(*installation, *connector, arguments.request);
 }
 
 void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
-  tools::MigrateRequest& request = arguments.request;
+  MigrateRequest& request = arguments.request;
   AddPlanOptions(app, arguments.options);
   app.add_option("--data-dir", arguments.data_dir,
                  "etcd's data directory, if several members run here");
@@ -94,7 +94,7 @@ int MigrateMain(int argc, char** argv) {
       "0 success, 1 failure, 2 usage error.",
       "pintle migrate");
   MigrateArguments arguments;
-  tools::MigrateRequest& request = arguments.request;
+  MigrateRequest& request = arguments.request;
   AddMigrateOptions(app, arguments);
   app.fallthrough();
   app.require_subcommand(0, 1);
@@ -108,7 +108,7 @@ int MigrateMain(int argc, char** argv) {
   request.options.endpoint = arguments.options.endpoint;
   std::signal(SIGPIPE, SIG_IGN);
   if (check->parsed()) return PrintReport(ExamineMigration(arguments), arguments);
-  const auto planner = abort->parsed() ? tools::PlanAbort : tools::PlanMigration;
+  const auto planner = abort->parsed() ? PlanAbort : PlanMigration;
   const absl::Status done = RunProcedure(FindRunningMember(arguments.data_dir), arguments.options,
                                          [&](const auto& installation, const auto& connector) {
                                            return planner(installation, connector, request);
@@ -116,4 +116,4 @@ int MigrateMain(int argc, char** argv) {
   return Finish(done) == 0 ? 0 : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

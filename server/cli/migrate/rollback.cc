@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "server/tools/api_switch/api_check.h"
-#include "server/tools/api_switch/api_switch.h"
-#include "server/tools/procedures/migrate.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/migrate/api/api_check.h"
+#include "server/cli/migrate/api/api_switch.h"
+#include "server/cli/migrate/migrate.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // Pintle counts the bytes of keys and values, etcd its pages, which can be twice as much.
@@ -91,4 +91,4 @@ absl::StatusOr<Plan> PlanApiRollbackOfStoppedMember() {
           "the manifests are restored; the kubelet now starts the member and kube-apiserver"}};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

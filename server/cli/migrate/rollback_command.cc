@@ -1,28 +1,28 @@
-#include "server/commands/rollback_main.h"
+#include "server/cli/migrate/rollback_command.h"
 
 #include <CLI/CLI.hpp>
 #include <optional>
 #include <string>
 
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
-#include "server/tools/procedures/migrate.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/migrate/migrate.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
-absl::Status RunPlan(const absl::StatusOr<tools::Plan>& plan, const OperatorOptions& options) {
-  return plan.ok() ? tools::Execute(*plan, options.run) : plan.status();
+absl::Status RunPlan(const absl::StatusOr<Plan>& plan, const OperatorOptions& options) {
+  return plan.ok() ? Execute(*plan, options.run) : plan.status();
 }
 
 absl::Status RollBackApi(const OperatorOptions& options, const std::string& data_dir) {
   // Without --data-dir only: a mistyped one also finds nothing.
-  if (data_dir.empty() && absl::IsNotFound(tools::MemberProcess::Find("").status()))
-    return RunPlan(tools::PlanApiRollbackOfStoppedMember(), options);
+  if (data_dir.empty() && absl::IsNotFound(MemberProcess::Find("").status()))
+    return RunPlan(PlanApiRollbackOfStoppedMember(), options);
   return RunProcedure(FindRunningMember(data_dir), options,
                       [&options](const auto& installation, const auto& connector) {
-                        return tools::PlanApiRollback(installation, connector, options.endpoint);
+                        return PlanApiRollback(installation, connector, options.endpoint);
                       });
 }
 
@@ -33,7 +33,7 @@ int RollbackMain(int argc, char** argv) {
       "Converts a member's data directory to etcd's format, including all writes. Stop all members "
       "first, then run it on each. Exit status: 0 success, 1 failure, 2 usage error.",
       "pintle rollback");
-  tools::RollbackRequest request;
+  RollbackRequest request;
   OperatorOptions options;
   bool api_server = false;
   app.add_option("--data-dir", request.place.data_dir, "The member's --data-dir")
@@ -53,8 +53,8 @@ int RollbackMain(int argc, char** argv) {
   if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
   request.dry_run = options.run.dry_run;
   const absl::Status done = api_server ? RollBackApi(options, request.place.data_dir)
-                                       : RunPlan(tools::PlanRollback(request), options);
+                                       : RunPlan(PlanRollback(request), options);
   return Finish(done) == 0 ? 0 : 1;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -2,9 +2,9 @@
 // usage.
 #pragma once
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 // argv[0] is the command's name.
 int RollbackMain(int argc, char** argv);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

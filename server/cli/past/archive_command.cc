@@ -1,4 +1,4 @@
-#include "server/commands/archive_main.h"
+#include "server/cli/past/archive_command.h"
 
 #include <iostream>
 #include <memory>
@@ -10,55 +10,54 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/past_options.h"
-#include "server/tools/past/archive_listing.h"
-#include "server/tools/past/export.h"
-#include "server/tools/past/serve.h"
-#include "server/tools/past/verify.h"
-#include "server/tools/terminal.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/past/archive_listing.h"
+#include "server/cli/past/export.h"
+#include "server/cli/past/past_options.h"
+#include "server/cli/past/serve.h"
+#include "server/cli/past/verify.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 struct ArchiveArguments {
   PastOptions past;
   std::string file;
   bool is_offline = false;
-  tools::ServeOptions serve;
+  ServeOptions serve;
 };
 
-absl::Status RunArchiveList(const tools::PastSource& source) {
-  PINTLE_ASSIGN_OR_RETURN(const auto files, tools::OpenArchiveFiles(source));
+absl::Status RunArchiveList(const PastSource& source) {
+  PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(source));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<archive::Series> all,
                           archive::ListArchive(files->bucket()));
-  std::cout << tools::ArchiveTable(all);
+  std::cout << ArchiveTable(all);
   return absl::OkStatus();
 }
 
 absl::Status RunArchiveVerb(const std::string& verb, ArchiveArguments& arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const archive::When when,
-                          tools::ParseWhen(arguments.past.at, absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(arguments.past.at, absl::Now()));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(arguments.past));
-  const tools::PastSource& source = arguments.past.source;
+  const PastSource& source = arguments.past.source;
   if (verb == "list") return RunArchiveList(source);
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> past, tools::Past::Open(source));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(source));
   if (past->is_backup() && verb != "serve")
     return absl::InvalidArgumentError(source.from + " is a backup file, not an archive");
   if (verb == "verify") {
-    std::shared_ptr<tools::Client> live;
+    std::shared_ptr<Client> live;
     if (!arguments.is_offline) {
       PINTLE_ASSIGN_OR_RETURN(live, ConnectToLiveStore(arguments.past, member));
     }
-    return tools::VerifyArchive(*past, live.get());
+    return VerifyArchive(*past, live.get());
   }
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
   arguments.serve.encryption_file = arguments.past.encryption_file;
-  if (verb == "serve") return tools::ServePast(*past, moment, arguments.serve);
+  if (verb == "serve") return ServePast(*past, moment, arguments.serve);
   PINTLE_ASSIGN_OR_RETURN(
       const std::string state,
-      tools::ExportState(*past, moment, *storage::MakePosixFileSystem(), arguments.file));
-  tools::Say(absl::StrCat("Exported ", state, " to ", arguments.file));
+      ExportState(*past, moment, *storage::MakePosixFileSystem(), arguments.file));
+  Say(absl::StrCat("Exported ", state, " to ", arguments.file));
   return absl::OkStatus();
 }
 
@@ -95,4 +94,4 @@ int ArchiveMain(int argc, char** argv) {
   return Finish(RunArchiveVerb(app.get_subcommands().front()->get_name(), arguments));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,8 +1,8 @@
 // `pintle archive list`, `verify`, `export` and `serve`.
 #pragma once
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 int ArchiveMain(int argc, char** argv);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,12 +1,12 @@
-#include "server/tools/past/archive_listing.h"
+#include "server/cli/past/archive_listing.h"
 
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::string ArchiveTable(const std::vector<archive::Series>& all) {
   TableRows rows = {{"SERIES", "FROM", "TO", "REVISIONS"}};
@@ -28,4 +28,4 @@ std::string ArchiveTable(const std::vector<archive::Series>& all) {
   return Aligned(rows) + notes;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -6,8 +6,8 @@
 
 #include "server/archive/reader/catalog.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::string ArchiveTable(const std::vector<archive::Series>& all);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -13,10 +13,10 @@
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/fold.h"
-#include "server/tools/past/past.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 class ArchivePast final : public Past {
@@ -85,4 +85,4 @@ std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files
   return std::make_unique<ArchivePast>(std::move(files), std::move(catalog));
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/backup_past.h"
+#include "server/cli/past/backup_past.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -14,9 +14,9 @@
 #include "server/backup/etcd_schema.h"
 #include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 class BackupPast final : public Past {
@@ -108,4 +108,4 @@ absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path) {
   return past;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -6,10 +6,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/tools/past/past.h"
+#include "server/cli/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/differences.h"
+#include "server/cli/past/differences.h"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "object/dotted_path.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using Leaves = std::map<std::string, std::string>;
@@ -82,4 +82,4 @@ std::string ManagerOfChange(const nlohmann::json& before, const nlohmann::json& 
   return managers.size() == 1 ? *managers.begin() : "";
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Without resourceVersion and managedFields. `shows_all`: also the status, long values and a
 // Secret's.
@@ -15,4 +15,4 @@ std::vector<std::string> ObjectDifferences(const nlohmann::json& before,
 // The field manager whose entry has changed; empty if none or several have.
 std::string ManagerOfChange(const nlohmann::json& before, const nlohmann::json& after);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/export.h"
+#include "server/cli/past/export.h"
 
 #include <memory>
 #include <string>
@@ -6,9 +6,9 @@
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
 #include "server/backup/backup_file.h"
-#include "server/tools/past/scratch.h"
+#include "server/cli/past/scratch.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment& moment,
                                         storage::FileSystem& files, const std::string& path) {
@@ -25,4 +25,4 @@ absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment&
   return DescribeState(moment.revision, state.time);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,13 +4,13 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "server/cli/past/past.h"
 #include "server/storage/file_system.h"
-#include "server/tools/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Returns the state's description. `files`: where `path` is.
 absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment& moment,
                                         storage::FileSystem& files, const std::string& path);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

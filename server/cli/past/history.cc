@@ -1,4 +1,4 @@
-#include "server/tools/past/history.h"
+#include "server/cli/past/history.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -19,11 +19,11 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/inspect/printable.h"
-#include "server/tools/past/differences.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/inspect/printable.h"
+#include "server/cli/past/differences.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 struct PastVersion {
@@ -226,4 +226,4 @@ absl::StatusOr<std::string> HistoryText(const Past& past, const Target& target,
   return absl::StrCat(text, notes, "\n");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,11 +5,11 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/tools/past/object_decoder.h"
-#include "server/tools/past/past.h"
-#include "server/tools/past/target.h"
+#include "server/cli/past/object_decoder.h"
+#include "server/cli/past/past.h"
+#include "server/cli/past/target.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct HistoryOptions {
   absl::Time since = absl::InfinitePast();
@@ -22,4 +22,4 @@ absl::StatusOr<std::string> HistoryText(const Past& past, const Target& target,
                                         const ObjectDecoder& decoder,
                                         const HistoryOptions& options);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/history_main.h"
+#include "server/cli/past/history_command.h"
 
 #include <iostream>
 #include <memory>
@@ -8,27 +8,23 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/past_options.h"
-#include "server/tools/past/history.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/past/history.h"
+#include "server/cli/past/past_options.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
-absl::Status RunHistory(PastOptions& past, const std::string& since,
-                        tools::HistoryOptions options) {
-  PINTLE_ASSIGN_OR_RETURN(const tools::Target target, TargetOf(past));
-  PINTLE_ASSIGN_OR_RETURN(const archive::When when, tools::ParseWhen(since, absl::Now()));
+absl::Status RunHistory(PastOptions& past, const std::string& since, HistoryOptions options) {
+  PINTLE_ASSIGN_OR_RETURN(const Target target, TargetOf(past));
+  PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWhen(since, absl::Now()));
   if (!since.empty() && !when.time)
     return absl::InvalidArgumentError("--since needs a time or an age");
   options.since = when.time.value_or(absl::InfinitePast());
   PINTLE_RETURN_IF_ERROR(CompleteSource(past).status());
-  PINTLE_ASSIGN_OR_RETURN(const tools::ObjectDecoder decoder,
-                          tools::ObjectDecoder::Open(past.encryption_file));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> source,
-                          tools::Past::Open(past.source));
-  PINTLE_ASSIGN_OR_RETURN(const std::string text,
-                          tools::HistoryText(*source, target, decoder, options));
+  PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder, ObjectDecoder::Open(past.encryption_file));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, HistoryText(*source, target, decoder, options));
   std::cout << text;
   return absl::OkStatus();
 }
@@ -43,7 +39,7 @@ int HistoryMain(int argc, char** argv) {
       "pintle history");
   PastOptions past;
   std::string since;
-  tools::HistoryOptions options;
+  HistoryOptions options;
   AddTargetOptions(app, past, "TYPE/NAME or TYPE, as for kubectl");
   app.add_option("--since", since, "A time or an age (2h); older files are not read");
   app.add_option("--limit", options.limit, "How many of the newest versions to show")
@@ -59,4 +55,4 @@ int HistoryMain(int argc, char** argv) {
   return Finish(RunHistory(past, since, options));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

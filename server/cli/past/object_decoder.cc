@@ -1,4 +1,4 @@
-#include "server/tools/past/object_decoder.h"
+#include "server/cli/past/object_decoder.h"
 
 #include <string>
 #include <utility>
@@ -11,7 +11,7 @@
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/kube/storage/stored_decoder.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 absl::StatusOr<ObjectDecoder> ObjectDecoder::Open(const std::string& encryption_file) {
   ObjectDecoder decoder;
@@ -48,4 +48,4 @@ absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& 
   return Decoded{std::move(object), decoded->lost_field};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "server/startup/encryption_file.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class ObjectDecoder {
  public:
@@ -26,4 +26,4 @@ class ObjectDecoder {
   std::shared_ptr<EncryptionFile> encryption_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/past.h"
+#include "server/cli/past/past.h"
 
 #include <filesystem>
 #include <utility>
@@ -8,10 +8,10 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
+#include "server/cli/past/backup_past.h"
 #include "server/config/flag_setters.h"
-#include "server/tools/past/backup_past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 bool IsArchive(const std::string& from) {
   std::error_code error;
@@ -62,4 +62,4 @@ std::string DescribeState(int64_t revision, absl::Time time) {
   return absl::StrCat("revision ", revision, " (", archive::TimeText(time), ")");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

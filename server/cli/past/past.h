@@ -12,7 +12,7 @@
 #include "kv/backend.h"
 #include "server/archive/reader/replay.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct PastSource {
   std::string from{};  // an archive's URL, or a backup file
@@ -59,4 +59,4 @@ std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files
 // "revision 12 (2026-05-01T10:00:00.000Z)"
 std::string DescribeState(int64_t revision, absl::Time time);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/past_options.h"
+#include "server/cli/past/past_options.h"
 
 #include <memory>
 #include <optional>
@@ -10,19 +10,18 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/member/procedures.h"
 #include "server/logging/logging.h"
-#include "server/tools/client/survey.h"
-#include "server/tools/procedures/procedures.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 // The running member knows which series is its own.
-std::string SeriesOfMember(const tools::Installation& member, const tools::ClientFlags& flags) {
-  const auto connector = tools::Connector::ForMember(member, {.tls = flags.tls});
+std::string SeriesOfMember(const Installation& member, const ClientFlags& flags) {
+  const auto connector = Connector::ForMember(member, {.tls = flags.tls});
   if (!connector.ok() || member.config.initial_advertise_peer_urls.empty()) return "";
-  const auto facts =
-      tools::FetchFacts(*connector, member.config.initial_advertise_peer_urls.front());
+  const auto facts = FetchFacts(*connector, member.config.initial_advertise_peer_urls.front());
   return facts.ok() && facts->details && facts->details->archive ? facts->details->archive->series
                                                                  : "";
 }
@@ -30,7 +29,7 @@ std::string SeriesOfMember(const tools::Installation& member, const tools::Clien
 }  // namespace
 
 void AddArchiveOptions(CLI::App& app, PastOptions& past) {
-  tools::PastSource& source = past.source;
+  PastSource& source = past.source;
   app.add_option("--series", source.series, "Which cluster's files, if the archive has several");
   app.add_option("--archive-key-file", source.key_file, "The keys of an encrypted archive");
   app.add_option("--archive-credentials-file", source.credentials_file,
@@ -79,13 +78,13 @@ void AddLiveStoreOptions(CLI::App& app, PastOptions& past) {
   AddLoginOptions(app, past.options);
 }
 
-absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& past) {
-  tools::PastSource& source = past.source;
+absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
+  PastSource& source = past.source;
   QuietenLog();  // what a member would say about its files
-  source.environment = tools::ProcessEnvironment();
+  source.environment = ProcessEnvironment();
   const bool is_named = NamesMember(past.options.member);
   if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
-  absl::StatusOr<tools::Installation> member = tools::FindInstallation(past.options.member);
+  absl::StatusOr<Installation> member = FindInstallation(past.options.member);
   if (!member.ok() && !is_named && !source.from.empty()) return std::nullopt;
   if (!member.ok())
     return base::WithAdvice(member.status(),
@@ -93,7 +92,7 @@ absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& p
   const Config& config = member->config;
   if (past.encryption_file.empty()) past.encryption_file = config.api.encryption_provider_config;
   if (source.from.empty() && !config.archive.is_enabled())
-    return tools::Obstacle("this machine's member has no archive", "Name an archive or a backup.");
+    return Obstacle("this machine's member has no archive", "Name an archive or a backup.");
   const bool is_own = source.from.empty() || source.from == config.archive.url;
   if (source.from.empty()) source.from = config.archive.url;
   if (!is_own && !is_named) return *std::move(member);
@@ -107,26 +106,26 @@ absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& p
   return *std::move(member);
 }
 
-absl::StatusOr<tools::Target> TargetOf(const PastOptions& past) {
+absl::StatusOr<Target> TargetOf(const PastOptions& past) {
   if (past.key || past.prefix)
-    return tools::Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key);
+    return Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key);
   if (past.object.empty())
     return absl::InvalidArgumentError("name an object, --etcd-key or --prefix");
-  return tools::Target::OfObjects(past.object, past.name_space);
+  return Target::OfObjects(past.object, past.name_space);
 }
 
-absl::StatusOr<std::shared_ptr<tools::Client>> ConnectToLiveStore(
-    const PastOptions& past, const std::optional<tools::Installation>& member) {
+absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
+    const PastOptions& past, const std::optional<Installation>& member) {
   const OperatorOptions& options = past.options;
   const bool is_named = NamesMember(options.member);
   std::string url = options.endpoint;
   if (url.empty() && !is_named) url = VariableOrEmpty("ETCDCTL_ENDPOINTS");
   if (url.empty() && !member) return nullptr;
   const bool as_member = url.empty() || is_named;
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          as_member ? tools::Connector::ForMember(*member, options.client)
-                                    : tools::Connector::ForFlags(options.client));
-  return connector.Connect(url.empty() ? tools::LocalClientUrl(member->config) : url);
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
+                          as_member ? Connector::ForMember(*member, options.client)
+                                    : Connector::ForFlags(options.client));
+  return connector.Connect(url.empty() ? LocalClientUrl(member->config) : url);
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

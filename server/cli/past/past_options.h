@@ -7,15 +7,15 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/commands/operator_options.h"
-#include "server/tools/past/past.h"
-#include "server/tools/past/target.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/past/past.h"
+#include "server/cli/past/target.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 
 struct PastOptions {
   OperatorOptions options;
-  tools::PastSource source;
+  PastSource source;
   std::string at;
   std::string encryption_file;
   // The target.
@@ -36,10 +36,10 @@ void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about
 void AddLiveStoreOptions(CLI::App& app, PastOptions& past);
 
 // Fills in what the member's settings say, and returns the member; nullopt if none is found.
-absl::StatusOr<std::optional<tools::Installation>> CompleteSource(PastOptions& past);
-absl::StatusOr<tools::Target> TargetOf(const PastOptions& past);
+absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past);
+absl::StatusOr<Target> TargetOf(const PastOptions& past);
 // Null: neither a flag nor a member says where it is.
-absl::StatusOr<std::shared_ptr<tools::Client>> ConnectToLiveStore(
-    const PastOptions& past, const std::optional<tools::Installation>& member);
+absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
+    const PastOptions& past, const std::optional<Installation>& member);
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

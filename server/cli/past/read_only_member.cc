@@ -1,4 +1,4 @@
-#include "server/tools/past/read_only_member.h"
+#include "server/cli/past/read_only_member.h"
 
 #include <functional>
 #include <optional>
@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "server/replica/feature_level.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status ErrShowsThePast() {
@@ -94,4 +94,4 @@ std::unique_ptr<replica::LocalMember> MakeReadOnlyMember(const kv::Store& store,
   return std::make_unique<ReadOnlyMember>(store, cluster_id, background);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -9,11 +9,11 @@
 #include "net/io/executor.h"
 #include "server/replica/local_member.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `store` and `background` outlive it. The store has authentication switched off.
 std::unique_ptr<replica::LocalMember> MakeReadOnlyMember(const kv::Store& store,
                                                          uint64_t cluster_id,
                                                          net::Executor& background);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/scratch.h"
+#include "server/cli/past/scratch.h"
 
 #include <cerrno>
 #include <cstdlib>
@@ -7,7 +7,7 @@
 #include "base/advice.h"
 #include "server/storage/store/segment_store.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 absl::StatusOr<std::unique_ptr<Scratch>> Scratch::Create() {
   // /tmp is often in memory, and a store is large.
@@ -27,4 +27,4 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> Scratch::OpenStore(
       {.directory = directory, .files = files_.get(), .max_open_files = 256});
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

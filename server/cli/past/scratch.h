@@ -9,7 +9,7 @@
 #include "kv/backend.h"
 #include "server/storage/file_system.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class Scratch {
  public:
@@ -32,4 +32,4 @@ class Scratch {
       storage::MakePosixFileSystem(storage::Syncs::kNever);
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/past/serve.h"
+#include "server/cli/past/serve.h"
 
 #include <memory>
 #include <utility>
@@ -14,15 +14,15 @@
 #include "net/io/guarded_executor.h"
 #include "net/server.h"
 #include "net/tls/private_file.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/past/read_only_member.h"
+#include "server/cli/past/scratch.h"
 #include "server/etcd/etcd_face.h"
 #include "server/keyring/kubeconfig.h"
 #include "server/kube/kube_face.h"
 #include "server/startup/encryption_file.h"
-#include "server/tools/past/read_only_member.h"
-#include "server/tools/past/scratch.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr char kLoopback[] = "127.0.0.1";
@@ -147,4 +147,4 @@ absl::Status ServePast(const Past& past, const archive::Moment& moment,
                      .encryption = encryption == nullptr ? nullptr : encryption->encryption()});
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

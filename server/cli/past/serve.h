@@ -8,9 +8,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/tools/past/past.h"
+#include "server/cli/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct ServeOptions {
   uint16_t etcd_port = 0;  // 0: any free one
@@ -22,4 +22,4 @@ struct ServeOptions {
 absl::Status ServePast(const Past& past, const archive::Moment& moment,
                        const ServeOptions& options);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

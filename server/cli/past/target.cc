@@ -1,4 +1,4 @@
-#include "server/tools/past/target.h"
+#include "server/cli/past/target.h"
 
 #include <algorithm>
 #include <string>
@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
-#include "server/inspect/printable.h"
+#include "server/cli/inspect/printable.h"
 #include "server/kube/resources/resource.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 const kube::Resource* FindBuiltInType(const std::string& type, const std::string& group) {
@@ -92,4 +92,4 @@ bool Target::MatchesCustomType(std::string_view group, std::string_view plural) 
          (type_.ends_with('y') && plural == type_.substr(0, type_.size() - 1) + "ies");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

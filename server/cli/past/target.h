@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 inline constexpr std::string_view kObjectsPrefix = "/registry/";
 
@@ -43,4 +43,4 @@ class Target {
   std::string name_space_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

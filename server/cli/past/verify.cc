@@ -1,4 +1,4 @@
-#include "server/tools/past/verify.h"
+#include "server/cli/past/verify.h"
 
 #include <cstdint>
 #include <memory>
@@ -15,12 +15,12 @@
 #include "base/status_macros.h"
 #include "kv/store.h"
 #include "server/backup/restore.h"
-#include "server/tools/client/live_keys.h"
-#include "server/tools/past/export.h"
-#include "server/tools/past/scratch.h"
-#include "server/tools/terminal.h"
+#include "server/cli/client/live_keys.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/past/export.h"
+#include "server/cli/past/scratch.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // Of all keys of one revision, with their values, revisions and leases, in any order.
@@ -177,4 +177,4 @@ absl::Status VerifyArchive(Past& past, Client* live) {
   return gaps;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "server/tools/client/client.h"
-#include "server/tools/past/past.h"
+#include "server/cli/client/client.h"
+#include "server/cli/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Prints what it has checked. `live`: the cluster to compare with; may be null.
 absl::Status VerifyArchive(Past& past, Client* live);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/salvage/log_replay.h"
+#include "server/cli/salvage/log_replay.h"
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +13,7 @@
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/feature_level.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 kv::KeyValueView FieldsOfPair(const kv::EncodedKeyValue& encoded) {
@@ -165,4 +165,4 @@ std::vector<kv::EncodedKeyValue> LogReplay::Read(const kv::KeyRange& range) cons
   return found.ok() ? std::move(found->kvs) : std::vector<kv::EncodedKeyValue>();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -13,10 +13,10 @@
 #include "absl/status/status.h"
 #include "kv/store.h"
 #include "raft/entry.h"
+#include "server/cli/salvage/losses.h"
 #include "server/replica/cluster/cluster.h"
-#include "server/tools/salvage/losses.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class LogReplay final : private replica::Cluster::Observer {
  public:
@@ -56,4 +56,4 @@ class LogReplay final : private replica::Cluster::Observer {
   mutable absl::Status failure_;  // of a read
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

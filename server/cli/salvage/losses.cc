@@ -1,9 +1,9 @@
-#include "server/tools/salvage/losses.h"
+#include "server/cli/salvage/losses.h"
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 std::string Losses::Text() const {
   std::string text;
@@ -30,4 +30,4 @@ std::string Losses::Text() const {
   return text;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -8,7 +8,7 @@
 
 #include "kv/record/gap.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct Losses {
   using Revisions = std::map<std::string, int64_t>;  // by key
@@ -35,4 +35,4 @@ struct Losses {
   std::string Text() const;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

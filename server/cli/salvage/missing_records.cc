@@ -1,15 +1,15 @@
-#include "server/tools/salvage/missing_records.h"
+#include "server/cli/salvage/missing_records.h"
 
 #include <algorithm>
 #include <iterator>
 
 #include "base/hash64.h"
 #include "base/status_macros.h"
+#include "server/cli/core/terminal.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/conversion/resurrected_records.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr kv::RevisionSpan kEveryRevision{{}, kv::kLastRevision};
@@ -212,4 +212,4 @@ absl::Status MissingRecords::Fill(kv::Backend& target, std::string_view placehol
   return status;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

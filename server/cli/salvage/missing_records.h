@@ -19,10 +19,10 @@
 
 #include "absl/status/statusor.h"
 #include "kv/record/gap.h"
-#include "server/tools/salvage/losses.h"
-#include "server/tools/salvage/stopped_member.h"
+#include "server/cli/salvage/losses.h"
+#include "server/cli/salvage/stopped_member.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class MissingRecords {
  public:
@@ -80,4 +80,4 @@ class MissingRecords {
   std::map<kv::Revision, std::string> unconfirmed_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/salvage/salvage.h"
+#include "server/cli/salvage/salvage.h"
 
 #include <algorithm>
 #include <deque>
@@ -13,15 +13,15 @@
 #include "kv/store.h"
 #include "raft/membership.h"
 #include "server/backup/backup_file.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/past/scratch.h"
+#include "server/cli/salvage/log_replay.h"
+#include "server/cli/salvage/sources.h"
 #include "server/replica/member/replica_node.h"
 #include "server/storage/store/unlisted_segments.h"
-#include "server/tools/past/scratch.h"
-#include "server/tools/plan.h"
-#include "server/tools/salvage/log_replay.h"
-#include "server/tools/salvage/sources.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
@@ -236,4 +236,4 @@ absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& reque
   return losses;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/cli/past/past.h"
+#include "server/cli/salvage/losses.h"
 #include "server/config/config.h"
-#include "server/tools/past/past.h"
-#include "server/tools/salvage/losses.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct SalvageRequest {
   std::string file;
@@ -27,4 +27,4 @@ struct SalvageRequest {
 
 absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& request);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/salvage_main.h"
+#include "server/cli/salvage/salvage_command.h"
 
 #include <iostream>
 #include <optional>
@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/past_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/past/past_options.h"
+#include "server/cli/salvage/salvage.h"
 #include "server/logging/logging.h"
-#include "server/tools/salvage/salvage.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 constexpr int kExitWithLosses = 3;
@@ -29,15 +29,15 @@ struct SalvageOptions {
   std::string wal_dir;
 };
 
-absl::StatusOr<tools::Losses> RunSalvage(const SalvageOptions& options) {
+absl::StatusOr<Losses> RunSalvage(const SalvageOptions& options) {
   QuietenLog();
-  tools::SalvageRequest request{.file = options.file};
+  SalvageRequest request{.file = options.file};
   Config config;
   config.data_dir = options.data_dir;
   config.wal_dir = options.wal_dir;
   if (options.data_dir.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const tools::Installation installation,
-                            tools::FindInstallation(options.past.options.member));
+    PINTLE_ASSIGN_OR_RETURN(const Installation installation,
+                            FindInstallation(options.past.options.member));
     config = installation.config;
   }
   if (config.archive.is_enabled()) {
@@ -48,12 +48,12 @@ absl::StatusOr<tools::Losses> RunSalvage(const SalvageOptions& options) {
   }
   for (const std::string& from : options.from) {
     if (from == config.archive.url) continue;
-    tools::PastSource& source = request.sources.emplace_back(options.past.source);
+    PastSource& source = request.sources.emplace_back(options.past.source);
     source.from = from;
-    source.environment = tools::ProcessEnvironment();
+    source.environment = ProcessEnvironment();
     if (source.key_file.empty()) source.key_file = config.archive.key_file;
   }
-  return tools::Salvage(config, request);
+  return Salvage(config, request);
 }
 
 }  // namespace
@@ -76,10 +76,10 @@ int SalvageMain(int argc, char** argv) {
       ->needs("--data-dir");
   if (const auto ended = ParseTool(app, TakeMemberFlags(argc, argv, options.past.options), argv))
     return *ended;
-  const absl::StatusOr<tools::Losses> losses = RunSalvage(options);
+  const absl::StatusOr<Losses> losses = RunSalvage(options);
   if (!losses.ok()) return Finish(losses.status());
   std::cout << (losses->any() ? losses->Text() : "Nothing is lost.\n");
   return losses->any() ? kExitWithLosses : 0;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

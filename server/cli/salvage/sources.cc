@@ -1,4 +1,4 @@
-#include "server/tools/salvage/sources.h"
+#include "server/cli/salvage/sources.h"
 
 #include <algorithm>
 #include <memory>
@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "kv/index/index_file.h"
+#include "server/cli/core/terminal.h"
 #include "server/replica/store/index_keeper.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // The last revision that both histories share, by their IDs. nullopt: they are unrelated.
@@ -163,4 +163,4 @@ absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

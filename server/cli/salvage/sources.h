@@ -7,11 +7,11 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/tools/past/past.h"
-#include "server/tools/salvage/missing_records.h"
-#include "server/tools/salvage/stopped_member.h"
+#include "server/cli/past/past.h"
+#include "server/cli/salvage/missing_records.h"
+#include "server/cli/salvage/stopped_member.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // The source that reaches furthest. It reveals lost writes that left no trace in the WAL.
 struct NewestSource {
@@ -27,4 +27,4 @@ void SearchIndexFile(StoppedMember& member, MissingRecords& missing);
 absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
                         MissingRecords& missing, NewestSources& newest);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/salvage/stopped_member.h"
+#include "server/cli/salvage/stopped_member.h"
 
 #include <optional>
 #include <utility>
@@ -7,14 +7,14 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/record/memory_backend.h"
+#include "server/cli/host/data_files.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/manifest.h"
 #include "server/takeover/layout.h"
-#include "server/tools/host/data_files.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // Without a readable pointer, only the lowest store is known to have been complete.
@@ -120,4 +120,4 @@ void StoppedMember::ForgetStore() {
   scheduled_compaction = finished_compaction = -1;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

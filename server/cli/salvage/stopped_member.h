@@ -16,7 +16,7 @@
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/store/segment.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct StoppedMember {
   // DATA_LOSS: the store's manifest is lost, and the WAL cannot replace the store.
@@ -45,4 +45,4 @@ struct StoppedMember {
   storage::WalContents log;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

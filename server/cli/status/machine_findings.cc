@@ -1,11 +1,11 @@
-#include "server/tools/procedures/machine_findings.h"
+#include "server/cli/status/machine_findings.h"
 
 #include "absl/strings/str_cat.h"
+#include "server/cli/member/keyring_update.h"
 #include "server/health/damage.h"
 #include "server/health/diagnosis.h"
-#include "server/tools/procedures/keyring_update.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using Findings = std::vector<Finding>;
@@ -104,4 +104,4 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
   return found;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/cli/client/survey.h"
+#include "server/cli/host/machine_report.h"
 #include "server/health/finding.h"
-#include "server/tools/client/survey.h"
-#include "server/tools/host/machine_report.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 using health::Finding;
 
@@ -16,4 +16,4 @@ using health::Finding;
 std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
                                          absl::Time now);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/commands/status_main.h"
+#include "server/cli/status/status_command.h"
 
 #include <algorithm>
 #include <csignal>
@@ -8,22 +8,20 @@
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/operator_options.h"
-#include "server/tools/procedures/status_output.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/command/operator_options.h"
+#include "server/cli/status/status_output.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
-absl::StatusOr<tools::StatusReport> GatherStatus(const OperatorOptions& options) {
-  PINTLE_ASSIGN_OR_RETURN(const tools::Installation installation,
-                          tools::FindInstallation(options.member));
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          tools::Connector::ForMember(installation, options.client));
-  const absl::StatusOr<tools::Survey> survey = tools::SurveyOwnCluster(installation, connector);
-  tools::StatusReport report{.survey = survey.value_or(tools::Survey()),
-                             .machine = tools::ExamineMachine(installation)};
-  report.findings = tools::DiagnoseWithMachine(report.survey, report.machine, absl::Now());
+absl::StatusOr<StatusReport> GatherStatus(const OperatorOptions& options) {
+  PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(options.member));
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
+                          Connector::ForMember(installation, options.client));
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  StatusReport report{.survey = survey.value_or(Survey()), .machine = ExamineMachine(installation)};
+  report.findings = DiagnoseWithMachine(report.survey, report.machine, absl::Now());
   if (!survey.ok() && !report.machine.yielded) {
     report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "quorum",
                                                      std::string(survey.status().message()),
@@ -50,10 +48,10 @@ int StatusMain(int argc, char** argv) {
   if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
     return *ended;
   std::signal(SIGPIPE, SIG_IGN);
-  const absl::StatusOr<tools::StatusReport> report = GatherStatus(options);
+  const absl::StatusOr<StatusReport> report = GatherStatus(options);
   if (!report.ok()) return Finish(report.status());
-  std::cout << (json ? tools::StatusJson(*report) : tools::StatusTable(*report));
+  std::cout << (json ? StatusJson(*report) : StatusTable(*report));
   return health::HasProblem(report->findings) ? 1 : 0;
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

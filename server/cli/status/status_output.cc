@@ -1,4 +1,4 @@
-#include "server/tools/procedures/status_output.h"
+#include "server/cli/status/status_output.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -6,12 +6,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
+#include "server/cli/core/terminal.h"
 #include "server/health/archive_findings.h"
 #include "server/health/archive_json.h"
 #include "server/health/diagnosis.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 std::string StateOf(const MemberReport& report) {
@@ -140,4 +140,4 @@ std::string StatusJson(const StatusReport& report) {
   return object.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "server/tools/procedures/machine_findings.h"
+#include "server/cli/status/machine_findings.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct StatusReport {
   Survey survey;  // without members if none responds
@@ -18,4 +18,4 @@ std::string StatusTable(const StatusReport& report);
 // Unknown values are null. docs/operations.md lists the fields.
 std::string StatusJson(const StatusReport& report);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

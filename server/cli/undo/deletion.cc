@@ -1,4 +1,4 @@
-#include "server/tools/undo/deletion.h"
+#include "server/cli/undo/deletion.h"
 
 #include <cstdint>
 #include <map>
@@ -16,10 +16,10 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/plan.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/core/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // Deletions under a prefix that are closer than this count as one, as from `xargs etcdctl del`.
@@ -169,4 +169,4 @@ absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,
   return absl::OkStatus();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -9,12 +9,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/tools/past/object_decoder.h"
-#include "server/tools/past/past.h"
-#include "server/tools/past/target.h"
-#include "server/tools/plan.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/past/object_decoder.h"
+#include "server/cli/past/past.h"
+#include "server/cli/past/target.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct UndoRequest {
   Target target;
@@ -42,4 +42,4 @@ absl::StatusOr<UndoMoment> FindUndoMoment(Past& past, const UndoRequest& request
 absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,
                         const std::string& flag, Plan& plan);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

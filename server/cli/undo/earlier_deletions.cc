@@ -1,10 +1,10 @@
-#include "server/tools/undo/earlier_deletions.h"
+#include "server/cli/undo/earlier_deletions.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 void EarlierDeletions::Add(const archive::Change& deletion, std::string last_value) {
   if (!deletion.is_time_known) return;
@@ -29,4 +29,4 @@ std::string EarlierDeletions::Warning(const std::string& first_label, int64_t fi
                       first_revision - 1, " or earlier.");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

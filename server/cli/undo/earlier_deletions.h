@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "server/tools/past/past.h"
+#include "server/cli/past/past.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class EarlierDeletions {
  public:
@@ -37,4 +37,4 @@ class EarlierDeletions {
   std::deque<Deleted> recent_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/undo/live_api.h"
+#include "server/cli/undo/live_api.h"
 
 #include <string_view>
 
@@ -11,10 +11,10 @@
 #include "base/percent.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/plan.h"
-#include "server/tools/undo/object_rules.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/undo/object_rules.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status ErrorOfResponse(int status, const nlohmann::json& body) {
@@ -131,4 +131,4 @@ absl::StatusOr<int64_t> LiveApi::Revision(const std::string& name_space) {
   return absl::InvalidArgumentError(path + " returned no resourceVersion");
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

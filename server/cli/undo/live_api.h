@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "server/tools/client/client.h"
+#include "server/cli/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct ObjectReference {
   std::string api_version;
@@ -57,4 +57,4 @@ class LiveApi {
   std::map<std::string, ServedKind> kinds_;  // by "apiVersion kind"
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

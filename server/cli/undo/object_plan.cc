@@ -1,4 +1,4 @@
-#include "server/tools/undo/object_plan.h"
+#include "server/cli/undo/object_plan.h"
 
 #include <algorithm>
 #include <array>
@@ -15,11 +15,11 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/terminal.h"
-#include "server/tools/undo/earlier_deletions.h"
-#include "server/tools/undo/object_rules.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/undo/earlier_deletions.h"
+#include "server/cli/undo/object_rules.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using ObjectAction = PlannedObject::Action;
@@ -267,4 +267,4 @@ absl::StatusOr<ObjectPlan> PlanObjects(const PastObjects& past, LiveApi& api, bo
   return ObjectPlanner(past, api, overwrites).Run();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/tools/undo/live_api.h"
-#include "server/tools/undo/past_objects.h"
+#include "server/cli/undo/live_api.h"
+#include "server/cli/undo/past_objects.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // On an object from its creation until it has its owners and field managers, with its old UID.
 inline constexpr char kUndoPending[] = "pintle.dev/undo-pending";
@@ -37,4 +37,4 @@ absl::StatusOr<ObjectPlan> PlanObjects(const PastObjects& past, LiveApi& api, bo
 
 bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

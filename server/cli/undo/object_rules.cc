@@ -1,4 +1,4 @@
-#include "server/tools/undo/object_rules.h"
+#include "server/cli/undo/object_rules.h"
 
 #include <algorithm>
 #include <array>
@@ -14,7 +14,7 @@
 #include "object/dotted_path.h"
 #include "server/kube/resources/resource.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 bool IsBuiltInObject(const nlohmann::json& object) {
@@ -223,4 +223,4 @@ bool ReleaseNodePort(nlohmann::json& service, const std::string& error) {
   return service != before;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Of a built-in kind: a custom resource may have the same kind in another group.
 bool IsKind(const nlohmann::json& object, std::string_view kind);
@@ -37,4 +37,4 @@ void CopyCustomStatus(const nlohmann::json& from, nlohmann::json& to);
 bool ReleaseClusterIps(nlohmann::json& service);
 bool ReleaseNodePort(nlohmann::json& service, const std::string& error);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/undo/object_writer.h"
+#include "server/cli/undo/object_writer.h"
 
 #include <algorithm>
 #include <map>
@@ -13,11 +13,11 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/plan.h"
-#include "server/tools/terminal.h"
-#include "server/tools/undo/object_rules.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/undo/object_rules.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 class ObjectWriter {
@@ -232,4 +232,4 @@ absl::Status WriteObjects(ObjectPlan& plan, LiveApi& api, absl::Duration patienc
   return ObjectWriter(plan, api).Run(patience);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

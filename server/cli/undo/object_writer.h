@@ -6,12 +6,12 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/tools/undo/object_plan.h"
+#include "server/cli/undo/object_plan.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Goes on after a failure, and names all at the end. What a webhook may have failed is tried again,
 // until nothing has succeeded for `patience`: its server may be among the objects.
 absl::Status WriteObjects(ObjectPlan& plan, LiveApi& api, absl::Duration patience);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/undo/past_objects.h"
+#include "server/cli/undo/past_objects.h"
 
 #include <algorithm>
 #include <set>
@@ -11,11 +11,11 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/plan.h"
-#include "server/tools/undo/earlier_deletions.h"
-#include "server/tools/undo/object_rules.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/undo/earlier_deletions.h"
+#include "server/cli/undo/object_rules.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr std::string_view kVolumeKeys = "/registry/persistentvolumes/";
@@ -270,4 +270,4 @@ absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Mom
   }
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

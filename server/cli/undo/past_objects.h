@@ -8,11 +8,11 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/tools/past/object_decoder.h"
-#include "server/tools/past/past.h"
-#include "server/tools/past/target.h"
+#include "server/cli/past/object_decoder.h"
+#include "server/cli/past/past.h"
+#include "server/cli/past/target.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct PastObjects {
   // The target first. Then a namespace's or a CRD's objects, and the dependents of all these.
@@ -35,4 +35,4 @@ struct PastObjects {
 absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
                                             const Target& target, const ObjectDecoder& decoder);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

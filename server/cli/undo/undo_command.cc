@@ -1,4 +1,4 @@
-#include "server/commands/undo_main.h"
+#include "server/cli/undo/undo_command.h"
 
 #include <csignal>
 #include <memory>
@@ -13,14 +13,14 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "client/connection.h"
-#include "server/commands/exit_status.h"
-#include "server/commands/past_options.h"
+#include "server/cli/command/exit_status.h"
+#include "server/cli/past/past_options.h"
+#include "server/cli/undo/undo_keys.h"
+#include "server/cli/undo/undo_objects.h"
 #include "server/config/flag_setters.h"
 #include "server/keyring/member_certificates.h"
-#include "server/tools/undo/undo_keys.h"
-#include "server/tools/undo/undo_objects.h"
 
-namespace pintle::server::commands {
+namespace pintle::server::cli {
 namespace {
 
 struct UndoArguments {
@@ -30,54 +30,53 @@ struct UndoArguments {
   bool overwrites = false;
 };
 
-absl::StatusOr<tools::LiveApi> ApiOfKubeconfig(const std::string& file) {
+absl::StatusOr<LiveApi> ApiOfKubeconfig(const std::string& file) {
   PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, file.empty()
                                                                   ? client::LoadDefaultConfig()
                                                                   : client::LoadKubeconfig({file}));
   PINTLE_ASSIGN_OR_RETURN(const client::Connection connection, client::Connect(config));
-  return tools::LiveApi(std::make_shared<tools::Client>(connection.endpoints.front(), std::nullopt,
-                                                        connection.inline_pems),
-                        connection.token);
+  return LiveApi(
+      std::make_shared<Client>(connection.endpoints.front(), std::nullopt, connection.inline_pems),
+      connection.token);
 }
 
 // It needs no credentials, or the keyring can issue them.
-bool HasUsableApi(const tools::Installation& member) {
+bool HasUsableApi(const Installation& member) {
   const std::vector<Url>& urls = member.config.api_listen_urls;
   return !urls.empty() &&
          (!urls.front().tls() ||
           (member.keyring && keyring::IsMemberCertificate(member.config.api.tls.cert_file)));
 }
 
-absl::StatusOr<tools::LiveApi> ApiOfMember(const tools::Installation& member) {
+absl::StatusOr<LiveApi> ApiOfMember(const Installation& member) {
   const Url& url = member.config.api_listen_urls.front();
   const bool is_local = url.host == "0.0.0.0" || url.host == "::";
-  PINTLE_ASSIGN_OR_RETURN(const tools::Connector connector,
-                          url.tls() ? tools::Connector::ForApi(*member.keyring, "pintle-undo",
-                                                               {"system:masters"}, absl::Hours(24))
-                                    : tools::Connector::ForFlags({}));
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
+                          url.tls() ? Connector::ForApi(*member.keyring, "pintle-undo",
+                                                        {"system:masters"}, absl::Hours(24))
+                                    : Connector::ForFlags({}));
   PINTLE_ASSIGN_OR_RETURN(
-      std::shared_ptr<tools::Client> api,
+      std::shared_ptr<Client> api,
       connector.Connect(is_local ? absl::StrCat(url.scheme, "://127.0.0.1:", url.port) : url.text));
-  return tools::LiveApi(std::move(api), "");
+  return LiveApi(std::move(api), "");
 }
 
-absl::StatusOr<tools::UndoRequest> UndoRequestOf(const UndoArguments& arguments) {
-  tools::UndoRequest request{.overwrites = arguments.overwrites};
+absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments) {
+  UndoRequest request{.overwrites = arguments.overwrites};
   PINTLE_ASSIGN_OR_RETURN(request.target, TargetOf(arguments.past));
   if (request.target.is_objects() && !request.target.is_single())
     return absl::InvalidArgumentError("name one object, as in namespace/NAME or deployment/NAME");
   PINTLE_ASSIGN_OR_RETURN(request.patience, ParseGoDuration(arguments.timeout));
   if (arguments.past.at.empty()) return request;
-  PINTLE_ASSIGN_OR_RETURN(request.when, tools::ParseWhen(arguments.past.at, absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(request.when, ParseWhen(arguments.past.at, absl::Now()));
   return request;
 }
 
 absl::Status RunUndo(UndoArguments& arguments) {
   PastOptions& options = arguments.past;
-  PINTLE_ASSIGN_OR_RETURN(tools::UndoRequest request, UndoRequestOf(arguments));
+  PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<tools::Past> past,
-                          tools::Past::Open(options.source));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
   const bool of_objects = request.target.is_objects();
   const bool is_named = NamesMember(options.options.member);
   const bool has_flag = !(of_objects ? arguments.kubeconfig : options.options.endpoint).empty();
@@ -88,20 +87,18 @@ absl::Status RunUndo(UndoArguments& arguments) {
       has_flag ||
       (reaches_member && (is_named || options.source.from == member->config.archive.url));
   if (!of_objects) {
-    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<tools::Client> live,
+    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> live,
                             ConnectToLiveStore(options, member));
     if (live == nullptr) return absl::InvalidArgumentError("name the cluster with --endpoint");
-    PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan, tools::PlanKeyUndo(*past, request, *live));
-    return tools::Execute(plan, options.options.run);
+    PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanKeyUndo(*past, request, *live));
+    return Execute(plan, options.options.run);
   }
-  PINTLE_ASSIGN_OR_RETURN(const tools::ObjectDecoder decoder,
-                          tools::ObjectDecoder::Open(options.encryption_file));
-  PINTLE_ASSIGN_OR_RETURN(tools::LiveApi api, reaches_member
-                                                  ? ApiOfMember(*member)
-                                                  : ApiOfKubeconfig(arguments.kubeconfig));
-  PINTLE_ASSIGN_OR_RETURN(const tools::Plan plan,
-                          tools::PlanObjectUndo(*past, request, decoder, api));
-  return tools::Execute(plan, options.options.run);
+  PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
+                          ObjectDecoder::Open(options.encryption_file));
+  PINTLE_ASSIGN_OR_RETURN(
+      LiveApi api, reaches_member ? ApiOfMember(*member) : ApiOfKubeconfig(arguments.kubeconfig));
+  PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanObjectUndo(*past, request, decoder, api));
+  return Execute(plan, options.options.run);
 }
 
 }  // namespace
@@ -136,4 +133,4 @@ int UndoMain(int argc, char** argv) {
   return Finish(RunUndo(arguments));
 }
 
-}  // namespace pintle::server::commands
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/undo/undo_keys.h"
+#include "server/cli/undo/undo_keys.h"
 
 #include <algorithm>
 #include <array>
@@ -13,12 +13,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/inspect/printable.h"
-#include "server/tools/client/live_keys.h"
-#include "server/tools/terminal.h"
-#include "server/tools/undo/earlier_deletions.h"
+#include "server/cli/client/live_keys.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/inspect/printable.h"
+#include "server/cli/undo/earlier_deletions.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 struct PastKey {
@@ -192,4 +192,4 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
   return plan;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -2,13 +2,13 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "server/tools/client/client.h"
-#include "server/tools/plan.h"
-#include "server/tools/undo/deletion.h"
+#include "server/cli/client/client.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/undo/deletion.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Prints the plan. Its steps refer to `live`.
 absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client& live);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

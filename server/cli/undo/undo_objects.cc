@@ -1,4 +1,4 @@
-#include "server/tools/undo/undo_objects.h"
+#include "server/cli/undo/undo_objects.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -13,11 +13,11 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
-#include "server/tools/terminal.h"
-#include "server/tools/undo/object_rules.h"
-#include "server/tools/undo/object_writer.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/undo/object_rules.h"
+#include "server/cli/undo/object_writer.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::StatusOr<std::string> DoubtOfCluster(const PastObjects& past, LiveApi& api) {
@@ -96,4 +96,4 @@ absl::StatusOr<Plan> PlanObjectUndo(Past& past, const UndoRequest& request,
   return plan;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

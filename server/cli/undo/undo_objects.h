@@ -4,14 +4,14 @@
 #pragma once
 
 #include "absl/status/statusor.h"
-#include "server/tools/plan.h"
-#include "server/tools/undo/deletion.h"
-#include "server/tools/undo/live_api.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/undo/deletion.h"
+#include "server/cli/undo/live_api.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Prints the plan. Its steps refer to `api`.
 absl::StatusOr<Plan> PlanObjectUndo(Past& past, const UndoRequest& request,
                                     const ObjectDecoder& decoder, LiveApi& api);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/api_check.h"
+#include "server/cli/migrate/api/api_check.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,16 +8,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "object/release.h"
+#include "server/cli/migrate/api/api_server.h"
+#include "server/cli/migrate/api/stored_objects.h"
 #include "server/kube/document/path.h"
 #include "server/kube/kube_face.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/startup/api_options.h"
 #include "server/startup/encryption_file.h"
 #include "server/startup/tls_policies.h"
-#include "server/tools/api_switch/api_server.h"
-#include "server/tools/api_switch/stored_objects.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using health::Finding;
@@ -134,4 +134,4 @@ std::vector<Finding> CheckApiRollback(const std::string& database,
   return std::move(report).With(survey);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "server/cli/client/client.h"
+#include "server/cli/host/member_process.h"
 #include "server/health/finding.h"
-#include "server/tools/client/client.h"
-#include "server/tools/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `file`: as for ApiServer::Find. Empty: this is not a Kubernetes cluster.
 std::vector<health::Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
@@ -21,4 +21,4 @@ std::vector<health::Finding> CheckApiRollback(const MemberProcess& member, Clien
 std::vector<health::Finding> CheckApiRollback(const std::string& database,
                                               const std::string& encryption_file);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

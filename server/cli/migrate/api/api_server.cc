@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/api_server.h"
+#include "server/cli/migrate/api/api_server.h"
 
 #include <utility>
 #include <vector>
@@ -6,13 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "server/cli/client/client.h"
+#include "server/cli/host/proc.h"
+#include "server/cli/migrate/api/kubeadm_manifests.h"
 #include "server/config/apiserver_store.h"
 #include "server/config/flags.h"
-#include "server/tools/api_switch/kubeadm_manifests.h"
-#include "server/tools/client/client.h"
-#include "server/tools/host/proc.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::StatusOr<ApiServer> ApiServerInFile(const std::string& path) {
@@ -93,4 +93,4 @@ absl::StatusOr<net::HttpClientResponse> ApiServer::Get(const std::string& path) 
   return send(tls);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,10 +7,10 @@
 
 #include "absl/status/statusor.h"
 #include "net/client/http_client.h"
+#include "server/cli/host/member_process.h"
 #include "server/config/apiserver_flags.h"
-#include "server/tools/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct ApiServer {
   // From `file` if it is not empty, else from kubeadm's manifest or a process on this machine.
@@ -25,4 +25,4 @@ struct ApiServer {
   ApiServerFlags flags;  // with paths that this process can open
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

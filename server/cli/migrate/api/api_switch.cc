@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/api_switch.h"
+#include "server/cli/migrate/api/api_switch.h"
 
 #include <optional>
 #include <utility>
@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/tools/api_switch/api_server.h"
-#include "server/tools/terminal.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/migrate/api/api_server.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr int64_t kTurnLease = 0x70696e746c650001;
@@ -157,4 +157,4 @@ absl::Status RollBackApiServer(const ApiSwitch& job) {
   return Switcher(job, std::move(server)).RollBack();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

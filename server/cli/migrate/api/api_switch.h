@@ -4,11 +4,11 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "server/tools/api_switch/kubeadm_manifests.h"
-#include "server/tools/client/connector.h"
-#include "server/tools/host/member_process.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/host/member_process.h"
+#include "server/cli/migrate/api/kubeadm_manifests.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct ApiSwitch {
   const MemberProcess& member;
@@ -21,4 +21,4 @@ struct ApiSwitch {
 absl::Status SwitchApiServer(const ApiSwitch& job);
 absl::Status RollBackApiServer(const ApiSwitch& job);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/kubeadm_config.h"
+#include "server/cli/migrate/api/kubeadm_config.h"
 
 #include <memory>
 #include <utility>
@@ -8,15 +8,15 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
+#include "server/cli/client/client.h"
 #include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/kube/webhook/kubeconfig.h"
-#include "server/tools/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using kube::Json;
@@ -71,4 +71,4 @@ absl::Status SetKubeadmEtcdImage(const std::string& image) {
   }
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -5,9 +5,9 @@
 
 #include "absl/status/status.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `image`: REPOSITORY/etcd:TAG. Connects with the machine's admin.conf.
 absl::Status SetKubeadmEtcdImage(const std::string& image);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

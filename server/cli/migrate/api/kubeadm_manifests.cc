@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/kubeadm_manifests.h"
+#include "server/cli/migrate/api/kubeadm_manifests.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -7,13 +7,13 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "object/times.h"
+#include "server/cli/host/static_pod.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/takeover/layout.h"
-#include "server/tools/host/static_pod.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using kube::Json;
@@ -175,4 +175,4 @@ absl::StatusOr<KubeadmManifests> KubeadmManifestsOf(const MemberProcess& member)
   return *std::move(manifests);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "server/tools/host/member_process.h"
+#include "server/cli/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class KubeadmManifests {
  public:
@@ -42,4 +42,4 @@ absl::Status NotKubeadm();
 // KubeadmManifests::Of, or that error.
 absl::StatusOr<KubeadmManifests> KubeadmManifestsOf(const MemberProcess& member);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/api_switch/stored_objects.h"
+#include "server/cli/migrate/api/stored_objects.h"
 
 #include <algorithm>
 #include <memory>
@@ -17,7 +17,7 @@
 #include "server/kube/storage/stored_decoder.h"
 #include "server/kube/storage/unknown_fields.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using kube::Json;
@@ -133,4 +133,4 @@ void ObjectSurvey::Add(Finding::Level level, const std::string& key, const std::
   findings_[key] = {level, "objects", absl::StrCat(key, ": ", text)};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

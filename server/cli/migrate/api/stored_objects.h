@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/cli/client/client.h"
 #include "server/health/finding.h"
 #include "server/kube/storage/encryption/encryption.h"
-#include "server/tools/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class ObjectSurvey {
  public:
@@ -43,4 +43,4 @@ class ObjectSurvey {
   std::map<std::string, health::Finding> findings_;  // by key
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/migration/agreement.h"
+#include "server/cli/migrate/etcd/agreement.h"
 
 #include <algorithm>
 
@@ -9,7 +9,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/takeover/etcd_entry.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // etcd raises a TTL to 1.5 election timeouts, which is at most 75 s.
@@ -160,4 +160,4 @@ Agreement::Decision Agreement::Read(uint64_t attempt) {
   return ttl == kAbortTtl ? Decision::kAbort : Decision::kNone;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -18,10 +18,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "server/cli/client/connector.h"
 #include "server/takeover/etcd_tail.h"
-#include "server/tools/client/connector.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class Agreement {
  public:
@@ -66,4 +66,4 @@ class Agreement {
   absl::Time next_offer_ = absl::InfinitePast();
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

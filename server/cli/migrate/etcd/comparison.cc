@@ -1,4 +1,4 @@
-#include "server/tools/migration/comparison.h"
+#include "server/cli/migrate/etcd/comparison.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,12 +8,12 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/migrate/etcd/own_endpoint.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/etcd_snap.h"
 #include "server/takeover/live_files.h"
-#include "server/tools/migration/own_endpoint.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 constexpr absl::Duration kHashTimeout = absl::Minutes(30);
@@ -148,4 +148,4 @@ absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitc
   return CompareHashes(standby, etcd);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

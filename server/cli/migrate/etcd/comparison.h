@@ -10,11 +10,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "server/cli/migrate/etcd/standby_link.h"
 #include "server/takeover/etcd_tail.h"
 #include "server/takeover/v2_keys.h"
-#include "server/tools/migration/standby_link.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // Follows the v2 keys of a running etcd.
 class V2Watch {
@@ -41,4 +41,4 @@ using OthersHaveSwitched = absl::FunctionRef<bool()>;
 // commit: then only the hashes are compared.
 absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

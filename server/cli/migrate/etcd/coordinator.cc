@@ -1,4 +1,4 @@
-#include "server/tools/migration/coordinator.h"
+#include "server/cli/migrate/etcd/coordinator.h"
 
 #include <fcntl.h>
 
@@ -10,18 +10,18 @@
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/guard_file.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/host/static_pod.h"
+#include "server/cli/migrate/etcd/token_copier.h"
 #include "server/startup/etcd_files.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/guard.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/take_over.h"
-#include "server/tools/host/static_pod.h"
-#include "server/tools/migration/token_copier.h"
-#include "server/tools/plan.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 // From the decision to the kill: the other members learn of it from etcd.
@@ -274,4 +274,4 @@ absl::Status Coordinator::Abort() {
   return files_->RemoveFolder(data_dir + takeover::kDirectory);
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

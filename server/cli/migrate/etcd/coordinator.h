@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/tools/client/connector.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/migration/agreement.h"
-#include "server/tools/migration/comparison.h"
-#include "server/tools/migration/own_endpoint.h"
-#include "server/tools/migration/standby_link.h"
+#include "server/cli/client/connector.h"
+#include "server/cli/host/installation.h"
+#include "server/cli/migrate/etcd/agreement.h"
+#include "server/cli/migrate/etcd/comparison.h"
+#include "server/cli/migrate/etcd/own_endpoint.h"
+#include "server/cli/migrate/etcd/standby_link.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 struct MigrationOptions {
   std::string endpoint;  // empty: one of the member's URLs
@@ -82,4 +82,4 @@ class Coordinator {
   absl::Time next_comparison_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/migration/own_endpoint.h"
+#include "server/cli/migrate/etcd/own_endpoint.h"
 
 #include <algorithm>
 #include <limits>
@@ -11,7 +11,7 @@
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_tail.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status CheckIds(Client& client, uint64_t cluster_id, uint64_t member_id) {
@@ -106,4 +106,4 @@ absl::StatusOr<int64_t> WriteThroughQuorum(Client& client) {
   return grant.id();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/cli/client/connector.h"
 #include "server/takeover/layout.h"
-#include "server/tools/client/connector.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `given` if it is not empty; else the advertised URLs, then those that the member listens on.
 std::vector<std::string> CandidateUrls(const Config& config, const std::string& given);
@@ -29,4 +29,4 @@ absl::StatusOr<std::shared_ptr<Client>> ConnectToPintle(const Connector& connect
 // Grants a short lease, which changes no key and no revision, and returns its ID.
 absl::StatusOr<int64_t> WriteThroughQuorum(Client& client);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/migration/preflight.h"
+#include "server/cli/migrate/etcd/preflight.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -10,16 +10,16 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/migrate/etcd/setting_differences.h"
 #include "server/etcd/auth/auth_jwt.h"
 #include "server/logging/logging.h"
 #include "server/startup/etcd_files.h"
 #include "server/storage/file_system.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/rehearsal.h"
-#include "server/tools/migration/setting_differences.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using health::Finding;
@@ -183,4 +183,4 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
                    absl::ToInt64Seconds(absl::Ceil(absl::Now() - start, absl::Seconds(1))), " s")};
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -3,11 +3,11 @@
 
 #include <vector>
 
+#include "server/cli/host/installation.h"
+#include "server/cli/migrate/etcd/coordinator.h"
 #include "server/health/finding.h"
-#include "server/tools/host/installation.h"
-#include "server/tools/migration/coordinator.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // What `pintle migrate` checks first, too. Connects `coordinator`, and writes only a short lease.
 std::vector<health::Finding> Preflight(const Installation& etcd, Coordinator& coordinator,
@@ -17,4 +17,4 @@ std::vector<health::Finding> Preflight(const Installation& etcd, Coordinator& co
 // scratch files that it removes.
 health::Finding Rehearse(const Installation& etcd, const Coordinator& coordinator);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,5 +1,5 @@
 // The releases are from the source of etcd's tags, 3.4.0 to 3.7.1.
-#include "server/tools/migration/setting_differences.h"
+#include "server/cli/migrate/etcd/setting_differences.h"
 
 #include <algorithm>
 #include <string_view>
@@ -11,7 +11,7 @@
 #include "server/config/flags.h"
 #include "yaml-cpp/yaml.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 using takeover::EtcdVersion;
@@ -153,4 +153,4 @@ std::vector<health::Finding> SettingsReadDifferently(EtcdVersion version,
   return found;
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -7,7 +7,7 @@
 #include "server/health/finding.h"
 #include "server/takeover/etcd_rules.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 // `config_text`: of --config-file; empty: there is none, and `environment` counts. Those that can
 // lock somebody out or risk data are problems.
@@ -15,4 +15,4 @@ std::vector<health::Finding> SettingsReadDifferently(takeover::EtcdVersion versi
                                                      const std::string& config_text,
                                                      const std::vector<std::string>& environment);
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/tools/migration/standby_link.h"
+#include "server/cli/migrate/etcd/standby_link.h"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -12,14 +12,14 @@
 #include "absl/time/clock.h"
 #include "net/tls/blocking_handshake.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/client/download.h"
+#include "server/cli/core/terminal.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/standby_proofs.h"
-#include "server/tools/client/download.h"
-#include "server/tools/terminal.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 namespace {
 
 absl::Status StandbyRestarted() { return absl::AbortedError("Pintle has restarted: see its log"); }
@@ -148,4 +148,4 @@ absl::Status StandbyLink::CheckReady() const {
   return status.contains("revision") ? absl::OkStatus() : StandbyRestarted();
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

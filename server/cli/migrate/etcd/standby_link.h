@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "server/cli/client/client.h"
+#include "server/cli/host/member_process.h"
 #include "server/storage/file_system.h"
-#include "server/tools/client/client.h"
-#include "server/tools/host/member_process.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 inline constexpr absl::Duration kStandbyPoll = absl::Milliseconds(20);
 
@@ -58,4 +58,4 @@ class StandbyLink {
   bool has_started_ = false;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

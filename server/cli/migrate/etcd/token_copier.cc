@@ -1,10 +1,10 @@
-#include "server/tools/migration/token_copier.h"
+#include "server/cli/migrate/etcd/token_copier.h"
 
 #include <string>
 
 #include "server/takeover/control_socket.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 absl::Status TokenCopier::Copy() {
   constexpr size_t kRequestBytes = size_t{16} << 10;
@@ -42,4 +42,4 @@ absl::Status TokenCopier::ReadLogins() {
   });
 }
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli

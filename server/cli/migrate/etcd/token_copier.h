@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/cli/client/client.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_tail.h"
 #include "server/takeover/layout.h"
-#include "server/tools/client/client.h"
 
-namespace pintle::server::tools {
+namespace pintle::server::cli {
 
 class TokenCopier {
  public:
@@ -34,4 +34,4 @@ class TokenCopier {
   std::vector<takeover::Login> logins_;
 };
 
-}  // namespace pintle::server::tools
+}  // namespace pintle::server::cli
