@@ -14,6 +14,8 @@ struct IsCertain {
   const UnknownKeys& unknown;
 
   bool Knows(const KeyRange& range, int64_t revision = 0) const {
+    // Empty, as in the write of `pintle status`, which must not make apply wait for a repair.
+    if (!range.single() && !range.Contains(range.key.view())) return true;
     const KeyEntry* const entry = range.single() ? KeyTree::Find(unknown.keys, range.key) : nullptr;
     if (entry == nullptr) return false;
     if (revision <= 0 || revision >= entry->mod_revision())
