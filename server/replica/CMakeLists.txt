@@ -17,6 +17,7 @@ pintle_sources(pintle_member
     core/proposals.cc
     core/read_gate.cc
     core/replica.cc
+    core/stall_watch.cc
     counters.cc
     errors.cc
     integrity/checkpoint.cc

@@ -63,5 +63,6 @@ absl::Status ErrTooManyRequests() { return absl::UnknownError("etcdserver: too m
 absl::Status ErrRequestTooLarge() {
   return absl::InvalidArgumentError("etcdserver: request is too large");
 }
+absl::Status ErrCannotCommit() { return absl::UnavailableError("the member cannot commit writes"); }
 
 }  // namespace pintle::server::replica

@@ -177,6 +177,8 @@ class LocalMember {
   virtual MemberStatus status() const = 0;
   // status().leader_id != 0, without a lock.
   virtual bool has_leader() const { return status().leader_id != 0; }
+  // Its entries have been waiting for its disk or for a quorum for seconds. Reads may still work.
+  virtual bool cannot_commit() const { return false; }
   // The part of it that every answer names; costs a load.
   struct Identity {
     uint64_t cluster_id = 0;

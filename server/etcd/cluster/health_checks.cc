@@ -121,6 +121,8 @@ void CheckRead(const Service& service, bool serializable, net::Executor& executo
     done(ReadOneKey(*service.member.view()));
     return;
   }
+  // A quorum confirms reads without its disks.
+  if (service.member.cannot_commit()) return done(replica::ErrCannotCommit());
   service.member.LinearizableRead(
       [&executor,
        done = std::move(done)](absl::StatusOr<std::shared_ptr<const kv::ReadView>> view) mutable {

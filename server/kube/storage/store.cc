@@ -135,6 +135,8 @@ bool Store::has_etcd_authentication() const { return member_.auth_enabled(); }
 uint32_t Store::feature_level() const { return member_.feature_level(); }
 uint32_t Store::shared_feature_level() const { return member_.shared_feature_level(); }
 
+bool Store::cannot_commit() const { return member_.cannot_commit(); }
+
 bool Store::awaits_promotion() const {
   const uint64_t id = member_.identity().member_id;
   return std::ranges::any_of(member_.members(), [id](const replica::ClusterMember& each) {

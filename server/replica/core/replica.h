@@ -64,6 +64,10 @@ class Replica {
   bool HasWork() const { return node_.HasReady() || !released_.empty(); }
   // Term, vote and log are durable.
   bool IsPersisted() const { return !node_.HasReady() && held_.empty(); }
+  // The number of the oldest PersistJob that is not durable yet.
+  std::optional<uint64_t> oldest_pending_sync() const {
+    return held_.empty() ? std::nullopt : std::optional(held_.front().number.value());
+  }
   Work TakeWork();
 
  private:

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
+#include <optional>
 
 #include "server/replica/core/batch_queue.h"
 
@@ -27,14 +29,22 @@ class StoreMailbox {
 
   // The last write failed because the disk is full.
   bool waits_for_room() const { return waits_for_room_.load(std::memory_order_relaxed); }
+  // The number of the write that is under way.
+  std::optional<uint64_t> pending_write() const {
+    const uint64_t edges = write_edges_;
+    return edges % 2 == 1 ? std::optional(edges) : std::nullopt;
+  }
 
   // For the consumer.
+  void BeginWrite() { ++write_edges_; }
+  void EndWrite() { ++write_edges_; }
   BatchQueue<WakeUp>& queue() { return queue_; }
   bool TakeFlushRequest() { return flush_requested_.exchange(false); }
   void set_waits_for_room(bool waits) { waits_for_room_ = waits; }
 
  private:
   BatchQueue<WakeUp> queue_;
+  std::atomic<uint64_t> write_edges_ = 0;
   std::atomic<bool> dirty_ = false;
   std::atomic<bool> flush_requested_ = false;
   std::atomic<bool> waits_for_room_ = false;

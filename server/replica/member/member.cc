@@ -41,6 +41,7 @@ absl::Status Member::Start(const Recovered& recovered) {
                         start.commit_index == raft::Index{};
   lifecycle_.Opened(start);
   lifecycle_.Applied(state.applied_index, peers_.HasJoined());
+  housekeeping_.SampleProgress(driver_.replica());
   origin_ = peers_.Origin();
   return options_->standby ? absl::OkStatus() : StartTransport();
 }

@@ -117,6 +117,7 @@ class Member final : public LocalMember {
   bool has_leader() const override {
     return raft_status_.has_leader() && !space_control_.left_behind();
   }
+  bool cannot_commit() const override { return write_progress().cannot_commit(); }
   Identity identity() const override;
   std::vector<ClusterMember> members() const override { return cluster_.members(); }
   std::string downgrade_target() const override { return cluster_.downgrade_target(); }
@@ -143,6 +144,7 @@ class Member final : public LocalMember {
   bool is_member() const { return !cluster_.list()->WasRemoved(options_->member_id); }
   const storage::Wal::Stats& wal_stats() const { return files_.wal->stats(); }
   const MemberCounters& counters() const { return *counters_; }
+  WriteProgress write_progress() const { return housekeeping_.progress(); }
   PeerTransport::Stats peer_stats() const { return environment_.transport.stats(); }
   // Lists the store's directories.
   uint64_t store_disk_bytes() const { return files_.data_dir->StoreBytes(); }

@@ -365,6 +365,7 @@ PeerTransport::Stats AsioPeerTransport::stats() const {
     stats.received_bytes[peer.value()] = contact.counters->received_bytes;
     stats.send_failures[peer.value()] = contact.counters->send_failures;
     stats.receive_failures[peer.value()] = contact.counters->receive_failures;
+    stats.link_errors[peer.value()] = contact.link->error();
   }
   return stats;
 }

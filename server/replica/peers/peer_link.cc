@@ -76,6 +76,12 @@ void PeerLink::Stop() {
   queued_.clear();
 }
 
+std::string PeerLink::error() const {
+  if (addresses_.empty()) return "none of its peer URLs is valid";
+  const base::MutexLock lock(mutex_);
+  return error_;
+}
+
 void PeerLink::DialNow() {
   if (stopped_ || connection_ != nullptr || addresses_.empty()) return;
   timer_.cancel();
@@ -174,6 +180,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   {
     const base::MutexLock lock(mutex_);
     accepting_ = true;
+    error_.clear();
   }
   callbacks_.on_connected();
   return true;
@@ -203,6 +210,7 @@ void PeerLink::Lose(const ConnectionPtr& connection, const std::string& reason) 
   {
     const base::MutexLock lock(mutex_);
     accepting_ = false;
+    error_ = reason;
     full_ = false;
     queued_.clear();
     queued_bytes_ = 0;

@@ -65,6 +65,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // The protocol version of the latest connection. Any thread. If another connection has replaced
   // it before Enqueue, the peer may close that one, and Raft sends again.
   uint32_t version() const { return version_.load(std::memory_order_relaxed); }
+  // Why there is no connection; empty: there is one. Any thread.
+  std::string error() const;
 
  private:
   // One attempt and, if it succeeds, the connection; a late callback of an earlier one finds its
@@ -116,7 +118,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::minstd_rand random_;
   std::atomic<uint32_t> version_{kLowestPeerProtocol};
 
-  base::Mutex mutex_;  // held for a few words, or a write that cannot block
+  mutable base::Mutex mutex_;  // held for a few words, or a write that cannot block
+  std::string error_ ABSL_GUARDED_BY(mutex_) = "not connected yet";
   bool accepting_ ABSL_GUARDED_BY(mutex_) = false;
   bool woken_ ABSL_GUARDED_BY(mutex_) = false;
   bool full_ ABSL_GUARDED_BY(mutex_) = false;

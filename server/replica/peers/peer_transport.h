@@ -142,6 +142,8 @@ class PeerTransport {
     std::map<uint64_t, uint64_t> send_failures;
     // Frames of a peer that has greeted us, damaged or not to be understood.
     std::map<uint64_t, uint64_t> receive_failures;
+    // Why this member cannot send to the peer; empty: it is connected.
+    std::map<uint64_t, std::string> link_errors;
   };
   virtual Stats stats() const = 0;
 };

@@ -23,6 +23,21 @@ void Housekeeping::Tick(Replica& replica, RaftControl& control) {
   if (ticks_ % kMembershipTicks == 0) deps_.membership.Run(replica, control);
   deps_.lease_asker.Retry();
   deps_.store_mailbox.WakeIfDirty();
+  SampleProgress(replica);
+}
+
+void Housekeeping::SampleProgress(const Replica& replica) {
+  const raft::RawNode& node = replica.node();
+  const raft::EntryId last = node.last_entry();
+  const raft::Index committed = node.commit_index();
+  const raft::Term committed_term = node.TermAt(committed).value_or(raft::Term{});
+  stalls_.Observe({.last = {last.term.value(), last.index.value()},
+                   .committed = {committed_term.value(), committed.value()},
+                   .synced_index = node.persisted_index().value(),
+                   .has_leader = node.soft_state().leader != raft::kNoMember,
+                   .log_sync = replica.oldest_pending_sync(),
+                   .store_write = deps_.store_mailbox.pending_write()},
+                  deps_.clock.Now());
 }
 
 void Housekeeping::TickBackground(Replica& replica, RaftControl& control) {

@@ -14,6 +14,7 @@
 #include "server/replica/core/raft_status.h"
 #include "server/replica/core/replica.h"
 #include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/stall_watch.h"
 #include "server/replica/core/store_mailbox.h"
 #include "server/replica/core/thread_role.h"
 #include "server/replica/damage/record_repair.h"
@@ -74,12 +75,17 @@ class Housekeeping {
   // A leader is known. Starts a round of catching up, if the lifecycle needs one. A restored
   // cluster begins its timeline first.
   void CatchUp();
+  // Part of Tick, and called once before the threads start.
+  void SampleProgress(const Replica& replica);
+  // Any thread.
+  WriteProgress progress() const { return stalls_.progress(); }
 
  private:
   void TickStorage(bool leads, RaftControl& control);
   void ContinueRepair(bool leads);
 
   const Dependencies deps_;
+  StallWatch stalls_;
   uint64_t ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
   uint64_t background_ticks_ ABSL_GUARDED_BY(kLoopThread) = 0;
 };

@@ -60,7 +60,9 @@ bool StoreWriter::WriteNext() {
     const std::lock_guard lock(mutex_);
     if (store_ == nullptr) return false;
     of = store_;
+    deps_.store_mailbox.BeginWrite();
     written = WriteAndMaintain();
+    deps_.store_mailbox.EndWrite();
     NoteRoom(!store_->out_of_space());
   }
   if (!written.ok() && !absl::IsResourceExhausted(written.status()))
