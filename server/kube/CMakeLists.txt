@@ -95,6 +95,7 @@ pintle_sources(pintle_kube
     metrics/api_metrics.cc
     metrics/measured_exchange.cc
     metrics/metric_family.cc
+    registry/new_defaults.cc
     registry/owners.cc
     registry/plan_create.cc
     registry/plan_delete.cc

@@ -8,6 +8,7 @@
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/ownership/merge.h"
+#include "server/kube/registry/new_defaults.h"
 #include "server/kube/registry/owners.h"
 
 namespace pintle::server::kube {
@@ -136,6 +137,7 @@ Result<Json> ApplyTo(const AppliedConfiguration& applied, WriteAttempt& attempt,
     object.erase("status");
   if (!applied.text.empty()) KeepLastApplied(object, applied.text);
   resource.set_defaults(object);
+  if (attempt.stored) AddNewDefaults(attempt, object);
   PutOwners(object, std::move(owners));
   return object;
 }

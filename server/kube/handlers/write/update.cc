@@ -8,6 +8,7 @@
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/escalation.h"
+#include "server/kube/registry/new_defaults.h"
 #include "server/kube/registry/owners.h"
 
 namespace pintle::server::kube {
@@ -76,7 +77,19 @@ class UpdateOperation final : public WriteOperation {
                               info.scope() == UpdateScope::kStatus &&
                               At(attempt.object, {"spec"}) == At(old, {"spec"});
     (is_of_status ? resource.set_status_defaults : resource.set_defaults)(attempt.object);
-    return attempt.is_create() ? Done{} : RecordOwners(attempt, attempt.object);
+    if (attempt.is_create()) return Done{};
+    if (AddNewDefaults(attempt, attempt.object) && SetsNewDefaults(attempt))
+      attempt.stored_is_outdated = true;
+    return RecordOwners(attempt, attempt.object);
+  }
+
+  // A client that sends those values itself must read them back, even if nothing else changes.
+  bool SetsNewDefaults(const WriteAttempt& attempt) const {
+    WriteAttempt original(attempt.context, attempt.view);
+    if (!ReadStored(original).ok() || !original.stored) return false;
+    const Result<Json> sent =
+        change_.Of(attempt.context.info, original.stored->object, original.warnings);
+    return sent.ok() && AddsField(*sent, original.stored->object);
   }
 
   const Change change_;
