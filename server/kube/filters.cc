@@ -97,7 +97,7 @@ void TakeDecision(const PassPtr& pass, const Result<Decision>& decision) {
   if (!decision.ok()) return call.Fail(decision.error());
   if (call.audit != nullptr) NoteAuthorization(*call.audit, decision->allowed, decision->reason);
   if (!decision->allowed) return call.Fail(DenialOf(call.attributes, *decision));
-  call.verdicts.authorized = call.now();
+  call.verdicts.authorized = call.monotonic_now();
   call.verdicts.in_step = pass->began_in_step;
   Continue(pass);
 }
@@ -114,7 +114,7 @@ void Authorize(const PassPtr& pass) {
 // Not if the wait was for this verdict: a slow webhook would be asked twice.
 void AuthorizeAgain(const PassPtr& pass) {
   Verdicts& verdicts = pass->call->verdicts;
-  verdicts.authenticated = pass->call->now();
+  verdicts.authenticated = pass->call->monotonic_now();
   verdicts.Holds(verdicts.authorized, verdicts.authenticated) ? Continue(pass) : Authorize(pass);
 }
 

@@ -88,13 +88,13 @@ class KubeFace::Impl final : public net::HttpHandler {
         ServiceAccountTokens::Create(options.service_accounts, face_.store, face_.options.now));
     if (face_.options.authorization == Authorization::kRbac) {
       auto chain = std::make_unique<AuthorizerChain>(face_.options.authorizers, face_.store,
-                                                     *face_.indexes, face_.options.now);
+                                                     *face_.indexes, face_.options.monotonic_now);
       chain_ = chain.get();
       face_.authorizer = std::move(chain);
     }
     if (face_.admission.Has(AdmissionPlugin::kImagePolicyWebhook))
-      face_.image_policy =
-          std::make_shared<ImagePolicy>(*face_.admission.config().image_policy, face_.options.now);
+      face_.image_policy = std::make_shared<ImagePolicy>(*face_.admission.config().image_policy,
+                                                         face_.options.monotonic_now);
     face_.authenticator = std::move(authenticator);
     if (face_.authenticator != nullptr || !options.enabled) return absl::OkStatus();
     PINTLE_ASSIGN_OR_RETURN(

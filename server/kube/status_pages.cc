@@ -14,7 +14,7 @@ namespace {
 Json Statusz(const FaceContext& face) {
   return {
       {"startTime", Rfc3339Seconds(face.started)},
-      {"uptimeSeconds", absl::ToInt64Seconds(face.options.now() - face.started)},
+      {"uptimeSeconds", absl::ToInt64Seconds(face.options.monotonic_now() - face.monotonic_start)},
       {"binaryVersion", StrCat("1.", kKubernetesMinor, ".0")},
       {"emulationVersion", StrCat("1.", kKubernetesMinor)},
       {"paths", {"/flagz", "/healthz", "/livez", "/metrics", "/readyz", "/statusz", "/version"}}};

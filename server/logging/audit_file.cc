@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server {
@@ -43,8 +43,8 @@ void AuditFile::Write(const std::string& line) {
   if (written) return;
   const int why = errno;
   ++lost_;
-  if (absl::Now() - told_ < kTellEvery) return;
-  told_ = absl::Now();
+  if (base::MonotonicNow() - told_ < kTellEvery) return;
+  told_ = base::MonotonicNow();
   Log(spdlog::level::err, "cannot write the audit log; requests are still served",
       {{"error", std::string(std::strerror(why))}, {"lost-lines", lost_}});
 }

@@ -6,8 +6,8 @@
 #include <mutex>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 
 namespace pintle::server::page {
 namespace {
@@ -92,7 +92,7 @@ void KeySizes::Count::Add(std::string_view key, int64_t bytes, bool live) {
 }
 
 void KeySizes::Count::Step() {
-  const absl::Time begun = absl::Now();
+  const absl::Time begun = base::MonotonicNow();
   int left = kKeysAtATime;
   bool more = false;
   if (member.store_usable()) {
@@ -106,7 +106,7 @@ void KeySizes::Count::Step() {
       return !more;
     });
   }
-  took += absl::Now() - begun;
+  took += base::MonotonicNow() - begun;
   if (!more) return Finish();
   member.RunInBackground([self = shared_from_this()] { self->Step(); });
 }
@@ -121,7 +121,7 @@ void KeySizes::Count::Finish() {
   const std::lock_guard lock(mutex);
   newest = std::move(sizes);
   counting = false;
-  not_before = absl::Now() + std::max(kLeastPause, kPauseForWork * took);
+  not_before = base::MonotonicNow() + std::max(kLeastPause, kPauseForWork * took);
   took = absl::ZeroDuration();
 }
 
@@ -129,9 +129,9 @@ KeySizes::KeySizes(replica::LocalMember& member) : count_(std::make_shared<Count
 
 std::shared_ptr<const KeySizes::Sizes> KeySizes::Read() {
   const std::lock_guard lock(count_->mutex);
-  if (!count_->counting && absl::Now() >= count_->not_before) {
+  if (!count_->counting && base::MonotonicNow() >= count_->not_before) {
     // Overdue by this much, the last count is from before the last browser left.
-    if (absl::Now() - count_->not_before > kLeastPause) count_->newest = nullptr;
+    if (base::MonotonicNow() - count_->not_before > kLeastPause) count_->newest = nullptr;
     count_->counting = true;
     count_->member.RunInBackground([count = count_] { count->Step(); });
   }

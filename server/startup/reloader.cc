@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "server/kube/request/config_object.h"
 #include "server/logging/logging.h"
 
@@ -53,7 +53,7 @@ void Reloader::Look(net::Executor& executor) {
     std::string text = TextOrEmpty(file.path);
     if (text != file.text) {
       file.failures = 0;
-    } else if (file.failures == 0 || absl::Now() < file.retry_at) {
+    } else if (file.failures == 0 || base::MonotonicNow() < file.retry_at) {
       continue;
     }
     file.text = std::move(text);
@@ -61,7 +61,7 @@ void Reloader::Look(net::Executor& executor) {
     const bool is_pending = absl::IsUnavailable(status);
     file.failures = status.ok() ? 0 : file.failures + 1;
     // A file that it names may have been missing.
-    file.retry_at = is_pending ? absl::Now() : absl::Now() + kRetryInterval;
+    file.retry_at = is_pending ? base::MonotonicNow() : base::MonotonicNow() + kRetryInterval;
     if (status.ok()) {
       Log(spdlog::level::info, absl::StrCat("reloaded ", file.what), {{"file", file.path}});
     } else if (file.failures == (is_pending ? kRetriesBeforeError : 1)) {

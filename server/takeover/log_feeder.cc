@@ -6,6 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/takeover/etcd_entry.h"
 
@@ -20,8 +21,8 @@ constexpr absl::Duration kStoreTimeout = absl::Minutes(1);
 // `condition` runs on the member's loop, after the messages that were sent before.
 absl::Status WaitUntil(replica::Member& member,
                        absl::FunctionRef<bool(const replica::Replica&)> condition) {
-  const absl::Time deadline = absl::Now() + kStoreTimeout;
-  for (; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(1))) {
+  const absl::Time deadline = base::MonotonicNow() + kStoreTimeout;
+  for (; base::MonotonicNow() < deadline; absl::SleepFor(absl::Milliseconds(1))) {
     std::promise<bool> promise;
     std::future<bool> holds = promise.get_future();
     member.loop_mailbox().Post(

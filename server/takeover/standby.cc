@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/backup/guard_file.h"
@@ -107,7 +107,7 @@ absl::Status Standby::Follow() {
 
 absl::Status Standby::Pause(absl::Duration time) {
   if (!options_.wait(time)) return absl::CancelledError("Pintle was stopped");
-  if (absl::Now() > close_sockets_at_) {
+  if (base::MonotonicNow() > close_sockets_at_) {
     close_sockets_at_ = absl::InfiniteFuture();
     net::CloseInheritedSockets();
   }
@@ -155,7 +155,7 @@ absl::Status Standby::Handle(ControlRequest request) {
     net::CloseInheritedSockets();
     for (storage::Descriptor& socket : request.sockets)
       net::InheritListeningSocket(socket.Release());
-    close_sockets_at_ = absl::Now() + kKeepSockets;
+    close_sockets_at_ = base::MonotonicNow() + kKeepSockets;
   }
   status_["network"] = NetworkOf("self");
   status_["ports"] = options_.ports;

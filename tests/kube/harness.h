@@ -114,7 +114,7 @@ class FaceTest : public ::testing::Test {
   void SetUp() override {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     Start(std::move(options));
   }
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/replica/errors.h"
@@ -233,9 +233,9 @@ void WatchStream::Forget(std::map<int64_t, Feed>::iterator feed) {
 }
 
 void WatchStream::SendControl(int64_t revision, const WatchControl& control) {
-  const absl::Time begun = absl::Now();
+  const absl::Time begun = base::MonotonicNow();
   call_->Send(EncodeWatchControl(FactsOf(service_->member), revision, control));
-  service_->counters->watch_turns.controls.Observe(absl::Now() - begun);
+  service_->counters->watch_turns.controls.Observe(base::MonotonicNow() - begun);
 }
 
 void WatchStream::MarkReady(int64_t feed_id, Feed& feed) {
@@ -302,13 +302,13 @@ bool WatchStream::PumpOne(int64_t feed_id, Feed& feed) {
 
 EventMessages WatchStream::Pull(const Service& service, watch::Subscription& subscription,
                                 bool fragment, bool has_room) {
-  const absl::Time begun = absl::Now();
+  const absl::Time begun = base::MonotonicNow();
   const size_t fragment_bytes =
       fragment ? service.options.max_request_bytes + kMessageAllowance : 0;
   const size_t max_bytes = has_room ? kBatchBytes : watch::kStrictBatchBytes;
   EventMessages pulled(FactsOf(service.member), subscription.Next(max_bytes), fragment_bytes);
   if (pulled.count() == 0) return pulled;
-  const absl::Duration took = absl::Now() - begun;
+  const absl::Duration took = base::MonotonicNow() - begun;
   service.counters->watch_turns.events.Observe(took);
   service.counters->watch_turns.per_event.Observe(took / pulled.batch().events.size());
   return pulled;
@@ -489,7 +489,7 @@ void WatchStream::End(int64_t feed_id, const watch::Batch& last) {
 // One revision goes to all watches, and the feeds are read at different moments: the oldest of them
 // may be below the start of another.
 void WatchStream::AnswerProgress() {
-  const absl::Time begun = absl::Now();
+  const absl::Time begun = base::MonotonicNow();
   int64_t revision = INT64_MAX;
   int64_t floor = progress_floor_;
   for (const auto& [id, feed] : feeds_) {
@@ -500,7 +500,7 @@ void WatchStream::AnswerProgress() {
   progress_asked_ = false;
   if (watches_.empty()) return;
   SendProgress(kNoWatch, revision);
-  service_->counters->watch_turns.progress.Observe(absl::Now() - begun);
+  service_->counters->watch_turns.progress.Observe(base::MonotonicNow() - begun);
 }
 
 void WatchStream::SendProgress(int64_t watch_id, int64_t revision) {

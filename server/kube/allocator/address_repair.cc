@@ -139,7 +139,7 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
 
   Result<Done> PlanNodePorts() {
     KUBE_ASSIGN_OR_RETURN(NodePorts ports, NodePorts::Load(view_, repair_.addresses_.node_ports));
-    const absl::Time now = repair_.now_();
+    const absl::Time now = repair_.monotonic_now_();
     const base::MutexLock lock(repair_.mutex_);
     const std::map<int64_t, absl::Time> before = std::exchange(repair_.unused_since_, {});
     for (int64_t port = ports.covered().first; port <= ports.covered().last; ++port) {
@@ -202,10 +202,10 @@ void AddressRepair::RunIfDue(const RoundPtr& round) {
   // A run decodes every Service, so with many of them it rests longer.
   const absl::Duration rest =
       counts == last_counts_ ? kRepairInterval : absl::Milliseconds(2) * counts.first;
-  if (now_() - last_run_ < rest) return;
+  if (monotonic_now_() - last_run_ < rest) return;
   std::make_shared<Run>(*this, round->executor, [this, counts, round](const Result<Done>& outcome) {
     if (!outcome.ok()) return;
-    last_run_ = now_();
+    last_run_ = monotonic_now_();
     last_counts_ = counts;
   })->StartRound();
 }

@@ -22,8 +22,12 @@ namespace pintle::server::kube {
 class AddressRepair {
  public:
   // Both outlive this.
-  AddressRepair(Store& store, const ServiceAddresses& addresses, std::function<absl::Time()> now)
-      : store_(store), addresses_(addresses), now_(std::move(now)) {}
+  AddressRepair(Store& store, const ServiceAddresses& addresses, std::function<absl::Time()> now,
+                std::function<absl::Time()> monotonic_now)
+      : store_(store),
+        addresses_(addresses),
+        now_(std::move(now)),
+        monotonic_now_(std::move(monotonic_now)) {}
 
   // Nothing may be allocated until one run has found nothing missing. Calls `done` on the
   // executor's thread; at once after the first success.
@@ -37,7 +41,7 @@ class AddressRepair {
 
   Store& store_;
   const ServiceAddresses& addresses_;
-  const std::function<absl::Time()> now_;
+  const std::function<absl::Time()> now_, monotonic_now_;
   std::atomic<bool> repaired_ = false;
 
   base::Mutex mutex_;

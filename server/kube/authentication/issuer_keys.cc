@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "object/text.h"
@@ -104,7 +104,8 @@ void IssuerKeys::CheckSignature(const TokenPtr& token, const std::string& client
   {
     const base::MutexLock lock(mutex_);
     const auto missed = misses_.find(miss);
-    const bool is_known_miss = missed != misses_.end() && absl::Now() - missed->second < kKeyRetry;
+    const bool is_known_miss =
+        missed != misses_.end() && base::MonotonicNow() - missed->second < kKeyRetry;
     if (keeper_ != nullptr && last_fetch_.ok() && !is_known_miss) {
       // The text alone, since its document may be many times as large.
       for_next_fetch_.emplace_back(
@@ -129,7 +130,7 @@ Result<Done> IssuerKeys::CheckAfterFetch(const ParsedToken& parsed, const absl::
   std::string miss = crypto::Sha256(parsed.text);
   const base::MutexLock lock(mutex_);
   if (misses_.size() >= kMaxKeyMisses) misses_.clear();
-  if (fetched.ok()) misses_[std::move(miss)] = absl::Now();
+  if (fetched.ok()) misses_[std::move(miss)] = base::MonotonicNow();
   return BadSignature(fetched);
 }
 
@@ -142,7 +143,7 @@ void IssuerKeys::KeepUp(net::Executor& executor) {
 
 // `delay` counts from the last fetch. The timer is the loop's, since any thread may destroy this.
 void IssuerKeys::FetchWithin(absl::Duration delay) {
-  delay = std::clamp(fetched_ + delay - absl::Now(), absl::ZeroDuration(), delay);
+  delay = std::max(fetched_ + delay - base::MonotonicNow(), absl::ZeroDuration());
   keeper_->Post([weak = weak_from_this(), keeper = keeper_, delay, round = ++round_] {
     const auto timer = std::make_shared<std::unique_ptr<net::Executor::Timer>>();
     *timer = keeper->After(delay, [weak, keeper, round, timer] {
@@ -156,7 +157,7 @@ void IssuerKeys::Fetch(net::Executor& keeper, uint64_t round) {
     const base::MutexLock lock(mutex_);
     if (round != round_) return;
     fetching_ = true;
-    fetched_ = absl::Now();
+    fetched_ = base::MonotonicNow();
     for_this_fetch_ = std::exchange(for_next_fetch_, {});
   }
   auto fetch_keys = [self = shared_from_this(), &keeper](const absl::StatusOr<Json>& discovery) {

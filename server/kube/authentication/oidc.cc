@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
@@ -125,7 +126,7 @@ Result<UserPtr> OidcTokens::UserWithGroups(const ParsedToken& token, const Parse
     resolved_.clear();
     resolved_bytes_ = bytes;
   }
-  resolved_[crypto::Sha256(token.text)] = {user, now_() + kResolvedLifetime};
+  resolved_[crypto::Sha256(token.text)] = {user, base::MonotonicNow() + kResolvedLifetime};
   return user;
 }
 
@@ -133,7 +134,9 @@ UserPtr OidcTokens::FindResolved(const ParsedToken& token) {
   const std::string digest = crypto::Sha256(token.text);
   const base::MutexLock lock(mutex_);
   const auto found = resolved_.find(digest);
-  return found != resolved_.end() && now_() < found->second.expires ? found->second.user : nullptr;
+  return found != resolved_.end() && base::MonotonicNow() < found->second.expires
+             ? found->second.user
+             : nullptr;
 }
 
 // The provider has signed the endpoint's URL, so the endpoint may name another issuer.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/crypto/signed_token.h"
@@ -39,12 +40,13 @@ absl::StatusOr<std::unique_ptr<RequestAuthenticator>> RequestAuthenticator::Crea
     std::function<absl::Time()> now) {
   PINTLE_ASSIGN_OR_RETURN(StaticTokens tokens, StaticTokens::Parse(options.static_tokens));
   std::unique_ptr<RequestAuthenticator> made(
-      new RequestAuthenticator(std::move(tokens), accounts, store, now));
+      new RequestAuthenticator(std::move(tokens), accounts, store, std::move(now)));
   made->bootstrap_tokens_ = options.bootstrap_tokens;
   made->front_proxy_ = options.front_proxy;
   if (options.token_webhook)
-    made->webhook_ = std::make_shared<ReviewWebhook>(
-        *options.token_webhook, "authentication.k8s.io", "TokenReview", "authenticated", now);
+    made->webhook_ =
+        std::make_shared<ReviewWebhook>(*options.token_webhook, "authentication.k8s.io",
+                                        "TokenReview", "authenticated", base::MonotonicNow);
   PINTLE_RETURN_IF_ERROR(made->ReplaceIssuers(options.oidc));
   return made;
 }

@@ -74,7 +74,7 @@ void Recheck(const CallPtr& call, absl::AnyInvocable<void()> next) {
   if (call->rechecks == Rechecks::kNothing || call->measured->has_started()) return next();
   if (call->rechecks == Rechecks::kEverything && CrdHasChanged(*call)) return Restart(call);
   const Verdicts& verdicts = call->verdicts;
-  if (verdicts.Holds(std::min(verdicts.authenticated, verdicts.authorized), call->now()))
+  if (verdicts.Holds(std::min(verdicts.authenticated, verdicts.authorized), call->monotonic_now()))
     return next();
   Reauthorize(call, std::move(next));
 }

@@ -31,7 +31,7 @@ struct Verdicts {
     return in_step && now - verdict < kLifetime;
   }
 
-  absl::Time authenticated, authorized;
+  absl::Time authenticated, authorized;  // monotonic
   bool in_step = false;
 };
 
@@ -82,6 +82,7 @@ struct Call {
   const Resource& resource() const { return *info.resource; }
   net::Executor& executor() const { return reply.exchange->executor(); }
   absl::Time now() const { return face.options.now(); }
+  absl::Time monotonic_now() const { return face.options.monotonic_now(); }
   // Whether something has been taken for absent since it began, because a KMS plugin owes its key.
   bool may_be_blind() const {
     return reply.defer_error != nullptr && face.store.key_misses().verdicts != key_misses.verdicts;

@@ -56,7 +56,7 @@ struct FaceContext {
   const NodeClients nodes;
   const std::shared_ptr<IndexSet> indexes;
   const std::shared_ptr<ApiMetrics> metrics;
-  AddressRepair address_repair{store, addresses, options.now};
+  AddressRepair address_repair{store, addresses, options.now, options.monotonic_now};
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
   kv::ValueCache messages{options.message_cache_bytes};  // object_messages.h
@@ -76,11 +76,11 @@ struct FaceContext {
   ControlPlane* control_plane = nullptr;
   MetaPages* pages = nullptr;
   std::atomic<size_t> next_worker{0};
-  std::atomic<int64_t> first_worker_avoided_until{0};  // Unix seconds
-  const absl::Time started = options.now();
+  std::atomic<int64_t> first_worker_avoided_until{0};  // monotonic seconds
+  const absl::Time started = options.now(), monotonic_start = options.monotonic_now();
   std::atomic<bool> is_stopping{false};  // it still serves, but is not ready
   std::atomic<uint64_t> unreadable_guard_rejections{0};
-  std::atomic<int64_t> unreadable_guard_logged_at{0};  // Unix seconds
+  std::atomic<int64_t> unreadable_guard_logged_at{0};  // monotonic seconds
   // Null, both: everybody may do everything (access.h).
   std::unique_ptr<Authenticator> authenticator{};
   std::unique_ptr<Authorizer> authorizer{};
@@ -90,7 +90,7 @@ struct FaceContext {
     constexpr int64_t kAvoidedSeconds = 2;
     const std::vector<net::Executor*>& workers = options.workers;
     if (workers.empty()) return nullptr;
-    const int64_t now = absl::ToUnixSeconds(options.now());
+    const int64_t now = absl::ToUnixSeconds(options.monotonic_now());
     if (is_for_heavy_user) first_worker_avoided_until = now + kAvoidedSeconds;
     if (is_for_heavy_user || workers.size() == 1) return workers.front();
     const size_t first = now < first_worker_avoided_until ? 1 : 0;

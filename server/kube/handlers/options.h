@@ -9,6 +9,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "net/io/connection_bound.h"
 #include "net/io/executor.h"
 #include "server/kube/admission/admission_config.h"
@@ -106,6 +107,7 @@ struct KubeOptions {
   Parsing parsing = Parsing::kLazy;  // of the object that a write changes; tests compare the two
   // The wall clock: creationTimestamp, ages, expiry. Replaced in tests.
   std::function<absl::Time()> now = absl::Now;
+  std::function<absl::Time()> monotonic_now = base::MonotonicNow;  // for intervals
 };
 
 }  // namespace pintle::server::kube

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "kv/errors.h"
 #include "object/text.h"
 #include "server/kube/resources/structural/custom_shape.h"
@@ -26,14 +26,15 @@ std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
     // A replay would stop at the same record again, whereas a load gets past it.
     may_replay = !absl::IsDataLoss(status);
     const bool retries_at_once = kv::IsCompacted(status) || (known.may_replay && !may_replay);
-    if (status.ok() || (!retries_at_once && absl::Now() < known.created + kRetryAfterError))
+    if (status.ok() ||
+        (!retries_at_once && base::MonotonicNow() < known.created + kRetryAfterError))
       return known.index;
   }
   const base::MutexLock lock(mutex_);
   Entry& entry = entries_[name];
   if (entry.index == known.index || entry.index == nullptr)
-    entry = {std::make_shared<CollectionIndex>(store_, resource, budget_, may_replay), absl::Now(),
-             true, may_replay};
+    entry = {std::make_shared<CollectionIndex>(store_, resource, budget_, may_replay),
+             base::MonotonicNow(), true, may_replay};
   return entry.index;
 }
 

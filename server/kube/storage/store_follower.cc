@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -38,7 +38,8 @@ bool StoreFollower::CatchUp() {
 
 bool StoreFollower::WantsSealed() const {
   const int64_t sealed_at = sealed_at_.load(std::memory_order_relaxed);
-  return sealed_at != 0 && absl::GetCurrentTimeNanos() - sealed_at >= kSealedNanoseconds;
+  return sealed_at != 0 &&
+         absl::ToUnixNanos(base::MonotonicNow()) - sealed_at >= kSealedNanoseconds;
 }
 
 bool StoreFollower::HasKeyArrived() {
@@ -52,7 +53,7 @@ bool StoreFollower::HasKeyArrived() {
 
 void StoreFollower::Put(const kv::KeyValueView& pair) {
   if (IsSealed(pair.value))
-    sealed_at_.store(absl::GetCurrentTimeNanos(), std::memory_order_relaxed);
+    sealed_at_.store(absl::ToUnixNanos(base::MonotonicNow()), std::memory_order_relaxed);
   // A pending one takes precedence, so that requests wait for it.
   if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value))) {
     key_of_missing_ = pair.key;

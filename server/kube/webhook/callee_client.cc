@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "object/text.h"
@@ -266,8 +266,8 @@ void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json&
                        const StoreView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
   const auto review = std::make_shared<Review>(
-      Review{callee, Dump(question), absl::Now() + timeout, executor.Share(), std::move(may_keep),
-             [done = std::move(done)](ReviewResponse response) mutable {
+      Review{callee, Dump(question), base::MonotonicNow() + timeout, executor.Share(),
+             std::move(may_keep), [done = std::move(done)](ReviewResponse response) mutable {
                done(std::move(response.review));
              }});
   PostAndFollow(review, Resolve(callee, /*shows_certificate=*/false, view), timeout);
@@ -277,7 +277,7 @@ void CalleeClient::PostAndFollow(const std::shared_ptr<Review>& review,
                                  const absl::StatusOr<Destination>& to, absl::Duration timeout) {
   constexpr int kMaxRedirects = 10;
   const auto follow = [this, review, to](ReviewResponse response) {
-    const absl::Duration left = review->deadline - absl::Now();
+    const absl::Duration left = review->deadline - base::MonotonicNow();
     const std::string& location = response.redirect;
     if (location.empty() || ++review->redirects > kMaxRedirects || left <= absl::ZeroDuration())
       return review->done(std::move(response));
@@ -307,7 +307,7 @@ void CalleeClient::Post(const Callee& callee, absl::Duration timeout, std::strin
                         net::Executor& executor,
                         absl::AnyInvocable<void(const absl::Status&)> done) {
   const auto review = std::make_shared<Review>(
-      Review{callee, std::move(body), absl::Now() + timeout, executor.Share(), nullptr,
+      Review{callee, std::move(body), base::MonotonicNow() + timeout, executor.Share(), nullptr,
              [done = std::move(done)](const ReviewResponse& response) mutable {
                done(response.is_accepted ? absl::OkStatus() : response.review.status());
              }});

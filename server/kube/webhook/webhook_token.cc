@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/request/config_object.h"
@@ -24,7 +24,7 @@ absl::StatusOr<std::string> CheckedWebhookToken(std::string token, const std::st
 }  // namespace
 
 WebhookToken::WebhookToken(std::string token, std::string file)
-    : file_(std::move(file)), token_(std::move(token)), read_at_(absl::Now()) {}
+    : file_(std::move(file)), token_(std::move(token)), read_at_(base::MonotonicNow()) {}
 
 absl::StatusOr<std::shared_ptr<WebhookToken>> WebhookToken::Create(std::string token,
                                                                    std::string file) {
@@ -36,8 +36,8 @@ absl::StatusOr<std::shared_ptr<WebhookToken>> WebhookToken::Create(std::string t
 std::string WebhookToken::Current() {
   constexpr absl::Duration kRereadAfter = absl::Seconds(2);
   const base::MutexLock lock(mutex_);
-  if (file_.empty() || absl::Now() - read_at_ < kRereadAfter) return token_;
-  read_at_ = absl::Now();
+  if (file_.empty() || base::MonotonicNow() - read_at_ < kRereadAfter) return token_;
+  read_at_ = base::MonotonicNow();
   absl::StatusOr<std::string> token = CheckedWebhookToken("", file_);
   const bool was_readable = std::exchange(is_readable_, token.ok() && !token->empty());
   if (is_readable_) {

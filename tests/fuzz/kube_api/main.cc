@@ -25,7 +25,7 @@ class Server {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
     options.connections = std::make_shared<net::ConnectionBound>(0);  // no kubelet or pod is dialed
-    options.now = [] { return absl::FromUnixSeconds(1'700'000'000); };
+    options.now = options.monotonic_now = [] { return absl::FromUnixSeconds(1'700'000'000); };
     face_ = *KubeFace::Create(member_, std::move(options));
   }
   ~Server() {

@@ -17,7 +17,7 @@ class PoliciesTest : public FaceTest {
   void SetUp() override {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.audit = lines_;
     Start(std::move(options));
   }

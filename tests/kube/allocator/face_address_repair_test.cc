@@ -17,7 +17,7 @@ class AddressTest : public FaceTest {
  protected:
   void Restart(const std::string& range, const std::string& ports = "30000-32767") {
     KubeOptions options;
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.service_cluster_ip_range = range;
     options.service_range_is_explicit = true;
     options.service_node_port_range = ports;

@@ -12,7 +12,7 @@ class AuditTest : public FaceTest {
   void SetUp() override {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.authentication.enabled = true;
     options.authentication.static_tokens = "t0ken,jane,7,dev\n";
     options.audit = lines_;

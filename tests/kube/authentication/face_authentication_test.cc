@@ -32,7 +32,7 @@ class AuthenticationTest : public FaceTest {
   void Restart(Change change) {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.authentication.enabled = true;
     options.authentication.static_tokens = "t0ken,jane,7,\"dev,ops\"\n";
     options.authentication.service_accounts.sealing_keys = sealing_keys_;

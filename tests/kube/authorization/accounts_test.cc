@@ -159,7 +159,7 @@ TEST_F(FaceTest, WithoutAccessControlPodsNeedNoAccount) {
   EXPECT_FALSE(Must(201, "POST", kPods, pod)["spec"].contains("volumes"));
   Must(404, "GET", std::string(kAccounts) + "/default");
   KubeOptions options;
-  options.now = [this] { return now_; };
+  options.now = options.monotonic_now = [this] { return now_; };
   options.enabled_admission_plugins = {"ServiceAccount"};
   Start(std::move(options));
   pod["metadata"]["name"] = "q";

@@ -38,7 +38,7 @@ class RbacTest : public FaceTest {
   void SetUp() override {
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.authorization = Authorization::kRbac;
     Choose(options);
     auto face =

@@ -81,7 +81,7 @@ class ServerWithParsing : public FaceTest {
  public:
   explicit ServerWithParsing(Parsing parsing) {
     KubeOptions options;
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.parsing = parsing;
     Start(std::move(options));
     Must(201, "POST", kFrozenCrds, Json::parse(kFrozenCrd));

@@ -228,7 +228,7 @@ TEST_F(FaceWatchTest, ManyWatchersGetTheSameInTheirOwnForm) {
 // The first event leaves at once, those that follow soon leave together.
 TEST_F(FaceWatchTest, RestsAfterAnEvent) {
   KubeOptions options;
-  options.now = [this] { return now_; };
+  options.now = options.monotonic_now = [this] { return now_; };
   Start(std::move(options));
   auto watch = Watch(std::string(kMaps) + "?watch=1&timeoutSeconds=60");
   Must(201, "POST", kMaps, ConfigMap("a"));

@@ -292,7 +292,7 @@ class EncryptedFace : public FaceTest {
     encryption_ = std::make_shared<Encryption>(RulesOf(rules));
     KubeOptions options;
     options.watch_rest = absl::ZeroDuration();
-    options.now = [this] { return now_; };
+    options.now = options.monotonic_now = [this] { return now_; };
     options.encryption = encryption_;
     Start(std::move(options));
   }

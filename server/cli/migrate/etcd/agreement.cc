@@ -4,8 +4,8 @@
 
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "base/hash64.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/takeover/etcd_entry.h"
 
@@ -65,8 +65,8 @@ absl::StatusOr<Agreement> Agreement::Open(Client& client, const Connector& conne
 
 // etcd logs a grant even if the lease exists, so each one is an announcement.
 absl::Status Agreement::Announce() {
-  if (absl::Now() >= next_announcement_) {
-    next_announcement_ = absl::Now() + kGrantInterval;
+  if (base::MonotonicNow() >= next_announcement_) {
+    next_announcement_ = base::MonotonicNow() + kGrantInterval;
     Grant(announcement_, kReadyTtl).IgnoreError();
   }
   return tail_.Read([this](raft::Index, std::string_view data) {
@@ -91,8 +91,8 @@ Agreement::Decision Agreement::Offer(std::vector<std::string>& missing) {
   const std::optional<uint64_t> id = attempt();
   if (const Decision decision = id ? Read(*id) : Decision::kNone; decision != Decision::kNone)
     return decision;
-  if (absl::Now() < next_offer_) return Decision::kNone;
-  next_offer_ = absl::Now() + kGrantInterval;
+  if (base::MonotonicNow() < next_offer_) return Decision::kNone;
+  next_offer_ = base::MonotonicNow() + kGrantInterval;
   if (id) Grant(ReadyLease(*id, self_), kReadyTtl).IgnoreError();
   missing.clear();
   for (const Member& member : members_) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/migrate/etcd/own_endpoint.h"
 #include "server/takeover/control_socket.h"
@@ -60,7 +61,8 @@ absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd, OthersHave
       etcd.Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest()));
   const int64_t wanted = status.header().revision();
   absl::Status written;
-  for (const absl::Time deadline = absl::Now() + absl::Seconds(30); absl::Now() < deadline;) {
+  for (const absl::Time deadline = base::MonotonicNow() + absl::Seconds(30);
+       base::MonotonicNow() < deadline;) {
     PINTLE_ASSIGN_OR_RETURN(const int64_t revision, standby.WaitUntilFollowing());
     if (revision >= wanted) return absl::OkStatus();
     // etcd writes its commit index to the WAL only with the next entry.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/guard_file.h"
 #include "server/cli/core/plan.h"
@@ -116,11 +117,12 @@ absl::Status Coordinator::Prove() {
 
 // A comparison reads all of etcd's database, so they take a tenth of the time at most.
 absl::Status Coordinator::Compare() {
-  const absl::Time start = absl::Now();
+  const absl::Time start = base::MonotonicNow();
   PINTLE_RETURN_IF_ERROR(v2_keys_.CheckNone());
   PINTLE_RETURN_IF_ERROR(
       CompareWithEtcd(standby_, *client_, [this] { return agreement_->SwitchHasBegun(); }));
-  next_comparison_ = absl::Now() + std::max(absl::Seconds(1), 10 * (absl::Now() - start));
+  next_comparison_ =
+      base::MonotonicNow() + std::max(absl::Seconds(1), 10 * (base::MonotonicNow() - start));
   return absl::OkStatus();
 }
 
@@ -131,26 +133,26 @@ absl::Status Coordinator::WaitForOthers() {
   absl::Time next_look = absl::InfinitePast();
   absl::Time next_copy = absl::InfinitePast();
   for (;; absl::SleepFor(kStandbyPoll)) {
-    if (absl::Now() > next_copy) {
+    if (base::MonotonicNow() > next_copy) {
       if (const absl::Status copied = tokens.Copy(); !copied.ok())
         Say(absl::StrCat("warning: clients may have to log in again: ", copied.message()));
-      next_copy = absl::Now() + kTokenInterval;
+      next_copy = base::MonotonicNow() + kTokenInterval;
     }
     absl::Status ready = standby_.CheckReady();
     if (ready.ok()) ready = agreement_->Announce();
     const bool is_new = std::exchange(compared, agreement_->attempt()) != agreement_->attempt();
     // No member is ready without a comparison of its own after the last one has arrived.
     const bool is_decisive = compared && missing.empty() && !is_new;
-    if (ready.ok() && (is_new || (absl::Now() > next_comparison_ && !is_decisive)))
+    if (ready.ok() && (is_new || (base::MonotonicNow() > next_comparison_ && !is_decisive)))
       ready = Compare();
     if (!ready.ok()) {
       const bool is_too_late = agreement_->Withdraw() == Agreement::Decision::kSwitch;
       return is_too_late && !absl::IsDataLoss(ready) ? absl::OkStatus() : ready;
     }
     if (agreement_->Offer(missing) == Agreement::Decision::kSwitch) return absl::OkStatus();
-    if (absl::Now() > next_look) {
+    if (base::MonotonicNow() > next_look) {
       if (agreement_->SwitchHasBegun()) return absl::OkStatus();
-      next_look = absl::Now() + absl::Seconds(1);
+      next_look = base::MonotonicNow() + absl::Seconds(1);
     }
     // A member's lease is briefly absent whenever it expires.
     if (missing.empty() || (!said.empty() && missing.size() >= said.size())) continue;
@@ -173,7 +175,7 @@ absl::Status Coordinator::GiveUp(absl::Status failure) {
 
 absl::Status Coordinator::Switch() {
   const std::string& data_dir = place_.data_dir;
-  const absl::Time kill_at = absl::Now() + kNoticePeriod;
+  const absl::Time kill_at = base::MonotonicNow() + kNoticePeriod;
   Say("switching");
   PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(*files_, data_dir + backup::kMigratedGuard));
   PINTLE_RETURN_IF_ERROR(standby_.GiveToStandby(backup::kMigratedGuard));
@@ -187,17 +189,17 @@ absl::Status Coordinator::Switch() {
                          sockets.ok() ? *sockets : none)
         .IgnoreError();
   }
-  absl::SleepFor(kill_at - absl::Now());
+  absl::SleepFor(kill_at - base::MonotonicNow());
   return member().Kill();
 }
 
 absl::Status Coordinator::Finish() {
-  const absl::Time late = absl::Now() + absl::Seconds(5);
+  const absl::Time late = base::MonotonicNow() + absl::Seconds(5);
   for (bool said = false; !takeover::IsMigrated(*files_, place_.data_dir);
        absl::SleepFor(kStandbyPoll)) {
     if (Interrupted())
       return absl::CancelledError("interrupted after etcd was stopped. Start Pintle");
-    if (absl::Now() > late && !std::exchange(said, true))
+    if (base::MonotonicNow() > late && !std::exchange(said, true))
       Say("etcd is stopped; waiting for Pintle to start and convert its files (see Pintle's log)");
   }
   if (supervisor_ != nullptr) PINTLE_RETURN_IF_ERROR(supervisor_->Retire());
@@ -220,17 +222,17 @@ absl::Status Coordinator::CheckServes() {
 
 absl::Status Coordinator::Verify() {
   const std::shared_ptr<Client> etcd = client_;  // the agreement refers to it
-  const absl::Time start = absl::Now();
+  const absl::Time start = base::MonotonicNow();
   absl::Status serves;
   for (absl::Time printed = start; !(serves = CheckServes()).ok(); absl::SleepFor(kNoticePeriod)) {
-    if (IsRefusedLogin(serves) || Interrupted() || absl::Now() - start > kSwitchTimeout) {
+    if (IsRefusedLogin(serves) || Interrupted() || base::MonotonicNow() - start > kSwitchTimeout) {
       return Obstacle(
           absl::StrCat("this member has switched, but no write is confirmed: ", serves.message()),
           "See `pintle status` and Pintle's log. A majority of the members must have switched. "
           "With authentication, add --user root. `pintle rollback` leads back to etcd.");
     }
-    if (absl::Now() - printed < absl::Seconds(5)) continue;
-    printed = absl::Now();
+    if (base::MonotonicNow() - printed < absl::Seconds(5)) continue;
+    printed = base::MonotonicNow();
     PrintProgress(std::string(serves.message()));
   }
   if (agreement_) {
@@ -257,11 +259,11 @@ absl::Status Coordinator::Abort() {
   // First, so that the standby cannot take over any more.
   PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files_, data_dir));
   if (supervisor_ != nullptr) PINTLE_RETURN_IF_ERROR(supervisor_->RemoveCopy());
-  const absl::Time deadline = absl::Now() + kSwitchTimeout;
+  const absl::Time deadline = base::MonotonicNow() + kSwitchTimeout;
   absl::StatusOr<std::unique_ptr<storage::FileLock>> lock;
   while (
       absl::IsFailedPrecondition((lock = files_->Lock(data_dir + takeover::kLockFile)).status()) &&
-      absl::Now() < deadline) {
+      base::MonotonicNow() < deadline) {
     takeover::AskStandby(data_dir, {{"do", "quit"}}).IgnoreError();
     absl::SleepFor(kStandbyPoll);
   }

@@ -7,6 +7,7 @@
 #include "absl/random/random.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_tail.h"
@@ -29,8 +30,8 @@ absl::Status CheckWriteShows(Client& client, takeover::EtcdTail& tail) {
   PINTLE_ASSIGN_OR_RETURN(const int64_t lease, WriteThroughQuorum(client));
   bool shows = false;
   // etcd writes its commit index only with the next entry, such as this lease's revocation.
-  for (const absl::Time deadline = absl::Now() + absl::Seconds(5); absl::Now() < deadline;
-       absl::SleepFor(absl::Milliseconds(20))) {
+  for (const absl::Time deadline = base::MonotonicNow() + absl::Seconds(5);
+       base::MonotonicNow() < deadline; absl::SleepFor(absl::Milliseconds(20))) {
     PINTLE_RETURN_IF_ERROR(tail.Read([&](raft::Index, std::string_view data) {
       shows = shows || takeover::LeaseGrantedIn(data) == lease;
     }));

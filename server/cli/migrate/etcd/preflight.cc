@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/migrate/etcd/setting_differences.h"
@@ -171,7 +171,7 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
     return {Level::kProblem, "trial", "another check is running"};
   Interrupted();
   QuietenLog();
-  const absl::Time start = absl::Now();
+  const absl::Time start = base::MonotonicNow();
   absl::Status done = files->RemoveFolder(scratch);  // of a check that was killed
   done.Update(etcd::Jwt::FromFlag(etcd.config.auth_token).status());
   if (done.ok()) done = RehearseIn(scratch, etcd, coordinator);
@@ -180,7 +180,8 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
   return {
       Level::kOk, "trial",
       absl::StrCat("a converted copy equals etcd's data, and Pintle can connect; that took ",
-                   absl::ToInt64Seconds(absl::Ceil(absl::Now() - start, absl::Seconds(1))), " s")};
+                   absl::ToInt64Seconds(absl::Ceil(base::MonotonicNow() - start, absl::Seconds(1))),
+                   " s")};
 }
 
 }  // namespace pintle::server::cli

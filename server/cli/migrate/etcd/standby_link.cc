@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "net/tls/blocking_handshake.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/download.h"
@@ -57,8 +58,8 @@ absl::Status StandbyLink::GiveToStandby(const char* name) const {
 
 // The standby does not respond while it starts, and while it opens its store.
 absl::StatusOr<nlohmann::json> StandbyLink::Status() {
-  for (const absl::Time deadline = absl::Now() + absl::Minutes(5); absl::Now() < deadline;
-       absl::SleepFor(kStandbyPoll)) {
+  for (const absl::Time deadline = base::MonotonicNow() + absl::Minutes(5);
+       base::MonotonicNow() < deadline; absl::SleepFor(kStandbyPoll)) {
     PINTLE_RETURN_IF_ERROR(CheckStillWanted());
     absl::StatusOr<nlohmann::json> status = takeover::AskStandby(directory_, {{"do", "status"}});
     if (!status.ok()) continue;

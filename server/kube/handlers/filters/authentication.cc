@@ -69,7 +69,7 @@ void NoteRequester(const PassPtr& pass) {
 void AdoptUser(const PassPtr& pass) {
   Call& call = *pass->call;
   call.info.user = call.attributes.user = pass->user;
-  call.verdicts.authenticated = call.now();
+  call.verdicts.authenticated = call.monotonic_now();
   if (call.audit != nullptr && call.restarts == call.key_waits && pass->user != call.audit->user)
     call.audit->impersonated = pass->user;
   Continue(pass);

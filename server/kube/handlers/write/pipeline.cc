@@ -40,7 +40,7 @@ constexpr int64_t kSecondsBetweenLogLines = 10;
 
 void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
   ++face.unreadable_guard_rejections;
-  const int64_t now = absl::ToUnixSeconds(face.options.now());
+  const int64_t now = absl::ToUnixSeconds(face.options.monotonic_now());
   if (now - face.unreadable_guard_logged_at.load() < kSecondsBetweenLogLines) return;
   face.unreadable_guard_logged_at = now;
   base::LogError("rejecting writes: {}", error.message);
@@ -87,7 +87,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     ++leases_;
     Await<absl::StatusOr<kv::LeaseId>>(
         call_, Wait::kOutside,
-        [&](auto resume) { face_.leases.Acquire(ttl, call_->now(), std::move(resume)); },
+        [&](auto resume) { face_.leases.Acquire(ttl, call_->monotonic_now(), std::move(resume)); },
         [self = shared_from_this()](const absl::StatusOr<kv::LeaseId>& lease) {
           if (!lease.ok()) return self->Finish(FromMember(lease.status(), /*was_write=*/false));
           self->context_.lease = *lease;
@@ -372,9 +372,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   absl::AnyInvocable<void(Result<Done>)> AfterWebhooks() {
-    return [self = shared_from_this(), start = call_->now()](Result<Done> result) {
+    return [self = shared_from_this(), start = call_->monotonic_now()](Result<Done> result) {
       if (self->call_->measured != nullptr)
-        self->call_->measured->AddWebhookTime(self->call_->now() - start);
+        self->call_->measured->AddWebhookTime(self->call_->monotonic_now() - start);
       self->Continue(std::move(result));
     };
   }
@@ -458,14 +458,14 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   // For the metrics. A step that is repeated, as for reinvocation, counts once.
   void BeginAdmissionStep(std::string_view type) {
-    if (std::exchange(admission_step_, type).empty()) admission_start_ = call_->now();
+    if (std::exchange(admission_step_, type).empty()) admission_start_ = call_->monotonic_now();
   }
 
   void EndAdmissionStep(bool rejected) {
     if (admission_step_.empty()) return;
     face_.metrics->RecordAdmissionStep(std::exchange(admission_step_, {}),
                                        OperationName(attempt_->operation), rejected,
-                                       call_->now() - admission_start_);
+                                       call_->monotonic_now() - admission_start_);
   }
 
   // While the write waits, its view would keep old versions of the index alive, and its documents
