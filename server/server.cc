@@ -315,7 +315,7 @@ struct Server::Impl {
   absl::Status StartFaces(const Config& config);
   void MakePage(const Config& config);
   absl::Status StartListeners(const Config& config);
-  void RenewCertificates(const Config& config);
+  void RenewCertificates(std::shared_ptr<const Config> config, absl::Time checked);
 };
 
 admin::MetricsSources Server::Impl::Sources(const Config& config) {
@@ -478,18 +478,21 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   return absl::OkStatus();
 }
 
-// Listeners read the files again by themselves.
-void Server::Impl::RenewCertificates(const Config& config) {
-  constexpr absl::Duration kLookAgain = absl::Hours(12);
-  if (config.keyring.empty()) return;
-  renewal = io->executor(0).After(kLookAgain, [this, config] {
+// Listeners read the files again by themselves. Certificates expire by the wall clock, so a step
+// of that clock must also lead to a check.
+void Server::Impl::RenewCertificates(std::shared_ptr<const Config> config, absl::Time checked) {
+  if (config->keyring.empty()) return;
+  renewal = io->executor(0).After(absl::Seconds(5), [this, config = std::move(config), checked] {
+    const absl::Time now = absl::Now();
+    if (now >= checked && now < checked + absl::Hours(12))
+      return RenewCertificates(config, checked);
     node->member().RunInBackground([config] {
-      const absl::Status kept = KeepCertificates(config);
+      const absl::Status kept = KeepCertificates(*config);
       if (kept.ok()) return;
       Log(spdlog::level::err, "failed to renew certificates",
           {{"error", std::string(kept.message())}});
     });
-    RenewCertificates(config);
+    RenewCertificates(config, now);
   });
 }
 
@@ -501,6 +504,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
                                                       Wait wait) {
   const FileLimits files = RaiseFileLimit();
   PINTLE_RETURN_IF_ERROR(CheckKeyringFitsData(config));
+  const absl::Time checked = absl::Now();
   PINTLE_RETURN_IF_ERROR(KeepCertificates(config));
   PINTLE_ASSIGN_OR_RETURN(TlsPolicies tls, MakeTlsPolicies(config));
   PINTLE_ASSIGN_OR_RETURN(
@@ -551,7 +555,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   PINTLE_RETURN_IF_ERROR(impl.StartListeners(config));
   net::CloseInheritedSockets();
   if (impl.archiving.thread != nullptr) impl.archiving.thread->Start(impl.node->member());
-  impl.io->executor(0).Post([&impl, config] { impl.RenewCertificates(config); });
+  impl.io->executor(0).Post([&impl, kept = std::make_shared<const Config>(config), checked] {
+    impl.RenewCertificates(kept, checked);
+  });
   SayListening(config, impl.node->member().status().member_id);
   return server;
 }

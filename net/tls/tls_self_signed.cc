@@ -20,7 +20,8 @@ bool StillGood(const std::string& cert_path, const std::string& key_path) {
   if (!std::filesystem::exists(key_path, ignored)) return false;
   std::ostringstream certificate;
   certificate << std::ifstream(cert_path).rdbuf();
-  return EndOf(certificate.str()) > absl::Now();
+  const absl::Time now = absl::Now();
+  return EndOf(certificate.str()) > now;
 }
 
 }  // namespace
@@ -34,11 +35,12 @@ absl::Status MakeSelfSignedPair(const std::string& folder, const std::vector<std
   std::filesystem::create_directories(folder, error);
   if (error) return absl::FailedPreconditionError(Concat(folder, ": ", error.message()));
   const absl::Time now = absl::Now();
+  // It must stay valid if the clock is ahead, and is then corrected.
   PINTLE_ASSIGN_OR_RETURN(const CertifiedKey made,
                           MakeCertificate({.common_name = "",
                                            .organizations = {"pintle"},
                                            .hosts = hosts,
-                                           .not_before = now,
+                                           .not_before = absl::UnixEpoch(),
                                            .not_after = now + validity_years * kYear},
                                           nullptr));
   PINTLE_RETURN_IF_ERROR(WritePrivately(key_path, made.key));

@@ -1,5 +1,6 @@
 #include "server/keyring/member_certificates.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -40,15 +41,20 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair, const Keyring
   for (const std::string& host : pair.hosts) absl::StrAppend(&hosts, host, "\n");
   const std::string there = Read(certificate);
   const std::string above = absl::StrCat(folder, "/", pair.name, "-ca.crt");
+  // The clock may be wrong in either direction, and the certificate must also be valid at the right
+  // time. So it begins with its CA, and never ends before the one that it replaces.
+  const absl::Time begins = net::BeginningOf(authority.certificate);
+  now = std::max(now, begins);
+  const absl::Time ends = std::max(now + kPairLives, net::EndOf(there));
   if (Read(above) == bundle && !Read(key).empty() && Read(names) == hosts &&
-      net::EndOf(there) - now > kPairLives / 3) {
+      net::BeginningOf(there) <= now && net::EndOf(there) - now > kPairLives / 3) {
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey made,
                           net::MakeCertificate({.common_name = pair.common_name,
                                                 .hosts = pair.hosts,
-                                                .not_before = now - kMadeBefore,
-                                                .not_after = now + kPairLives},
+                                                .not_before = begins,
+                                                .not_after = ends},
                                                &authority));
   // Until both are there the listeners keep what they have.
   PINTLE_RETURN_IF_ERROR(net::WritePrivately(key, made.key));

@@ -18,6 +18,7 @@ namespace {
 
 constexpr char kFirstRecord[] = "/registry/pintle/service-account-keys";
 constexpr absl::Duration kPublishedBefore = absl::Hours(24);
+constexpr absl::Duration kKeysCachedFor = absl::Minutes(10);
 constexpr absl::Duration kSignsFor = absl::Hours(24 * 90);
 
 absl::StatusOr<std::shared_ptr<const crypto::Signatures>> SigningKey(const std::string& pem,
@@ -118,9 +119,10 @@ void TokenKeys::Refresh(absl::Time now) {
     mod_revisions.push_back(record->mod_revision);
     records.push_back(*std::move(record));
   }
-  if (mod_revisions == mod_revisions_ && now < look_again_) return;
+  if (mod_revisions == mod_revisions_ && now < look_again_ && look_again_ - now <= kKeysCachedFor)
+    return;
   mod_revisions_ = std::move(mod_revisions);
-  look_again_ = now + absl::Minutes(10);  // a key may have come of age meanwhile
+  look_again_ = now + kKeysCachedFor;  // a key may have come of age meanwhile
   TokenKeySet keys;
   for (const StoredKey& key : KeysOf(records.front())) {
     newest_ = key.made;
@@ -160,9 +162,10 @@ Result<WritePlan> TokenKeys::PlanRenewal(const StoreView& view, absl::Time now) 
   WritePlan plan;
   plan.sets_resource_version = false;
   if (!keys.empty() && now - keys.back().made <= kSignsFor) return plan;  // somebody was faster
-  // Of two neighbours the older signs until the younger is published long enough.
+  // Of two neighbours the older signs until the younger is published long enough. This goes
+  // by the previous renewal's time, so that one clock that is ahead drops no key that is in use.
   const auto is_over = [&](size_t i) {
-    return i + 1 < keys.size() && now - keys[i + 1].made > kPublishedBefore + longest_;
+    return i + 1 < keys.size() && keys.back().made - keys[i + 1].made > kPublishedBefore + longest_;
   };
   Json kept = Json::array();
   for (size_t i = 0; i < keys.size(); ++i) {
