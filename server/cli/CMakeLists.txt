@@ -55,6 +55,7 @@ pintle_sources(pintle_server
     migrate/etcd/agreement.cc
     migrate/etcd/comparison.cc
     migrate/etcd/coordinator.cc
+    migrate/etcd/etcd_access.cc
     migrate/etcd/own_endpoint.cc
     migrate/etcd/preflight.cc
     migrate/etcd/setting_differences.cc

@@ -6,6 +6,7 @@ pintle_sources(pintle_etcd
     export_member.cc
     take_over.cc
   COLD
+    auth_listing.cc
     control_socket.cc
     etcd_members.cc
     etcd_rules.cc

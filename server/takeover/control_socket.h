@@ -9,6 +9,7 @@
 //   {"do": "convert"}             the status; the snapshot file is complete
 //   {"do": "hash", "revision"}    {"hash", "compact_revision"}
 //   {"do": "leases"}              the status; kLeasesFile is written
+//   {"do": "auth"}                the status; kAuthFile is written
 //   {"do": "peers"}               the status; it has connected to its peers
 //   {"do": "client"}              the status; it has accepted a TLS client on the attached socket
 //   {"do": "inherit"}             the status; etcd's listening sockets are attached

@@ -21,6 +21,7 @@ inline constexpr char kSnapshotFile[] = "/pintle.migration/snapshot.db";
 inline constexpr char kServiceFile[] = "/pintle.migration/service";
 inline constexpr char kVersionFile[] = "/pintle.migration/version";  // etcd's
 inline constexpr char kLeasesFile[] = "/pintle.migration/leases";    // the standby's IDs, by line
+inline constexpr char kAuthFile[] = "/pintle.migration/auth";        // its AuthListing
 inline constexpr char kErrorFile[] = "/pintle.migration/error";      // why the last standby exited
 // `pintle migrate check` has all of these, and Pintle's copy, in here.
 inline constexpr char kScratchDirectory[] = "/pintle.check";

@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/log.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/backup/guard_file.h"
 #include "server/storage/log/checked_text.h"
+#include "server/takeover/auth_listing.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/log_feeder.h"
 #include "server/takeover/take_over.h"
@@ -130,13 +132,19 @@ absl::StatusOr<nlohmann::json> Standby::Prove(const std::string& action,
       absl::StrAppend(&ids, lease.id.value(), "\n");
     done = storage::WriteDurably(*files_, options_.target.data_dir + kLeasesFile, ids);
   }
+  if (action == "auth") {
+    done =
+        storage::WriteDurably(*files_, options_.target.data_dir + kAuthFile,
+                              absl::StrJoin(AuthListing::Of(member_->view()->auth()).lines, "\n"));
+  }
   PINTLE_RETURN_IF_ERROR(done);
   return status_;
 }
 
 absl::Status Standby::Handle(ControlRequest request) {
   const std::string action = request.body["do"];
-  if (action == "hash" || action == "leases" || action == "peers" || action == "client") {
+  if (action == "hash" || action == "leases" || action == "auth" || action == "peers" ||
+      action == "client") {
     const absl::StatusOr<nlohmann::json> proof = Prove(action, request);
     request.Respond(proof.ok() ? *proof
                                : nlohmann::json{{"error", std::string(proof.status().message())}});

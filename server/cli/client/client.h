@@ -49,6 +49,12 @@ class Client {
     return response;
   }
 
+  // Does not log in. `token` may be empty.
+  absl::Status CallWithToken(const std::string& method, const std::string& request,
+                             const std::string& token) {
+    return Unary("/etcdserverpb." + method, request, absl::Seconds(5), token).status();
+  }
+
   // For a stream of responses. `take` runs on another thread, and holds the sender back meanwhile.
   // `patience`: for each message.
   using Take = absl::FunctionRef<absl::Status(const std::string&)>;

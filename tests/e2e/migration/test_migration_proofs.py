@@ -149,8 +149,35 @@ class MigrationProofsTest(ServerTest):
         self.assertRegex(run(*machine.arguments(login), check=False).stderr, "ca-file.*Nothing was changed")
         configure()
         self.assertEqual(obstacles(machine, login), {})
+        self.assertRegex(run(*machine.arguments("check", login)).stdout, "ok +login .*not tried: Alarm")
         machine.migrate(login).finish()
         self.assertEqual(ctl(login, "get", "key", "--print-value-only").stdout, "old\n")
+
+    def test_the_check_names_the_calls_that_will_need_a_login(self):
+        calls = "MemberList, Status, Alarm, LeaseGrant, LeaseRevoke, LeaseKeepAlive, LeaseTimeToLive, LeaseLeases, Compact"
+        for series, expected in (("3.4", f"warning +login +this etcd serves {calls} without"), ("3.5", "ok +login [^;\\n]*\\n")):
+            machine = Machine(self, tools_of(series), "m", ports=free_ports(2), extra=["--bcrypt-cost=4"])
+            machine.etcd.start()
+            for command in ("user add root:secret", "user grant-role root root", "role add root"):
+                machine.etcd.ctl(*command.split())
+            self.assertNotIn("login", run(*machine.arguments("check")).stdout)
+            machine.etcd.ctl("auth", "enable")
+            self.assertRegex(run(*machine.arguments("check", "--user=root:secret")).stdout, expected)
+            machine.etcd.stop()
+
+    def test_a_permission_that_the_standby_lacks_cancels_the_migration(self):
+        # This etcd claims a release that rejects a range that ends before it begins, but accepts one.
+        tools, patched = tools_of("3.4"), Path(self.path("etcd"))
+        patched.write_bytes(Path(tools.etcd).read_bytes().replace(b"3.4.23", b"3.4.45"))
+        patched.chmod(0o755)
+        machines = [Machine(self, tools, f"m{i}", **place) for i, place in enumerate(places(2))]
+        first = machines[0]
+        first.etcd.process.arguments[0] = str(patched)
+        start_all([machine.etcd for machine in machines])
+        first.etcd.ctl("role", "add", "writer")
+        first.migrate().until("waiting for")
+        first.etcd.gateway.must("auth/role/grant", {"name": "writer", "perm": {"key": encoded("z"), "range_end": encoded("b")}})
+        self.assertIn("etcd is unchanged", first.until('only one has role "writer" with a permission'))
 
     def test_a_write_that_only_an_old_etcd_permits_and_a_peer_certificate_that_cannot_sign(self):
         authority = Authority(self.folder, "ca")

@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/own_endpoint.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/etcd_snap.h"
@@ -20,7 +21,7 @@ namespace {
 constexpr absl::Duration kHashTimeout = absl::Minutes(30);
 constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(200);
 
-using LeaseIds = std::set<int64_t>;
+using ComparedItems = std::set<std::string>;
 
 absl::Status CannotCompare(const absl::Status& write) {
   return absl::UnavailableError(
@@ -74,47 +75,74 @@ absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd, OthersHave
   return absl::DataLossError(absl::StrCat("Pintle's data does not reach etcd's revision ", wanted));
 }
 
-absl::StatusOr<LeaseIds> LeasesOfEtcd(Client& etcd) {
+std::string LeaseItem(int64_t id) { return absl::StrCat("lease ", absl::Hex(id)); }
+
+absl::StatusOr<ComparedItems> ItemsOfEtcd(Client& etcd, bool with_auth) {
+  takeover::AuthListing auth;
+  if (with_auth) {
+    PINTLE_ASSIGN_OR_RETURN(auth, AuthOfEtcd(etcd));
+  }
   PINTLE_ASSIGN_OR_RETURN(const auto response,
                           etcd.Call<etcdserverpb::LeaseLeasesResponse>(
                               "Lease/LeaseLeases", etcdserverpb::LeaseLeasesRequest()));
-  LeaseIds ids;
-  for (const auto& lease : response.leases()) ids.insert(lease.id());
-  return ids;
+  ComparedItems items = std::move(auth.lines);
+  for (const auto& lease : response.leases()) items.insert(LeaseItem(lease.id()));
+  return items;
 }
 
-absl::StatusOr<LeaseIds> LeasesOfStandby(StandbyLink& standby) {
+absl::StatusOr<ComparedItems> LinesOfStandby(StandbyLink& standby, const char* action,
+                                             const char* file) {
   PINTLE_RETURN_IF_ERROR(standby.WaitUntilFollowing().status());
-  PINTLE_RETURN_IF_ERROR(takeover::AskStandby(standby.directory(), {{"do", "leases"}}).status());
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, storage::MakePosixFileSystem()->ReadWhole(
-                                                      standby.directory() + takeover::kLeasesFile));
-  LeaseIds ids;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    if (int64_t id = 0; absl::SimpleAtoi(line, &id)) ids.insert(id);
-  }
-  return ids;
+  PINTLE_RETURN_IF_ERROR(takeover::AskStandby(standby.directory(), {{"do", action}}).status());
+  PINTLE_ASSIGN_OR_RETURN(const std::string text,
+                          storage::MakePosixFileSystem()->ReadWhole(standby.directory() + file));
+  ComparedItems lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
+  return lines;
 }
 
-// Leases have no revision to compare them at, so only one that differs again and again counts.
-absl::Status CompareLeases(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
+absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby, bool with_auth) {
+  PINTLE_ASSIGN_OR_RETURN(const ComparedItems leases,
+                          LinesOfStandby(standby, "leases", takeover::kLeasesFile));
+  ComparedItems items;
+  if (with_auth) {
+    PINTLE_ASSIGN_OR_RETURN(items, LinesOfStandby(standby, "auth", takeover::kAuthFile));
+  }
+  for (const std::string& line : leases) {
+    if (int64_t id = 0; absl::SimpleAtoi(line, &id)) items.insert(LeaseItem(id));
+  }
+  return items;
+}
+
+// They have no revision to compare them at, so only one that differs again and again counts.
+absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
   constexpr int kAttempts = 25;
-  LeaseIds suspects;
+  // A standby of release 1.1.0 does not list its users.
+  const bool with_auth =
+      !absl::IsNotFound(LinesOfStandby(standby, "auth", takeover::kAuthFile).status());
+  ComparedItems suspects;
   absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    PINTLE_ASSIGN_OR_RETURN(const LeaseIds theirs, LeasesOfEtcd(etcd));
+    const absl::StatusOr<ComparedItems> theirs = ItemsOfEtcd(etcd, with_auth);
+    if (!theirs.ok()) {
+      if (switched()) return absl::OkStatus();
+      if (!written.ok()) return CannotCompare(theirs.status());
+      written = theirs.status();  // an election must not cancel the migration
+      continue;
+    }
     absl::SleepFor(attempt < 2 ? 2 * kStandbyPoll : kBetweenAttempts);
-    PINTLE_ASSIGN_OR_RETURN(const LeaseIds ours, LeasesOfStandby(standby));
-    LeaseIds differing;
-    std::ranges::set_symmetric_difference(theirs, ours, std::inserter(differing, differing.end()));
-    if (attempt > 0) std::erase_if(differing, [&](int64_t id) { return !suspects.contains(id); });
+    PINTLE_ASSIGN_OR_RETURN(const ComparedItems ours, ItemsOfStandby(standby, with_auth));
+    ComparedItems differing;
+    std::ranges::set_symmetric_difference(*theirs, ours, std::inserter(differing, differing.end()));
+    if (!suspects.empty())
+      std::erase_if(differing, [&](const std::string& item) { return !suspects.contains(item); });
     suspects = std::move(differing);
     if (suspects.empty()) return absl::OkStatus();
     written = WriteThroughQuorum(etcd).status();
     if (!written.ok() && switched()) return absl::OkStatus();
   }
   if (!written.ok()) return CannotCompare(written);
-  return absl::DataLossError(absl::StrCat("Pintle's leases differ from etcd's: only one has lease ",
-                                          absl::Hex(*suspects.begin())));
+  return absl::DataLossError(
+      absl::StrCat("Pintle's data differs from etcd's: only one has ", *suspects.begin()));
 }
 
 }  // namespace
@@ -145,7 +173,7 @@ absl::Status V2Watch::CheckNone() {
 }
 
 absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
-  PINTLE_RETURN_IF_ERROR(CompareLeases(standby, etcd, switched));
+  PINTLE_RETURN_IF_ERROR(CompareLeasesAndAuth(standby, etcd, switched));
   PINTLE_RETURN_IF_ERROR(CheckReachesRevision(standby, etcd, switched));
   return CompareHashes(standby, etcd);
 }

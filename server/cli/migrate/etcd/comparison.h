@@ -36,7 +36,7 @@ class V2Watch {
 
 using OthersHaveSwitched = absl::FunctionRef<bool()>;
 
-// Keys with their history, and leases, as of now. DATA_LOSS: they differ.
+// Keys with their history, leases, users and roles, as of now. DATA_LOSS: they differ.
 // Once the others have switched, etcd takes no writes, so the standby cannot learn of the last
 // commit: then only the hashes are compared.
 absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched);

@@ -11,6 +11,7 @@
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/setting_differences.h"
 #include "server/etcd/auth/auth_jwt.h"
 #include "server/logging/logging.h"
@@ -47,6 +48,8 @@ class Checks {
     Version(status->version());
     Health(*status);
     Space(*status);
+    if (auto login = CheckCallsWithoutLogin(coordinator_.client()))
+      findings_.push_back(*std::move(login));
     Require("v2", V2Watch(*files_, coordinator_.place()).CheckNone());
     Require("members", coordinator_.OpenAgreement());
     Service(image);
