@@ -34,6 +34,13 @@ bool VerifyChain(X509_STORE_CTX* check, absl::Time& expiry) {
   return true;
 }
 
+// This machine's clock may be at fault.
+bool IsRefusedForDate(const ClientVerdict& verdict) {
+  return !verdict.refusal.empty() &&
+         (verdict.refusal == X509_verify_cert_error_string(X509_V_ERR_CERT_HAS_EXPIRED) ||
+          verdict.refusal == X509_verify_cert_error_string(X509_V_ERR_CERT_NOT_YET_VALID));
+}
+
 }  // namespace
 
 ClientVerdict JudgeClient(X509_STORE_CTX* store, const TlsMaterial& material,
@@ -88,7 +95,10 @@ ClientVerdict ClientChain::Current() {
   const absl::Time now = absl::Now();
   std::shared_ptr<const TlsMaterial> material = policy_->Recent(now);
   const base::MutexLock lock(mutex_);
-  if (material == judged_by_ && now <= verdict_.expiry) return verdict_;
+  const bool is_due =
+      IsRefusedForDate(verdict_) && base::MonotonicNow() - judged_at_ > absl::Seconds(1);
+  if (material == judged_by_ && now <= verdict_.expiry && !is_due) return verdict_;
+  judged_at_ = base::MonotonicNow();
   const StoreContextPtr check = ClientCheck(material->server.get(), leaf_, sent_);
   if (check == nullptr) return {.refusal = "out of memory"};
   std::vector<std::string> hosts;

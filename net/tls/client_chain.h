@@ -1,5 +1,5 @@
 // ClientChain: the certificates that a client has shown, judged again whenever the CA files change
-// or one of them expires. Private to net/. Threads: any.
+// or one of them expires, and repeatedly while a date is wrong. Private to net/. Threads: any.
 #pragma once
 
 #include <openssl/x509.h>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "base/mutex.h"
 #include "net/io/peer_identity.h"
 #include "net/tls/tls_material.h"
@@ -45,6 +46,7 @@ class ClientChain final : public ClientTrust {
   base::Mutex mutex_;
   std::shared_ptr<const TlsMaterial> judged_by_ ABSL_GUARDED_BY(mutex_);
   ClientVerdict verdict_ ABSL_GUARDED_BY(mutex_);
+  absl::Time judged_at_ ABSL_GUARDED_BY(mutex_) = base::MonotonicNow();
 };
 
 }  // namespace pintle::net

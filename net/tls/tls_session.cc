@@ -208,7 +208,11 @@ void TlsSession::OnHandshaken() {
 // Watches and sessions that are already open are not authenticated again.
 void TlsSession::WatchCertificate() {
   timer_ = host_.executor().After(kCertificateInterval, [this] {
-    if (!peer_->certificate->IsWithdrawn()) return WatchCertificate();
+    const ClientCertificate& shown = *peer_->certificate;
+    // It has become valid, but would get 401 for as long as the client keeps this connection.
+    if (!shown.refusal.empty() && shown.trust != nullptr && shown.trust->Current().refusal.empty())
+      return host_.Abort();
+    if (!shown.IsWithdrawn()) return WatchCertificate();
     policy_->NoteRefused(peer_->address, "the client certificate is no longer valid");
     host_.Abort();
   });
