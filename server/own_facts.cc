@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -113,6 +114,11 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   if (details.encryption && encryption_ != nullptr)
     details.encryption = encryption_->rules()->KeyIds();
   details.downgrade_target = member.downgrade_target();
+  details.progress = member.write_progress();
+  details.links = member.peer_stats().link_errors;
+  for (auto& [peer, error] : details.links)  // a peer's words, on their way to a terminal
+    std::ranges::replace_if(
+        error, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');
   details.is_repairing = !member.store_usable();
   const replica::DamageReport damage = member.counters().damage.Get();
   details.damage = {.unreadable_records = damage.unreadable_records,

@@ -91,6 +91,7 @@ pintle_sources(pintle_server
     status/machine_findings.cc
     status/status_command.cc
     status/status_output.cc
+    status/trials.cc
     undo/deletion.cc
     undo/earlier_deletions.cc
     undo/live_api.cc

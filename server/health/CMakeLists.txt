@@ -5,5 +5,7 @@ pintle_sources(pintle_server
     archive_json.cc
     damage.cc
     diagnosis.cc
+    links.cc
     member_facts.cc
+    serving.cc
     survey.cc)

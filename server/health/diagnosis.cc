@@ -10,6 +10,8 @@
 #include "server/health/agreement.h"
 #include "server/health/archive_findings.h"
 #include "server/health/damage.h"
+#include "server/health/links.h"
+#include "server/health/serving.h"
 
 namespace pintle::server::health {
 namespace {
@@ -24,39 +26,53 @@ constexpr char kAfterQuorum[] = "This can be fixed only once the cluster has a q
 // Every remedy that writes needs this. A member knows that it has lost the others before its leader
 // steps down.
 bool CanWrite(const Survey& survey) {
-  return survey.HasQuorum() &&
-         (survey.observer.empty() || survey.CountVoters().majority_responds());
+  return survey.Commits() && (survey.observer.empty() || survey.CountVoters().majority_responds());
 }
 
-void DiagnoseQuorum(const Survey& survey, Findings& found) {
-  if (survey.members.empty() || survey.HasQuorum()) return;
-  const MemberReport* newest = survey.Newest();
-  const std::string advice =
-      survey.CountVoters().majority_responds() || newest == nullptr
-          ? "A majority is running. If this lasts, check the network between the members and "
-            "their logs."
-          : absl::StrCat(
-                "Start the members that are down, and check that they are not just cut "
-                "off from here. If they are lost for good, run `pintle member recover` on ",
-                newest->label(), ".");
-  found.push_back(Problem("quorum", "the cluster has no quorum, and rejects writes", advice));
+Finding AwaitingRestore(const Survey& survey, const MemberReport& report) {
+  const std::string name = report.label();
+  const bool others_run =
+      survey.HasQuorum() || std::ranges::any_of(survey.members, &MemberReport::is_displaced);
+  return Problem(
+      "timeline",
+      name + " was restored from a backup, and waits for a majority that was restored too",
+      others_run
+          ? absl::StrCat(
+                "The others run without it. To rejoin them, stop it and run `pintle member "
+                "replace ",
+                name,
+                "` on its machine. To go back to the backup, restore the same file on all members.")
+          : "Restore the same file on the other members, and start them.");
 }
 
 Finding Unresponsive(const Survey& survey, const MemberReport& report) {
   const std::string name = report.label();
+  const std::string urls = absl::StrJoin(report.member.peer_urls, ",");
+  if (report.is_displaced) {
+    return Problem("member",
+                   absl::StrCat("a member of another cluster listens at the address of ", name,
+                                " (", urls, ")"),
+                   "One side was restored, or started with other settings. Run `pintle status` on "
+                   "that machine too.");
+  }
   if (report.member.name.empty()) {
     return Problem(
-        "member",
-        absl::StrCat(name, " (", absl::StrJoin(report.member.peer_urls, ","),
-                     ") has never started"),
+        "member", absl::StrCat(name, " (", urls, ") has never started"),
         CanWrite(survey)
             ? absl::StrCat("Start it, or drop it with `pintle member remove ", name, "`.")
             : "Start it.");
   }
+  const std::string text = survey.observer.empty()
+                               ? absl::StrCat(name, " does not respond (", report.error, ")")
+                               : absl::StrCat(name, " is unreachable from ", survey.observer);
+  if (const MemberReport* peer = ConnectedPeer(survey, report)) {
+    return Problem("member", text,
+                   peer->label() +
+                       " is still connected to it. Check the network from here, and whether it "
+                       "hangs or has another address.");
+  }
   return Problem(
-      "member",
-      survey.observer.empty() ? absl::StrCat(name, " does not respond (", report.error, ")")
-                              : absl::StrCat(name, " is unreachable from ", survey.observer),
+      "member", text,
       CanWrite(survey)
           ? absl::StrCat("Start it. If its data or machine is lost, run `pintle member replace ",
                          name, "` on the machine that takes its place.")
@@ -67,6 +83,7 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
   const std::string name = report.label();
   if (!report.responds) return Unresponsive(survey, report);
   if (report.is_awaited) return std::nullopt;
+  if (report.awaits_restore()) return AwaitingRestore(survey, report);
   if (report.member.promotes_itself) {
     return Warning("member", name + " is joining, and has no vote yet",
                    "Do not stop another member until it has caught up.");
@@ -76,7 +93,7 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
                    absl::StrCat("the state of ", name, " cannot be read (", report.error, ")"),
                    "Check that its URLs are reachable, and the flags --cacert, --cert and --key.");
   }
-  if (report.details() != nullptr && report.details()->is_repairing) {
+  if (report.is_repairing()) {
     return Problem("member", name + " is rebuilding its store",
                    "Use the other members, and do not stop one of them until it has finished.");
   }
@@ -84,9 +101,23 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
     return Problem("member", name + " has no leader",
                    "Check the network between it and the other members.");
   }
+  if (report.member.name.empty()) {
+    return Warning("member", name + " is starting, and has not published its name and client URLs",
+                   "If this lasts, check its log.");
+  }
   if (survey.LagOf(report) <= kNotableLag) return std::nullopt;
   return Warning("member", absl::StrCat(name, " is ", survey.LagOf(report), " log entries behind"),
                  "If the lag does not shrink, check its disk and network.");
+}
+
+Finding Moved(const Survey& survey, const MemberReport& report) {
+  return Warning(
+      "member",
+      absl::StrCat(report.label(), " responds at ", report.url, ", but is listed at ",
+                   absl::StrJoin(report.member.peer_urls, ",")),
+      absl::StrCat(CanWrite(survey) ? "If it has moved" : "Once the cluster has a quorum",
+                   ", run `etcdctl member update ", absl::Hex(report.member.id),
+                   " --peer-urls=", report.url, "`."));
 }
 
 void DiagnoseDisk(const MemberReport& report, Findings& found) {
@@ -204,7 +235,7 @@ bool HasYielded(const Survey& survey, const MemberReport& report) {
 std::vector<Finding> Diagnose(const Survey& survey) {
   Findings found;
   DiagnoseTimelines(survey, found);
-  DiagnoseQuorum(survey, found);
+  DiagnoseWrites(survey, found);
   for (const MemberReport& report : survey.members) {
     if (HasYielded(survey, report)) {
       found.push_back(Problem("member", report.label() + " has stopped, because timelines met",
@@ -214,8 +245,11 @@ std::vector<Finding> Diagnose(const Survey& survey) {
     }
     if (std::optional<Finding> damage = DiagnoseDamage(survey, report, /*note=*/""))
       found.push_back(*std::move(damage));
+    if (report.has_moved()) found.push_back(Moved(survey, report));
     DiagnoseDisk(report, found);
   }
+  DiagnoseLinks(survey, found);
+  DiagnoseReads(survey, found);
   DiagnoseStore(survey, found);
   DiagnoseAgreement(survey, found);
   DiagnoseContentChecks(survey, found);
@@ -223,6 +257,12 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseArchive(survey, found);
   SortProblemsFirst(found);
   return found;
+}
+
+bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings) {
+  // Where the backups are kept says nothing about the cluster itself.
+  const auto is_offsite = [](const Finding& each) { return each.topic == "offsite"; };
+  return survey.write && survey.write->passed() && std::ranges::all_of(findings, is_offsite);
 }
 
 void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found) {

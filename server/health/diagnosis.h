@@ -10,13 +10,15 @@
 
 namespace pintle::server::health {
 
-// Of Diagnose's findings.
-inline constexpr std::array kTopics = {"quorum",   "member",   "space",   "corruption",
-                                       "timeline", "settings", "release", "encryption",
-                                       "rotation", "backup",   "archive", "offsite"};
+// Of the findings that need no trial. Trials add "client" and "untried".
+inline constexpr std::array kTopics = {
+    "quorum",     "member",   "space",  "corruption", "timeline", "settings", "release",
+    "encryption", "rotation", "backup", "archive",    "offsite",  "link",     "disk"};
 
-// Problems come first. Empty: the cluster is healthy.
+// Problems come first.
 std::vector<Finding> Diagnose(const Survey& survey);
+// A write has just committed, and no finding concerns the cluster itself.
+bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings);
 
 // A warning, unless there is enough free space on `disk`.
 void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/bounded_json.h"
 #include "server/health/archive_json.h"
@@ -37,6 +38,8 @@ json DetailsJson(const Details& details) {
     object["meeting"] = {{"text", details.meeting->text},
                          {"advice", details.meeting->advice},
                          {"stopped", details.stopped_member}};
+  if (details.progress) object["log"] = ProgressJson(*details.progress);
+  object["links"] = LinksJson(details);
   if (details.encryption) object["encryption"] = *details.encryption;
   if (details.check_age) object["checkAgeSeconds"] = absl::ToInt64Seconds(*details.check_age);
   if (details.backup_age) object["backupAgeSeconds"] = absl::ToInt64Seconds(*details.backup_age);
@@ -60,6 +63,19 @@ void ReadField(const json& object, const char* name, std::optional<Value>& value
   if (object.contains(name)) ReadField(object, name, value.emplace());
 }
 
+replica::WriteProgress ParseProgress(const json& object) {
+  const auto number = [&](const char* name) { return object.value(name, uint64_t{0}); };
+  const auto wait = [&](const char* name) {
+    return absl::Milliseconds(object.value(name, int64_t{0}));
+  };
+  return {.last = {number("lastTerm"), number("lastIndex")},
+          .committed = {number("committedTerm"), number("committedIndex")},
+          .synced_index = number("syncedIndex"),
+          .sync_wait = wait("pendingSyncMilliseconds"),
+          .commit_wait = wait("pendingCommitMilliseconds"),
+          .store_wait = wait("pendingStoreWriteMilliseconds")};
+}
+
 Details ParseDetails(const json& object) {
   Details details;
   if (std::string bytes; absl::Base64Unescape(object.value("standing", ""), &bytes))
@@ -69,6 +85,11 @@ Details ParseDetails(const json& object) {
     details.meeting = {Finding::Level::kWarning, "timeline", meeting.value("text", ""),
                        meeting.value("advice", "")};
     ReadField(meeting, "stopped", details.stopped_member);
+  }
+  if (object.contains("log")) details.progress = ParseProgress(object.at("log"));
+  for (const json& link : object.value("links", json::array())) {
+    if (uint64_t peer = 0; absl::SimpleHexAtoi(link.value("peer", ""), &peer))
+      details.links[peer] = link.value("error", "");
   }
   ReadField(object, "settings", details.settings);
   ReadField(object, "ignoredKeys", details.ignored_keys);
@@ -104,6 +125,26 @@ std::string LabelValue(const std::string& line, const std::string& label) {
 }
 
 }  // namespace
+
+json ProgressJson(const replica::WriteProgress& progress) {
+  return {{"lastTerm", progress.last.term},
+          {"lastIndex", progress.last.index},
+          {"committedTerm", progress.committed.term},
+          {"committedIndex", progress.committed.index},
+          {"syncedIndex", progress.synced_index},
+          {"pendingSyncMilliseconds", absl::ToInt64Milliseconds(progress.sync_wait)},
+          {"pendingCommitMilliseconds", absl::ToInt64Milliseconds(progress.commit_wait)},
+          {"pendingStoreWriteMilliseconds", absl::ToInt64Milliseconds(progress.store_wait)}};
+}
+
+json LinksJson(const Details& details) {
+  json links = json::array();
+  for (const auto& [peer, error] : details.links) {
+    links.push_back(
+        {{"peer", absl::StrCat(absl::Hex(peer))}, {"connected", error.empty()}, {"error", error}});
+  }
+  return links;
+}
 
 std::string FactsJson(const MemberFacts& facts) {
   json object = {{"applied", facts.applied},    {"dbSize", facts.used_bytes},

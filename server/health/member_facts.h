@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "server/archive/report.h"
 #include "server/health/finding.h"
 #include "server/replica/timelines/standing.h"
+#include "server/replica/write_progress.h"
 
 namespace pintle::server::health {
 
@@ -48,6 +50,9 @@ struct Details {
   Damage damage{};
   bool wants_archive = false;  // false with --archive=none
   std::optional<archive::Report> archive{};
+  // Build e7457e30 of 1.1.0 does not publish these two.
+  std::optional<replica::WriteProgress> progress{};
+  std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
@@ -80,6 +85,8 @@ struct MemberFacts {
   std::string ReleaseText() const { return release.empty() ? "before 1.0.0" : release; }
 };
 
+nlohmann::json ProgressJson(const replica::WriteProgress& progress);
+nlohmann::json LinksJson(const Details& details);
 std::string FactsJson(const MemberFacts& facts);
 // nullopt: it is not a JSON object, or has a field of the wrong type.
 std::optional<MemberFacts> ParseFacts(std::string_view json);

@@ -1,6 +1,7 @@
 #include "server/health/survey.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,15 @@ namespace pintle::server::health {
 
 std::string MemberReport::label() const {
   return member.name.empty() ? absl::StrCat(absl::Hex(member.id)) : member.name;
+}
+
+const replica::WriteProgress* MemberReport::progress() const {
+  const Details* own = details();
+  return own != nullptr && own->progress ? &*own->progress : nullptr;
+}
+
+bool MemberReport::has_moved() const {
+  return !url.empty() && std::ranges::count(member.peer_urls, url) == 0;
 }
 
 bool Survey::HasQuorum() const {
@@ -20,6 +30,14 @@ bool Survey::HasQuorum() const {
     if (report.votes() && report.responds) --voters.responding;
   }
   return voters.majority_responds();
+}
+
+bool Survey::Commits() const {
+  if (!HasQuorum() || (write && write->failed())) return false;
+  return std::ranges::none_of(members, [](const MemberReport& each) {
+    return each.facts && each.facts->is_leader && each.progress() != nullptr &&
+           each.progress()->commit_stalls();
+  });
 }
 
 VoterCount Survey::CountVoters(const MemberReport* except) const {
@@ -39,6 +57,33 @@ const MemberReport* Survey::Newest() const {
       newest = &report;
   }
   return newest;
+}
+
+// A recovery keeps the whole log. After a restart, a member may not know that the end of its log
+// was committed, so what it has applied counts only if some release does not publish its log.
+const MemberReport* Survey::BestSurvivor(const MemberReport* preferred) const {
+  bool logs_are_known = true;
+  uint64_t committed = 0;
+  for (const MemberReport& report : members) {
+    if (!report.responds) continue;
+    const replica::WriteProgress* log = report.progress();
+    logs_are_known = logs_are_known && log != nullptr;
+    committed = std::max(committed, log == nullptr ? report.applied : log->committed.index);
+  }
+  const auto rank = [&](const MemberReport& report) {
+    const replica::WriteProgress* log = report.progress();
+    const uint64_t index = log == nullptr ? report.applied : log->last.index;
+    const uint64_t term = log != nullptr && logs_are_known ? log->last.term : 0;
+    const bool is_sound = (log == nullptr || !log->sync_stalls()) &&
+                          (report.details() == nullptr || !report.details()->damage.stops_member());
+    return std::tuple(!report.is_repairing() && !report.awaits_restore(), index >= committed, term,
+                      logs_are_known ? index : report.applied, is_sound, &report == preferred);
+  };
+  const MemberReport* best = nullptr;
+  for (const MemberReport& report : members) {
+    if (report.responds && (best == nullptr || rank(report) > rank(*best))) best = &report;
+  }
+  return best;
 }
 
 uint64_t Survey::LagOf(const MemberReport& report) const {

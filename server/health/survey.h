@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/health/member_facts.h"
+#include "server/health/trial.h"
 #include "server/replica/membership/member_list.h"
 
 namespace pintle::server::health {
@@ -19,12 +20,24 @@ struct MemberReport {
   uint64_t applied = 0;
   std::optional<MemberFacts> facts{};
   std::string error{};  // why it does not respond, or why its facts are missing
+  // Only a command knows these.
+  std::string url{};           // the peer URL at which it responds
+  bool is_displaced = false;   // a member of another cluster listens at its peer URL
+  std::vector<Trial> reads{};  // through its client URLs
 
   bool votes() const { return !member.is_learner && !member.promotes_itself; }
   bool has_started() const { return member.data_dir != storage::DataDirId{}; }
   // Its name or, until it has started, its ID.
   std::string label() const;
   const Details* details() const { return facts && facts->details ? &*facts->details : nullptr; }
+  const replica::WriteProgress* progress() const;
+  bool is_repairing() const { return details() != nullptr && details()->is_repairing; }
+  // It was restored from a backup, and has not yet met a majority that was too.
+  bool awaits_restore() const {
+    return details() != nullptr && details()->standing.timeline.is_pending();
+  }
+  // It responds, but at none of its listed peer URLs.
+  bool has_moved() const;
 };
 
 struct VoterCount {
@@ -41,11 +54,18 @@ struct Survey {
   std::string observer{};  // the member that has gathered it; empty: a command
   // Members of the same cluster that respond, but are not in the list.
   std::vector<replica::Standing> unlisted{};
+  std::optional<Trial> write{};  // only `pintle status` tries one
 
+  // There is a leader, so a recovery is out of the question.
   bool HasQuorum() const;
+  // It has a quorum, and neither the trial nor the leader says that writes are stuck.
+  bool Commits() const;
   VoterCount CountVoters(const MemberReport* except = nullptr) const;
   // The responding member that has applied the most; null: none responds.
   const MemberReport* Newest() const;
+  // The responding member whose recovery loses the least; of equals, `preferred`. Null: none
+  // responds.
+  const MemberReport* BestSurvivor(const MemberReport* preferred = nullptr) const;
   uint64_t LagOf(const MemberReport& report) const;
   // For each timeline, the member that is furthest. Normally there is one.
   std::vector<replica::Standing> Timelines() const;

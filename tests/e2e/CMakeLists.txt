@@ -12,7 +12,7 @@ pintle_program(e2e_load COLD load.cc DEPS pintle_history pintle_bench_load CLI11
 pintle_program(e2e_rewrite_value COLD rewrite_value.cc DEPS pintle_member)
 pintle_program(e2e_watch_load COLD watch_load/main.cc watch_load/watchers.cc watch_load/writer.cc
   DEPS pintle_history pintle_net pintle_proto)
-foreach(preloaded step_counter wrong_clock)
+foreach(preloaded hanging_disk step_counter wrong_clock)
   add_library(e2e_${preloaded} MODULE ${preloaded}.cc)
   pintle_compile_as_ours(e2e_${preloaded})
   set_target_properties(e2e_${preloaded} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
@@ -26,7 +26,8 @@ set(short
   envtest undo_deletion)
 
 set(needs pintle pintle-bench e2e_writer)
-set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter e2e_wrong_clock check_history)
+set(more_needs pintle-fleet put-floor e2e_load e2e_rewrite_value e2e_watch_load e2e_step_counter e2e_wrong_clock
+  e2e_hanging_disk check_history)
 file(GLOB files CONFIGURE_DEPENDS */test_*.py)
 foreach(file ${files})
   string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" name ${file})

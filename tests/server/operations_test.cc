@@ -108,6 +108,47 @@ TEST(Findings, AdviseNoWriteWithoutAQuorum) {
   EXPECT_THAT(FindingsText(alone), HasSubstr("pintle snapshot restore"));
 }
 
+TEST(Findings, NameTheSurvivorWithTheNewestLog) {
+  Survey survey = HealthyCluster(5);
+  for (size_t i = 0; i < 3; ++i) Lose(survey.members[i]);
+  FactsOf(survey, 3).has_leader = FactsOf(survey, 4).has_leader = false;
+  survey.members[4].applied = 90;
+  DetailsOf(survey, 3).progress = replica::WriteProgress{.last = {2, 110}};
+  DetailsOf(survey, 4).progress = replica::WriteProgress{.last = {3, 101}};
+  EXPECT_THAT(FindingsText(survey), HasSubstr("recover` on m5"));
+  DetailsOf(survey, 4).is_repairing = true;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("recover` on m4"));
+  DetailsOf(survey, 4).standing.timeline.kind = replica::Timeline::Kind::kRestored;
+  EXPECT_THAT(FindingsText(survey), Not(HasSubstr("recover")));
+}
+
+TEST(Findings, SayWhoseLossABrokenLinkMakesFatal) {
+  Survey three = HealthyCluster(3);
+  Survey five = HealthyCluster(5);
+  DetailsOf(three, 1).links = DetailsOf(five, 1).links = {{1, ""}, {3, "expired"}};
+  EXPECT_THAT(FindingsText(three), HasSubstr("problem: losing m1 would stop"));
+  EXPECT_THAT(FindingsText(five),
+              testing::StartsWith("warning: m2 cannot connect to m3 (expired)"));
+  Lose(five.members[4]);
+  EXPECT_THAT(FindingsText(five), Not(HasSubstr("losing")));
+  Lose(three.members[2]);
+  EXPECT_THAT(FindingsText(three), Not(HasSubstr("cannot connect")));
+  DetailsOf(three, 0).links = {{3, ""}};
+  EXPECT_THAT(FindingsText(three), HasSubstr("losing m1"));
+  EXPECT_THAT(FindingsText(three), Not(HasSubstr("replace")));
+}
+
+TEST(Findings, ShowStallsAndNamelessMembersWithoutATrial) {
+  Survey survey = HealthyCluster(3);
+  EXPECT_THAT(StatusTable({.survey = survey}), Not(HasSubstr("healthy")));
+  DetailsOf(survey, 0).progress = replica::WriteProgress{.commit_wait = absl::Seconds(9)};
+  DetailsOf(survey, 1).progress = replica::WriteProgress{.store_wait = absl::Seconds(40)};
+  survey.members[2].member.name.clear();
+  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: writes do not commit"));
+  EXPECT_THAT(FindingsText(survey), HasSubstr("problem: the disk of m2 hangs"));
+  EXPECT_THAT(FindingsText(survey), HasSubstr("3 is starting"));
+}
+
 TEST(Findings, CompareEncryptionKeysAmongTheMembersThatServeTheApi) {
   Survey survey = HealthyCluster(3);
   DetailsOf(survey, 0).encryption = health::KeyIds{{"secrets", {"old", "new"}}};
@@ -174,6 +215,8 @@ TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
                           .stopped_member = UINT64_MAX,
                           .settings = {{"a", "b"}},
                           .encryption = health::KeyIds{{"secrets", {"k"}}},
+                          .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
+                          .links = {{1, ""}, {UINT64_MAX, "refused"}},
                           .backup_age = absl::Hours(1),
                           .free_bytes = 5};
   const std::string json = FactsJson(FactsOf(survey, 0));

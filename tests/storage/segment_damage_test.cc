@@ -329,6 +329,7 @@ TEST_F(SegmentDamageTest, WithUnknownKeysOnlyLaterVersionsAreServed) {
   EXPECT_FALSE(kv_->view()->Range({.range = {Key(31), {}}, .revision = 90}).ok());
   EXPECT_FALSE(kv_->view()->Range({.range = {Key(70), Key(80)}, .count_only = true}).ok());
   EXPECT_TRUE(kv::ApplyMustWait(Run(kv::LeaseRevokeRequest{kv::LeaseId(7)})));
+  EXPECT_TRUE(Run(kv::DeleteRangeRequest{{Key(8), Key(8)}}).ok()) << "an empty range";
   EXPECT_FALSE(kv_->IndexFile());
   ASSERT_TRUE(Run(kv::DeleteRangeRequest{{Key(31), {}}}).ok() && Run(kv::PutRequest{Key(50)}).ok());
   ASSERT_TRUE(Run(kv::CompactRequest{kv_->applied_revision()}).ok());

@@ -10,7 +10,6 @@
 #include "proto/etcd/rpc.pb.h"
 
 namespace pintle::server::cli {
-namespace {
 
 // With --client-cert-auth, a request without a token is that of the certificate's user, who need
 // not exist.
@@ -20,6 +19,8 @@ bool NeedsLogin(const absl::Status& status) {
          absl::StrContains(status.message(), "user name not found") ||
          absl::StrContains(status.message(), "revision of auth store is old");
 }
+
+namespace {
 
 // The promise is shared, so that it outlives a set_value that has already woken the waiter.
 template <typename Value>

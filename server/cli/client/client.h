@@ -22,6 +22,9 @@ namespace pintle::server::cli {
 
 using MemoryFiles = std::vector<std::shared_ptr<net::MemoryFile>>;
 
+// The request was rejected for want of a login, or of a permission.
+bool NeedsLogin(const absl::Status& status);
+
 class Client {
  public:
   // `files`: those that the endpoint's TLS policy reads.
@@ -32,6 +35,9 @@ class Client {
   Client& operator=(const Client&) = delete;
 
   const net::Endpoint& endpoint() const { return endpoint_; }
+  // Of the latest login; empty: none was needed.
+  const std::string& token() const { return token_; }
+  void set_token(const std::string& token) { token_ = token; }
 
   // `method`: as in "Lease/LeaseGrant". Logs in whenever etcd asks for it.
   template <typename Response, typename Request>

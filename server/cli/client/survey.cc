@@ -20,46 +20,73 @@ namespace {
 // One attempt lasts a second, which a busy member can miss.
 constexpr int kPeerAttempts = 3;
 
-using PeerResponses = std::map<std::string, absl::StatusOr<replica::JoinFacts>>;
+// What listens at one peer URL.
+struct PeerResponse {
+  absl::StatusOr<replica::JoinFacts> listing;
+  std::optional<health::MemberFacts> facts{};
 
-absl::StatusOr<replica::JoinFacts> AskPeer(const Connector& connector, const std::string& url,
-                                           uint64_t cluster_id) {
+  // Null: it does not say who it is, as release 1.0.0.
+  const replica::Standing* standing() const {
+    return facts && facts->details ? &facts->details->standing : nullptr;
+  }
+  // 0: no member listens there.
+  uint64_t cluster_id() const {
+    if (listing.ok()) return listing->cluster_id;
+    return standing() == nullptr ? 0 : standing()->cluster_id;
+  }
+  std::string WhyNotOf(uint64_t cluster) const {
+    if (cluster != 0 && cluster_id() != 0 && cluster_id() != cluster)
+      return "a member of another cluster listens there";
+    if (listing.ok()) return "another member listens there";
+    if (facts && facts->details && facts->details->is_repairing)
+      return "it is rebuilding its store";
+    return std::string(listing.status().message());
+  }
+};
+using PeerResponses = std::map<std::string, PeerResponse>;
+
+PeerResponse AskPeer(const Connector& connector, const std::string& url) {
   replica::PeerAddress address;
-  if (!replica::ParsePeerUrl(url, address)) return absl::InvalidArgumentError("invalid peer URL");
-  absl::StatusOr<replica::JoinFacts> facts;
-  for (int attempt = 0; attempt < kPeerAttempts && !facts.ok(); ++attempt)
-    facts = replica::AskMember(address, connector.peer_tls().get(),
-                               [](absl::Duration) { return true; });
-  if (absl::IsFailedPrecondition(facts.status()))
-    return absl::UnavailableError("etcd listens there");
-  if (facts.ok() && cluster_id != 0 && facts->cluster_id != cluster_id)
-    return absl::UnavailableError("a member of another cluster listens there");
-  return facts;
+  if (!replica::ParsePeerUrl(url, address)) return {absl::InvalidArgumentError("invalid peer URL")};
+  PeerResponse response;
+  for (int attempt = 0; attempt < kPeerAttempts; ++attempt) {
+    response.listing = replica::AskMember(address, connector.peer_tls().get(),
+                                          [](absl::Duration) { return true; });
+    // A member has no list while it joins, or rebuilds its store.
+    if (!response.listing.ok() && !absl::IsNotFound(response.listing.status())) continue;
+    absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
+    if (facts.ok() && facts->details) response.facts = *std::move(facts);
+    break;
+  }
+  if (absl::IsFailedPrecondition(response.listing.status()))
+    return {absl::UnavailableError("etcd listens there")};
+  return response;
 }
 
-void AskPeers(const Connector& connector, const std::vector<std::string>& urls, uint64_t cluster_id,
+void AskPeers(const Connector& connector, const std::vector<std::string>& urls,
               PeerResponses& responses) {
-  std::map<std::string, std::future<absl::StatusOr<replica::JoinFacts>>> asked;
+  std::map<std::string, std::future<PeerResponse>> asked;
   for (const std::string& url : urls) {
     if (responses.contains(url) || asked.contains(url)) continue;
-    asked[url] = std::async(std::launch::async, AskPeer, std::cref(connector), url, cluster_id);
+    asked[url] = std::async(std::launch::async, AskPeer, std::cref(connector), url);
   }
   for (auto& [url, response] : asked) responses[url] = response.get();
 }
 
 const replica::JoinFacts* NewestFacts(const PeerResponses& responses, uint64_t cluster_id) {
   const replica::JoinFacts* newest = nullptr;
-  for (const auto& [url, facts] : responses) {
+  for (const auto& [url, response] : responses) {
+    const absl::StatusOr<replica::JoinFacts>& facts = response.listing;
     if (!facts.ok() || (cluster_id != 0 && facts->cluster_id != cluster_id)) continue;
     if (newest == nullptr || facts->applied > newest->applied) newest = &*facts;
   }
   return newest;
 }
 
-absl::Status NoResponse(const PeerResponses& responses) {
+absl::Status NoResponse(const PeerResponses& responses, uint64_t cluster_id) {
   std::string text = "no member responds";
-  for (const auto& [url, facts] : responses)
-    absl::StrAppend(&text, "\n  ", url, ": ", facts.status().message());
+  for (const auto& [url, response] : responses)
+    absl::StrAppend(&text, "\n  ", url, ": ", response.WhyNotOf(cluster_id));
   return base::WithAdvice(absl::UnavailableError(text),
                           "Start the members. If they run, check the addresses, and that this "
                           "machine has their keyring or certificates.");
@@ -75,28 +102,46 @@ absl::StatusOr<health::MemberFacts> FetchMetrics(const Connector& connector,
   return health::ParseMetrics(response.body);
 }
 
+// A member is known by its ID and its data. Only one that does not tell them is known by its URL.
+bool IsResponseOf(const MemberReport& report, const PeerResponse& response, bool at_listed_url) {
+  const replica::Standing* standing = response.standing();
+  if (standing == nullptr) return at_listed_url;
+  if (standing->member.id != report.member.id) return false;
+  if (standing->member.data_dir == report.member.data_dir) return true;
+  // A restore keeps the ID, but makes a new data directory.
+  return at_listed_url && (!report.has_started() || response.listing.ok());
+}
+
+// Empty: it responds nowhere. A listed URL comes first, so that a copy does not stand in for it.
+std::string UrlOfMember(const MemberReport& report, uint64_t cluster_id,
+                        const PeerResponses& responses) {
+  std::string elsewhere;
+  for (const auto& [url, response] : responses) {
+    const bool is_listed = std::ranges::count(report.member.peer_urls, url) > 0;
+    if (response.cluster_id() != cluster_id || !IsResponseOf(report, response, is_listed)) continue;
+    if (is_listed) return url;
+    elsewhere = url;
+  }
+  return elsewhere;
+}
+
 MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& member,
                       uint64_t cluster_id, const PeerResponses& responses) {
   MemberReport report{.member = member};
-  for (const std::string& url : member.peer_urls) {
-    const absl::StatusOr<replica::JoinFacts>& facts = responses.at(url);
-    if (facts.ok() && facts->cluster_id == cluster_id) {
-      report.responds = true;
-      report.applied = facts->applied.value();
-    } else {
-      report.error =
-          absl::StrCat(url, ": ", facts.ok() ? "another cluster" : facts.status().message());
+  report.url = UrlOfMember(report, cluster_id, responses);
+  if (report.url.empty()) {
+    for (const std::string& url : member.peer_urls) {
+      const PeerResponse& other = responses.at(url);
+      report.error = absl::StrCat(url, ": ", other.WhyNotOf(cluster_id));
+      if (other.cluster_id() != 0 && other.cluster_id() != cluster_id) report.is_displaced = true;
     }
-  }
-  if (!report.responds) return report;
-  for (const std::string& url : member.peer_urls) {
-    if (!responses.at(url).ok()) continue;
-    absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-    if (!facts.ok() || !facts->details) continue;
-    report.facts = *std::move(facts);
-    report.error.clear();
     return report;
   }
+  const PeerResponse& response = responses.at(report.url);
+  report.responds = true;
+  report.applied = response.listing.ok() ? response.listing->applied.value() : 0;
+  report.facts = response.facts;
+  if (report.facts) return report;
   report.error = "it has not published a client URL yet";
   for (const std::string& url : member.client_urls) {
     absl::StatusOr<health::MemberFacts> metrics = FetchMetrics(connector, url);
@@ -111,14 +156,11 @@ MemberReport ReportOn(const Connector& connector, const replica::ClusterMember& 
 }
 
 // A recovered member is not in the list of the others, nor they in its own.
-void AddUnlisted(const Connector& connector, const PeerResponses& responses, Survey& survey) {
+void AddUnlisted(const PeerResponses& responses, Survey& survey) {
   for (const auto& [url, response] : responses) {
-    const bool is_listed = std::ranges::any_of(
-        survey.list.members,
-        [&url = url](const auto& member) { return std::ranges::count(member.peer_urls, url) > 0; });
-    if (is_listed || !response.ok() || response->cluster_id != survey.cluster_id) continue;
-    const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-    if (facts.ok() && facts->details) survey.unlisted.push_back(facts->details->standing);
+    if (response.cluster_id() == survey.cluster_id && response.standing() != nullptr &&
+        std::ranges::count(survey.members, url, &MemberReport::url) == 0)
+      survey.unlisted.push_back(*response.standing());
   }
 }
 
@@ -161,19 +203,19 @@ const MemberReport* FindByName(const Survey& survey, const std::string& name,
 absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
                                   const std::vector<std::string>& peer_urls, uint64_t cluster_id) {
   PeerResponses responses;
-  AskPeers(connector, peer_urls, cluster_id, responses);
+  AskPeers(connector, peer_urls, responses);
   // Each round can reveal a newer list, with members that have not been asked.
   constexpr int kMaxRounds = 4;
   Survey survey{.cluster_id = cluster_id};
   for (int round = 0; round < kMaxRounds; ++round) {
     const replica::JoinFacts* newest = NewestFacts(responses, survey.cluster_id);
-    if (newest == nullptr) return NoResponse(responses);
+    if (newest == nullptr) return NoResponse(responses, cluster_id);
     survey.cluster_id = newest->cluster_id;
     survey.list = newest->list;
     std::vector<std::string> urls;
     for (const replica::ClusterMember& member : survey.list.members)
       urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
-    AskPeers(connector, urls, survey.cluster_id, responses);
+    AskPeers(connector, urls, responses);
   }
   std::vector<std::future<MemberReport>> reports;
   reports.reserve(survey.list.members.size());
@@ -183,7 +225,7 @@ absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
   }
   for (std::future<MemberReport>& report : reports) survey.members.push_back(report.get());
   std::ranges::sort(survey.members, {}, &MemberReport::label);
-  AddUnlisted(connector, responses, survey);
+  AddUnlisted(responses, survey);
   return survey;
 }
 
@@ -194,6 +236,8 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
   for (const InitialMember& member : config.initial_cluster)
     urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  const std::vector<std::string>& own = config.initial_advertise_peer_urls;  // it may have moved
+  if (identity) urls.insert(urls.end(), own.begin(), own.end());
   return TakeSurvey(connector, urls, identity ? identity->cluster_id : 0);
 }
 
@@ -202,7 +246,11 @@ absl::Status CheckQuorum(const Survey& survey) {
     return Obstacle("the members are on different timelines",
                     "`pintle status` shows them. Let them reach each other, or stop one side.");
   }
-  if (survey.HasQuorum()) return absl::OkStatus();
+  if (survey.Commits()) return absl::OkStatus();
+  if (survey.HasQuorum()) {
+    return Obstacle("writes do not commit, so the members cannot be changed",
+                    "`pintle status` shows why.");
+  }
   return Obstacle("the cluster has no quorum, so its members cannot be changed",
                   "Start the members that are down. If they are lost, run `pintle member recover` "
                   "on the survivor that `pintle status` names.");

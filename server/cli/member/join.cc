@@ -181,15 +181,15 @@ absl::StatusOr<const MemberReport*> FindReplaced(const Installation& installatio
         "`pintle status` lists the members. If it was removed already, use `pintle member add`.");
   }
   const bool holds_data = HoldsDataOf(IdentityOf(installation.config), survey, old);
-  if (old == own &&
-      (!old->has_started() || (holds_data && (old->responds || old->member.promotes_itself))))
+  const bool works = old->responds && !old->is_repairing();
+  if (old == own && (!old->has_started() || (holds_data && (works || old->member.promotes_itself))))
     return nullptr;  // the replacement itself
   if (old != own && HoldsDataOf(IdentityOf(installation.config), survey, own)) {
     return Obstacle(
         absl::StrCat("this machine is already the member ", own->label()),
         absl::StrCat("Run this command on the machine that takes the place of ", name, "."));
   }
-  if (old != own && old->responds) {
+  if (old != own && works) {
     return Obstacle(
         absl::StrCat(old->label(), " is still running"),
         "To retire a healthy member, use `pintle member add` and then `pintle member remove`.");

@@ -76,18 +76,21 @@ absl::Status CheckMayRecover(const Installation& installation, const absl::Statu
         "a majority of the members is running, but has no leader",
         "Wait for the election, and check the network between the members and their logs.");
   }
-  if (survey->LagOf(*own) == 0) return absl::OkStatus();
-  const std::string newest = survey->Newest()->label();
-  return Obstacle(
-      absl::StrCat(newest, " is ", survey->LagOf(*own), " log entries ahead of this member"),
-      absl::StrCat("Run this command on ", newest, "."));
+  if (own->awaits_restore() && std::ranges::any_of(survey->members, &MemberReport::is_displaced)) {
+    return Obstacle("this member was restored from a backup, and the others run without it",
+                    "`pintle status` says how to go on.");
+  }
+  const MemberReport* best = survey->BestSurvivor(own);
+  if (best == own) return absl::OkStatus();
+  return Obstacle(absl::StrCat(best->label(), " is ahead of this member, or in a better state"),
+                  absl::StrCat("Run this command on ", best->label(), "."));
 }
 
 // The other members may have the only copies of the damaged records.
 absl::Status CheckDamage(const MemberReport* own, Plan& plan) {
   if (own == nullptr || own->details() == nullptr) return absl::OkStatus();
   const health::Damage& damage = own->details()->damage;
-  if (damage.stops_member()) {
+  if (damage.stops_member() || own->is_repairing()) {
     return Obstacle("this member's store is too damaged to serve alone",
                     "Start any other member, so that this one can repair itself. Or stop it, run "
                     "`pintle salvage FILE`, and restore that backup.");
@@ -98,6 +101,24 @@ absl::Status CheckDamage(const MemberReport* own, Plan& plan) {
         "repair it. `pintle status` lists the keys.");
   }
   return absl::OkStatus();
+}
+
+void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
+  for (const MemberReport& report : survey.members) {
+    if (report.member.id == self && report.has_moved()) {
+      plan.warnings.push_back(
+          absl::StrCat("this member has moved. After the recovery, run `etcdctl member update ",
+                       absl::Hex(self), " --peer-urls=", report.url, "`."));
+    }
+    const MemberReport* own = survey.Find(self);
+    if (own == nullptr || &report == own || !report.responds) continue;
+    if (own->progress() == nullptr || report.progress() == nullptr ||
+        report.progress()->last > own->progress()->last) {
+      plan.warnings.push_back(
+          absl::StrCat("the log of ", report.label(),
+                       " may hold later writes. Keep a copy of its data directory."));
+    }
+  }
 }
 
 }  // namespace
@@ -123,6 +144,7 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
 
   Plan plan{.is_dangerous = true};
   if (survey.ok()) PINTLE_RETURN_IF_ERROR(CheckDamage(survey->Find(self), plan));
+  if (survey.ok()) WarnOfSurvivors(*survey, self, plan);
   plan.warnings.push_back(
       absl::StrCat(config.name, " (", config.data_dir,
                    ") starts a new timeline, without the writes that only "

@@ -45,6 +45,8 @@ void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found
 void DiagnoseMembership(const Survey& survey, const MachineReport& machine, Findings& found) {
   if (!survey.HasQuorum()) return;
   if (machine.identity && survey.FindByData(*machine.identity) == nullptr) {
+    const MemberReport* listed = survey.Find(machine.identity->member_id);
+    if (listed != nullptr && listed->awaits_restore()) return;  // which has its own finding
     found.push_back({Finding::Level::kProblem, "member",
                      "this machine's data belongs to none of these members",
                      "It was removed, or was started with a copy of a member's files. To join the "

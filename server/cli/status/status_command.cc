@@ -11,6 +11,7 @@
 #include "server/cli/command/exit_status.h"
 #include "server/cli/command/operator_options.h"
 #include "server/cli/status/status_output.h"
+#include "server/cli/status/trials.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -21,6 +22,7 @@ absl::StatusOr<StatusReport> GatherStatus(const OperatorOptions& options) {
                           Connector::ForMember(installation, options.client));
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
   StatusReport report{.survey = survey.value_or(Survey()), .machine = ExamineMachine(installation)};
+  TryCluster(connector, report.survey);
   report.findings = DiagnoseWithMachine(report.survey, report.machine, absl::Now());
   if (!survey.ok() && !report.machine.yielded) {
     report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "quorum",
@@ -36,7 +38,7 @@ int StatusMain(int argc, char** argv) {
   CLI::App app(
       "Shows each member's state, release, lag and size, the alarms, this machine's free space "
       "and\n"
-      "certificates, and what to do about each finding. It needs no quorum and no etcd password.\n"
+      "certificates, and what to do about each finding. It tries a write, but needs no quorum.\n"
       "Exit status: 0 healthy or only warnings, 1 a problem or failure, 2 usage error.",
       "pintle status");
   OperatorOptions options;
@@ -45,6 +47,7 @@ int StatusMain(int argc, char** argv) {
   AddConfigOption(app, options);
   AddKeyringOption(app, options);
   AddTlsOptions(app, options);
+  AddLoginOptions(app, options);
   if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
     return *ended;
   std::signal(SIGPIPE, SIG_IGN);

@@ -1,6 +1,5 @@
 #include "server/cli/status/status_output.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
@@ -15,8 +14,10 @@ namespace pintle::server::cli {
 namespace {
 
 std::string StateOf(const MemberReport& report) {
+  if (report.is_displaced) return "unreachable";
   if (!report.responds) return report.member.name.empty() ? "unstarted" : "unreachable";
   if (report.member.promotes_itself) return "joining";
+  if (report.is_repairing()) return "repairing";
   if (report.member.is_learner) return "learner";
   if (!report.facts) return "running";
   if (report.facts->is_leader) return "leader";
@@ -49,6 +50,13 @@ std::string HistoryText(const Survey& survey) {
       ".\nArchive: ", health::ArchiveSummary(survey), ".\n\n");
 }
 
+nlohmann::json TrialJson(const health::Trial& trial) {
+  const char* otherwise = trial.failed() ? "failed" : "not tried";
+  return {{"result", trial.passed() ? "passed" : otherwise},
+          {"url", trial.url},
+          {"error", trial.error}};
+}
+
 nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
   using nlohmann::json;
   json object = {{"name", report.member.name},
@@ -57,9 +65,11 @@ nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
                  {"peerURLs", report.member.peer_urls},
                  {"clientURLs", report.member.client_urls},
                  {"lag", report.responds ? json(survey.LagOf(report)) : json()}};
-  for (const char* field :
-       {"release", "usedBytes", "quotaBytes", "diskFull", "alarms", "timeline", "revision"})
+  for (const char* field : {"release", "usedBytes", "quotaBytes", "diskFull", "alarms", "timeline",
+                            "revision", "log", "links"})
     object[field] = nullptr;
+  object["reads"] = json::array();
+  for (const health::Trial& read : report.reads) object["reads"].push_back(TrialJson(read));
   if (!report.facts) return object;
   if (!report.facts->release.empty()) object["release"] = report.facts->release;
   object["usedBytes"] = report.facts->used_bytes;
@@ -70,6 +80,10 @@ nlohmann::json JsonOf(const Survey& survey, const MemberReport& report) {
   if (const health::Details* details = report.details()) {
     object["timeline"] = absl::StrCat(absl::Hex(details->standing.timeline.id));
     object["revision"] = details->standing.revision;
+    if (details->progress) {
+      object["log"] = health::ProgressJson(*details->progress);
+      object["links"] = health::LinksJson(*details);
+    }
   }
   return object;
 }
@@ -99,10 +113,8 @@ std::string StatusTable(const StatusReport& report) {
   for (const Finding& finding : report.findings)
     absl::StrAppend(&text, finding.is_problem() ? "PROBLEM: " : "WARNING: ", finding.text, "\n  ",
                     finding.advice, "\n");
-  // Where the backups are kept says nothing about the cluster itself.
-  const auto is_offsite = [](const Finding& each) { return each.topic == "offsite"; };
-  return std::ranges::all_of(report.findings, is_offsite) ? text + "The cluster is healthy.\n"
-                                                          : text;
+  return health::IsHealthy(report.survey, report.findings) ? text + "The cluster is healthy.\n"
+                                                           : text;
 }
 
 std::string StatusJson(const StatusReport& report) {
@@ -111,7 +123,9 @@ std::string StatusJson(const StatusReport& report) {
   json object = {
       {"clusterID",
        survey.cluster_id == 0 ? json() : json(absl::StrCat(absl::Hex(survey.cluster_id)))},
-      {"quorum", survey.HasQuorum()},
+      {"healthy", health::IsHealthy(survey, report.findings)},
+      {"quorum", survey.Commits()},
+      {"write", survey.write ? TrialJson(*survey.write) : json()},
       {"machine", report.machine.name},
       {"lastBackupAgeSeconds", nullptr},
       {"archive", nullptr}};

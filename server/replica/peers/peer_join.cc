@@ -123,7 +123,7 @@ absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* 
     return absl::UnavailableError("it does not use Pintle's peer protocol");
   }
   if (!DecodeJoinFacts(frame.body, facts)) {
-    return absl::UnavailableError("it does not have the member list yet");
+    return absl::NotFoundError("it does not have the member list yet");
   }
   return facts;
 }

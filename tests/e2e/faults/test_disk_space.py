@@ -11,7 +11,7 @@ from tests.e2e.faults.full_disk import NO_SPACE, FullDisk
 from tests.lib import http1
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
-from tests.lib.processes import main
+from tests.lib.processes import main, pintle
 
 MIB = 1 << 20
 RETRY_ELSEWHERE = "there is no connection available"
@@ -226,6 +226,7 @@ class ThreeMembersTest(SpaceTest):
         ballast = self.fill(folder)
         self.cluster.start_member(0)
         self.cluster.members[0].wait_for_log("failed to install a snapshot")
+        self.assertIn("m1 is rebuilding", pintle("status", "--", *self.cluster.members[1].arguments[1:], check=False).stdout)
         os.remove(ballast)
         self.cluster.wait_ready(0)
         self.assertEqual(self.kept(0), "48")

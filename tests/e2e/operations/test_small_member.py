@@ -17,7 +17,6 @@ class SmallMemberTest(KeyringMachines):
     def setUp(self):
         super().setUp()
         self.etcd = self.certs("--etcd-client", "operator")
-        # `pintle status` passes earlier, when the others may not know m3 by name yet.
         for number in (3, 1, 2):
             self.wait_for_member(number)
         wait_for("a healthy cluster", lambda: "The cluster is healthy" in self.on_the_small_one("status"))

@@ -1,0 +1,168 @@
+#include "server/cli/status/trials.h"
+
+#include <algorithm>
+#include <future>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "proto/etcd/rpc.pb.h"
+#include "server/replica/clock.h"
+
+namespace pintle::server::cli {
+namespace {
+
+using health::Trial;
+
+// Long enough for a member to notice that the write stalls.
+constexpr absl::Duration kTrialTimeout = absl::Seconds(6);
+static_assert(kTrialTimeout > replica::WriteProgress::kLogStallsAfter);
+
+// One client URL of one member, and the result of its latest request.
+struct TrialRoute {
+  MemberReport* report = nullptr;
+  Trial trial;
+  std::shared_ptr<Client> client{};
+};
+
+template <typename Item, typename Work>
+void ForEachInParallel(std::vector<Item>& items, const Work& work) {
+  std::vector<std::future<void>> running;
+  running.reserve(items.size());
+  for (Item& item : items)
+    running.push_back(std::async(std::launch::async, [&work, &item] { work(item); }));
+  for (std::future<void>& each : running) each.get();
+}
+
+// Clients may have a CA or a certificate that this command lacks, but none accepts a server
+// certificate outside its dates.
+bool LacksCredentials(const absl::Status& status) {
+  const auto says = [&](const char* text) { return absl::StrContains(status.message(), text); };
+  if (!says("authentication handshake failed"))
+    return NeedsLogin(status) || says("authentication failed") || says("not supported for learner");
+  return (says("certificate") || says("alert") || says("mismatch")) && !says("has expired") &&
+         !says("not yet valid");
+}
+
+Trial TrialOf(const std::string& url, const absl::Status& status) {
+  if (status.ok()) return {.url = url};
+  return {LacksCredentials(status) ? Trial::Outcome::kDenied : Trial::Outcome::kFailed, url,
+          absl::IsDeadlineExceeded(status) ? "timed out" : std::string(status.message())};
+}
+
+// No key is in the range. Every release takes its deletion through the log, also under NOSPACE,
+// and gives it no revision.
+template <typename Request>
+Request OfEmptyRange() {
+  Request request;
+  request.set_key("pintle status");
+  request.set_range_end(request.key());
+  return request;
+}
+
+// Comes first, so that the write goes to no other cluster.
+Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::string& token,
+                TrialRoute& route) {
+  const std::string& url = route.trial.url;
+  if (!url.starts_with("http")) return {Trial::Outcome::kNoOwnRoute, url, "not a TCP address"};
+  absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
+  if (!client.ok()) return {Trial::Outcome::kDenied, url, std::string(client.status().message())};
+  route.client = *std::move(client);
+  route.client->set_token(token);
+  const auto status = route.client->Call<etcdserverpb::StatusResponse>(
+      "Maintenance/Status", etcdserverpb::StatusRequest(), kTrialTimeout);
+  if (!status.ok()) return TrialOf(url, status.status());
+  if (status->header().cluster_id() != cluster_id)
+    return {Trial::Outcome::kFailed, url, "a member of another cluster listens there"};
+  if (status->header().member_id() != route.report->member.id)
+    return {Trial::Outcome::kNoOwnRoute, url, "from here, it leads to another member"};
+  return {.url = url};
+}
+
+// Through the leader if possible, so that one follower's trouble does not count as the cluster's.
+Trial TryWrite(const std::vector<TrialRoute>& routes) {
+  const TrialRoute* chosen = nullptr;
+  Trial untried{.outcome = Trial::Outcome::kNoOwnRoute, .error = "no client URL is usable"};
+  for (const TrialRoute& route : routes) {
+    const MemberReport& report = *route.report;
+    if (route.trial.outcome == Trial::Outcome::kDenied) untried = route.trial;
+    if (!route.trial.passed() || !report.votes()) continue;
+    if (chosen == nullptr || (report.facts && report.facts->is_leader)) chosen = &route;
+  }
+  if (chosen == nullptr) return untried;
+  const auto deleted = chosen->client->Call<etcdserverpb::DeleteRangeResponse>(
+      "KV/DeleteRange", OfEmptyRange<etcdserverpb::DeleteRangeRequest>(), kTrialTimeout);
+  return TrialOf(chosen->trial.url, deleted.status());
+}
+
+// A linearizable read also shows that the member has applied the write.
+void TryRead(TrialRoute& route) {
+  if (!route.trial.passed()) return;
+  auto request = OfEmptyRange<etcdserverpb::RangeRequest>();
+  request.set_serializable(route.report->member.is_learner);
+  const auto read =
+      route.client->Call<etcdserverpb::RangeResponse>("KV/Range", request, kTrialTimeout);
+  route.trial = TrialOf(route.trial.url, read.status());
+}
+
+// Otherwise it has a finding already, and a request would only wait for its timeout.
+bool ClaimsToServe(const MemberReport& report) {
+  return report.responds && !report.member.promotes_itself && !report.is_repairing() &&
+         (!report.facts || report.facts->has_leader);
+}
+
+// A write commits without a minority's disks, so each member gets time to sync it or to stall.
+void RefreshFacts(const Connector& connector, uint64_t awaited_index, MemberReport& report) {
+  // One that was not tried keeps the facts that say why.
+  if (report.details() == nullptr || !ClaimsToServe(report)) return;
+  const replica::SteadyClock clock;
+  for (const absl::Time deadline = clock.Now() + kTrialTimeout; clock.Now() < deadline;) {
+    absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, report.url);
+    if (!facts.ok()) return;
+    const bool is_full = facts->disk_full;
+    report.facts = *std::move(facts);
+    const replica::WriteProgress* progress = report.progress();
+    if (progress == nullptr || progress->synced_index >= awaited_index || progress->sync_stalls() ||
+        is_full || !ClaimsToServe(report))
+      return;
+    absl::SleepFor(absl::Milliseconds(50));
+  }
+}
+
+}  // namespace
+
+void TryCluster(const Connector& connector, Survey& survey) {
+  const bool is_corrupt = std::ranges::any_of(survey.members, [](const MemberReport& each) {
+    return each.facts && each.facts->alarms.contains("CORRUPT");
+  });
+  if (!survey.HasQuorum() || is_corrupt) return;
+  std::vector<TrialRoute> routes;
+  for (MemberReport& report : survey.members) {
+    if (!ClaimsToServe(report)) continue;
+    for (const std::string& url : report.member.client_urls)
+      routes.push_back({&report, {.url = url}});
+  }
+  ForEachInParallel(routes, [&](TrialRoute& route) {
+    if (route.report->votes()) route.trial = OpenRoute(connector, survey.cluster_id, "", route);
+  });
+  const Trial write = TryWrite(routes);
+  std::string token;  // a learner takes no login
+  for (const TrialRoute& route : routes) {
+    if (route.report->votes() && route.trial.passed()) token = route.client->token();
+  }
+  ForEachInParallel(routes, [&](TrialRoute& route) {
+    if (!route.report->votes()) route.trial = OpenRoute(connector, survey.cluster_id, token, route);
+    TryRead(route);
+  });
+  survey.write = write;
+  for (const TrialRoute& route : routes) route.report->reads.push_back(route.trial);
+  const uint64_t awaited_index = write.passed() ? survey.Newest()->applied + 1 : 0;
+  ForEachInParallel(survey.members,
+                    [&](MemberReport& report) { RefreshFacts(connector, awaited_index, report); });
+}
+
+}  // namespace pintle::server::cli

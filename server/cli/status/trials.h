@@ -1,0 +1,14 @@
+// Tries the cluster as a client: commits one entry that changes nothing, and then reads through
+// every client URL. Blocks, for about half a minute if everything times out.
+#pragma once
+
+#include "server/cli/client/connector.h"
+#include "server/cli/client/survey.h"
+
+namespace pintle::server::cli {
+
+// Adds the results to `survey`, and replaces its facts with those after the write. Does nothing if
+// the members say themselves that the cluster rejects all writes.
+void TryCluster(const Connector& connector, Survey& survey);
+
+}  // namespace pintle::server::cli

@@ -1,0 +1,84 @@
+#include "server/health/links.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace pintle::server::health {
+namespace {
+
+using Reports = std::vector<const MemberReport*>;
+
+// Null: `from` does not say.
+const std::string* LinkError(const MemberReport& from, const MemberReport& to) {
+  const Details* details = from.details();
+  if (details == nullptr) return nullptr;
+  const auto link = details->links.find(to.member.id);
+  return link == details->links.end() ? nullptr : &link->second;
+}
+
+bool IsLinkBroken(const MemberReport& from, const MemberReport& to) {
+  const std::string* error = LinkError(from, to);
+  return error != nullptr && !error->empty();
+}
+
+// A leader needs both directions to a majority, because no member relays for another.
+bool HasPossibleLeader(const Reports& voters, size_t majority) {
+  return std::ranges::any_of(voters, [&](const MemberReport* leader) {
+    const auto reached = std::ranges::count_if(voters, [leader](const MemberReport* each) {
+      return !IsLinkBroken(*leader, *each) && !IsLinkBroken(*each, *leader);
+    });
+    return static_cast<size_t>(reached) >= majority;
+  });
+}
+
+// The members that the cluster could lose if all links worked, but cannot now.
+std::vector<std::string> IndispensableMembers(const Survey& survey, Reports running) {
+  std::erase_if(running, [](const MemberReport* each) { return !each->votes(); });
+  const size_t majority = survey.CountVoters().total / 2 + 1;
+  std::vector<std::string> names;
+  if (running.size() <= majority || !HasPossibleLeader(running, majority)) return names;
+  for (const MemberReport* lost : running) {
+    Reports others = running;
+    std::erase(others, lost);
+    if (!HasPossibleLeader(others, majority)) names.push_back(lost->label());
+  }
+  return names;
+}
+
+}  // namespace
+
+const MemberReport* ConnectedPeer(const Survey& survey, const MemberReport& report) {
+  for (const MemberReport& peer : survey.members) {
+    const std::string* error = LinkError(peer, report);
+    if (error != nullptr && error->empty()) return &peer;
+  }
+  return nullptr;
+}
+
+void DiagnoseLinks(const Survey& survey, std::vector<Finding>& found) {
+  Reports running;  // a member that is down has a finding of its own
+  for (const MemberReport& report : survey.members) {
+    if ((report.responds && !report.is_awaited) || ConnectedPeer(survey, report) != nullptr)
+      running.push_back(&report);
+  }
+  for (const MemberReport* from : running) {
+    for (const MemberReport* to : running) {
+      if (!IsLinkBroken(*from, *to)) continue;
+      found.push_back(Warning("link",
+                              absl::StrCat(from->label(), " cannot connect to ", to->label(), " (",
+                                           *LinkError(*from, *to), ")"),
+                              "Check the network between them, their certificates and clocks."));
+    }
+  }
+  const std::vector<std::string> names = IndispensableMembers(survey, running);
+  if (names.empty()) return;
+  found.push_back(Problem("link",
+                          absl::StrCat("losing ", absl::StrJoin(names, " or "),
+                                       " would stop the cluster, because of broken links"),
+                          "Repair the links before you stop or restart a member."));
+}
+
+}  // namespace pintle::server::health

@@ -1,0 +1,102 @@
+#include "server/health/serving.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "server/health/diagnosis.h"
+
+namespace pintle::server::health {
+namespace {
+
+constexpr char kCredentialsAdvice[] =
+    "Give credentials with --user root, or with --cacert, --cert and --key.";
+
+std::string NoQuorumAdvice(const Survey& survey) {
+  if (std::ranges::any_of(survey.members, &MemberReport::awaits_restore))
+    return "Finish the restore, or undo it.";
+  const MemberReport* survivor = survey.BestSurvivor();
+  if (survey.CountVoters().majority_responds() || survivor == nullptr) {
+    return "A majority is running. If this lasts, check the members' disks, the network between "
+           "them and their logs.";
+  }
+  return absl::StrCat(
+      "Start the members that are down, and check that they are not just cut off from here. If "
+      "they are lost for good, run `pintle member recover` on ",
+      survivor->label(), ".");
+}
+
+void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector<Finding>& found) {
+  const replica::WriteProgress* progress = report.progress();
+  if (progress == nullptr || (report.facts && report.facts->disk_full)) return;
+  if (progress->sync_stalls() || progress->store_stalls()) {
+    found.push_back(Problem(
+        "disk",
+        absl::StrCat("the disk of ", report.label(),
+                     " hangs: ", progress->sync_stalls() ? "a WAL sync" : "a write of the store",
+                     " has been pending for ",
+                     AgeText(progress->sync_stalls() ? progress->sync_wait : progress->store_wait)),
+        "Check the disk; the member continues by itself. If the disk is lost, stop the member, and "
+        "run `pintle status` again."));
+  } else if (progress->commit_stalls() && survey.Commits()) {
+    found.push_back(Problem("member",
+                            absl::StrCat(report.label(), " has not been able to commit for ",
+                                         AgeText(progress->commit_wait)),
+                            "Check its log, and the network between it and the leader."));
+  }
+}
+
+}  // namespace
+
+void DiagnoseWrites(const Survey& survey, std::vector<Finding>& found) {
+  if (survey.members.empty()) return;
+  if (!survey.HasQuorum()) {
+    found.push_back(
+        Problem("quorum", "the cluster has no quorum, and rejects writes", NoQuorumAdvice(survey)));
+  } else if (!survey.Commits()) {
+    std::string text = "writes do not commit, although there is a leader";
+    if (survey.write && survey.write->failed())
+      absl::StrAppend(&text, " (", survey.write->url, ": ", survey.write->error, ")");
+    found.push_back(Problem("quorum", text,
+                            "A majority must sync each write. Check the members' disks, and the "
+                            "network between them."));
+  }
+  if (survey.write && !survey.write->passed() && !survey.write->failed()) {
+    const bool is_denied = survey.write->outcome == Trial::Outcome::kDenied;
+    found.push_back(Warning("untried",
+                            absl::StrCat("a write was not tried (", survey.write->error, ")"),
+                            is_denied ? kCredentialsAdvice : "Check advertise-client-urls."));
+  }
+  for (const MemberReport& report : survey.members) DiagnoseStall(survey, report, found);
+}
+
+void DiagnoseReads(const Survey& survey, std::vector<Finding>& found) {
+  if (!survey.HasQuorum()) return;
+  std::map<std::string, std::vector<std::string>> denied;  // the members, by error
+  for (const MemberReport& report : survey.members) {
+    for (const Trial& read : report.reads) {
+      const std::string subject = absl::StrCat("a read through ", report.label(), " at ", read.url);
+      if (read.failed()) {
+        found.push_back(Problem("client", absl::StrCat(subject, " failed (", read.error, ")"),
+                                "Unless another finding explains it, check the firewall, and the "
+                                "member's advertise-client-urls and certificate."));
+      } else if (read.outcome == Trial::Outcome::kNoOwnRoute) {
+        found.push_back(Warning("untried",
+                                absl::StrCat(subject, " was not tried (", read.error, ")"),
+                                "Set advertise-client-urls to a TCP address of its own."));
+      } else if (!read.passed() && std::ranges::count(denied[read.error], report.label()) == 0) {
+        denied[read.error].push_back(report.label());
+      }
+    }
+  }
+  for (const auto& [error, names] : denied) {
+    found.push_back(Warning(
+        "untried",
+        absl::StrCat("reads through ", absl::StrJoin(names, ", "), " were not tried (", error, ")"),
+        kCredentialsAdvice));
+  }
+}
+
+}  // namespace pintle::server::health

@@ -1,0 +1,171 @@
+"""`pintle status` calls a cluster healthy only after a write and reads, and a member that cannot commit says so."""
+
+import json
+import os
+import re
+import shutil
+import signal
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.e2e.operations.operated_hosts import ROOT_USER, Host, HostsTest
+from tests.lib import http1, machines, pki
+from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import encoded
+from tests.lib.member import Member
+from tests.lib.processes import BUILD, main, pintle, temporary_directory
+
+HEALTHY = "The cluster is healthy."
+
+
+def status_text(command: list[str], *flags: str) -> str:
+    return pintle("status", *flags, "--", *command[1:], check=False).stdout
+
+
+class OneVoter(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = temporary_directory(self.addCleanup)
+        self.member = Member(self.directory)
+        self.addCleanup(self.member.stop)
+
+    def status(self, *flags: str) -> dict[str, Any]:
+        return json.loads(status_text(self.member.process.arguments, "--json", *flags))
+
+    def test_the_write_changes_no_revision_and_commits_under_nospace(self) -> None:
+        gateway = self.member.start("--quota-backend-bytes=100000").gateway
+        gateway.put("pintle status", "kept")
+        self.assertTrue(self.status()["healthy"])
+
+        def cost_of_status() -> int:
+            before = gateway.must("maintenance/status")
+            for path in ("/readyz", "/livez", "/health", "/metrics", "/page/overview"):
+                http1.get(self.member.client_url + path)
+            self.assertEqual(self.status()["write"]["result"], "passed")
+            after = gateway.must("maintenance/status")
+            self.assertEqual(after["header"]["revision"], before["header"]["revision"])
+            return int(after["raftIndex"]) - int(before["raftIndex"])
+        wait_for("a single entry, once the member has made its own", lambda: cost_of_status() == 1)
+        gateway.request("kv/put", {"key": encoded("large"), "value": encoded(bytes(200000))})
+        wait_for("the alarm", lambda: self.status()["members"][0]["alarms"] == ["NOSPACE"])
+        self.assertGreater(cost_of_status(), 0)
+        self.assertEqual(gateway.get("pintle status"), b"kept")
+
+    def test_a_login_is_needed_and_also_serves_for_a_learner(self) -> None:
+        self.member.start("--bcrypt-cost=4")
+        learner = Member(self.directory, "learner")
+        self.addCleanup(learner.stop)
+        self.member.gateway.must("cluster/member/add", {"peerURLs": [learner.peer_url], "isLearner": True})
+        learner.start("--bcrypt-cost=4", "--initial-cluster-state=existing",
+                      initial_cluster=f"m={self.member.peer_url},learner={learner.peer_url}")
+        wait_for("health", lambda: self.status()["healthy"])
+        for command in ("user add root:secret", "user add ann:secret", "user grant-role root root", "auth enable"):
+            self.member.etcdctl(*command.split())
+        for flags in ([], ["--user=ann:secret"], ["--user=root:wrong"]):
+            status = self.status(*flags)
+            self.assertEqual((status["healthy"], status["write"]["result"]), (False, "not tried"))
+            self.assertEqual({each["severity"] for each in status["findings"]}, {"warning"}, status["findings"])
+        self.assertIn(HEALTHY, status_text(self.member.process.arguments, ROOT_USER))
+
+    def test_a_certificate_that_the_command_lacks_is_no_problem(self) -> None:
+        servers, clients = pki.Authority(self.directory, "servers"), pki.Authority(self.directory, "clients")
+        server, client = servers.sign("server", "server", "IP:127.0.0.1"), clients.sign("client", "client")
+        self.member = Member(self.directory, scheme="https", tls=pki.client_tls(client))
+        self.addCleanup(self.member.stop)
+        self.member.start(f"--cert-file={server[0]}", f"--key-file={server[1]}", f"--trusted-ca-file={clients.ca}",
+                          "--client-cert-auth")
+        for flags in ([], [f"--cacert={servers.ca}"]):
+            findings = self.status(*flags)["findings"]
+            self.assertEqual({each["topic"] for each in findings}, {"untried", "offsite"}, findings)
+        self.assertTrue(self.status(f"--cacert={servers.ca}", f"--cert={client[0]}", f"--key={client[1]}")["healthy"])
+
+    def test_another_cluster_at_the_client_url_gets_no_write(self) -> None:
+        other = Member(self.directory, "other")
+        self.addCleanup(other.stop)
+        self.member.start(f"--advertise-client-urls={other.client_url}")
+        self.assertRegex(status_text(self.member.process.arguments), "PROBLEM: a read through m .*refused")
+        other.start()
+        self.assertRegex(status_text(self.member.process.arguments), "(?s)PROBLEM: .*another cluster.*write was not tried")
+
+
+class HangingDisks(ClusterTest):
+    def test_a_minority_and_then_a_majority(self) -> None:
+        cluster = self.cluster
+        for i, member in enumerate(cluster.members):
+            member.stop()
+            member.start({**os.environ, "LD_PRELOAD": f"{BUILD}/libe2e_hanging_disk.so",
+                          "ASAN_OPTIONS": "verify_asan_link_order=0", "PINTLE_DISK_HANGS": f"{self.folder}/hangs-{i}"})
+            cluster.wait_ready(i)
+        leader = cluster.leader()
+        command = cluster.members[leader].arguments
+        wait_for("health", lambda: HEALTHY in status_text(command))
+        hanging = {i: Path(self.folder, f"hangs-{i}") for i in range(3) if i != leader}
+        for i, path in hanging.items():
+            path.touch()
+            self.addCleanup(path.unlink, missing_ok=True)
+            text = status_text(command)
+            self.assertIn(f"PROBLEM: the disk of m{i + 1} hangs", text)
+        self.assertRegex(text, "writes do not commit|no quorum")
+        for i in range(3):
+            cluster.members[i].wait_for_log("cannot commit")
+            self.assertEqual([http1.get(url + path).status for url in (cluster.client_url(i), cluster.api_url(i))
+                              for path in ("/livez", "/readyz")], [200, 503, 200, 500])
+        for path in hanging.values():
+            path.unlink()
+        wait_for("health", lambda: HEALTHY in status_text(command))
+        cluster.members[leader].wait_for_log("entries are committed again")
+
+
+class Machines(HostsTest):
+    def test_a_broken_link_between_followers(self) -> None:
+        hosts = self.start_cluster()
+        states = {each["name"]: each["state"] for each in hosts[0].status()["members"]}
+        one, other, leader = sorted(hosts, key=lambda host: states[host.name])
+        one.machine.cut_from(other.machine)
+        for host in (leader, one):
+            wait_for("the finding", lambda host=host: f"losing {leader.name} would stop" in host.pintle("status", status=None))
+        one.machine.join(other.machine)
+        wait_for("health", lambda: leader.status()["healthy"])
+
+    def test_a_member_that_was_restored_alone(self) -> None:
+        m1, _, m3 = self.start_cluster()
+        backup = str(self.directory / "backup.db")
+        m1.pintle("snapshot", "save", backup)
+        for host in (m1, m3):
+            host.process.stop()
+        wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
+        m3.pintle("snapshot", "restore", backup)
+        for host in (m1, m3):
+            host.process.start()
+        wait_for("the finding", lambda: re.search("m3 was restored.*\n.*member replace m3", m3.pintle("status", status=1)))
+        m3.process.stop()
+        m3.pintle("member", "replace", "m3")
+        m3.process.start()
+        wait_for("health", lambda: m1.status()["healthy"])
+
+    def test_a_survivor_at_a_new_address(self) -> None:
+        hosts = self.start_cluster()
+        for host in hosts:
+            host.process.stop(signal.SIGKILL)
+        moved = Host(self, 7)
+        for name in ("data", "wal"):
+            shutil.move(hosts[0].directory / name, moved.directory)
+        pintle("certs", f"--keyring={hosts[0].keyring}", f"m1={moved.machine.address}", cwd=self.directory)
+        shutil.move(self.directory / "m1.keyring", moved.keyring)
+        moved.process.start()
+        wait_for("the advice", lambda: "member recover` on m1" in moved.pintle("status", status=1))
+        (update,) = re.findall("`etcdctl (.*?)`", moved.pintle("member", "recover"))
+        moved.process.stop()
+        moved.process.start()
+        moved.wait_for_members("m1")
+        moved.etcdctl(ROOT_USER, *update.split())
+        moved.pintle("member", "sync")
+        wait_for("health", lambda: moved.status()["healthy"])
+        self.assertEqual(moved.value(), "first")
+
+
+if __name__ == "__main__":
+    if machines.can_make_them():
+        machines.enter()
+    main()
