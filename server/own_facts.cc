@@ -15,6 +15,7 @@
 #include "server/health/damage.h"
 #include "server/keyring/rotation.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server {
@@ -64,7 +65,7 @@ void UpdateDamageNote(const std::string& path, const replica::DamageReport& dama
 OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption> encryption,
                    std::shared_ptr<const archive::ArchiverThread> archiver)
     : directories_{config.data_dir, config.wal_dir},
-      backup_note_(config.data_dir + "/member/last_backup"),
+      backup_note_(config.data_dir + storage::kLastBackupPath),
       damage_note_(config.data_dir + health::kDamageNotePath),
       encryption_(std::move(encryption)),
       archiver_(std::move(archiver)),

@@ -45,6 +45,7 @@
 #include "server/startup/memory_limits.h"
 #include "server/startup/reloader.h"
 #include "server/startup/tls_policies.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server {
 namespace {
@@ -86,7 +87,7 @@ std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files, 
 
 void SetStorageOptions(storage::Syncs syncs, replica::MemberOptions& member) {
   member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(syncs),
-                                                          member.data_dir + "/member/reserve");
+                                                          member.data_dir + storage::kReservePath);
   member.least_room_bytes = kLeastRoomBytes;
   // While the current and the next segment fill, the store and the reserve grow as well.
   member.wal.keep_free_bytes = 2 * kLeastRoomBytes + 3 * member.wal.largest_segment_bytes;

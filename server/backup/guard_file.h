@@ -8,11 +8,12 @@
 
 #include "absl/status/status.h"
 #include "server/storage/file_system.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server::backup {
 
 // In a data directory that Pintle created. It is moved and deleted together with the data.
-inline constexpr char kNativeGuard[] = "/member/snap";
+inline constexpr const char* kNativeGuard = storage::kEtcdSnapPath;
 // In a migrated one. etcd rejects this name with or without member/, which may be deleted.
 inline constexpr char kMigratedGuard[] = "/proxy";
 

@@ -11,6 +11,7 @@
 #include "server/backup/guard_file.h"
 #include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/set_aside.h"
 #include "server/storage/store/segment_store.h"
@@ -113,14 +114,14 @@ std::string StagingIn(const std::string& directory) {
 
 // Empty: the log lies in member/, and moves with it.
 std::string SeparateWalStaging(const RestoreOptions& options) {
-  const std::string member = storage::AbsolutePath(options.data_dir) + "/member/";
+  const std::string member = storage::AbsolutePath(options.data_dir) + storage::kMemberPath + "/";
   if (options.wal_dir.empty() || (storage::AbsolutePath(options.wal_dir) + "/").starts_with(member))
     return "";
   return StagingIn(options.wal_dir);
 }
 
 absl::Status ClearStaging(storage::FileSystem& files, const RestoreOptions& options) {
-  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(StagingIn(options.data_dir) + "/member"));
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(StagingIn(options.data_dir) + storage::kMemberPath));
   const std::string wal_staging = SeparateWalStaging(options);
   return wal_staging.empty() ? absl::OkStatus() : files.RemoveFolder(wal_staging);
 }
@@ -190,10 +191,11 @@ absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnap
 
 absl::Status ActivateRestore(storage::FileSystem& files, const RestoreOptions& options) {
   const std::string path = storage::AbsolutePath(options.data_dir);
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path + "/member"));
+  PINTLE_RETURN_IF_ERROR(CheckAbsent(files, "data-dir", path + storage::kMemberPath));
   if (const std::string wal_staging = SeparateWalStaging(options); !wal_staging.empty())
     PINTLE_RETURN_IF_ERROR(MoveLogUp(files, wal_staging));
-  PINTLE_RETURN_IF_ERROR(files.Rename(StagingIn(path) + "/member", path + "/member"));
+  PINTLE_RETURN_IF_ERROR(
+      files.Rename(StagingIn(path) + storage::kMemberPath, path + storage::kMemberPath));
   PINTLE_RETURN_IF_ERROR(files.SyncFolder(path));
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(StagingIn(path)));
   // Notes where the log lies now, as a start would.

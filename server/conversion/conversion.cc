@@ -19,6 +19,7 @@
 #include "server/conversion/resurrected_records.h"
 #include "server/replica/cluster/downgrade_check.h"
 #include "server/replica/membership/member_list.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/set_aside.h"
@@ -83,7 +84,8 @@ class StoreCopy {
         old_bytes_(BytesIn(dir.store_folder())) {}
 
   absl::Status CheckSpace() const {
-    PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files_.FreeBytes(dir_.path() + "/member"));
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
+                            files_.FreeBytes(dir_.path() + storage::kMemberPath));
     const uint64_t available = free + files_.FileSize(dir_.reserve_path()).value_or(0);
     const uint64_t needed = old_bytes_ + old_bytes_ / 8 + kSpareBytes;
     if (available >= needed) return absl::OkStatus();

@@ -11,6 +11,7 @@
 #include "server/replica/leases/min_lease_ttl.h"
 #include "server/startup/start_progress.h"
 #include "server/storage/file_system.h"
+#include "server/storage/layout.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/origin.h"
 #include "server/takeover/rollback.h"
@@ -87,18 +88,18 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
                           takeover::Standby::Prepare(options));
   if (standby != nullptr)
     return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
-  const takeover::Found found = takeover::Look(*files, etcd);
-  if (found != takeover::Found::kEtcd)
+  const storage::Layout found = storage::Locate(*files, etcd);
+  if (found.kind != storage::DataKind::kEtcd)
     PINTLE_RETURN_IF_ERROR(takeover::CheckNoUnfinishedRestore(*files, etcd.data_dir));
   // Look cannot see into a directory that belongs to another user, so test the directory itself.
   if (!files->Exists(takeover::Beside(etcd).data_dir) &&
       !files->Exists(etcd.data_dir + takeover::kDirectory))
     PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));
-  if (found == takeover::Found::kNothingOfEtcd) {
+  if (!found.has_etcd_files()) {
     PINTLE_RETURN_IF_ERROR(takeover::SetAsideEmptyEtcdData(*files, etcd.data_dir));
     return OwnFiles{config, takeover::Guard(etcd, std::nullopt)};
   }
-  if (found == takeover::Found::kEtcd) {
+  if (found.kind == storage::DataKind::kEtcd) {
     options.settings.version = takeover::NotedVersion(*files, etcd.data_dir);
     const absl::Status converted = TakeOverFrom(*files, etcd, options.settings, wait);
     // The remedy is to run etcd once more, which a live migration's fence would prevent.

@@ -47,7 +47,7 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
   if (!identity || identity->cluster_id != replica::ClusterIdOf({identity->member_id}))
     return std::nullopt;
   // After a crash this file is newer than the store.
-  const storage::PeerNotes peers(files, data_dir + "/member/peers");
+  const storage::PeerNotes peers(files, data_dir + storage::kPeersPath);
   if (peers.notes().size() > 1) return std::nullopt;
 
   LoneMember member{.id = identity->member_id};
@@ -100,12 +100,11 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
   if (keys.members.size() < 2) return absl::OkStatus();
 
-  using takeover::Found;
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place place{config.data_dir, config.wal_dir};
-  const Found found = takeover::Look(*files, place);
-  const takeover::Place own = found == Found::kTakenOver ? takeover::Beside(place) : place;
-  const std::optional<LoneMember> lone = found == Found::kEtcd
+  const storage::Layout found = storage::Locate(*files, place);
+  const takeover::Place& own = found.own;
+  const std::optional<LoneMember> lone = found.kind == storage::DataKind::kEtcd
                                              ? LoneEtcdMember(*files, place)
                                              : LonePintleMember(*files, own.data_dir);
   if (!lone) return absl::OkStatus();
@@ -121,7 +120,7 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   // etcdutl leaves no record of a restore, so for etcd's data the address has to suffice.
   const bool related = same_token ||
                        ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||
-                       (same_urls && (same_ca || found != Found::kNothingOfEtcd));
+                       (same_urls && (same_ca || found.has_etcd_files()));
   if (!related) return UnrelatedData(config, keys.members.size(), *lone);
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",
       {{"advice", "add the others with `pintle member add`"}});

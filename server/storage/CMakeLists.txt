@@ -33,6 +33,7 @@ pintle_sources(pintle_member
     store/table_block.cc
     store/write_behind.cc
   COLD
+    layout.cc
     overlay_file_system.cc
     store/copies_file.cc
     store/segment_damage.cc

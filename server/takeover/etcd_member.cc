@@ -12,6 +12,7 @@
 #include "raft/membership.h"
 #include "server/backup/bolt_reader.h"
 #include "server/backup/etcd_schema.h"
+#include "server/storage/layout.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_members.h"
 #include "server/takeover/origin.h"
@@ -23,7 +24,7 @@ namespace {
 constexpr uint64_t kMostKept = 5000;
 constexpr uint64_t kMostKeptBytes = uint64_t{64} << 20;
 
-std::string SnapFolder(const std::string& data_dir) { return data_dir + "/member/snap"; }
+std::string SnapFolder(const std::string& data_dir) { return data_dir + storage::kEtcdSnapPath; }
 
 // The entry that a database names, as far as it does: etcd 3.4 notes no term.
 struct Noted {
@@ -133,11 +134,13 @@ class Opener {
   absl::Status Lock(const std::string& wal_folder) {
     absl::StatusOr<std::unique_ptr<storage::FileLock>> lock =
         LockOutEtcd(files_, data_dir_, wal_folder);
-    if (absl::IsNotFound(lock.status()) && files_.Exists(data_dir_ + kOutdatedDatabase)) {
+    if (absl::IsNotFound(lock.status()) &&
+        files_.Exists(data_dir_ + storage::kOutdatedDatabasePath)) {
       return absl::FailedPreconditionError(absl::StrCat("Pintle's data is missing from ", data_dir_,
                                                         ", and etcd's lacks every write since the "
                                                         "migration. To use it anyway, rename ",
-                                                        data_dir_, kOutdatedDatabase, " to db"));
+                                                        data_dir_, storage::kOutdatedDatabasePath,
+                                                        " to db"));
     }
     if (absl::IsNotFound(lock.status())) {
       return absl::FailedPreconditionError(

@@ -15,16 +15,14 @@
 namespace pintle::server::takeover {
 namespace {
 
-constexpr char kOurs[] = "/pintle";
-
 // As a regular file, member/snap is the guard.
 bool HasSnapDirectory(storage::FileSystem& files, const std::string& data_dir) {
-  return files.Exists(data_dir + "/member/snap/");
+  return files.Exists(data_dir + storage::kEtcdSnapPath + "/");
 }
 
 // member/wal may also be Pintle's --wal-dir; only etcd's segment names have a dash.
 bool HasEtcdLog(storage::FileSystem& files, const std::string& data_dir) {
-  const auto names = files.List(data_dir + "/member/wal");
+  const auto names = files.List(data_dir + storage::kEtcdWalPath);
   return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {
            return name.ends_with(".wal") && name.find('-') != std::string::npos;
          });
@@ -42,7 +40,8 @@ std::vector<absl::StatusOr<storage::DataDirIdentity>> ReadableIdentities(
     storage::FileSystem& files, const std::string& data_dir) {
   std::vector<absl::StatusOr<storage::DataDirIdentity>> identities;
   for (const char* name : storage::kIdentityCopies) {
-    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + "/member" + name);
+    const absl::StatusOr<std::string> text =
+        files.ReadWhole(data_dir + storage::kMemberPath + name);
     if (text.ok()) identities.push_back(storage::ParseIdentity(*text));
   }
   return identities;
@@ -50,24 +49,8 @@ std::vector<absl::StatusOr<storage::DataDirIdentity>> ReadableIdentities(
 
 }  // namespace
 
-Place Beside(const Place& etcd) {
-  return {.data_dir = etcd.data_dir + kOurs,
-          .wal_dir = etcd.wal_dir.empty() ? "" : etcd.wal_dir + kOurs};
-}
-
 std::string EtcdWalFolder(const Place& etcd) {
-  return etcd.wal_dir.empty() ? etcd.data_dir + "/member/wal" : etcd.wal_dir;
-}
-
-Found Look(storage::FileSystem& files, const Place& etcd) {
-  const std::string member = etcd.data_dir + "/member";
-  if (files.Exists(Beside(etcd).data_dir + "/member")) return Found::kTakenOver;
-  if (std::ranges::any_of(storage::kIdentityCopies,
-                          [&](const char* name) { return files.Exists(member + name); }))
-    return Found::kNothingOfEtcd;
-  return HasSnapDirectory(files, etcd.data_dir) || files.Exists(member + "/wal")
-             ? Found::kEtcd
-             : Found::kNothingOfEtcd;
+  return etcd.wal_dir.empty() ? etcd.data_dir + storage::kEtcdWalPath : etcd.wal_dir;
 }
 
 std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
@@ -90,7 +73,8 @@ absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir
 }
 
 absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir) {
-  if (IdentityIn(files, data_dir) || IdentityIn(files, data_dir + kOurs)) return absl::OkStatus();
+  if (IdentityIn(files, data_dir) || IdentityIn(files, data_dir + storage::kMigratedPath))
+    return absl::OkStatus();
   const std::string path = storage::AbsolutePath(data_dir);
   for (const std::string& staging :
        {absl::StrCat(path, "/", backup::kInPlaceStaging), path + backup::kRestoringSuffix}) {
@@ -105,7 +89,7 @@ absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::str
 
 absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data_dir) {
   if (!HasSnapDirectory(files, data_dir) && !HasEtcdLog(files, data_dir)) return absl::OkStatus();
-  if (IsUnusedDatabase(files, data_dir + "/member/snap/db")) return absl::OkStatus();
+  if (IsUnusedDatabase(files, data_dir + storage::kEtcdDatabasePath)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrFormat(
       "%1$s/member contains both etcd's files and Pintle's: there are two sets of data, and "
       "neither was changed. To keep Pintle's data, move snap and wal out of %1$s/member; to use "
@@ -119,8 +103,9 @@ absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string
   const auto set_aside = [&files](const std::string& path) {
     return MoveIfPresent(files, path, storage::UnusedPath(files, path + ".unused"));
   };
-  if (HasEtcdLog(files, data_dir)) PINTLE_RETURN_IF_ERROR(set_aside(data_dir + "/member/wal"));
-  return set_aside(data_dir + "/member/snap");
+  if (HasEtcdLog(files, data_dir))
+    PINTLE_RETURN_IF_ERROR(set_aside(data_dir + storage::kEtcdWalPath));
+  return set_aside(data_dir + storage::kEtcdSnapPath);
 }
 
 absl::Status MoveIfPresent(storage::FileSystem& files, const std::string& from,

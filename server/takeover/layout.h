@@ -1,4 +1,4 @@
-// Layout: whose files a data directory holds, etcd's or Pintle's or both, and how they are moved
+// Checks of a data directory that may hold etcd's files or Pintle's or both, and how they are moved
 // aside (docs/formats/data-dir.md). One thread at a time. Errors are one line and say what to do.
 #pragma once
 
@@ -8,26 +8,14 @@
 #include "absl/status/status.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/file_system.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server::takeover {
 
-// Where the files of a member lie.
-struct Place {
-  std::string data_dir;
-  std::string wal_dir;  // empty: in the data-dir
-};
-
-// Ours, beside etcd's.
-Place Beside(const Place& etcd);
+using storage::Beside;
+using storage::Place;
 
 std::string EtcdWalFolder(const Place& etcd);
-
-enum class Found {
-  kNothingOfEtcd,  // ours alone, or nothing
-  kEtcd,           // etcd's alone
-  kTakenOver,      // both
-};
-Found Look(storage::FileSystem& files, const Place& etcd);
 
 // nullopt: <data_dir>/member has no readable Pintle identity.
 std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
@@ -38,8 +26,9 @@ absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir
 // empty cluster.
 absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir);
 
-// For kNothingOfEtcd. Earlier releases let etcd start inside Pintle's own member/ directory, and a
-// restore may be copied into it. FAILED_PRECONDITION, naming both choices, if such files hold keys.
+// For a native or empty directory. Earlier releases let etcd start inside Pintle's own member/
+// directory, and a restore may be copied into it. FAILED_PRECONDITION, naming both choices, if such
+// files hold keys.
 absl::Status CheckNoEtcdData(storage::FileSystem& files, const std::string& data_dir);
 // The same check; then moves etcd files without keys out of the guard's way.
 absl::Status SetAsideEmptyEtcdData(storage::FileSystem& files, const std::string& data_dir);

@@ -2,6 +2,7 @@
 
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
+#include "server/storage/layout.h"
 #include "server/takeover/origin.h"
 #include "server/takeover/take_over.h"
 
@@ -20,7 +21,8 @@ absl::Status RemoveCopyMarker(storage::FileSystem& files, const std::string& dat
 bool IsMigrated(storage::FileSystem& files, const std::string& data_dir) {
   if (!files.Exists(OwnDirectory(data_dir))) return false;
   return !files.Exists(OwnDirectory(data_dir) + kCopyMarker) ||
-         (!files.Exists(data_dir + kDatabase) && files.Exists(data_dir + kOutdatedDatabase));
+         (!files.Exists(data_dir + storage::kEtcdDatabasePath) &&
+          files.Exists(data_dir + storage::kOutdatedDatabasePath));
 }
 
 bool IsFenced(storage::FileSystem& files, const std::string& data_dir) {
@@ -33,8 +35,8 @@ std::optional<EtcdVersion> NotedVersion(storage::FileSystem& files, const std::s
 }
 
 absl::Status Commit(storage::FileSystem& files, const Place& etcd) {
-  PINTLE_RETURN_IF_ERROR(
-      MoveIfPresent(files, etcd.data_dir + kDatabase, etcd.data_dir + kOutdatedDatabase));
+  PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, etcd.data_dir + storage::kEtcdDatabasePath,
+                                       etcd.data_dir + storage::kOutdatedDatabasePath));
   return RemoveCopyMarker(files, etcd.data_dir);
 }
 

@@ -25,7 +25,6 @@ inline constexpr char kAuthFile[] = "/pintle.migration/auth";        // its Auth
 inline constexpr char kErrorFile[] = "/pintle.migration/error";      // why the last standby exited
 // `pintle migrate check` has all of these, and Pintle's copy, in here.
 inline constexpr char kScratchDirectory[] = "/pintle.check";
-inline constexpr char kDatabase[] = "/member/snap/db";
 // Relative to Pintle's own directory: it is only a copy.
 inline constexpr char kCopyMarker[] = "/copy";
 

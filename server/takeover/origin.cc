@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
 #include "server/takeover/etcd_member.h"
@@ -24,8 +25,6 @@ constexpr char kOriginFile[] = "/etcd.origin";
 constexpr char kTransactionFile[] = "/etcd";  // the only record that release e2d60fe knows
 constexpr char kTaggedFile[] = "/etcd.outdated";
 // Relative to etcd's.
-constexpr char kTagFile[] = "/member/outdated";
-constexpr char kDatabaseFile[] = "/member/snap/db";
 
 struct Origin {
   uint64_t position = 0;
@@ -78,8 +77,9 @@ std::optional<Origin> ReadOrigin(storage::FileSystem& files, const std::string& 
 absl::Status TwoStates(const Place& etcd) {
   const Place own = Beside(etcd);
   const bool wal_in_member =
-      !own.wal_dir.empty() && storage::AbsolutePath(own.wal_dir)
-                                  .starts_with(storage::AbsolutePath(etcd.data_dir) + "/member/");
+      !own.wal_dir.empty() &&
+      storage::AbsolutePath(own.wal_dir)
+          .starts_with(storage::AbsolutePath(etcd.data_dir) + storage::kMemberPath + "/");
   return absl::FailedPreconditionError(absl::StrFormat(
       "etcd has run on %1$s since Pintle migrated it, or %1$s/member was restored or replaced: "
       "there are two sets of data, and neither was changed. To use the data in member, move "
@@ -114,7 +114,7 @@ absl::StatusOr<raft::Index> AdoptOrigin(storage::FileSystem& files, const Place&
 
 absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const std::string& own_dir,
                           raft::Index position) {
-  const std::string database = etcd.data_dir + kDatabaseFile;
+  const std::string database = etcd.data_dir + storage::kEtcdDatabasePath;
   Origin origin{.position = position.value(), .stamp = StampOf(database)};
   PINTLE_ASSIGN_OR_RETURN(origin.hash, HashOf(files, database));
   PINTLE_RETURN_IF_ERROR(WriteOrigin(files, own_dir, origin));
@@ -124,13 +124,14 @@ absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const s
 
 absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place& etcd) {
   const std::string own_dir = Beside(etcd).data_dir;
-  const std::string database = etcd.data_dir + kDatabaseFile;
+  const std::string database = etcd.data_dir + storage::kEtcdDatabasePath;
   if (IdentityIn(files, etcd.data_dir)) return TwoStates(etcd);  // from pintle snapshot restore
   // A restore by root may be unreadable, and must not look like a deleted directory.
   const absl::Status readable = files.FileSize(database).status();
   if (absl::IsNotFound(readable)) return raft::Index();
   PINTLE_RETURN_IF_ERROR(readable);
-  if (files.Exists(own_dir + kTaggedFile) && !files.Exists(etcd.data_dir + kTagFile))
+  if (files.Exists(own_dir + kTaggedFile) &&
+      !files.Exists(etcd.data_dir + storage::kOutdatedTagPath))
     return TwoStates(etcd);
   std::optional<Origin> origin = ReadOrigin(files, own_dir);
   if (!origin) return AdoptOrigin(files, etcd);
@@ -144,10 +145,11 @@ absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place&
 }
 
 absl::Status MarkOriginOutdated(storage::FileSystem& files, const Place& etcd) {
-  const std::string database = etcd.data_dir + kDatabaseFile;
+  const std::string database = etcd.data_dir + storage::kEtcdDatabasePath;
   if (files.Exists(database)) {
-    absl::Status marked = backup::WriteGuardFile(files, etcd.data_dir + kTagFile);
-    if (marked.ok()) marked = MoveIfPresent(files, database, etcd.data_dir + kOutdatedDatabase);
+    absl::Status marked = backup::WriteGuardFile(files, etcd.data_dir + storage::kOutdatedTagPath);
+    if (marked.ok())
+      marked = MoveIfPresent(files, database, etcd.data_dir + storage::kOutdatedDatabasePath);
     if (absl::IsPermissionDenied(marked)) {  // etcd's files may be read-only
       base::LogWarning("{} is outdated and cannot be renamed: do not copy it as a backup",
                        database);
@@ -160,8 +162,9 @@ absl::Status MarkOriginOutdated(storage::FileSystem& files, const Place& etcd) {
 
 absl::Status CheckNotOutdated(storage::FileSystem& files, const std::string& database) {
   const std::string path = storage::AbsolutePath(database);
-  if (!path.ends_with(kDatabaseFile)) return absl::OkStatus();
-  const std::string data_dir = path.substr(0, path.size() - std::size(kDatabaseFile) + 1);
+  if (!path.ends_with(storage::kEtcdDatabasePath)) return absl::OkStatus();
+  const std::string data_dir =
+      path.substr(0, path.size() - std::size(storage::kEtcdDatabasePath) + 1);
   if (!backup::IsGuardFile(files, data_dir + backup::kMigratedGuard)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrFormat(
       "%1$s is etcd's database from before the migration, and lacks every write since. To get a "

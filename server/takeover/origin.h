@@ -24,9 +24,8 @@ absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const s
 absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place& etcd);
 
 // Tags member/ as older than Pintle's data. Restoring the same backup again yields the same
-// database, and differs only in lacking this tag. The database gets this name, so that a job that
+// database, and differs only in lacking this tag. The database is renamed, so that a job that
 // copies it as a backup fails. Idempotent.
-inline constexpr char kOutdatedDatabase[] = "/member/snap/db.outdated";
 absl::Status MarkOriginOutdated(storage::FileSystem& files, const Place& etcd);
 
 // FAILED_PRECONDITION: `database` is member/snap/db of a directory that Pintle has written to.

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/replica/member/replica_node.h"
+#include "server/storage/layout.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/takeover/isolation.h"
 
@@ -38,7 +39,7 @@ absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayedMember::Open(
   std::unique_ptr<ReplayedMember> replayed(new ReplayedMember(files));
   storage::FileSystem& overlay = replayed->isolation_->files;
   for (const std::string& note :
-       {replica::MeetingPath(own.data_dir), own.data_dir + "/member/forced"}) {
+       {replica::MeetingPath(own.data_dir), own.data_dir + storage::kForcedPath}) {
     if (overlay.Exists(note)) PINTLE_RETURN_IF_ERROR(overlay.Remove(note));
   }
   replica::MemberOptions options;

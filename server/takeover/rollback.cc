@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/set_aside.h"
 #include "server/takeover/etcd_writer.h"
@@ -29,20 +30,16 @@ Place Absolute(const Place& place) {
           place.wal_dir.empty() ? "" : storage::AbsolutePath(place.wal_dir)};
 }
 
-Place OwnPlace(storage::FileSystem& files, const Place& place) {
-  return Look(files, place) == Found::kTakenOver ? Beside(place) : place;
-}
-
 absl::StatusOr<std::unique_ptr<storage::DataDir>> ClaimSource(storage::FileSystem& files,
                                                               const Place& place) {
-  const bool migrated = Look(files, place) == Found::kTakenOver;
-  const Place own = OwnPlace(files, place);
+  const bool migrated = storage::Locate(files, place).kind == storage::DataKind::kMigrated;
+  const Place own = storage::Locate(files, place).own;
   const std::optional<storage::DataDirIdentity> identity = IdentityIn(files, own.data_dir);
   if (!identity)
     return absl::FailedPreconditionError(place.data_dir + " holds no readable Pintle data");
   // Claim's advice would name the subdirectory of a migrated member, not the flag's value.
   const absl::StatusOr<std::string> log = storage::LogFolderOf(files, own.data_dir);
-  if (own.wal_dir.empty() && log.ok() && *log != own.data_dir + "/member/log")
+  if (own.wal_dir.empty() && log.ok() && *log != own.data_dir + storage::kLogPath)
     return absl::FailedPreconditionError("use the --wal-dir that the member was started with");
   PINTLE_RETURN_IF_ERROR(migrated ? CheckOrigin(files, place).status()
                                   : CheckNoEtcdData(files, place.data_dir));
@@ -52,13 +49,13 @@ absl::StatusOr<std::unique_ptr<storage::DataDir>> ClaimSource(storage::FileSyste
 
 absl::Status Stage(storage::FileSystem& files, const Place& place, const storage::DataDir& source) {
   const std::string staging = place.data_dir + kStaging;
-  const std::string member = place.data_dir + "/member";
+  const std::string member = place.data_dir + storage::kMemberPath;
   const std::string wal_dir = place.wal_dir.empty() ? member + "/wal" : place.wal_dir;
   const bool inside = wal_dir.starts_with(member + "/");
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(staging));
-  absl::Status staged =
-      ExportMember(files, OwnPlace(files, place), source.identity(), staging + kNewMember + "/snap",
-                   staging + (inside ? kNewMember + wal_dir.substr(member.size()) : kNewWal));
+  absl::Status staged = ExportMember(
+      files, storage::Locate(files, place).own, source.identity(), staging + kNewMember + "/snap",
+      staging + (inside ? kNewMember + wal_dir.substr(member.size()) : kNewWal));
   if (staged.ok() && !inside) staged = storage::WriteDurably(files, staging + kWalDirFile, wal_dir);
   if (!staged.ok()) files.RemoveFolder(staging).IgnoreError();
   return staged;
@@ -88,11 +85,12 @@ absl::StatusOr<std::string> SwitchToEtcd(storage::FileSystem& files, const std::
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::FileLock> lock,
                           files.Lock(ready + "/lock"));
   if (files.Exists(ready + kNewMember)) {
-    for (const char* name : {"/member", "/pintle"}) {
+    for (const char* name : {storage::kMemberPath, storage::kMigratedPath}) {
       PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, data_dir + name, ready + name));
     }
     PINTLE_RETURN_IF_ERROR(ReplaceSeparateWal(files, ready));
-    PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, ready + kNewMember, data_dir + "/member"));
+    PINTLE_RETURN_IF_ERROR(
+        MoveIfPresent(files, ready + kNewMember, data_dir + storage::kMemberPath));
   }
   PINTLE_RETURN_IF_ERROR(RemoveMigratedGuard(files, data_dir));
   std::string previous = storage::UnusedPath(files, data_dir + "/before-rollback");

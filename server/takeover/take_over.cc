@@ -19,7 +19,6 @@
 namespace pintle::server::takeover {
 namespace {
 
-constexpr char kUnfinished[] = "/pintle.unfinished";
 constexpr size_t kWriteBytes = size_t{4} << 20;
 
 // Entries go to the disk some megabytes at a time.
@@ -127,7 +126,7 @@ absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd
 }
 
 absl::Status RemoveConverted(storage::FileSystem& files, const Place& etcd) {
-  const Place unfinished{etcd.data_dir + kUnfinished, Beside(etcd).wal_dir};
+  const Place unfinished{etcd.data_dir + storage::kMigratingPath, Beside(etcd).wal_dir};
   PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, Beside(etcd).data_dir, unfinished.data_dir));
   return RemoveUnfinished(files, unfinished);
 }
@@ -136,7 +135,7 @@ absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,
                                   const EtcdMember& member, storage::DataDirId fresh,
                                   const backup::StoppableProgress& progress,
                                   absl::FunctionRef<absl::Status(const std::string&)> complete) {
-  const Place unfinished{etcd.data_dir + kUnfinished, Beside(etcd).wal_dir};
+  const Place unfinished{etcd.data_dir + storage::kMigratingPath, Beside(etcd).wal_dir};
   PINTLE_RETURN_IF_ERROR(RemoveUnfinished(files, unfinished));
   absl::StatusOr<backup::Restored> made = MakeDataDir(files, unfinished, member, fresh, progress);
   if (made.ok()) {

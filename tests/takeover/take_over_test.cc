@@ -20,6 +20,7 @@
 #include "server/backup/etcd_export.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_list.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"
 #include "server/takeover/etcd_member.h"
@@ -109,7 +110,7 @@ class TakeOverTest : public testing::Test {
     const auto taken = Take(progress);
     EXPECT_FALSE(taken.ok());
     EXPECT_THAT(Names(), ElementsAre("member"));
-    EXPECT_EQ(Look(*files_, etcd_), Found::kEtcd);
+    EXPECT_EQ(storage::Locate(*files_, etcd_).kind, storage::DataKind::kEtcd);
     return std::string(taken.status().message());
   }
 
@@ -129,7 +130,7 @@ TEST_F(TakeOverTest, TheMemberIsWhoItWasAndHasWhatItHad) {
   EXPECT_EQ(taken->last, raft::Index(5));
   EXPECT_EQ(taken->content.revision, 3);
   EXPECT_THAT(Names(), ElementsAre("member", "pintle"));
-  EXPECT_EQ(Look(*files_, etcd_), Found::kTakenOver);
+  EXPECT_EQ(storage::Locate(*files_, etcd_).kind, storage::DataKind::kMigrated);
   EXPECT_TRUE(CheckOrigin(*files_, etcd_).ok());
 
   const auto dir = storage::DataDir::Claim(*files_, Beside(etcd_).data_dir,
@@ -180,7 +181,7 @@ TEST_F(TakeOverTest, RefusesItsOlderCopyWhenEtcdHasRunSince) {
   // The way back may be thrown away.
   std::filesystem::remove_all(folder_ + "/member");
   EXPECT_TRUE(CheckOrigin(*files_, etcd_).ok());
-  EXPECT_EQ(Look(*files_, etcd_), Found::kTakenOver);
+  EXPECT_EQ(storage::Locate(*files_, etcd_).kind, storage::DataKind::kMigrated);
 }
 
 TEST_F(TakeOverTest, RecognisesTheDatabaseByContent) {

@@ -44,7 +44,7 @@ MAY_INCLUDE = [
                       "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
-    ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h",
+    ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h", "server/storage/layout.h",
                         "server/archive/report.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/health/", "server/replica/", "server/page/",
                       "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
@@ -165,6 +165,8 @@ def check_layers(path, text):
     if path.startswith(("server/", "client/", "object/")) and not is_codec and re.search(r'[Jj]son::parse\((?!R?")', text):
         out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h), "
                    "or ParseJsonText in the API server")
+    if path.startswith("server/") and not path.startswith("server/storage/") and re.search(r'"/(member["/]|pintle")', text):
+        out.append(f"{path}: the paths in a data directory are in server/storage/layout.h")
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")

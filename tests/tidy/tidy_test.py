@@ -32,6 +32,7 @@ class RulesCanFail(unittest.TestCase):
         self.passes(rules.check_kube_seams, "server/kube/handlers/await.cc", "home.Post(work); Pause pause(ticket);")
 
     def test_layers(self):
+        self.fails(rules.check_layers, "server/cli/x.cc", 'auto path = data_dir + "/member/lock";\n')
         self.fails(rules.check_layers, "raft/x.cc", '#include "kv/store.h"\n')
         self.fails(rules.check_layers, "net/x.cc", '#include "object/path.h"\n')
         self.fails(rules.check_layers, "object/x.cc", '#include "net/http/http.h"\n')

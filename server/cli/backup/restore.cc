@@ -55,8 +55,8 @@ absl::Status CheckFreeSpace(const Installation& installation, storage::FileSyste
   std::string directory = storage::AbsolutePath(installation.config.data_dir);
   const std::string staging = absl::StrCat(directory, "/", backup::kInPlaceStaging);
   // The space of an interrupted attempt is about to be reused.
-  if (files.Exists(staging + "/member") ||
-      files.Exists(directory + backup::kRestoringSuffix + "/member"))
+  if (files.Exists(staging + storage::kMemberPath) ||
+      files.Exists(directory + backup::kRestoringSuffix + storage::kMemberPath))
     return absl::OkStatus();
   while (!files.Exists(directory)) directory = storage::ParentOf(directory);
   PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(request.file));

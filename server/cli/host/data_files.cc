@@ -46,7 +46,8 @@ std::vector<std::string> DirectoriesOf(const Config& config) {
   std::vector<std::string> directories = {storage::AbsolutePath(config.data_dir)};
   // A WAL inside member/ is created and moved with it.
   if (!config.wal_dir.empty() &&
-      !storage::AbsolutePath(config.wal_dir).starts_with(directories.front() + "/member/"))
+      !storage::AbsolutePath(config.wal_dir)
+           .starts_with(directories.front() + storage::kMemberPath + "/"))
     directories.push_back(storage::AbsolutePath(config.wal_dir));
   return directories;
 }
@@ -105,8 +106,7 @@ absl::Status SetAsideEntries(const Config& config, const std::string& directory,
 }
 
 absl::Status CheckNotEtcd(const Config& config) {
-  if (takeover::Look(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir}) ==
-      takeover::Found::kEtcd) {
+  if (LayoutOf(config).kind == storage::DataKind::kEtcd) {
     return Obstacle(config.data_dir + " holds etcd's data",
                     "Stop etcd and move its data away, or choose another data-dir.");
   }
@@ -125,12 +125,11 @@ absl::Status AsRunningMember(const absl::Status& locked, const std::string& dire
 
 }  // namespace
 
-std::string OwnDataDir(const Config& config) {
-  const takeover::Place place{config.data_dir, config.wal_dir};
-  const bool migrated =
-      takeover::Look(*storage::MakePosixFileSystem(), place) == takeover::Found::kTakenOver;
-  return migrated ? takeover::Beside(place).data_dir : config.data_dir;
+storage::Layout LayoutOf(const Config& config) {
+  return storage::Locate(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir});
 }
+
+std::string OwnDataDir(const Config& config) { return LayoutOf(config).own.data_dir; }
 
 std::optional<storage::DataDirIdentity> IdentityOf(const Config& config) {
   return takeover::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
@@ -146,7 +145,7 @@ std::optional<replica::Meeting> YieldedIn(const Config& config) {
 
 std::vector<std::string> NotedPeerUrls(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
-  const storage::PeerNotes peers(*files, OwnDataDir(config) + "/member/peers");
+  const storage::PeerNotes peers(*files, OwnDataDir(config) + storage::kPeersPath);
   std::vector<std::string> urls;
   for (const auto& [id, note] : peers.notes())
     urls.insert(urls.end(), note.urls.begin(), note.urls.end());
@@ -174,7 +173,7 @@ absl::Status RemoveFormatGuard(const std::string& directory) {
 
 absl::Status CheckStopped(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
-  const std::string lock = OwnDataDir(config) + "/member/lock";
+  const std::string lock = OwnDataDir(config) + storage::kLockPath;
   if (!files->Exists(lock)) return absl::OkStatus();
   return AsRunningMember(files->LockUnchanged(lock).status(), config.data_dir);
 }

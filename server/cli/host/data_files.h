@@ -13,9 +13,11 @@
 #include "server/cli/host/installation.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server::cli {
 
+storage::Layout LayoutOf(const Config& config);
 // Pintle's own directory, which after a migration from etcd is inside --data-dir.
 std::string OwnDataDir(const Config& config);
 // nullopt: the member has no data.

@@ -11,8 +11,8 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
+#include "server/cli/host/data_files.h"
 #include "server/cli/host/systemd_unit.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -81,11 +81,6 @@ absl::StatusOr<Installation> Packaged() {
                           kHowToName);
 }
 
-takeover::Found FilesOf(const Installation& installation) {
-  const Config& config = installation.config;
-  return takeover::Look(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir});
-}
-
 Installations Running() {
   Installations found;
   for (MemberProcess& process : MemberProcess::All()) {
@@ -101,7 +96,8 @@ Installations MigratedBySupervisor() {
   Installations found;
   for (const SupervisorPtr& supervisor : SupervisorsOfMigrations()) {
     absl::StatusOr<Installation> each = OfSupervisor(supervisor);
-    if (each.ok() && FilesOf(*each) != takeover::Found::kEtcd) found.push_back(*std::move(each));
+    if (each.ok() && LayoutOf(each->config).kind != storage::DataKind::kEtcd)
+      found.push_back(*std::move(each));
   }
   return found;
 }
@@ -112,7 +108,7 @@ bool HasSameData(const Installation& a, const Installation& b) {
 
 bool IsInUse(const Installation& installation) {
   return installation.keyring || installation.config.initial_cluster.size() > 1 ||
-         access((installation.config.data_dir + "/member").c_str(), F_OK) == 0;
+         access((installation.config.data_dir + storage::kMemberPath).c_str(), F_OK) == 0;
 }
 
 absl::Status SeveralMembers(const Installations& members) {
@@ -141,7 +137,7 @@ absl::StatusOr<Installation> Discover(bool may_be_stopped) {
   };
   for (const Installation& each : MigratedBySupervisor()) add(each);
   for (const Installation& each : running) {
-    if (FilesOf(each) == takeover::Found::kTakenOver) add(each);
+    if (LayoutOf(each.config).kind == storage::DataKind::kMigrated) add(each);
   }
   const bool is_in_use = packaged.ok() ? IsInUse(*packaged) : !absl::IsNotFound(packaged.status());
   // A command that replaces data must not guess.

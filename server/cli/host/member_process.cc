@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "server/cli/host/proc.h"
+#include "server/storage/layout.h"
 #include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
@@ -25,15 +26,16 @@ namespace {
 
 // By the files that it has open: in a container, Pintle is called etcd too.
 void Identify(MemberProcess& process) {
+  const std::string lock = storage::kLockPath;
   const std::string directory = ProcPath(process.pid, "fd");
   for (const int number : NumbersIn(directory)) {
     const std::string path = LinkTarget(absl::StrCat(directory, "/", number));
-    for (const std::string name :
-         {takeover::kLockFile, "/pintle/member/lock", "/pintle.unfinished/member/lock",
-          "/member/lock", takeover::kDatabase}) {
+    for (const std::string& name : std::initializer_list<std::string>{
+             takeover::kLockFile, storage::kMigratedPath + lock, storage::kMigratingPath + lock,
+             lock, storage::kEtcdDatabasePath}) {
       if (!path.ends_with(name)) continue;
       process.data_dir = path.substr(0, path.size() - name.size());
-      process.is_etcd = name == takeover::kDatabase;
+      process.is_etcd = name == storage::kEtcdDatabasePath;
       if (!process.is_etcd) return;
     }
   }

@@ -16,6 +16,7 @@
 #include "server/cli/inspect/printable.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/storage/data_dir.h"
+#include "server/storage/layout.h"
 #include "server/storage/overlay_file_system.h"
 #include "server/storage/store/manifest.h"
 
@@ -24,18 +25,15 @@ namespace {
 
 absl::StatusOr<std::string> FindStore(storage::FileSystem& files, const std::string& path,
                                       std::ostream& out, bool& intact) {
-  const std::string member = path + "/member";
+  const std::string own = storage::Locate(files, {path, ""}).own.data_dir;
+  const std::string member = own + storage::kMemberPath;
   if (!files.Exists(member)) return path;
   if (const auto text = files.ReadWhole(member + "/identity"); text.ok()) {
     const auto identity = storage::ParseIdentity(*text);
     intact = intact && identity.ok();
     out << "identity: " << (identity.ok() ? "intact" : identity.status().ToString()) << "\n";
   }
-  const auto text = files.ReadWhole(member + "/store");
-  if (!text.ok()) return text.status();
-  const auto number = storage::ParsePointer(*text);
-  if (!number.ok()) return number.status();
-  return absl::StrCat(member, "/store-", *number);
+  return storage::ActiveStore(files, own);
 }
 
 // All records as they lie there, by the first byte of their keys (docs/formats/kv-records.md).

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "server/cli/inspect/inspect.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 #include "server/storage/log/wal_recovery.h"
 #include "server/storage/log/wal_witness.h"
@@ -117,9 +118,12 @@ absl::StatusOr<LogFiles> FindLog(storage::FileSystem& files, const std::string& 
   }
   std::string folder = path;
   LogFiles log{.witness = storage::WalWitness::PathFor(path)};
-  if (files.Exists(path + "/member")) {
-    PINTLE_ASSIGN_OR_RETURN(folder, storage::LogFolderOf(files, path));
-    log.witness = storage::WalWitness::PathFor(path + "/member/log");
+  const std::string own = storage::Locate(files, {path, ""}).own.data_dir;
+  if (files.Exists(own + storage::kMemberPath)) {
+    PINTLE_ASSIGN_OR_RETURN(folder, storage::LogFolderOf(files, own));
+    log.witness = storage::WalWitness::PathFor(own + storage::kLogPath);
+  } else if (files.Exists(path + storage::kMigratedPath)) {
+    folder += storage::kMigratedPath;  // the --wal-dir of a migrated member
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(folder));
   for (const auto& name : names) {

@@ -48,7 +48,7 @@ backup::StoppableProgress DowngradeProgress() {
 // nullopt: no member has used the directory.
 absl::StatusOr<std::optional<struct stat>> StatIdentity(const std::string& data_dir) {
   for (const char* name : storage::kIdentityCopies) {
-    const std::string path = data_dir + "/member" + name;
+    const std::string path = data_dir + storage::kMemberPath + name;
     struct stat info {};
     if (stat(path.c_str(), &info) == 0) return std::optional(info);
     if (errno != ENOENT) return absl::ErrnoToStatus(errno, path);
@@ -67,7 +67,7 @@ absl::StatusOr<std::string> BecomeOwner(const struct stat& owner, const std::str
 }
 
 absl::Status ConvertBack(const std::string& data_dir) {
-  storage::DiskReserve reserve(storage::MakePosixFileSystem(), data_dir + "/member/reserve");
+  storage::DiskReserve reserve(storage::MakePosixFileSystem(), data_dir + storage::kReservePath);
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> dir,
                           storage::DataDir::ClaimStores(reserve.files(), data_dir));
   absl::Status converted = conversion::Downgrade(reserve.files(), *dir, DowngradeProgress());
@@ -93,7 +93,7 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
     config = installation.config;
   }
   // Without permission, a migrated member's directory would look like none.
-  PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + "/pintle").status());
+  PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + storage::kMigratedPath).status());
   const std::string own_dir = storage::AbsolutePath(OwnDataDir(config));
   PINTLE_ASSIGN_OR_RETURN(const std::optional<struct stat> identity, StatIdentity(own_dir));
   if (!identity) {

@@ -30,8 +30,7 @@ absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSyste
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
   if (!identity) return absl::NotFoundError("the member has no data");
   QuietenLog();  // the replay would log a recovery that does not happen
-  takeover::Place place{config.data_dir, config.wal_dir};
-  if (OwnDataDir(config) != config.data_dir) place = takeover::Beside(place);
+  const storage::Place place = LayoutOf(config).own;
   const storage::WalIdentity ids{identity->cluster_id, identity->member_id};
   // The data may be from before wal-dir was set. With a corrupt WAL, what is committed can still be
   // read.

@@ -25,7 +25,7 @@ constexpr char kAfterRecovery[] =
     "The cluster has a quorum again. On each machine that `pintle status` no longer lists, run "
     "`pintle member add`.";
 
-std::string RequestPath(const Config& config) { return OwnDataDir(config) + "/member/recover"; }
+std::string RequestPath(const Config& config) { return OwnDataDir(config) + storage::kRecoverPath; }
 
 // The member's user reads it.
 absl::Status WriteRequest(const std::string& path, bool keeps_revisions) {
@@ -128,7 +128,7 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
   const Config& config = installation.config;
   if (const std::optional<replica::Meeting> meeting = YieldedIn(config))
     return Obstacle(meeting->Text(), meeting->Advice());
-  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
+  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
   if (!identity) {
     return Obstacle(
@@ -195,7 +195,7 @@ absl::Status TakeRecoveryRequest(Config& config) {
     return absl::OkStatus();
   }
   // --force-new-cluster applies once, and this file records an earlier recovery.
-  const std::string applied = OwnDataDir(config) + "/member/forced";
+  const std::string applied = OwnDataDir(config) + storage::kForcedPath;
   if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
   config.is_recovering = !config.force_new_cluster;
   config.force_new_cluster = true;

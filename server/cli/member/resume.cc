@@ -28,7 +28,7 @@ absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting)
 
 absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& /*connector*/) {
   const Config& config = installation.config;
-  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + "/member"));
+  PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<replica::Meeting> meeting,
       replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config)));

@@ -9,6 +9,7 @@
 #include "server/cli/migrate/api/api_check.h"
 #include "server/cli/migrate/api/api_switch.h"
 #include "server/cli/migrate/migrate.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -41,7 +42,7 @@ absl::Status ConvertToEtcd(const RollbackRequest& request) {
   const std::string& data_dir = request.place.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string previous,
                           takeover::RollBack(*storage::MakePosixFileSystem(), request.place));
-  ReportDatabase(request, data_dir + "/member/snap/db");
+  ReportDatabase(request, data_dir + storage::kEtcdDatabasePath);
   Say(absl::StrCat(data_dir, " is now an etcd data directory; the previous files are in ",
                    previous));
   return absl::OkStatus();

@@ -17,19 +17,6 @@
 namespace pintle::server::cli {
 namespace {
 
-// Without a readable pointer, only the lowest store is known to have been complete.
-std::string ActiveStoreIn(storage::FileSystem& files, const std::string& member) {
-  const auto number = storage::ParsePointer(files.ReadWhole(member + "/store").value_or(""));
-  if (number.ok()) return absl::StrCat(member, "/store-", *number);
-  std::string lowest;
-  for (const std::string& name : files.List(member).value_or(std::vector<std::string>())) {
-    if (name.starts_with("store-") &&
-        (lowest.empty() || std::pair(name.size(), name) < std::pair(lowest.size(), lowest)))
-      lowest = name;
-  }
-  return absl::StrCat(member, "/", lowest.empty() ? "store-1" : lowest);
-}
-
 absl::Status OpenStoreOf(StoppedMember& member) {
   PINTLE_ASSIGN_OR_RETURN(member.store,
                           conversion::OpenAnyStore(member.files, member.store_folder));
@@ -62,7 +49,7 @@ absl::Status ReadLogOf(StoppedMember& member, const takeover::Place& place,
     PINTLE_ASSIGN_OR_RETURN(member.log_folder, storage::LogFolderOf(member.files, place.data_dir));
   }
   const storage::WalOptions options{
-      .witness_path = storage::WalWitness::PathFor(place.data_dir + "/member/log"),
+      .witness_path = storage::WalWitness::PathFor(place.data_dir + storage::kLogPath),
       .prepare_inline = true};
   const raft::EntryId applied{raft::Term(member.state.term),
                               raft::Index(member.state.sequence.value())};
@@ -85,15 +72,14 @@ absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(const Config&
                     "Check the path, and run this command as root or as the member's user.");
   }
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  takeover::Place place{config.data_dir, config.wal_dir};
-  if (OwnDataDir(config) != config.data_dir) place = takeover::Beside(place);
+  const storage::Place place = LayoutOf(config).own;
   auto member = std::make_unique<StoppedMember>();
-  if (const std::string path = place.data_dir + "/member/lock"; member->disk->Exists(path)) {
+  if (const std::string path = place.data_dir + storage::kLockPath; member->disk->Exists(path)) {
     PINTLE_ASSIGN_OR_RETURN(member->lock, member->disk->LockUnchanged(path));
   }
   member->origin = {
       identity->cluster_id, replica::FirstTimeline(identity->cluster_id), {identity->id.low}};
-  member->store_folder = ActiveStoreIn(member->files, place.data_dir + "/member");
+  member->store_folder = storage::ActiveOrOldestStore(member->files, place.data_dir);
   const absl::Status opened = OpenStoreOf(*member);
   if (absl::IsFailedPrecondition(opened) || absl::IsPermissionDenied(opened)) return opened;
   if (!opened.ok()) member->ForgetStore();

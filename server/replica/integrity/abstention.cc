@@ -6,13 +6,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "server/storage/fatal.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::replica {
 
 Abstention::Abstention(storage::FileSystem& files, const std::string& data_dir,
                        raft::Index last_index)
-    : files_(files), path_(data_dir + "/member/abstains") {
+    : files_(files), path_(data_dir + storage::kAbstainsPath) {
   if (!files_.Exists(path_)) return;
   const std::string text = files_.ReadWhole(path_).value_or("");
   uint64_t index = 0;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::replica {
@@ -73,7 +74,7 @@ Meeting Resumed(Meeting meeting) {
   return meeting;
 }
 
-std::string MeetingPath(const std::string& data_dir) { return data_dir + "/member/meeting"; }
+std::string MeetingPath(const std::string& data_dir) { return data_dir + storage::kMeetingPath; }
 
 absl::StatusOr<std::optional<Meeting>> ReadMeeting(storage::FileSystem& files,
                                                    const std::string& data_dir) {

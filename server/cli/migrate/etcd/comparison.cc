@@ -11,6 +11,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/own_endpoint.h"
+#include "server/storage/layout.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/etcd_snap.h"
 #include "server/takeover/live_files.h"
@@ -152,7 +153,7 @@ absl::Status V2Watch::Open() {
   std::vector<raft::EntryId> snapshots = tail_->wal().snapshots();
   std::ranges::reverse(snapshots);
   for (const raft::EntryId id : snapshots) {
-    const auto snap = takeover::ReadEtcdSnap(files_, etcd_.data_dir + "/member/snap", id);
+    const auto snap = takeover::ReadEtcdSnap(files_, etcd_.data_dir + storage::kEtcdSnapPath, id);
     if (!snap) continue;
     keys_ = takeover::V2Keys(snap->v2_store);
     tail_->SkipTo(id.index);

@@ -15,6 +15,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/control_socket.h"
 #include "server/takeover/live_files.h"
@@ -49,7 +50,7 @@ absl::Status StandbyLink::NoteVersion(Client& etcd) {
 
 absl::Status StandbyLink::GiveToStandby(const char* name) const {
   struct stat owner {};
-  if (stat((etcd_.directory.path() + takeover::kDatabase).c_str(), &owner) == 0 &&
+  if (stat((etcd_.directory.path() + storage::kEtcdDatabasePath).c_str(), &owner) == 0 &&
       lchown((directory_ + name).c_str(), owner.st_uid, owner.st_gid) == 0)
     return absl::OkStatus();
   return absl::ErrnoToStatus(errno,
