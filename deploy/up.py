@@ -161,7 +161,7 @@ def print_how_to(cluster, env):
               f"log {os.path.relpath(member.log_file, ROOT)}")
     print(f"""
   . {os.path.relpath(env, os.getcwd())}
-  etcdctl endpoint status --cluster -w table
+  pintle status
   etcdctl put greeting hello && etcdctl get greeting
   kubectl get pods -o wide            (kubectl --context m2 … talks to the second member)
   kubectl scale deployment my-app --replicas=5 && kubectl rollout status deployment my-app

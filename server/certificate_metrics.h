@@ -2,15 +2,28 @@
 // it. Any thread.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "server/admin/page.h"
-#include "server/cli/host/machine_report.h"
 #include "server/config/config.h"
+#include "server/keyring/keyring.h"
 
 namespace pintle::server {
+
+struct CertificateReport {
+  enum class Renewal : uint8_t { kByOperator, kByMember, kByRotation };
+  std::string name;
+  absl::Time expires;
+  Renewal renewal = Renewal::kByOperator;
+};
+
+// What cannot be read is left out.
+std::vector<CertificateReport> ExamineCertificates(const Config& config,
+                                                   const std::optional<keyring::Keyring>& keys);
 
 class CertificateMetrics {
  public:
@@ -20,7 +33,7 @@ class CertificateMetrics {
  private:
   base::Mutex mutex_;
   absl::Time read_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
-  std::vector<cli::CertificateReport> certificates_ ABSL_GUARDED_BY(mutex_);
+  std::vector<CertificateReport> certificates_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace pintle::server

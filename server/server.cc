@@ -18,7 +18,6 @@
 #include "server/admin/archive_metrics.h"
 #include "server/admin/metrics.h"
 #include "server/certificate_metrics.h"
-#include "server/cli/host/installation.h"
 #include "server/config/api_urls.h"
 #include "server/config/flags.h"
 #include "server/etcd/etcd_face.h"
@@ -512,7 +511,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
       std::shared_ptr<EncryptionFile> encryption,
       EncryptionFile::Open(config.api.encryption_provider_config, config.api.host_paths));
   if (encryption != nullptr && !config.api_listen_urls.empty()) encryption->PrepareWrites();
-  PINTLE_ASSIGN_OR_RETURN(Archiving archiving, PrepareArchiving(config, cli::ProcessEnvironment()));
+  PINTLE_ASSIGN_OR_RETURN(Archiving archiving, PrepareArchiving(config, ProcessEnvironment()));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   const auto facts = std::make_shared<OwnFacts>(
       own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);

@@ -4,8 +4,8 @@
   deploy/install/manual.py BINARY DIR       writes man1/, bash/, zsh/ and fish/ to DIR
   deploy/install/manual.py BINARY FILE.md   writes the flag reference: docs/configuration.md
 
-cmake --install calls it (cmake/Install.cmake). It parses both help formats: the flag table's (server/config/config.cc) and CLI11's,
-which the subcommands use.
+cmake --install calls it (cmake/Install.cmake). The help comes from the tables of flags (server/config) and of commands
+(server/cli/commands.cc), in one format.
 """
 
 import dataclasses
@@ -17,7 +17,6 @@ import sys
 PROGRAM = "pintle"
 # Flags below these headings are in the manual, but nobody wants to be offered them.
 NOT_OFFERED = ("Accepted but ignored", "Not supported", "Obsolete")
-PATHS = re.compile(r"(file|dir|cacert|cert|key|authority|certificate)$")
 
 
 @dataclasses.dataclass
@@ -31,11 +30,13 @@ class Entry:
         return next((name for name in self.names if name.startswith("--")), self.names[0])
 
     def takes_value(self) -> bool:  # a switch may have one, behind "=" only
-        return re.sub(r"\(Env:.*", "", self.value) not in ("", "'true'", "'false'")
+        return self.value not in ("", "'true'", "'false'")
 
     def choices(self) -> list[str]:
-        found = re.search(r":\{([\w,-]+)\}", self.value)
-        return found.group(1).split(",") if found else []
+        return self.value.split("|") if "|" in self.value else []
+
+    def is_path(self) -> bool:
+        return self.value in ("FILE", "DIR", "SOURCE") or self.long().endswith(("file", "dir", "keyring"))
 
 
 @dataclasses.dataclass
@@ -56,52 +57,30 @@ class Help:
         return [self] + [one for verb in self.verbs for one in verb.everything()]
 
 
-def split_columns(text: str) -> str:
-    """CLI11 leaves one space only between a long name and its text, which begins at the same byte in every line."""
-    first = re.search(rb"^  -h,--help +", text.encode(), re.M)
-    if not first:
-        return text
-    column = len(first.group(0))
-    lines = text.encode().splitlines()
-    return b"\n".join(line[:column] + b"  " + line[column:] if line.startswith(b"  -") and line[column - 1:column] == b" "
-                      else line for line in lines).decode()
-
-
 def parse(words: list[str], text: str) -> Help:
-    """One command's help; verbs are listed below "Usage" or "Subcommands"."""
+    """Headings end in a colon. Their entries are indented, and an entry's text more deeply."""
     page = Help(words)
     heading, last = "", None
-    for line in split_columns(text).splitlines():
-        flag = re.match(r"  (-\S+) ?(\S.*?)?(?:  +(\S.*))?$", line)
-        other = re.match(r"  (\S+(?: \S+)*)(?:  +(\S.*))?$", line)
-        if title := re.match(r"([A-Z][^:]*):$", line):
-            heading, last = title.group(1), None
-        elif line.startswith("Usage: "):
-            page.usage.append(line.removeprefix("Usage: "))
-        elif flag:
-            names = flag.group(1).split(",")
-            if last and last.names[0].startswith("-") and not last.text:
-                last.names += names  # another spelling of the same
-                continue
-            last = Entry(names, flag.group(2) or "", flag.group(3) or "")
-            page.sections.setdefault(heading or "Options", []).append(last)
-        elif other and heading == "Usage":
-            page.usage.append(other.group(1))
-            if re.fullmatch(rf"{PROGRAM} [a-z][a-z-]*", other.group(1)):
-                page.verbs.append(Help(other.group(1).split(), summary=re.sub(r" \(--help.*", "", other.group(2))))
-        elif other and heading == "Subcommands":
-            page.verbs.append(Help([*words, other.group(1)], summary=other.group(2)))
-        elif other and heading:
-            name, _, value = other.group(1).partition(" ")
-            last = Entry([name], value, other.group(2) or "")
-            page.sections.setdefault(heading, []).append(last)
-        elif last and line.startswith("   "):
-            last.text = f"{last.text} {line.strip()}".strip()
-        elif not line:
-            heading = "" if heading == "Usage" else heading
-            page.about.append("")
-        else:
+    for line in text.splitlines():
+        left, _, right = line.strip().partition("  ")
+        if re.fullmatch(r"[A-Z][^:]*:", line):
+            heading = line[:-1]
+            page.about += [line] if heading == "Examples" else []
+        elif not line.startswith("  ") or heading == "Examples":
+            heading = heading if line else ""
             page.about.append(line)
+        elif heading == "Usage":
+            page.usage.append(left)
+        elif heading.endswith("commands"):
+            page.verbs.append(Help(left.split(), summary=right.strip()))
+        elif last and line.startswith("   "):
+            last.text = line.strip()
+        elif last and not last.text:
+            last.names.append(left.split()[0])  # another spelling of the same
+        else:
+            names, _, value = left.partition(" ")
+            last = Entry(names.split(",") if names.startswith("-") else [names], value)
+            page.sections.setdefault(heading or "Options", []).append(last)
     return page
 
 
@@ -229,7 +208,7 @@ def zsh(pages: list[Help]) -> str:
     for page in pages:
         specs = []
         for flag in page.flags():
-            action = f"({' '.join(flag.choices())})" if flag.choices() else "_files" if PATHS.search(flag.long()) else " "
+            action = f"({' '.join(flag.choices())})" if flag.choices() else "_files" if flag.is_path() else " "
             takes = f"=:value:{action}" if flag.takes_value() else ""
             specs.append(quoted(f"{flag.long()}{takes[:1]}[{text(flag.text)}]{takes[1:]}"))
         if page.verbs:

@@ -142,13 +142,17 @@ absl::Status MoveLogUp(storage::FileSystem& files, const std::string& wal_stagin
 
 }  // namespace
 
+absl::Status CheckRestoreTarget(storage::FileSystem& files, const RestoreOptions& options) {
+  return CheckAbsent(files, "data-dir", options.data_dir,
+                     [](std::string_view name) { return name == kInPlaceStaging; });
+}
+
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                  const RestoreOptions& options, const Progress& progress) {
   std::string path = options.data_dir;
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   const std::string unfinished = path + kRestoringSuffix;
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(
-      files, "data-dir", path, [](std::string_view name) { return name == kInPlaceStaging; }));
+  PINTLE_RETURN_IF_ERROR(CheckRestoreTarget(files, options));
   if (files.Exists(StagingIn(path))) PINTLE_RETURN_IF_ERROR(ClearStaging(files, options));
   const std::string wal_dir = WalDirBefore(options.wal_dir, path, unfinished);
   if (!wal_dir.empty())

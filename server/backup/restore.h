@@ -52,6 +52,8 @@ struct Restored {
   std::vector<int64_t> empty_records;  // their revisions; they are left out
 };
 
+// The first check of Restore: the data directory is absent or empty.
+absl::Status CheckRestoreTarget(storage::FileSystem& files, const RestoreOptions& options);
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                  const RestoreOptions& options, const Progress& progress);
 

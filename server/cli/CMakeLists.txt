@@ -3,6 +3,7 @@ pintle_sources(pintle_server
     backup/restore.cc
     backup/save.cc
     backup/snapshot_command.cc
+    certs/api_keyring.cc
     certs/certs_command.cc
     certs/join_command.cc
     client/client.cc
@@ -11,7 +12,8 @@ pintle_sources(pintle_server
     client/download.cc
     client/live_keys.cc
     client/survey.cc
-    command/operator_options.cc
+    command/context.cc
+    commands.cc
     controllers/controllers_command.cc
     core/plan.cc
     core/terminal.cc
@@ -22,6 +24,7 @@ pintle_sources(pintle_server
     envtest/etcd_program.cc
     envtest/files.cc
     envtest/handover.cc
+    help.cc
     host/data_files.cc
     host/installation.cc
     host/machine_report.cc
@@ -81,6 +84,7 @@ pintle_sources(pintle_server
     past/serve.cc
     past/target.cc
     past/verify.cc
+    run.cc
     salvage/log_replay.cc
     salvage/losses.cc
     salvage/missing_records.cc

@@ -1,6 +1,7 @@
 #include "server/config/config.h"
 
 #include <arpa/inet.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <map>
@@ -417,43 +418,19 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   return invocation;
 }
 
-void PrintUsage(std::ostream& out) {
-  out << "Usage:\n"
-         "  pintle [flags]         run a cluster member (accepts etcd's flags; see --help)\n"
-         "  pintle status          show the cluster's health, and what to do about problems\n"
-         "  pintle member          add, replace or remove a member; recover from quorum loss\n"
-         "  pintle certs           create keyrings and certificates for members and users\n"
-         "  pintle kubeconfig      print a kubeconfig for kubectl\n"
-         "  pintle join-command    print the kubeadm command that joins a node\n"
-         "  pintle web-ui          print a sign-in link for the web UI\n"
-         "  pintle controllers     run the controllers against a cluster's API (--help for its "
-         "flags)\n"
-         "  pintle inspect         inspect a member's WAL, store or snapshot files\n"
-         "  pintle snapshot        save, inspect and restore backups\n"
-         "  pintle archive         list, verify, export or serve the archive of all writes\n"
-         "  pintle history         show the past versions of an object or a key\n"
-         "  pintle undo            bring back a deleted namespace, object or key prefix\n"
-         "  pintle salvage         write a backup of a stopped member whose files are damaged\n"
-         "  pintle migrate         move a running etcd member to Pintle\n"
-         "  pintle rollback        convert a stopped member's data directory to etcd's format\n"
-         "  pintle downgrade       convert a stopped member's store for release 1.0.0\n"
-         "  pintle envtest         print a KUBEBUILDER_ASSETS directory for controller tests\n"
-         "  pintle help [command]  print this text, or a command's\n"
-         "  pintle --version       print the version, in etcd's format\n"
-         "\n"
-         "Single member:       pintle --data-dir /var/lib/pintle\n"
-         "Three local members: deploy/up\n"
-         "\n"
-         "Every flag --some-flag can also be set with the environment variable ETCD_SOME_FLAG, or "
-         "in\n"
-         "the YAML file named by --config-file. Setting both a flag and its variable is an error.\n"
-         "The flag names of etcd 3.4 to 3.7 are accepted, with one dash or two. Flags that Pintle\n"
-         "does not need are accepted with a warning.\n";
+std::vector<std::string> ProcessEnvironment() {
+  std::vector<std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
+  return variables;
 }
 
 void PrintHelp(std::ostream& out) {
-  PrintUsage(out);
-  out << "\n"
+  out << "Every flag --some-flag can also be set with the environment variable ETCD_SOME_FLAG, or "
+         "in\n"
+         "the YAML file named by --config-file. Setting both a flag and its variable is an error.\n"
+         "The flag names of etcd 3.4 to 3.7 are accepted, with one dash or two. Flags that Pintle\n"
+         "does not need are accepted with a warning.\n"
+         "\n"
          "  --config-file <path>\n"
          "        YAML configuration file. If set, all other flags and environment variables are "
          "ignored.\n";

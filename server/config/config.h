@@ -169,8 +169,10 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.
 absl::Status CheckInitialCluster(const Config& config);
 
-// What follows a command line that cannot be used, and the whole text behind --help.
-void PrintUsage(std::ostream& out);
+// For ParseCommandLine.
+std::vector<std::string> ProcessEnvironment();
+
+// The member's flags, for --help.
 void PrintHelp(std::ostream& out);
 
 }  // namespace pintle::server

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "server/config/flags.h"
 
 namespace pintle::server {
@@ -212,6 +213,19 @@ std::vector<Flag> ObsoleteRows() {
   return rows;
 }
 
+// Most settings beside it are switches, so it is easily mistaken for one.
+absl::Status SetArchive(Config& config, std::string_view value) {
+  const std::string given(value);
+  const std::string word = absl::AsciiStrToLower(given);
+  const bool is_off = word == "false" || word == "no" || word == "off" || word == "0";
+  config.archive.url = is_off ? std::string(ArchiveConfig::kNone) : given;
+  if (is_off || word == "true" || word == "yes" || word == "on" || word == "1") {
+    config.warnings.push_back("--archive takes a directory, an S3 URL or 'none'; '" + given +
+                              "' is read as '" + (is_off ? "none" : "./" + given) + "'");
+  }
+  return absl::OkStatus();
+}
+
 FlagSetter ArchiveText(std::string ArchiveConfig::*field) {
   return Text([field](Config& config) -> std::string& { return config.archive.*field; });
 }
@@ -243,7 +257,7 @@ std::vector<Flag> OwnFlags() {
       {"archive", "",
        "Archive every write to this directory or s3://BUCKET/PREFIX; 'none': do not warn that "
        "there is no archive.",
-       false, ArchiveText(&ArchiveConfig::url)},
+       false, SetArchive},
       {"archive-retention",
        "168h0m0s",
        "How far back the archive can be restored; 0: forever.",

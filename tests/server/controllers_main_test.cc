@@ -6,17 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "server/cli/controllers/controllers_command.h"
+#include "server/cli/run.h"
 
 namespace pintle::server::cli {
 namespace {
 
 int RunMain(std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), "controllers");
-  std::vector<char*> argv;
-  argv.reserve(arguments.size());
-  for (std::string& argument : arguments) argv.push_back(argument.data());
-  return ControllersMain(static_cast<int>(argv.size()), argv.data());
+  return RunCommandLine(std::move(arguments));
 }
 
 TEST(ControllersMain, WrongFlagsAreOneLineAndAnExitCode) {

@@ -60,7 +60,8 @@ MAY_INCLUDE = [
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/undo/undo_command.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
-                             "client/controllers/controller_choice.h"]),
+                             "client/controllers/controller_choice.h", "server/serve.h", "server/kube/kube_face.h",
+                             "server/logging/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
     ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),
@@ -75,7 +76,7 @@ LAYERS = {
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
     "server/": ["storage", "replica", "crypto", "backup", "archive", "conversion", "takeover", "etcd", "health",
-                "admin", "kube", "page", "keyring", "config", "logging", "startup", "cli", "."],
+                "admin", "kube", "page", "keyring", "config", "logging", "startup", ".", "cli"],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
@@ -94,7 +95,7 @@ LAYERS = {
     "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
-WIRING = ("kv/store.cc",)  # puts the implementation behind the public API
+WIRING = ("kv/store.cc", "server/main.cc")  # they put an implementation behind a public API
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",

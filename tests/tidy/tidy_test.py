@@ -44,6 +44,7 @@ class RulesCanFail(unittest.TestCase):
         self.passes(rules.check_layers, "watch/x.cc", '#include "kv/types.h"\n#include <vector>\n')
 
     def test_inner_layers(self):
+        self.fails(rules.check_inner_layers, "server/server.cc", '#include "server/cli/host/installation.h"\n')
         self.fails(rules.check_inner_layers, "net/io/x.cc", '#include "net/http/http.h"\n')
         self.fails(rules.check_inner_layers, "kv/x.h", '#include "kv/mvcc/txn.h"\n')
         self.fails(rules.check_inner_layers, "server/keyring/x.cc", '#include "server/config/config.h"\n')

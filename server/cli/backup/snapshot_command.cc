@@ -1,9 +1,9 @@
-#include "server/cli/backup/snapshot_command.h"
+#include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -13,9 +13,9 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
-#include "server/cli/command/exit_status.h"
-#include "server/cli/command/operator_options.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/host/proc.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/past/export.h"
 #include "server/cli/past/past_options.h"
@@ -25,21 +25,11 @@
 namespace pintle::server::cli {
 namespace {
 
-constexpr char kAboutSnapshot[] =
-    "Saves, inspects and restores backups, in a format that etcdctl and etcdutl also read.\nExit "
-    "status: 0 success, 1 failure, 2 usage error.";
-
 constexpr char kDefaultEndpoint[] = "127.0.0.1:2379";
 
-struct SnapshotArguments {
-  std::string file;
+struct RestoreArguments {
   PastOptions past;
-  OperatorOptions& options = past.options;
-  // save
-  std::vector<std::string> endpoints;
-  // status
-  std::string write_out = "simple";
-  // restore
+  std::string file;
   std::string data_dir;
   std::string wal_dir;
   std::string name = "default";
@@ -55,8 +45,10 @@ struct SnapshotArguments {
   uint64_t memory_map_size = 0;
 };
 
-std::vector<std::string> EndpointsOfEnvironment() {
-  return absl::StrSplit(VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
+// By the local port, 2379 in hex, and a listener's empty remote address.
+bool IsDefaultPortInUse() {
+  const std::string sockets = ProcText(getpid(), "net/tcp") + ProcText(getpid(), "net/tcp6");
+  return sockets.find(":094B 00000000") != std::string::npos;
 }
 
 absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
@@ -67,10 +59,10 @@ absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
 
 // nullopt: connect as etcdctl does, with the flags alone.
 absl::StatusOr<std::optional<Installation>> InstallationForSave(
-    const OperatorOptions& options, const std::vector<std::string>& endpoints) {
-  if (NamesMember(options.member)) return FindInstallation(options.member);
-  if (endpoints.size() == 1 || (endpoints.empty() && options.client.tls.any())) return std::nullopt;
-  absl::StatusOr<Installation> local = FindInstallation(options.member);
+    const Context& context, const std::vector<std::string>& endpoints) {
+  if (context.member.names_one()) return FindInstallation(context.member);
+  if (endpoints.size() == 1 || (endpoints.empty() && context.client.tls.any())) return std::nullopt;
+  absl::StatusOr<Installation> local = FindInstallation(context.member);
   if (endpoints.size() > 1) {
     // A list in the environment is meant for etcdctl's other commands.
     if (!local.ok()) return NotOneEndpoint(endpoints);
@@ -78,45 +70,13 @@ absl::StatusOr<std::optional<Installation>> InstallationForSave(
   }
   const bool at_default_endpoint =
       local.ok() && std::ranges::count(local->config.listen_client_urls, 2379, &Url::port) > 0;
-  if (!at_default_endpoint) return std::nullopt;
+  // Whatever else listens there, such as etcd or a tunnel, is what etcdctl would save.
+  if (!at_default_endpoint && (!local.ok() || IsDefaultPortInUse())) return std::nullopt;
   return *std::move(local);
 }
 
-absl::Status RunSave(const SnapshotArguments& arguments) {
-  const ClientFlags& flags = arguments.options.client;
-  if (arguments.endpoints.size() > 1) return NotOneEndpoint(arguments.endpoints);
-  const std::vector<std::string> endpoints =
-      arguments.endpoints.empty() ? EndpointsOfEnvironment() : arguments.endpoints;
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
-                          InstallationForSave(arguments.options, endpoints));
-  PINTLE_ASSIGN_OR_RETURN(
-      const Connector connector,
-      installation ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
-  std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
-  if (endpoints.size() == 1) url = endpoints.front();
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
-  return SaveBackup(*client, arguments.file, arguments.options.run.dry_run);
-}
-
-absl::Status RunStatus(const SnapshotArguments& arguments) {
-  const auto files = storage::MakePosixFileSystem();
-  const backup::Progress progress = TerminalProgress();
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<backup::EtcdSnapshot> snapshot,
-      backup::EtcdSnapshot::Open(*files, arguments.file, backup::HashCheck::kIfPresent, progress));
-  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
-                          backup::StatusOf(*snapshot, progress));
-  std::string text = backup::SimpleText(status);
-  if (arguments.write_out == "json") text = backup::JsonText(status);
-  if (arguments.write_out == "table") text = backup::TableText(status);
-  if (arguments.write_out == "fields") text = backup::FieldsText(status);
-  std::fputs(text.c_str(), stdout);
-  std::fflush(stdout);
-  return ReportOrigin(*snapshot);
-}
-
 // The member's own checks of these flags.
-absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
+absl::StatusOr<Config> ConfigOf(const RestoreArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(
       Invocation invocation,
       ParseCommandLine({"--name=" + arguments.name, "--data-dir=" + arguments.data_dir,
@@ -128,12 +88,17 @@ absl::StatusOr<Config> ConfigOf(const SnapshotArguments& arguments) {
   return std::move(invocation.config);
 }
 
-absl::Status RestoreIntoDirectory(const SnapshotArguments& arguments,
+absl::Status RestoreIntoDirectory(const RestoreArguments& arguments,
                                   const RestoreRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(Config config, ConfigOf(arguments));
   config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
+  if (request.dry_run) {
+    PINTLE_RETURN_IF_ERROR(backup::CheckRestoreTarget(*files, RestoreOptionsFor(config, request)));
+    Say("Dry run: would restore " + request.name + " into " + arguments.data_dir);
+    return ReportOrigin(*snapshot);
+  }
   PINTLE_ASSIGN_OR_RETURN(
       const backup::Restored restored,
       backup::Restore(*files, *snapshot, RestoreOptionsFor(config, request), request.progress));
@@ -175,9 +140,9 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   return scratch;
 }
 
-absl::Status RunRestore(SnapshotArguments& arguments) {
+absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
   if (arguments.file.empty() && arguments.past.at.empty())
-    return absl::InvalidArgumentError("name a backup file or an archive, or use --at latest");
+    return context.UsageError("name a backup file or an archive, or use --at latest");
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
     return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
   }
@@ -186,12 +151,10 @@ absl::Status RunRestore(SnapshotArguments& arguments) {
                          .skip_hash_check = arguments.skip_hash_check,
                          .bump_revision = arguments.bump_revision,
                          .saves_backup = !arguments.no_backup,
-                         .dry_run = arguments.options.run.dry_run,
+                         .dry_run = context.run.dry_run,
                          .progress = TerminalProgress()};
-  MemberHints& hints = arguments.options.member;
-  hints.may_be_stopped = true;
   if (arguments.if_new) {
-    PINTLE_ASSIGN_OR_RETURN(const Installation member, FindInstallation(hints));
+    PINTLE_ASSIGN_OR_RETURN(const Installation member, FindInstallation(context.member));
     PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
     if (!IsNewMember(member, connector)) {
       Say("The member is not new, so nothing is restored.");
@@ -206,61 +169,35 @@ absl::Status RunRestore(SnapshotArguments& arguments) {
   }
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
   request.raises_revision = !arguments.keep_revisions;
-  return RunProcedure(FindInstallation(hints), arguments.options,
-                      [&request](const auto& installation, const auto& connector) {
-                        return PlanRestore(installation, connector, request);
-                      });
+  return context.RunProcedure([&request](const auto& installation, const auto& connector) {
+    return PlanRestore(installation, connector, request);
+  });
 }
 
-void AddFile(CLI::App& verb, SnapshotArguments& arguments) {
-  verb.add_option("filename", arguments.file, "Snapshot file")->required();
-}
-
-// etcdctl's, with its variables.
-void AddSaveOptions(CLI::App& verb, SnapshotArguments& arguments) {
-  verb.add_option("--endpoints", arguments.endpoints,
-                  "Endpoint of the member, as host:port or a URL (default: ETCDCTL_ENDPOINTS if it "
-                  "names one, or this machine's member)")
-      ->delimiter(',');
-  verb.add_flag("--dry-run", arguments.options.run.dry_run,
-                "Check the member and the directory, but save nothing");
-  AddConfigOption(verb, arguments.options);
-  AddKeyringOption(verb, arguments.options);
-  AddTlsOptions(verb, arguments.options);
-  AddLoginOptions(verb, arguments.options);
-}
-
-void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
-  AddPlanOptions(verb, arguments.options);
-  AddConfigOption(verb, arguments.options);
-  verb.add_option(
-          "--data-dir", arguments.data_dir,
-          "Restore into this new directory, as etcdutl does, and ignore the member's configuration")
-      ->check(NotEmpty())
-      ->excludes("--dry-run", "--config-file", "--unit");
-  verb.add_option("--name", arguments.name, "Human-readable name for this member")
+void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
+  verb.get_option("--data-dir")
+      ->description("Restore into this new directory, as etcdutl does, and not into a member");
+  AddOption(verb, "--name NAME", arguments.name, "The restored member's name")
       ->capture_default_str();
-  verb.add_option("--initial-cluster", arguments.initial_cluster,
-                  "Initial cluster configuration for restore bootstrap")
+  AddOption(verb, "--initial-cluster NAME=URL,…", arguments.initial_cluster,
+            "All members of the new cluster")
       ->capture_default_str();
-  verb.add_option("--initial-cluster-token", arguments.initial_cluster_token,
-                  "Initial cluster token for the cluster during restore bootstrap")
+  AddOption(verb, "--initial-cluster-token TEXT", arguments.initial_cluster_token,
+            "Text from which the new cluster's ID is derived")
       ->capture_default_str();
-  verb.add_option("--initial-advertise-peer-urls", arguments.initial_advertise_peer_urls,
-                  "List of this member's peer URLs to advertise to the rest of the cluster")
+  AddOption(verb, "--initial-advertise-peer-urls URL,…", arguments.initial_advertise_peer_urls,
+            "Where the other members reach this one")
       ->capture_default_str();
   verb.add_flag("--skip-hash-check", arguments.skip_hash_check,
-                "Ignore snapshot integrity hash value (required if copied from data directory)");
-  verb.add_option("--bump-revision", arguments.bump_revision,
-                  "How much to increase the latest revision after restore")
+                "Do not verify the checksum, which a copy of etcd's member/snap/db lacks");
+  AddOption(verb, "--bump-revision N", arguments.bump_revision,
+            "Add this to the backup's revision; needs --mark-compacted")
       ->check(CLI::Range(int64_t{0}, int64_t{1} << 61));
   verb.add_flag("--mark-compacted", arguments.mark_compacted,
-                "Mark the latest revision after restore as the point of scheduled compaction "
-                "(required if --bump-revision > 0, disallowed otherwise)");
-  verb.add_option("--wal-dir", arguments.wal_dir,
-                  "Path to the WAL directory (use --data-dir if none given)");
-  verb.add_option("--initial-memory-map-size", arguments.memory_map_size,
-                  "Ignored; accepted for compatibility with etcd");
+                "Compact at the new revision, so that clients relist; needs --bump-revision");
+  AddOption(verb, "--wal-dir DIR", arguments.wal_dir, "A separate directory for the WAL");
+  AddOption(verb, "--initial-memory-map-size BYTES", arguments.memory_map_size,
+            "Ignored; accepted for compatibility with etcd");
   verb.add_flag("--keep-revisions", arguments.keep_revisions,
                 "Keep the backup's revisions and history, as is the default with --data-dir")
       ->excludes("--bump-revision");
@@ -276,35 +213,61 @@ void AddRestoreOptions(CLI::App& verb, SnapshotArguments& arguments) {
 
 }  // namespace
 
-int SnapshotMain(int argc, char** argv) {
-  CLI::App app(kAboutSnapshot, "pintle snapshot");
-  app.require_subcommand(1);
-  SnapshotArguments arguments;
-  CLI::App* save = app.add_subcommand("save", "Save a member's snapshot to a file");
-  AddFile(*save, arguments);
-  AddSaveOptions(*save, arguments);
-  CLI::App* status = app.add_subcommand(
-      "status", "Show the hash, revision, key count and size of a snapshot file");
-  AddFile(*status, arguments);
-  status->add_option("-w,--write-out", arguments.write_out, "Output format")
+absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
+  std::string file;
+  AddOption(app, "FILE", file, "Snapshot file")->required();
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  const ClientFlags& flags = context.client;
+  const bool has_flag = !context.endpoint.empty();
+  const std::vector<std::string> endpoints = absl::StrSplit(
+      has_flag ? context.endpoint : VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
+  if (has_flag && endpoints.size() != 1) return NotOneEndpoint(endpoints);
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
+                          InstallationForSave(context, endpoints));
+  PINTLE_ASSIGN_OR_RETURN(
+      const Connector connector,
+      installation ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
+  std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
+  if (endpoints.size() == 1) url = endpoints.front();
+  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
+  return SaveBackup(*client, file, context.run.dry_run);
+}
+
+absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
+  std::string file;
+  AddOption(app, "FILE", file, "Snapshot file")->required();
+  std::string write_out = "simple";
+  AddOption(app, "-w,--write-out simple|json|table|fields", write_out, "Output format")
       ->check(CLI::IsMember({"simple", "json", "table", "fields"}))
       ->capture_default_str();
-  CLI::App* restore = app.add_subcommand(
-      "restore", "Replace the data of this machine's member with a backup, or from an archive");
-  restore
-      ->add_option("filename", arguments.file,
-                   "Pintle or etcd snapshot file, or an archive (default with --at: the member's)")
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  const auto files = storage::MakePosixFileSystem();
+  const backup::Progress progress = TerminalProgress();
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<backup::EtcdSnapshot> snapshot,
+      backup::EtcdSnapshot::Open(*files, file, backup::HashCheck::kIfPresent, progress));
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                          backup::StatusOf(*snapshot, progress));
+  std::string text = backup::SimpleText(status);
+  if (write_out == "json") text = backup::JsonText(status);
+  if (write_out == "table") text = backup::TableText(status);
+  if (write_out == "fields") text = backup::FieldsText(status);
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+  return ReportOrigin(*snapshot);
+}
+
+absl::Status SnapshotRestoreCommand(CLI::App& app, Context& context) {
+  RestoreArguments arguments{.past = {context}};
+  AddOption(app, "SOURCE", arguments.file,
+            "Pintle or etcd snapshot file, or an archive (default with --at: the member's)")
       ->check(NotEmpty());
-  AddAtOption(*restore, arguments.past, "latest");
-  AddArchiveOptions(*restore, arguments.past);
-  AddRestoreOptions(*restore, arguments);
-  if (const std::optional<int> ended =
-          ParseTool(app, TakeMemberFlags(argc, argv, arguments.options), argv))
-    return *ended;
-  const absl::Status done = save->parsed()     ? RunSave(arguments)
-                            : status->parsed() ? RunStatus(arguments)
-                                               : RunRestore(arguments);
-  return Finish(done) == 0 ? 0 : 1;
+  AddAtOption(app, arguments.past, "latest, if SOURCE is an archive");
+  AddArchiveOptions(app, arguments.past);
+  AddRestoreOptions(app, arguments);
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  arguments.data_dir = std::exchange(context.member.data_dir, "");
+  return RunRestore(context, arguments);
 }
 
 }  // namespace pintle::server::cli

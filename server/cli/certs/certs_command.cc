@@ -1,6 +1,3 @@
-#include "server/cli/certs/certs_command.h"
-
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -14,9 +11,9 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
+#include "server/cli/certs/api_keyring.h"
 #include "server/cli/client/connector.h"
-#include "server/cli/command/exit_status.h"
-#include "server/cli/command/parse_tool.h"
+#include "server/cli/command/functions.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/kubeconfig.h"
@@ -26,56 +23,6 @@
 
 namespace pintle::server::cli {
 namespace {
-
-constexpr char kAboutCerts[] =
-    "Creates keyrings and certificates for members and clients. Before the first start, create\n"
-    "one keyring per member, listing the addresses and hostnames at which it is reached:\n"
-    "\n"
-    "  pintle certs m1=10.0.0.1 m2=10.0.0.2 m3=10.0.0.3,db3.example.com\n"
-    "\n"
-    "Copy each file to its machine and start the member with --keyring=m1.keyring. Keep the\n"
-    "files secret: a keyring grants full control of the cluster. To add a member later, or to\n"
-    "issue client certificates:\n"
-    "\n"
-    "  pintle certs --keyring m1.keyring m4=10.0.0.4\n"
-    "  pintle certs --keyring m1.keyring --etcd-client backup    backup.crt, .key and -ca.crt\n"
-    "  pintle certs --keyring m1.keyring --user jane --group dev    the same for the API\n"
-    "\n"
-    "To write kubeconfigs for upstream's kube-controller-manager and kube-scheduler, and the CA\n"
-    "pair that signs CertificateSigningRequests (docs/workloads.md):\n"
-    "\n"
-    "  pintle certs --keyring m1.keyring --upstream-controllers --out /etc/kubernetes\n"
-    "\n"
-    "To write certificates and a configuration file for a small third member, which gets no\n"
-    "keyring (docs/two-machines.md):\n"
-    "\n"
-    "  pintle certs --keyring m3.keyring --small-member --out m3\n"
-    "\n"
-    "To lock out a lost machine, rotate the CAs and keys in three steps, each followed by a\n"
-    "rolling restart with the new keyrings (docs/certificates.md):\n"
-    "\n"
-    "  pintle certs --keyring m1.keyring --rotate=start --out 1 m1=10.0.0.1 m2=10.0.0.2\n"
-    "  pintle certs --keyring 1/m1.keyring --rotate=switch --out 2\n"
-    "  pintle certs --keyring 2/m1.keyring --rotate=finish --out 3\n"
-    "\n"
-    "Exit status: 0 success, 1 failure, 2 usage error.";
-constexpr char kAboutKubeconfig[] =
-    "Prints a kubeconfig with a newly issued client certificate for one user:\n"
-    "\n"
-    "  pintle kubeconfig --keyring m1.keyring >~/.kube/config           an administrator\n"
-    "  pintle kubeconfig --keyring m1.keyring --user jane --group dev   another user\n"
-    "\n"
-    "Exit status: 0 success, 1 failure, 2 usage error.";
-
-constexpr char kAboutPage[] =
-    "Prints a sign-in link for a member's web UI. The link works once, within a minute, and "
-    "starts\n"
-    "an eight-hour read-only session with the user's permissions:\n"
-    "\n"
-    "  pintle web-ui --keyring m1.keyring                           as an administrator\n"
-    "  pintle web-ui --keyring m1.keyring --user jane --group dev   as another user\n"
-    "\n"
-    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 const std::map<std::string, keyring::RotationStep>& RotationSteps() {
   static const auto* const kSteps =
@@ -229,14 +176,6 @@ absl::StatusOr<std::string> MakeKubeconfig(const keyring::Keyring& keyring,
                                  keyring.Bundle(&keyring::Secrets::kubernetes_authority), pair);
 }
 
-absl::Status PrintKubeconfig(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
-  BeAdministratorByDefault(arguments);
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(keyring, arguments));
-  std::fputs(text.c_str(), stdout);
-  return absl::OkStatus();
-}
-
 absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
   const std::string directory = arguments.folder + "/";
@@ -266,16 +205,90 @@ absl::Status MakeSmallMemberFiles(const Arguments& arguments) {
        {directory + "pintle.yaml", SmallMemberConfig(keyring, "/etc/pintle/member")}});
 }
 
-absl::Status PrintPageLink(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+void AddUserOptions(CLI::App& app, Arguments& arguments) {
+  AddOption(app, "--user NAME", arguments.user, "Username for the Kubernetes API");
+  AddOption(app, "--group NAME", arguments.groups, "Group of the user; may be repeated");
+}
+
+void AddClientOptions(CLI::App& app, Arguments& arguments) {
+  AddUserOptions(app, arguments);
+  AddOption(app, "--days N", arguments.days, "Validity of the certificate in days")
+      ->check(CLI::Range(int64_t{1}, int64_t{3650}))
+      ->capture_default_str();
+}
+
+}  // namespace
+
+absl::Status CertsCommand(CLI::App& app, Context& context) {
+  Arguments arguments;
+  AddOption(app, "--keyring FILE", arguments.keyring, "A member's keyring file, from pintle certs");
+  AddOption(app, "member NAME=HOST[,HOST]", arguments.members,
+            "Member name and its addresses or hostnames; may be repeated");
+  AddOption(app, "--out DIR", arguments.folder, "Output directory")->capture_default_str();
+  AddClientOptions(app, arguments);
+  AddOption(app, "--etcd-client NAME", arguments.etcd_client,
+            "Issue an etcd client certificate: NAME.crt, NAME.key and NAME-ca.crt");
+  AddOption(app, "--rotate start|switch|finish", arguments.rotate,
+            "Write the keyrings for one step of a key rotation")
+      ->check(CLI::IsMember(RotationSteps()))
+      ->needs("--keyring")
+      ->excludes("--user", "--group", "--days", "--etcd-client");
+  app.add_flag("--upstream-controllers", arguments.upstream_controllers,
+               "Write the files for kube-controller-manager and kube-scheduler")
+      ->needs("--keyring")
+      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate");
+  AddOption(app, "--server URL", arguments.servers,
+            "API URL in the kubeconfigs (default: the keyring's member, port 6443)")
+      ->expected(1)
+      ->needs("--upstream-controllers");
+  AddOption(app, "--remove NAME", arguments.removed,
+            "Member to drop from the list; writes new keyrings for all the others")
+      ->allow_extra_args(false)  // what follows is a member to add
+      ->needs("--keyring")
+      ->excludes("--user", "--etcd-client", "--rotate", "--upstream-controllers");
+  app.add_flag("--small-member", arguments.small_member,
+               "Write the files with which the keyring's member runs without it")
+      ->needs("--keyring")
+      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate", "--remove",
+                 "--upstream-controllers");
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  if (arguments.small_member) return MakeSmallMemberFiles(arguments);
+  if (arguments.upstream_controllers) return MakeUpstreamControllerFiles(arguments);
+  const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
+  if (client && !arguments.members.empty()) {
+    return absl::InvalidArgumentError(
+        "member keyrings and client certificates must be created in separate commands");
+  }
+  return client ? MakeClientFiles(arguments) : MakeKeyringFiles(arguments);
+}
+
+absl::Status KubeconfigCommand(CLI::App& app, Context& context) {
+  Arguments arguments;
+  AddClientOptions(app, arguments);
+  AddOption(app, "--server URL", arguments.servers, "API URL (default: every member, port 6443)");
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
+  if (arguments.servers.empty() && found.url != keyring::DefaultApiUrl(found.keyring.hosts()[0]))
+    arguments.servers = {found.url};  // the others' ports are unknown
   BeAdministratorByDefault(arguments);
-  const std::string url = arguments.servers.empty()
-                              ? keyring::DefaultApiUrl(keyring.hosts().front())
-                              : arguments.servers.front();
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(found.keyring, arguments));
+  std::fputs(text.c_str(), stdout);
+  return absl::OkStatus();
+}
+
+absl::Status WebUiCommand(CLI::App& app, Context& context) {
+  Arguments arguments;
+  std::string url;
+  AddUserOptions(app, arguments);
+  AddOption(app, "--server URL", url, "API URL (default: the member's)");
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
+  if (url.empty()) url = found.url;
+  BeAdministratorByDefault(arguments);
   // No longer than the browser is signed in.
   PINTLE_ASSIGN_OR_RETURN(
       const Connector connector,
-      Connector::ForApi(keyring, arguments.user, arguments.groups, absl::Hours(8)));
+      Connector::ForApi(found.keyring, arguments.user, arguments.groups, absl::Hours(8)));
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> api, connector.Connect(url));
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse answer,
                           api->Send({.method = "POST", .target = "/page/links"}));
@@ -285,93 +298,6 @@ absl::Status PrintPageLink(Arguments arguments) {
   }
   std::fputs(answer.body.c_str(), stdout);
   return absl::OkStatus();
-}
-
-void AddUserOptions(CLI::App& app, Arguments& arguments) {
-  app.add_option("--keyring", arguments.keyring, "A member's keyring file, from pintle certs");
-  app.add_option("--user", arguments.user, "Username for the Kubernetes API");
-  app.add_option("--group", arguments.groups, "Group of the user; may be repeated")
-      ->type_name("TEXT");
-}
-
-void AddClientOptions(CLI::App& app, Arguments& arguments) {
-  AddUserOptions(app, arguments);
-  app.add_option("--days", arguments.days, "Validity of the certificate in days")
-      ->check(CLI::Range(int64_t{1}, int64_t{3650}))
-      ->capture_default_str();
-}
-
-}  // namespace
-
-int CertsMain(int argc, char** argv) {
-  CLI::App app(kAboutCerts, "pintle certs");
-  Arguments arguments;
-  app.add_option("member", arguments.members, "Member name and its addresses or hostnames")
-      ->type_name("NAME=HOST[,HOST]");
-  app.add_option("--out", arguments.folder, "Output directory")->capture_default_str();
-  AddClientOptions(app, arguments);
-  app.add_option("--etcd-client", arguments.etcd_client,
-                 "Issue an etcd client certificate with this name");
-  app.add_option("--rotate", arguments.rotate, "Write the keyrings for one step of a key rotation")
-      ->check(CLI::IsMember(RotationSteps()))
-      ->needs("--keyring")
-      ->excludes("--user", "--group", "--days", "--etcd-client");
-  app.add_flag("--upstream-controllers", arguments.upstream_controllers,
-               "Write the files for kube-controller-manager and kube-scheduler")
-      ->needs("--keyring")
-      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate");
-  app.add_option("--server", arguments.servers,
-                 "API URL in their kubeconfigs (default: the keyring's member, port 6443)")
-      ->expected(1)
-      ->needs("--upstream-controllers")
-      ->type_name("URL");
-  app.add_option("--remove", arguments.removed,
-                 "Member to drop from the list; writes new keyrings for all the others")
-      ->allow_extra_args(false)  // what follows is a member to add
-      ->needs("--keyring")
-      ->excludes("--user", "--etcd-client", "--rotate", "--upstream-controllers")
-      ->type_name("NAME");
-  app.add_flag("--small-member", arguments.small_member,
-               "Write the files with which the keyring's member runs without it")
-      ->needs("--keyring")
-      ->excludes("member", "--user", "--group", "--etcd-client", "--rotate", "--remove",
-                 "--upstream-controllers");
-  app.get_formatter()->column_width(42);
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  if (arguments.small_member) return Finish(MakeSmallMemberFiles(arguments));
-  if (arguments.upstream_controllers) return Finish(MakeUpstreamControllerFiles(arguments));
-  const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
-  if (client && !arguments.members.empty()) {
-    return Finish(absl::InvalidArgumentError(
-        "member keyrings and client certificates must be created in separate commands"));
-  }
-  return Finish(client ? MakeClientFiles(arguments) : MakeKeyringFiles(arguments));
-}
-
-int KubeconfigMain(int argc, char** argv) {
-  CLI::App app(kAboutKubeconfig, "pintle kubeconfig");
-  Arguments arguments;
-  AddClientOptions(app, arguments);
-  app.get_option("--keyring")->required();
-  app.add_option("--server", arguments.servers, "API URL (default: every member, port 6443)")
-      ->type_name("URL");
-  app.get_formatter()->column_width(42);
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  return Finish(PrintKubeconfig(arguments));
-}
-
-int PageMain(int argc, char** argv) {
-  CLI::App app(kAboutPage, "pintle web-ui");
-  Arguments arguments;
-  AddUserOptions(app, arguments);
-  app.get_option("--keyring")->required();
-  app.add_option("--server", arguments.servers,
-                 "API URL of the member (default: the keyring's member, port 6443)")
-      ->expected(1)
-      ->type_name("URL");
-  app.get_formatter()->column_width(42);
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  return Finish(PrintPageLink(arguments));
 }
 
 }  // namespace pintle::server::cli

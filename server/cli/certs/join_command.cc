@@ -1,12 +1,8 @@
-#include "server/cli/certs/join_command.h"
-
 #include <arpa/inet.h>
 
-#include <CLI/CLI.hpp>
 #include <array>
 #include <cstdio>
 #include <memory>
-#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -16,29 +12,16 @@
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
 #include "base/status_macros.h"
+#include "server/cli/certs/api_keyring.h"
 #include "server/cli/client/connector.h"
-#include "server/cli/command/exit_status.h"
-#include "server/cli/command/parse_tool.h"
+#include "server/cli/command/functions.h"
 #include "server/keyring/join_objects.h"
-#include "server/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
 namespace {
 
-constexpr char kAboutJoin[] =
-    "Prints the kubeadm command that joins a machine to the cluster as a node. Run that command\n"
-    "as root on the machine.\n"
-    "\n"
-    "  pintle join-command --keyring m1.keyring --server https://api.example.com:6443\n"
-    "\n"
-    "It creates a bootstrap token and, unless they exist, the ConfigMaps and roles that kubeadm\n"
-    "reads. Upstream's kube-controller-manager must be running to sign the node's certificate\n"
-    "(docs/nodes.md).\n"
-    "\n"
-    "Exit status: 0 success, 1 failure, 2 usage error.";
-
 struct JoinArguments {
-  std::string keyring, server, pod_cidr, cluster_dns;
+  std::string server, pod_cidr, cluster_dns;
   std::string ttl = "24h";
 };
 
@@ -76,8 +59,7 @@ absl::StatusOr<keyring::JoinSettings> SettingsOf(const JoinArguments& arguments,
   if (!arguments.cluster_dns.empty() && !IsIpv4Address(arguments.cluster_dns)) {
     return absl::InvalidArgumentError("--cluster-dns must be an IPv4 address");
   }
-  std::string server =
-      arguments.server.empty() ? keyring::DefaultApiUrl(keyring.hosts().front()) : arguments.server;
+  std::string server = arguments.server;
   if (server.ends_with('/')) server.pop_back();
   if (!server.starts_with("https://") || server.find_first_of(",/?", 8) != std::string::npos) {
     return absl::InvalidArgumentError("--server must be one URL, https://HOST:PORT");
@@ -132,8 +114,8 @@ absl::StatusOr<bool> WriteJoinObject(Client& api, const keyring::JoinObject& wan
   return true;
 }
 
-absl::Status PrintJoinCommand(const JoinArguments& arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+absl::Status PrintJoinCommand(const JoinArguments& arguments, const keyring::Keyring& keyring,
+                              bool dry_run) {
   PINTLE_ASSIGN_OR_RETURN(keyring::JoinSettings settings, SettingsOf(arguments, keyring));
   PINTLE_ASSIGN_OR_RETURN(
       const Connector connector,
@@ -144,6 +126,10 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments) {
   }
   PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::JoinObject> objects,
                           keyring::JoinObjects(settings));
+  if (dry_run) {
+    std::printf("Dry run: would create a bootstrap token at %s\n", settings.server.c_str());
+    return absl::OkStatus();
+  }
   for (const keyring::JoinObject& each : objects) {
     PINTLE_ASSIGN_OR_RETURN(const bool written, WriteJoinObject(*api, each));
     const std::string name = each.object["metadata"]["name"];
@@ -162,24 +148,20 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments) {
 
 }  // namespace
 
-int JoinCommandMain(int argc, char** argv) {
-  CLI::App app(kAboutJoin, "pintle join-command");
+absl::Status NodeJoinCommand(CLI::App& app, Context& context) {
   JoinArguments arguments;
-  app.add_option("--keyring", arguments.keyring, "A member's keyring file, from pintle certs")
-      ->required();
-  app.add_option("--server", arguments.server,
-                 "API URL that nodes use (default: the keyring's member)")
-      ->type_name("URL");
-  app.add_option("--pod-cidr", arguments.pod_cidr,
-                 "Pod network, for network plugins that read kubeadm-config")
-      ->type_name("CIDR");
-  app.add_option("--cluster-dns", arguments.cluster_dns,
-                 "DNS server for pods (default: the tenth address of the service range)")
-      ->type_name("IP");
-  app.add_option("--ttl", arguments.ttl, "Lifetime of the bootstrap token")->capture_default_str();
-  app.get_formatter()->column_width(30);
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  return Finish(PrintJoinCommand(arguments));
+  AddOption(app, "--server URL", arguments.server,
+            "API URL that nodes use (default: the keyring's member)");
+  AddOption(app, "--pod-cidr CIDR", arguments.pod_cidr,
+            "Pod network, for network plugins that read kubeadm-config");
+  AddOption(app, "--cluster-dns IP", arguments.cluster_dns,
+            "DNS server for pods (default: the tenth address of the service range)");
+  AddOption(app, "--ttl DURATION", arguments.ttl, "Lifetime of the bootstrap token")
+      ->capture_default_str();
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
+  if (arguments.server.empty()) arguments.server = found.url;
+  return PrintJoinCommand(arguments, found.keyring, context.run.dry_run);
 }
 
 }  // namespace pintle::server::cli

@@ -1,9 +1,5 @@
-#include "server/cli/controllers/controllers_command.h"
-
-#include <cstdio>
 #include <string>
 
-#include "CLI/CLI.hpp"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -12,7 +8,7 @@
 #include "client/config_file.h"
 #include "client/controllers/manager.h"
 #include "object/release.h"
-#include "server/cli/command/parse_tool.h"
+#include "server/cli/command/functions.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -20,13 +16,6 @@ namespace pintle::server::cli {
 namespace {
 
 constexpr int kMaxSimulatedNodes = 1000;
-
-constexpr const char* kAboutControllers =
-    "Runs Pintle's controllers: Deployments, ReplicaSets, scheduling, Service endpoints,\n"
-    "PodDisruptionBudgets, garbage collection, namespaces and node lifecycle. They are\n"
-    "clients of the Kubernetes API and need only a kubeconfig or the API server URLs.\n"
-    "Several instances may run; only the holder of the Lease kube-system/pintle-controllers is "
-    "active.";
 
 struct Flags {
   std::string kubeconfig;
@@ -56,19 +45,17 @@ void AddDuration(CLI::App& app, const std::string& name, absl::Duration& value,
 }
 
 void DefineConnectionFlags(CLI::App& app, Flags& flags) {
-  app.add_option("--kubeconfig", flags.kubeconfig,
-                 "Kubeconfig file with the server and credentials; the next five flags override it")
-      ->type_name("FILE");
-  app.add_option(
-         "--server", flags.server,
-         "API server URLs, comma-separated: https://10.0.0.1:6443,https://10.0.0.2:6443; list\n"
-         "all members for failover")
-      ->type_name("URL,…");
-  app.add_option("--certificate-authority", flags.tls.ca_file,
-                 "CA bundle for verifying the API servers (PEM, default: system roots); also\n"
-                 "published to pods in the kube-root-ca.crt ConfigMaps");
-  app.add_option("--client-certificate", flags.tls.cert_file, "Client certificate file (PEM)");
-  app.add_option("--client-key", flags.tls.key_file, "Client private key file (PEM, unencrypted)");
+  AddOption(app, "--kubeconfig FILE", flags.kubeconfig,
+            "Kubeconfig file with the server and credentials; flags override it");
+  AddOption(app, "--server URL,…", flags.server,
+            "API server URLs, comma-separated: https://10.0.0.1:6443,https://10.0.0.2:6443; list "
+            "all members for failover");
+  AddOption(app, "--certificate-authority FILE", flags.tls.ca_file,
+            "CA bundle for verifying the API servers (PEM, default: system roots); also "
+            "published to pods in the kube-root-ca.crt ConfigMaps");
+  AddOption(app, "--client-certificate FILE", flags.tls.cert_file, "Client certificate file (PEM)");
+  AddOption(app, "--client-key FILE", flags.tls.key_file,
+            "Client private key file (PEM, unencrypted)");
   app.add_flag("--insecure-skip-tls-verify", flags.tls.skip_verify,
                "Do not verify the API servers' certificates (for example with --auto-tls)");
 }
@@ -76,22 +63,20 @@ void DefineConnectionFlags(CLI::App& app, Flags& flags) {
 void DefineFlags(CLI::App& app, Flags& flags) {
   DefineConnectionFlags(app, flags);
   client::controllers::ManagerOptions& manager = flags.manager;
-  app.add_option(
-         "--controllers", flags.controllers,
-         absl::StrCat("Controllers to run: * enables all, name enables one, -name disables "
-                      "one; empty: none. ",
-                      "Known:\n", absl::StrJoin(client::controllers::KnownControllers(), ", "),
-                      " (default *)"))
-      ->expected(0, 1)  // so that --controllers= is an empty list
-      ->type_name("NAME,…");
-  app.add_option("--simulated-nodes", manager.simulated_nodes.count,
-                 "Number of simulated nodes; their pods run no containers (default 0)")
+  AddOption(app, "--controllers NAME,…", flags.controllers,
+            absl::StrCat("Controllers to run: * enables all, name enables one, -name disables "
+                         "one; empty: none. ",
+                         "Known: ", absl::StrJoin(client::controllers::KnownControllers(), ", "),
+                         " (default *)"))
+      ->expected(0, 1);  // so that --controllers= is an empty list
+  AddOption(app, "--simulated-nodes N", manager.simulated_nodes.count,
+            "Number of simulated nodes; their pods run no containers (default 0)")
       ->check(CLI::Range(0, kMaxSimulatedNodes));
-  app.add_option(
-      "--simulated-node-prefix", manager.simulated_nodes.name_prefix,
+  AddOption(
+      app, "--simulated-node-prefix PREFIX", manager.simulated_nodes.name_prefix,
       "Name prefix of simulated nodes, followed by a number from 1 (default simulated-node-)");
-  app.add_option("--leader-elect", manager.leader_elect,
-                 "Use leader election: run only while holding the Lease (default true)");
+  AddOption(app, "--leader-elect true|false", manager.leader_elect,
+            "Use leader election: run only while holding the Lease (default true)");
   AddDuration(app, "--leader-elect-lease-duration", manager.election.lease_duration,
               "Time that candidates wait after the last renewal before taking the Lease");
   AddDuration(app, "--leader-elect-renew-deadline", manager.election.renew_deadline,
@@ -104,20 +89,21 @@ void DefineFlags(CLI::App& app, Flags& flags) {
               "Time without a heartbeat after which a node is marked unhealthy");
   AddDuration(app, "--pod-eviction-timeout", manager.node_lifecycle.pod_eviction_timeout,
               "Time before pods without a matching toleration are evicted from a failed node");
-  app.add_option("--node-eviction-rate", manager.node_lifecycle.eviction.nodes_per_second,
-                 "Failed nodes per second, per zone, on which pod eviction starts (default 0.1)")
+  AddOption(app, "--node-eviction-rate NUMBER", manager.node_lifecycle.eviction.nodes_per_second,
+            "Failed nodes per second, per zone, on which pod eviction starts (default 0.1)")
       ->check(CLI::NonNegativeNumber);
-  app.add_option("--unhealthy-zone-threshold", manager.node_lifecycle.eviction.unhealthy_threshold,
-                 "Fraction of not-Ready nodes at which evictions stop (default 0.55)")
+  AddOption(app, "--unhealthy-zone-threshold NUMBER",
+            manager.node_lifecycle.eviction.unhealthy_threshold,
+            "Fraction of not-Ready nodes at which evictions stop (default 0.55)")
       ->check(CLI::PositiveNumber);
-  app.add_option("--kube-api-qps", manager.client.qps,
-                 "Sustained request rate to the API server, per second (default 50)")
+  AddOption(app, "--kube-api-qps NUMBER", manager.client.qps,
+            "Sustained request rate to the API server, per second (default 50)")
       ->check(CLI::PositiveNumber);
-  app.add_option("--kube-api-burst", manager.client.burst,
-                 "Maximum burst of requests to the API server (default 100)")
+  AddOption(app, "--kube-api-burst N", manager.client.burst,
+            "Maximum burst of requests to the API server (default 100)")
       ->check(CLI::PositiveNumber);
-  app.add_option("--log-level", flags.log_level,
-                 "Log level: debug, info, warn or error (default info)")
+  AddOption(app, "--log-level debug|info|warn|error", flags.log_level,
+            "Log level: debug, info, warn or error (default info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
 }
 
@@ -188,23 +174,11 @@ void Run(const Flags& flags) {
 
 }  // namespace
 
-int ControllersMain(int argc, char** argv) {
+absl::Status ControllersCommand(CLI::App& app, Context& context) {
   Flags flags;
-  CLI::App app(kAboutControllers, "pintle controllers");
-  app.get_formatter()->column_width(42);
   DefineFlags(app, flags);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::CallForHelp& help) {
-    return app.exit(help);
-  } catch (const CLI::ParseError& error) {
-    std::fprintf(stderr, "pintle controllers: %s (see pintle controllers --help)\n", error.what());
-    return kExitUsage;
-  }
-  if (const std::string error = Validate(flags); !error.empty()) {
-    std::fprintf(stderr, "pintle controllers: %s (see pintle controllers --help)\n", error.c_str());
-    return kExitUsage;
-  }
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  if (const std::string error = Validate(flags); !error.empty()) return context.UsageError(error);
   spdlog::set_default_logger(spdlog::stderr_logger_mt("controllers"));
   spdlog::set_level(spdlog::level::from_str(flags.log_level));
   spdlog::flush_on(spdlog::level::info);
@@ -212,7 +186,7 @@ int ControllersMain(int argc, char** argv) {
   base::LogInfo("starting controllers with {} API server(s) and {} simulated node(s)",
                 flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
   Run(flags);
-  return 0;
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

@@ -16,6 +16,7 @@
 #include "server/config/apiserver_flag_table.h"
 #include "server/config/apiserver_flags.h"
 #include "server/config/flag_setters.h"
+#include "server/serve.h"
 
 namespace pintle::server::cli::envtest {
 namespace {
@@ -75,7 +76,7 @@ void PrintApiServerHelp(std::ostream& out) {
   }
 }
 
-absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve) {
+absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments) {
   const char* variable = std::getenv(kControllersVariable);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> chosen,
                           ChooseControllers(variable == nullptr ? "" : variable));
@@ -91,10 +92,10 @@ absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, Serv
   PINTLE_ASSIGN_OR_RETURN(Handover handover, RequestHandover(etcd_url));
   StopWithEtcd(std::move(handover.connection));
   PINTLE_ASSIGN_OR_RETURN(Config config, MemberConfigOf(handover.settings, flags));
-  if (chosen.empty()) return serve(config, {});
+  if (chosen.empty()) return Serve(config, {});
   PINTLE_ASSIGN_OR_RETURN(ControllersProcess controllers,
                           ControllersProcess::Prepare(chosen, config));
-  return serve(config, {.on_ready = [&controllers] { controllers.Start(); },
+  return Serve(config, {.on_ready = [&controllers] { controllers.Start(); },
                         .on_stopping = [&controllers] { controllers.Stop(); }});
 }
 

@@ -8,12 +8,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/cli/envtest/serve.h"
 
 namespace pintle::server::cli::envtest {
 
 // Runs until SIGTERM or SIGINT, or until etcd exits. Returns the exit status.
-absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments, ServeFunction serve);
+absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments);
 
 void PrintApiServerHelp(std::ostream& out);
 

@@ -1,56 +1,48 @@
-#include "server/cli/envtest/envtest_command.h"
-
-#include <CLI/CLI.hpp>
+#include <csignal>
 #include <iostream>
-#include <optional>
 #include <string>
-#include <string_view>
+#include <thread>
 #include <vector>
 
-#include "server/cli/command/parse_tool.h"
+#include "base/status_macros.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/envtest/apiserver_program.h"
 #include "server/cli/envtest/assets.h"
 #include "server/cli/envtest/etcd_program.h"
+#include "server/kube/kube_face.h"
+#include "server/logging/logging.h"
 
 namespace pintle::server::cli {
 namespace {
 
-constexpr char kDescription[] =
-    "Prints a directory with the programs etcd and kube-apiserver for controller-runtime's\n"
-    "envtest, both backed by this binary:\n"
-    "\n"
-    "    KUBEBUILDER_ASSETS=$(pintle envtest) go test ./...\n"
-    "\n"
-    "With the environment variable PINTLE_ENVTEST_CONTROLLERS=true the tests also get garbage\n"
-    "collection, namespace deletion, and Deployments that become ready on a simulated node.";
-
-int PrintAssetsDirectory(int argc, char** argv) {
-  CLI::App app(kDescription, "pintle envtest");
-  std::string directory;
-  app.add_option("--dir", directory,
-                 "Output directory (default: under $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const absl::StatusOr<std::string> written = envtest::WriteAssets(directory);
-  if (!written.ok()) {
-    std::cerr << "pintle envtest: " << written.status().message() << '\n';
-    return 1;
-  }
-  std::cout << *written << '\n';
-  return 0;
+// Test suites wait for every start, so the API's tables are built while the store opens.
+absl::StatusOr<int> RunPreloadedApiServer(const std::vector<std::string>& flags) {
+  sigset_t all, before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, &before);  // signals are for the main thread
+  const std::jthread preload(kube::KubeFace::Preload);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return envtest::RunApiServer(flags);
 }
 
 }  // namespace
 
-int EnvtestMain(int argc, char** argv, envtest::ServeFunction serve) {
-  const std::string_view program = argc > 1 ? argv[1] : "";
-  if (program != "etcd" && program != "kube-apiserver") return PrintAssetsDirectory(argc, argv);
-  const std::vector<std::string> arguments(argv + 2, argv + argc);
-  const absl::StatusOr<int> exit_status = program == "etcd"
-                                              ? envtest::RunEtcd(arguments, serve)
-                                              : envtest::RunApiServer(arguments, serve);
-  if (exit_status.ok()) return *exit_status;
-  std::cerr << program << " (pintle envtest): " << exit_status.status().message() << '\n';
-  return absl::IsInvalidArgument(exit_status.status()) ? kExitUsage : 1;
+absl::Status EnvtestCommand(CLI::App& app, Context& context) {
+  const std::string program = context.arguments.empty() ? "" : context.arguments[0];
+  if (program == "etcd" || program == "kube-apiserver") {  // from the scripts in the directory
+    OpenEarlyLog(LogReader::kMachine);
+    const auto run = program == "etcd" ? envtest::RunEtcd : RunPreloadedApiServer;
+    PINTLE_ASSIGN_OR_RETURN(context.exit_status,
+                            run({context.arguments.begin() + 1, context.arguments.end()}));
+    return absl::OkStatus();
+  }
+  std::string directory;
+  AddOption(app, "--dir DIR", directory,
+            "Output directory (default: under $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const std::string written, envtest::WriteAssets(directory));
+  std::cout << written << '\n';
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

@@ -20,6 +20,7 @@
 #include "server/cli/envtest/handover.h"
 #include "server/config/flag_setters.h"
 #include "server/etcd/version.h"
+#include "server/serve.h"
 
 namespace pintle::server::cli::envtest {
 namespace {
@@ -32,11 +33,10 @@ constexpr int kApiServerStopTimeoutMs = 5000;
 
 class Supervisor {
  public:
-  Supervisor(Config config, MemberSettings settings, Descriptor listener, ServeFunction serve)
+  Supervisor(Config config, MemberSettings settings, Descriptor listener)
       : config_(std::move(config)),
         settings_(std::move(settings)),
-        listener_(std::move(listener)),
-        serve_(serve) {}
+        listener_(std::move(listener)) {}
 
   absl::StatusOr<int> Run() {
     sigset_t signals;
@@ -76,7 +76,7 @@ class Supervisor {
     signal(SIGTTOU, SIG_IGN);
     listener_ = Descriptor();
     signals_ = Descriptor();
-    _exit(serve_(config_, {}));
+    _exit(Serve(config_, {}));
   }
 
   void StopMember() {
@@ -125,7 +125,6 @@ class Supervisor {
   const Config config_;
   const MemberSettings settings_;
   Descriptor listener_;
-  const ServeFunction serve_;
   Descriptor signals_;
   Descriptor api_server_;  // valid while a kube-apiserver runs the member
   pid_t member_ = 0;       // the child that runs it otherwise
@@ -139,7 +138,7 @@ std::string AbsoluteOrEmpty(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunction serve) {
+absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments) {
   MemberSettings settings;
   settings.arguments = arguments;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -159,7 +158,7 @@ absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunc
   settings.wal_dir = AbsoluteOrEmpty(config.wal_dir);
   PINTLE_ASSIGN_OR_RETURN(const Url url, ParseUrl(config.advertise_client_urls.front()));
   PINTLE_ASSIGN_OR_RETURN(Descriptor listener, ListenForApiServer(url));
-  return Supervisor(std::move(config), std::move(settings), std::move(listener), serve).Run();
+  return Supervisor(std::move(config), std::move(settings), std::move(listener)).Run();
 }
 
 }  // namespace pintle::server::cli::envtest

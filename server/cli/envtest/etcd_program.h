@@ -8,11 +8,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/cli/envtest/serve.h"
 
 namespace pintle::server::cli::envtest {
 
 // Runs until SIGTERM or SIGINT, and returns the exit status.
-absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments, ServeFunction serve);
+absl::StatusOr<int> RunEtcd(const std::vector<std::string>& arguments);
 
 }  // namespace pintle::server::cli::envtest

@@ -3,11 +3,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
+#include <functional>
+#include <set>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
@@ -111,23 +115,47 @@ bool IsInUse(const Installation& installation) {
          access((installation.config.data_dir + storage::kMemberPath).c_str(), F_OK) == 0;
 }
 
-absl::Status SeveralMembers(const Installations& members) {
+// A copy of a member has its IDs, but is not of its cluster.
+bool AreOneCluster(const Installations& members) {
+  std::set<uint64_t> clusters, ids;
+  for (const Installation& each : members) {
+    const auto identity = IdentityOf(each.config);
+    if (!identity || !ids.insert(identity->member_id).second) return false;
+    clusters.insert(identity->cluster_id);
+  }
+  return clusters.size() == 1;
+}
+
+bool IsEndpointOfEnvironment(const Installation& member) {
+  const char* list = std::getenv("ETCDCTL_ENDPOINTS");
+  const std::set<std::string> urls = absl::StrSplit(list == nullptr ? "" : list, ',');
+  return std::ranges::any_of(member.config.advertise_client_urls,
+                             [&](const std::string& url) { return urls.contains(url); });
+}
+
+absl::StatusOr<Installation> OneOf(const Installations& members, const MemberHints& hints) {
+  if (members.size() == 1 || (hints.any_of_cluster && AreOneCluster(members)))
+    return members.front();
   const auto name = [](std::string* out, const Installation& each) {
     *out += each.config.data_dir;
   };
   return base::WithAdvice(absl::FailedPreconditionError("this machine has several members: " +
                                                         absl::StrJoin(members, ", ", name)),
-                          kHowToName);
+                          "Choose one with --data-dir, --config-file or --unit.");
 }
 
-absl::StatusOr<Installation> Discover(bool may_be_stopped) {
+absl::StatusOr<Installation> Discover(const MemberHints& hints) {
   absl::StatusOr<Installation> packaged = Packaged();
   const auto is_packaged = [&](const Installation& each) {
     return packaged.ok() && HasSameData(each, *packaged);
   };
-  const Installations running = Running();
+  Installations running = Running();
+  const bool by_endpoint =
+      hints.any_of_cluster && std::ranges::any_of(running, IsEndpointOfEnvironment);
+  if (by_endpoint) std::erase_if(running, std::not_fn(IsEndpointOfEnvironment));
   if (const auto own = std::ranges::find_if(running, is_packaged); own != running.end())
     return *own;
+  if (by_endpoint) return OneOf(running, hints);
   Installations migrated;
   const auto add = [&](const Installation& each) {
     const auto is_same = [&](const Installation& other) { return HasSameData(each, other); };
@@ -141,22 +169,32 @@ absl::StatusOr<Installation> Discover(bool may_be_stopped) {
   }
   const bool is_in_use = packaged.ok() ? IsInUse(*packaged) : !absl::IsNotFound(packaged.status());
   // A command that replaces data must not guess.
-  if (!migrated.empty() && may_be_stopped && is_in_use && packaged.ok())
+  if (!migrated.empty() && hints.may_be_stopped && is_in_use && packaged.ok())
     migrated.push_back(*packaged);
-  if (migrated.size() > 1) return SeveralMembers(migrated);
-  if (migrated.size() == 1) return migrated.front();
-  if (running.empty() || (is_in_use && (may_be_stopped || running.size() > 1))) return packaged;
-  if (running.size() > 1) return SeveralMembers(running);
-  return running.front();
+  if (!migrated.empty()) return OneOf(migrated, hints);
+  if (running.empty() || (is_in_use && (hints.may_be_stopped || running.size() > 1)))
+    return packaged;
+  return OneOf(running, hints);
 }
 
-// The file names the settings, but not what runs the member with them.
-absl::StatusOr<Installation> WithConfigFile(const std::string& path) {
+Installations KnownMembers() {
   Installations known = Running();
   if (absl::StatusOr<Installation> packaged = Packaged(); packaged.ok())
     known.push_back(*std::move(packaged));
   for (Installation& each : MigratedBySupervisor()) known.push_back(std::move(each));
-  for (Installation& each : known) {
+  return known;
+}
+
+absl::StatusOr<Installation> WithDataDir(const std::string& path) {
+  for (Installation& each : KnownMembers()) {
+    if (IsSameFile(each.config.data_dir, path)) return std::move(each);
+  }
+  return Obstacle("no member runs in " + path + ", so its settings are unknown", kHowToName);
+}
+
+// The file names the settings, but not what runs the member with them.
+absl::StatusOr<Installation> WithConfigFile(const std::string& path) {
+  for (Installation& each : KnownMembers()) {
     if (each.supervisor != nullptr && IsSameFile(each.config_file, path)) return std::move(each);
   }
   return OfFile(path);
@@ -191,8 +229,9 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
   if (!hints.config_file.empty()) return WithConfigFile(hints.config_file);
   if (!hints.keyring.empty()) return OfLaunch({.arguments = {"--keyring=" + hints.keyring}});
   if (!hints.supervisor.empty()) return OfNamedSupervisor(hints.supervisor);
+  if (!hints.data_dir.empty()) return WithDataDir(hints.data_dir);
   if (std::ranges::any_of(environment, DescribesMember)) return OfLaunch({{}, environment});
-  return hints.is_to_be_run ? Packaged() : Discover(hints.may_be_stopped);
+  return hints.is_to_be_run ? Packaged() : Discover(hints);
 }
 
 absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
@@ -205,12 +244,6 @@ absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
   installation.supervisor = SupervisorOf(process);
   installation.process = std::make_shared<const MemberProcess>(std::move(process));
   return installation;
-}
-
-std::vector<std::string> ProcessEnvironment() {
-  std::vector<std::string> variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
-  return variables;
 }
 
 }  // namespace pintle::server::cli

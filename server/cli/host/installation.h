@@ -21,9 +21,17 @@ struct MemberHints {
   std::string config_file;
   std::string keyring;
   std::string supervisor;  // for SupervisorNamed
+  std::string data_dir;    // of a member that runs, or has a supervisor
   // The command is for a member that may be stopped, so one that happens to run counts for less.
   bool may_be_stopped = false;
   bool is_to_be_run = false;  // by this process, so no other process is meant
+  // The command is about the cluster, so any of its members will do. ETCDCTL_ENDPOINTS chooses
+  // among those that run.
+  bool any_of_cluster = false;
+
+  bool names_one() const {
+    return !member_flags.empty() || !(config_file + keyring + supervisor + data_dir).empty();
+  }
 };
 
 struct Installation {
@@ -49,7 +57,5 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints);
 
 // Of a running etcd or Pintle.
 absl::StatusOr<Installation> InstallationOf(MemberProcess process);
-
-std::vector<std::string> ProcessEnvironment();
 
 }  // namespace pintle::server::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/certificate_metrics.h"
 #include "server/cli/host/installation.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
@@ -16,13 +17,6 @@ namespace pintle::server::cli {
 struct DiskReport {
   std::string name;
   uint64_t free_bytes = 0;
-};
-
-struct CertificateReport {
-  enum class Renewal : uint8_t { kByOperator, kByMember, kByRotation };
-  std::string name;
-  absl::Time expires;
-  Renewal renewal = Renewal::kByOperator;
 };
 
 struct MachineReport {
@@ -38,8 +32,6 @@ struct MachineReport {
   std::string damage_note;  // health/damage.h
 };
 
-std::vector<CertificateReport> ExamineCertificates(const Config& config,
-                                                   const std::optional<keyring::Keyring>& keys);
 MachineReport ExamineMachine(const Installation& installation);
 
 }  // namespace pintle::server::cli

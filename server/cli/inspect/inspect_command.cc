@@ -1,66 +1,62 @@
-#include "server/cli/inspect/inspect_command.h"
-
-#include <CLI/CLI.hpp>
-#include <cstdio>
 #include <iostream>
 
-#include "server/cli/command/parse_tool.h"
+#include "base/status_macros.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/inspect/inspect.h"
+#include "server/storage/layout.h"
 
 namespace pintle::server::cli {
 namespace {
 
-constexpr char kAboutInspect[] =
-    "Inspects a member's files. It is read-only and takes no lock, so concurrent writes by a\n"
-    "running member can look like corruption.\n"
-    "Exit status: 0 intact, 1 corrupt or unreadable, 2 usage error.";
+absl::Status RunInspector(CLI::App& app, Context& context, decltype(inspect::InspectWal) inspector,
+                          const inspect::InspectOptions& options, const char* about_path) {
+  const bool of_member = inspector != inspect::InspectSnapshot;
+  std::string path;
+  AddOption(app, "PATH", path, about_path)->check(NotEmpty())->required(!of_member);
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  if (path.empty()) path = context.member.data_dir;
+  if (path.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const Installation member, context.FindMemberInsteadOf("PATH"));
+    path = member.config.data_dir;
+  }
+  const auto files = storage::MakePosixFileSystem();
+  if (storage::Locate(*files, {path, ""}).kind == storage::DataKind::kEtcd) {
+    return Obstacle(path + " holds etcd's data",
+                    "Run `pintle inspect snapshot " + path + storage::kEtcdDatabasePath + "`.");
+  }
+  PINTLE_ASSIGN_OR_RETURN(const bool intact, inspector(*files, path, options, std::cout));
+  context.exit_status = intact ? 0 : 1;
+  return absl::OkStatus();
+}
 
-CLI::App* AddVerb(CLI::App& app, const char* name, const char* about, std::string& path,
-                  const char* what) {
-  CLI::App* verb = app.add_subcommand(name, about);
-  verb->add_option("path", path, what)->required();
-  return verb;
+void AddLimitOption(CLI::App& app, inspect::InspectOptions& options, const char* help) {
+  AddOption(app, "--limit N", options.limit, help)
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
 }
 
 }  // namespace
 
-int InspectMain(int argc, char** argv) {
-  CLI::App app(kAboutInspect, "pintle inspect");
-  app.require_subcommand(1);
-  std::string path;
+absl::Status InspectWalCommand(CLI::App& app, Context& context) {
   inspect::InspectOptions options;
-  CLI::App* wal = AddVerb(
-      app, "wal",
-      "Show the WAL: segments, writes, hard state, and the location and effect of any corruption",
-      path, "Data directory, WAL directory, or a single .wal file");
-  wal->add_flag("--entries", options.entries, "Show every entry: index, term, kind, size");
-  CLI::App* store =
-      AddVerb(app, "store",
-              "Show the store: metadata, counts, revision, Raft index, keys, and any corrupt keys",
-              path, "Data directory, or a store-<n> directory");
-  store->add_option("--limit", options.limit, "Maximum number of keys to show; 0: all")
-      ->check(CLI::NonNegativeNumber)
-      ->capture_default_str();
-  store->add_option("--prefix", options.prefix, "Show only keys with this prefix");
-  CLI::App* snapshot =
-      AddVerb(app, "snapshot",
-              "Show a snapshot file: buckets, records, leases, members, and any corrupt pages",
-              path, "Pintle or etcd snapshot file, or etcd's member/snap/db");
-  snapshot
-      ->add_option("--limit", options.limit, "Maximum number of items to show per bucket; 0: all")
-      ->check(CLI::NonNegativeNumber)
-      ->capture_default_str();
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  const auto files = storage::MakePosixFileSystem();
-  const absl::StatusOr<bool> intact =
-      wal->parsed()     ? inspect::InspectWal(*files, path, options, std::cout)
-      : store->parsed() ? inspect::InspectStore(*files, path, options, std::cout)
-                        : inspect::InspectSnapshot(*files, path, options, std::cout);
-  if (!intact.ok()) {
-    std::fprintf(stderr, "pintle: %s\n", std::string(intact.status().message()).c_str());
-    return 1;
-  }
-  return *intact ? 0 : 1;
+  app.add_flag("--entries", options.entries, "Show every entry: index, term, kind, size");
+  return RunInspector(app, context, inspect::InspectWal, options,
+                      "Data directory, WAL directory or .wal file (default: the member's)");
+}
+
+absl::Status InspectStoreCommand(CLI::App& app, Context& context) {
+  inspect::InspectOptions options;
+  AddLimitOption(app, options, "Maximum number of keys to show; 0: all");
+  AddOption(app, "--prefix PREFIX", options.prefix, "Show only keys with this prefix");
+  return RunInspector(app, context, inspect::InspectStore, options,
+                      "Data directory, or a store-<n> directory (default: the member's)");
+}
+
+absl::Status InspectSnapshotCommand(CLI::App& app, Context& context) {
+  inspect::InspectOptions options;
+  AddLimitOption(app, options, "Maximum number of items to show per bucket; 0: all");
+  return RunInspector(app, context, inspect::InspectSnapshot, options,
+                      "Pintle or etcd snapshot file, or etcd's member/snap/db");
 }
 
 }  // namespace pintle::server::cli

@@ -1,5 +1,3 @@
-#include "server/cli/member/downgrade_command.h"
-
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,8 +11,7 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/backup/status_text.h"
-#include "server/cli/command/exit_status.h"
-#include "server/cli/command/operator_options.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
@@ -24,12 +21,6 @@
 
 namespace pintle::server::cli {
 namespace {
-
-constexpr char kAboutDowngrade[] =
-    "Converts a stopped member's store to the format of release 1.0.0 and earlier. Run it before\n"
-    "you start such a release; the Debian package does so by itself. It can be repeated after an\n"
-    "interruption, and starting this release again undoes it.\n"
-    "Exit status: 0 success, 1 failure, 2 usage error.";
 
 // A bar on a terminal; otherwise a line now and then, for a container's log.
 backup::StoppableProgress DowngradeProgress() {
@@ -85,13 +76,12 @@ bool IsUnusedDataDir(const std::string& directory) {
   return names.ok() && std::ranges::all_of(*names, storage::IsIgnoredEntry);
 }
 
-absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& options) {
-  Config config;
-  config.data_dir = given_dir;
-  if (given_dir.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(options.member));
-    config = installation.config;
-  }
+}  // namespace
+
+absl::Status DowngradeCommand(CLI::App& app, Context& context) {
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(const Config config, context.FindFiles());
+  const std::string& given_dir = context.member.data_dir;
   // Without permission, a migrated member's directory would look like none.
   PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + storage::kMigratedPath).status());
   const std::string own_dir = storage::AbsolutePath(OwnDataDir(config));
@@ -100,32 +90,21 @@ absl::Status RunDowngrade(const std::string& given_dir, const OperatorOptions& o
     // A configured member may never have started; a path on the command line may be mistyped.
     if (!given_dir.empty() && !IsUnusedDataDir(given_dir))
       return absl::NotFoundError("found no member's data in " + given_dir);
-    PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));
+    if (!context.run.dry_run) PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(config.data_dir));
     std::cout << own_dir << " holds no member's data; nothing to convert.\n";
     return absl::OkStatus();
   }
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  if (context.run.dry_run) {
+    Say("Dry run: would convert " + config.data_dir + " for release 1.0.0");
+    return absl::OkStatus();
+  }
   const bool is_migrated = OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
   PINTLE_RETURN_IF_ERROR(ConvertBack(path));
   PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(is_migrated ? path + "/.." : path));
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();
-}
-
-}  // namespace
-
-int DowngradeMain(int argc, char** argv) {
-  CLI::App app(kAboutDowngrade, "pintle downgrade");
-  OperatorOptions options{.member = {.may_be_stopped = true}};
-  std::string data_dir;
-  AddConfigOption(app, options);
-  app.add_option("--data-dir", data_dir, "The member's --data-dir, instead of its configuration")
-      ->check(NotEmpty())
-      ->excludes("--config-file", "--unit");
-  if (const std::optional<int> ended = ParseTool(app, TakeMemberFlags(argc, argv, options), argv))
-    return *ended;
-  return Finish(RunDowngrade(data_dir, options));
 }
 
 }  // namespace pintle::server::cli

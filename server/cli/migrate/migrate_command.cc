@@ -1,14 +1,10 @@
-#include "server/cli/migrate/migrate_command.h"
-
-#include <CLI/CLI.hpp>
 #include <array>
-#include <csignal>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "server/cli/command/exit_status.h"
-#include "server/cli/command/operator_options.h"
+#include "base/status_macros.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/migrate/migrate.h"
 #include "server/storage/log/log_place.h"
 
@@ -16,9 +12,7 @@ namespace pintle::server::cli {
 namespace {
 
 struct MigrateArguments {
-  OperatorOptions options;
   MigrateRequest request;
-  std::string data_dir;
   bool as_json = false;
 };
 
@@ -51,30 +45,27 @@ int PrintReport(const MigrationReport& found, const MigrateArguments& arguments)
   return go ? 0 : 1;
 }
 
-MigrationReport ExamineMigration(const MigrateArguments& arguments) {
+MigrationReport ExamineMigration(const Context& context, const MigrateArguments& arguments) {
   const auto problem = [](const char* topic, const absl::Status& status) {
     return MigrationReport{
         .store = {{health::Finding::Level::kProblem, topic, std::string(status.message())}}};
   };
-  absl::StatusOr<MemberProcess> process = MemberProcess::Find(arguments.data_dir);
+  absl::StatusOr<MemberProcess> process = context.FindProcess();
   if (!process.ok()) return problem("process", process.status());
   const auto installation = InstallationOf(*std::move(process));
   if (!installation.ok()) return problem("flags", installation.status());
-  const auto connector = Connector::ForMember(*installation, arguments.options.client);
+  const auto connector = Connector::ForMember(*installation, context.client);
   if (!connector.ok()) return problem("access", connector.status());
   return CheckMigration(*installation, *connector, arguments.request);
 }
 
 void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
   MigrateRequest& request = arguments.request;
-  AddPlanOptions(app, arguments.options);
-  app.add_option("--data-dir", arguments.data_dir,
-                 "etcd's data directory, if several members run here");
   app.add_flag("--api-server", request.api_server,
                "After the store, also replace kubeadm's kube-apiserver");
-  app.add_option("--image", request.options.image, "Pintle's image, if etcd is a static pod");
-  app.add_option("--manifest", request.options.supervisor,
-                 "etcd's static pod, if it is not at kubeadm's path")
+  AddOption(app, "--image IMAGE", request.options.image, "Pintle's image, if etcd is a static pod");
+  AddOption(app, "--manifest FILE", request.options.supervisor,
+            "etcd's static pod, if it is not at kubeadm's path")
       ->check(CLI::ExistingFile.description(""))
       ->transform([](const std::string& path) { return storage::AbsolutePath(path); });
   app.add_flag("--no-service", request.options.no_supervisor,
@@ -82,38 +73,35 @@ void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
       ->excludes("--manifest");
   app.add_flag("--now", request.now,
                "Switch without preparation, because the other members already have");
-  AddEndpointOptions(app, arguments.options);
 }
 
 }  // namespace
 
-int MigrateMain(int argc, char** argv) {
-  CLI::App app(
-      "Moves the etcd member on this machine to Pintle. Run it as root on every member's machine; "
-      "they switch together when all are ready. After an interruption, run it again. Exit status: "
-      "0 success, 1 failure, 2 usage error.",
-      "pintle migrate");
+absl::Status MigrateCommand(CLI::App& app, Context& context) {
   MigrateArguments arguments;
   MigrateRequest& request = arguments.request;
   AddMigrateOptions(app, arguments);
-  app.fallthrough();
-  app.require_subcommand(0, 1);
-  CLI::App* check =
-      app.add_subcommand("check", "Rehearse the migration in scratch files, up to the switch");
-  check->add_flag("--json", arguments.as_json, "Print the report as JSON");
-  check->add_option("--api-flags-from", request.api_flags_from,
-                    "kube-apiserver's manifest or command line, if it runs elsewhere");
-  const CLI::App* abort = app.add_subcommand("abort", "Undo a migration that has not switched yet");
-  if (const std::optional<int> ended = ParseTool(app, argc, argv)) return *ended;
-  request.options.endpoint = arguments.options.endpoint;
-  std::signal(SIGPIPE, SIG_IGN);
-  if (check->parsed()) return PrintReport(ExamineMigration(arguments), arguments);
-  const auto planner = abort->parsed() ? PlanAbort : PlanMigration;
-  const absl::Status done = RunProcedure(FindRunningMember(arguments.data_dir), arguments.options,
-                                         [&](const auto& installation, const auto& connector) {
-                                           return planner(installation, connector, request);
-                                         });
-  return Finish(done) == 0 ? 0 : 1;
+  CLI::App* check = context.name == "migrate check" ? &app : nullptr;
+  if (context.name == "migrate") {  // flags may come before the subcommand
+    app.fallthrough()->require_subcommand(0, 1)->add_subcommand("abort");
+    check = app.add_subcommand("check");
+  }
+  if (check != nullptr) {
+    check->add_flag("--json", arguments.as_json, "Print the report as JSON");
+    AddOption(*check, "--api-flags-from FILE", request.api_flags_from,
+              "kube-apiserver's manifest or command line, if it runs elsewhere");
+  }
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  for (const CLI::App* verb : app.get_subcommands()) context.name += " " + verb->get_name();
+  request.options.endpoint = context.endpoint;
+  if (context.name == "migrate check") {
+    context.exit_status = PrintReport(ExamineMigration(context, arguments), arguments);
+    return absl::OkStatus();
+  }
+  const auto planner = context.name == "migrate abort" ? PlanAbort : PlanMigration;
+  return context.RunOnProcess([&](const auto& member, const auto& connector) {
+    return planner(member, connector, request);
+  });
 }
 
 }  // namespace pintle::server::cli

@@ -30,61 +30,52 @@ std::string SeriesOfMember(const Installation& member, const ClientFlags& flags)
 
 void AddArchiveOptions(CLI::App& app, PastOptions& past) {
   PastSource& source = past.source;
-  app.add_option("--series", source.series, "Which cluster's files, if the archive has several");
-  app.add_option("--archive-key-file", source.key_file, "The keys of an encrypted archive");
-  app.add_option("--archive-credentials-file", source.credentials_file,
-                 "AWS credentials file (default: the AWS_* variables)");
+  AddOption(app, "--series NAME", source.series,
+            "Which cluster's files, if the archive has several");
+  AddOption(app, "--archive-key-file FILE", source.key_file, "The keys of an encrypted archive");
+  AddOption(app, "--archive-credentials-file FILE", source.credentials_file,
+            "AWS credentials file (default: the AWS_* variables)");
   app.add_flag("--allow-unencrypted", source.allows_unencrypted,
                "Despite a key, also read the files from before it was set");
 }
 
 void AddSourceOptions(CLI::App& app, PastOptions& past) {
-  app.add_option("--from", past.source.from,
-                 "An archive's URL or directory, or a backup file (default: the member's archive)")
+  AddOption(app, "--from SOURCE", past.source.from,
+            "An archive's URL or directory, or a backup file (default: the member's archive)")
       ->check(NotEmpty());
   AddArchiveOptions(app, past);
-  AddConfigOption(app, past.options);
 }
 
 void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default) {
-  app.add_option(
-         "--at", past.at,
-         absl::StrCat(
-             "A time (2026-05-01T10:00:00Z), an age (40m), a revision, or latest (default: ",
-             by_default, ")"))
+  AddOption(
+      app, "--at WHEN", past.at,
+      absl::StrCat("A time (2026-05-01T10:00:00Z), an age (40m), a revision, or latest (default: ",
+                   by_default, ")"))
       ->check(NotEmpty());
 }
 
 void AddEncryptionOption(CLI::App& app, PastOptions& past) {
-  app.add_option("--encryption-provider-config", past.encryption_file,
-                 "The keys of objects that are encrypted at rest (default: the member's)");
+  AddOption(app, "--encryption-provider-config FILE", past.encryption_file,
+            "The keys of objects that are encrypted at rest (default: the member's)");
 }
 
 void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
-  app.add_option("object", past.object, about_object);
-  app.add_option("-n,--namespace", past.name_space, "The object's namespace")->needs("object");
-  app.add_option("--etcd-key", past.key, "An etcd key instead of an object")
+  AddOption(app, "object OBJECT", past.object, about_object);
+  AddOption(app, "-n,--namespace NAME", past.name_space, "The object's namespace")->needs("object");
+  AddOption(app, "--etcd-key KEY", past.key, "An etcd key instead of an object")
       ->check(NotEmpty())
       ->excludes("object");
-  app.add_option("--prefix", past.prefix, "All etcd keys with this prefix")
+  AddOption(app, "--prefix PREFIX", past.prefix, "All etcd keys with this prefix")
       ->excludes("object", "--etcd-key");
-}
-
-void AddLiveStoreOptions(CLI::App& app, PastOptions& past) {
-  app.add_option(
-      "--endpoint", past.options.endpoint,
-      "A client URL of the cluster (default: ETCDCTL_ENDPOINTS, or this machine's member)");
-  AddTlsOptions(app, past.options);
-  AddLoginOptions(app, past.options);
 }
 
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   PastSource& source = past.source;
   QuietenLog();  // what a member would say about its files
   source.environment = ProcessEnvironment();
-  const bool is_named = NamesMember(past.options.member);
+  const bool is_named = past.context.member.names_one();
   if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
-  absl::StatusOr<Installation> member = FindInstallation(past.options.member);
+  absl::StatusOr<Installation> member = FindInstallation(past.context.member);
   if (!member.ok() && !is_named && !source.from.empty()) return std::nullopt;
   if (!member.ok())
     return base::WithAdvice(member.status(),
@@ -101,8 +92,8 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   source.environment.insert(is_own ? source.environment.begin() : source.environment.end(),
                             variables.begin(), variables.end());
   if (source.key_file.empty()) source.key_file = config.archive.key_file;
-  if (is_own && source.series.empty() && !past.options.member.may_be_stopped)
-    source.series = SeriesOfMember(*member, past.options.client);
+  if (is_own && source.series.empty() && !past.context.member.may_be_stopped)
+    source.series = SeriesOfMember(*member, past.context.client);
   return *std::move(member);
 }
 
@@ -116,15 +107,15 @@ absl::StatusOr<Target> TargetOf(const PastOptions& past) {
 
 absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
     const PastOptions& past, const std::optional<Installation>& member) {
-  const OperatorOptions& options = past.options;
-  const bool is_named = NamesMember(options.member);
-  std::string url = options.endpoint;
+  const Context& context = past.context;
+  const bool is_named = context.member.names_one();
+  std::string url = context.endpoint;
   if (url.empty() && !is_named) url = VariableOrEmpty("ETCDCTL_ENDPOINTS");
   if (url.empty() && !member) return nullptr;
   const bool as_member = url.empty() || is_named;
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
-                          as_member ? Connector::ForMember(*member, options.client)
-                                    : Connector::ForFlags(options.client));
+                          as_member ? Connector::ForMember(*member, context.client)
+                                    : Connector::ForFlags(context.client));
   return connector.Connect(url.empty() ? LocalClientUrl(member->config) : url);
 }
 

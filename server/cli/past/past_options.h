@@ -7,14 +7,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/cli/command/operator_options.h"
+#include "server/cli/command/context.h"
 #include "server/cli/past/past.h"
 #include "server/cli/past/target.h"
 
 namespace pintle::server::cli {
 
 struct PastOptions {
-  OperatorOptions options;
+  Context& context;
   PastSource source;
   std::string at;
   std::string encryption_file;
@@ -27,13 +27,11 @@ struct PastOptions {
 
 // --series and the flags for keys and credentials.
 void AddArchiveOptions(CLI::App& app, PastOptions& past);
-// With the above: --from, and the member's configuration.
+// With the above: --from.
 void AddSourceOptions(CLI::App& app, PastOptions& past);
 void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default);
 void AddEncryptionOption(CLI::App& app, PastOptions& past);
 void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
-// For etcd's API of the running cluster.
-void AddLiveStoreOptions(CLI::App& app, PastOptions& past);
 
 // Fills in what the member's settings say, and returns the member; nullopt if none is found.
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past);

@@ -1,6 +1,3 @@
-#include "server/cli/undo/undo_command.h"
-
-#include <csignal>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,7 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "client/connection.h"
-#include "server/cli/command/exit_status.h"
+#include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
@@ -78,8 +75,8 @@ absl::Status RunUndo(UndoArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
   const bool of_objects = request.target.is_objects();
-  const bool is_named = NamesMember(options.options.member);
-  const bool has_flag = !(of_objects ? arguments.kubeconfig : options.options.endpoint).empty();
+  const bool is_named = options.context.member.names_one();
+  const bool has_flag = !(of_objects ? arguments.kubeconfig : options.context.endpoint).empty();
   const bool reaches_member =
       member && !has_flag && (!of_objects || HasUsableApi(*member)) &&
       (is_named || VariableOrEmpty(of_objects ? "KUBECONFIG" : "ETCDCTL_ENDPOINTS").empty());
@@ -91,46 +88,34 @@ absl::Status RunUndo(UndoArguments& arguments) {
                             ConnectToLiveStore(options, member));
     if (live == nullptr) return absl::InvalidArgumentError("name the cluster with --endpoint");
     PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanKeyUndo(*past, request, *live));
-    return Execute(plan, options.options.run);
+    return Execute(plan, options.context.run);
   }
   PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
                           ObjectDecoder::Open(options.encryption_file));
   PINTLE_ASSIGN_OR_RETURN(
       LiveApi api, reaches_member ? ApiOfMember(*member) : ApiOfKubeconfig(arguments.kubeconfig));
   PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanObjectUndo(*past, request, decoder, api));
-  return Execute(plan, options.options.run);
+  return Execute(plan, options.context.run);
 }
 
 }  // namespace
 
-int UndoMain(int argc, char** argv) {
-  CLI::App app(
-      "Restores a namespace, an object or keys into the running cluster, and leaves all other "
-      "writes\n"
-      "alone. It prints its plan first, and can be repeated after an interruption.\n"
-      "Exit status: 0 success, 1 failure, 2 usage error.",
-      "pintle undo");
-  UndoArguments arguments;
+absl::Status UndoCommand(CLI::App& app, Context& context) {
+  UndoArguments arguments{.past = {context}};
   PastOptions& past = arguments.past;
   AddTargetOptions(app, past, "TYPE/NAME, as for kubectl: namespace/shop, deployment/web");
   AddAtOption(app, past, "just before the deletion began");
   app.add_flag("--overwrite", arguments.overwrites, "Also replace what exists and differs");
-  AddPlanOptions(app, past.options);
-  app.add_option(
-         "--kubeconfig", arguments.kubeconfig,
-         "The cluster to restore objects into (default: KUBECONFIG, or this machine's member)")
+  AddOption(app, "--kubeconfig FILE", arguments.kubeconfig,
+            "The cluster to restore objects into (default: KUBECONFIG, or this machine's member)")
       ->check(NotEmpty());
-  app.add_option("--timeout", arguments.timeout,
-                 "How long to wait for webhooks, and for a deletion to end")
+  AddOption(app, "--timeout DURATION", arguments.timeout,
+            "How long to wait for webhooks, and for a deletion to end")
       ->capture_default_str();
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
-  AddLiveStoreOptions(app, past);
-  if (const std::optional<int> ended =
-          ParseTool(app, TakeMemberFlags(argc, argv, past.options), argv))
-    return *ended;
-  std::signal(SIGPIPE, SIG_IGN);
-  return Finish(RunUndo(arguments));
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  return RunUndo(arguments);
 }
 
 }  // namespace pintle::server::cli

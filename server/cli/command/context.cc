@@ -1,0 +1,127 @@
+#include "server/cli/command/context.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+
+namespace pintle::server::cli {
+namespace {
+
+void AddMemberFlags(CLI::App& app, MemberHints& hints, bool by_keyring) {
+  std::vector<CLI::Option*> added;
+  const auto add = [&](const char* usage, std::string& value, const char* help) {
+    CLI::Option* option = AddOption(app, usage, value, help)->check(NotEmpty())->group("Member");
+    for (CLI::Option* other : added) option->excludes(other);
+    added.push_back(option);
+  };
+  add("--config-file FILE", hints.config_file,
+      "The member's configuration. If it has flags instead, append them after `--`");
+  add("--unit NAME", hints.supervisor, "The systemd unit, or the static pod's path, that runs it");
+  add("--data-dir DIR", hints.data_dir, "The member's data directory");
+  if (by_keyring) add("--keyring FILE", hints.keyring, "The member's keyring");
+}
+
+absl::Status PlanAndExecute(const absl::StatusOr<Installation>& member, const Context& context,
+                            const Planner& planner) {
+  PINTLE_RETURN_IF_ERROR(member.status());
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(*member, context.client));
+  PINTLE_ASSIGN_OR_RETURN(const Plan plan, planner(*member, connector));
+  return Execute(plan, context.run);
+}
+
+}  // namespace
+
+void Context::AddSharedFlags(CLI::App& app, int traits) {
+  const auto has = [traits](Trait trait) { return (traits & trait) != 0; };
+  const auto add = [&](const char* usage, std::string& value, const char* variable,
+                       const char* help) {
+    AddOption(app, usage, value, help)->envname(variable)->group("Connection");
+  };
+  member.may_be_stopped = has(kMayBeStopped);
+  member.any_of_cluster = has(kAnyMember);
+  if (has(kFindsMember)) AddMemberFlags(app, member, has(kByKeyring));
+  if (has(kHasEndpoint))
+    add("--endpoint,--endpoints URL", endpoint, "", "Client URL to use instead of the member's");
+  if (has(kUsesTls)) {
+    add("--cacert FILE", client.tls.ca_file, "ETCDCTL_CACERT", "CAs for verifying the member");
+    add("--cert FILE", client.tls.cert_file, "ETCDCTL_CERT", "Client certificate");
+    add("--key FILE", client.tls.key_file, "ETCDCTL_KEY", "The client certificate's private key");
+    app.add_flag("--insecure-skip-tls-verify", client.tls.skip_verify, "Do not verify the member")
+        ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY")
+        ->group("Connection");
+  }
+  if (has(kLogsIn)) {
+    add("--user NAME", client.user, "ETCDCTL_USER", "etcd user to log in as, or NAME:PASSWORD");
+    add("--password TEXT", client.password, "ETCDCTL_PASSWORD", "Password; asked for if missing");
+  }
+  if (has(kMakesChanges)) {
+    app.add_flag("--dry-run", run.dry_run, "Check and print the steps, but change nothing");
+    app.add_flag("-y,--yes", run.confirmed, "Do not ask for confirmation on a terminal");
+  }
+}
+
+absl::Status Context::Parse(CLI::App& app) {
+  std::vector<std::string> own = arguments;
+  const auto separator = std::ranges::find(own, "--");
+  // Without a flag after it, "--" only ends the options.
+  if (own.end() - separator > 1 && separator[1].starts_with("--") &&
+      app.get_option_no_throw("--config-file") != nullptr) {
+    member.member_flags.assign(separator + 1, own.end());
+    own.erase(separator, own.end());
+  }
+  try {
+    app.parse(std::vector<std::string>(own.rbegin(), own.rend()));
+  } catch (const CLI::ParseError& error) {
+    wants_help = error.get_exit_code() == 0;
+    return UsageError(error.what());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Context::UsageError(const std::string& text) {
+  exit_status = kExitUsage;
+  return absl::InvalidArgumentError(absl::StrCat(text, " (see pintle ", name, " --help)"));
+}
+
+absl::StatusOr<Installation> Context::FindMemberInsteadOf(const std::string& argument) {
+  absl::StatusOr<Installation> found = FindInstallation(member);
+  if (found.ok() || member.names_one()) return found;
+  return UsageError(absl::StrCat(argument, " is required: ", found.status().message()));
+}
+
+absl::StatusOr<Config> Context::FindFiles() const {
+  Config bare;
+  bare.data_dir = member.data_dir;
+  if (!bare.data_dir.empty()) return bare;
+  PINTLE_ASSIGN_OR_RETURN(Installation found, FindInstallation(member));
+  return std::move(found.config);
+}
+
+absl::StatusOr<MemberProcess> Context::FindProcess() const {
+  if (!member.names_one()) return MemberProcess::Find("");
+  PINTLE_ASSIGN_OR_RETURN(const Config config, FindFiles());
+  return MemberProcess::Find(config.data_dir);
+}
+
+absl::Status Context::RunProcedure(const Planner& planner) const {
+  return PlanAndExecute(FindInstallation(member), *this, planner);
+}
+
+absl::Status Context::RunOnProcess(const Planner& planner) const {
+  PINTLE_ASSIGN_OR_RETURN(MemberProcess process, FindProcess());
+  return PlanAndExecute(InstallationOf(std::move(process)), *this, planner);
+}
+
+CLI::Validator NotEmpty() {
+  return {[](const std::string& value) { return value.empty() ? "must not be empty" : ""; }, ""};
+}
+
+std::string VariableOrEmpty(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+}  // namespace pintle::server::cli

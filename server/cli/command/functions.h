@@ -1,0 +1,18 @@
+// The functions of the table of commands. Each is in a *_command.cc beside its procedure.
+#pragma once
+
+#include "server/cli/command/context.h"
+
+namespace pintle::server::cli {
+
+CommandFunction StatusCommand, MemberJoinCommand, MemberRemoveCommand, MemberSyncCommand,
+    MemberRecoverCommand, MemberResumeCommand, MemberRunCommand;
+CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;
+CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreCommand;
+CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;
+CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
+CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;
+CommandFunction MigrateCommand, RollbackCommand, DowngradeCommand;
+CommandFunction ControllersCommand, EnvtestCommand;
+
+}  // namespace pintle::server::cli

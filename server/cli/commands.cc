@@ -1,0 +1,151 @@
+#include "server/cli/commands.h"
+
+#include "server/cli/command/functions.h"
+
+namespace pintle::server::cli {
+namespace {
+
+constexpr int kOnCluster = kFindsMember | kAnyMember | kByKeyring;
+constexpr int kOnFiles = kFindsMember | kMayBeStopped;
+constexpr int kAsClient = kUsesTls | kLogsIn | kHasEndpoint;
+constexpr int kMembership = kFindsMember | kUsesTls | kMakesChanges;
+constexpr int kMigration = kFindsMember | kAsClient | kMakesChanges | kBadInputFails;
+constexpr char kInspectStatuses[] = "0 intact, 1 corrupt or unreadable, 2 usage error";
+
+constexpr Command kCommands[] = {
+    {.summary = "Cluster commands"},
+    {"status", StatusCommand, kOnCluster | kUsesTls,
+     "Show the cluster's health, and what to do about problems", "\n--json",
+     "It shows each member's state, release, lag and size, the alarms, and this machine's free\n"
+     "space and certificates. It needs no quorum and no etcd password.",
+     "0 healthy or only warnings, 1 a problem or failure, 2 usage error"},
+    {"member", nullptr, 0, "Add, replace or remove a member; recover from quorum loss", "",
+     "Each command checks before it acts, and can be repeated after an interruption."},
+    {"member add", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn,
+     "Make this machine a member", "m4=10.0.0.4", "First copy /etc/pintle from any member."},
+    {"member replace", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn,
+     "Make this machine a member in place of a lost one", "m3 m4=10.0.0.4"},
+    {"member remove", MemberRemoveCommand, kMembership | kByKeyring | kLogsIn,
+     "Remove a member from the cluster", "m3"},
+    {"member sync", MemberSyncCommand, kMembership | kByKeyring,
+     "Write the cluster's member list into this machine's keyring"},
+    {"member recover", MemberRecoverCommand, kMembership | kMayBeStopped,
+     "After quorum loss, continue with this machine's member alone", "--dry-run"},
+    {"member resume", MemberResumeCommand, kMembership | kMayBeStopped,
+     "After two timelines have met, choose that of this machine's member", "--dry-run"},
+    {"member run", MemberRunCommand, 0,
+     "Run a member with etcd's flags, and replace it first if its data is lost",
+     "--config-file /etc/pintle/pintle.yaml"},
+
+    {.summary = "Access commands"},
+    {"certs", CertsCommand, 0, "Create keyrings and certificates for members and users",
+     "m1=10.0.0.1 m2=10.0.0.2 m3=10.0.0.3,db3.example.com\n"
+     "--keyring m1.keyring m4=10.0.0.4\n"
+     "--keyring m1.keyring --etcd-client backup\n"
+     "--keyring m1.keyring --user jane --group dev\n"
+     "--keyring m1.keyring --upstream-controllers --out /etc/kubernetes\n"
+     "--keyring m3.keyring --small-member --out m3\n"
+     "--keyring m1.keyring --rotate=start --out 1 m1=10.0.0.1 m2=10.0.0.2\n"
+     "--keyring 1/m1.keyring --rotate=switch --out 2\n"
+     "--keyring 2/m1.keyring --rotate=finish --out 3",
+     "Before the first start, create one keyring per member, with the addresses at which it is\n"
+     "reached. Copy each to its machine, and start the member with --keyring. Keep the files\n"
+     "secret: a keyring grants full control of the cluster. To lock out a lost machine, rotate\n"
+     "the keys in three steps, each followed by a rolling restart (docs/certificates.md)."},
+    {"kubeconfig", KubeconfigCommand, kOnCluster, "Print a kubeconfig for kubectl",
+     ">admin.kubeconfig\n--keyring m1.keyring --user jane --group dev",
+     "It has a newly issued client certificate, by default an administrator's."},
+    {"join-command", NodeJoinCommand, kOnCluster | kMakesChanges,
+     "Print the kubeadm command that joins a node", "--server https://api.example.com:6443",
+     "Run that command as root on the node. This one creates a bootstrap token and, unless they\n"
+     "exist, the ConfigMaps and roles that kubeadm reads. Upstream's kube-controller-manager must\n"
+     "be running to sign the node's certificate (docs/nodes.md)."},
+    {"web-ui", WebUiCommand, kOnCluster, "Print a sign-in link for the web UI",
+     "\n--keyring m1.keyring --user jane --group dev",
+     "The link works once, within a minute. It starts an eight-hour read-only session with the\n"
+     "user's permissions, by default an administrator's."},
+
+    {.summary = "Backup and repair commands"},
+    {"snapshot", nullptr, 0, "Save, inspect and restore backups", "",
+     "etcdctl and etcdutl read the same format."},
+    {"snapshot save", SnapshotSaveCommand, kOnCluster | kAsClient | kMakesChanges | kBadInputFails,
+     "Save a member's snapshot to a file", "backup.db",
+     "If ETCDCTL_ENDPOINTS names one member, it is the default for --endpoint."},
+    {"snapshot status", SnapshotStatusCommand, kBadInputFails,
+     "Show the hash, revision, key count and size of a snapshot file", "backup.db -w table"},
+    {"snapshot restore", SnapshotRestoreCommand, kOnFiles | kMakesChanges | kBadInputFails,
+     "Replace the data of this machine's member with a backup, or from an archive",
+     "backup.db\n--at latest\nbackup.db --data-dir restored"},
+    {"archive", nullptr, 0, "List, verify, export or serve the archive of all writes", "",
+     "A member keeps it with --archive. `pintle snapshot restore` restores it."},
+    {"archive list", ArchiveListCommand, kFindsMember,
+     "Show the times and revisions that can be restored", "--from s3://backups/production"},
+    {"archive verify", ArchiveVerifyCommand, kFindsMember | kAsClient,
+     "Read every file, restore the newest state and compare it with the cluster"},
+    {"archive export", ArchiveExportCommand, kFindsMember,
+     "Write a past state as a backup that etcd reads too", "--at 40m before.db"},
+    {"archive serve", ArchiveServeCommand, kFindsMember,
+     "Serve a past state or a backup to kubectl and etcdctl, read-only on loopback", "--at 2h"},
+    {"history", HistoryCommand, kFindsMember, "Show the past versions of an object or a key",
+     "deployment/web -n shop\n--prefix /config/ --since 2h",
+     "It shows times, authors and differences, also of what was deleted. For a type or a prefix,\n"
+     "it shows the last change of each.",
+     "0 success, 1 nothing found or failure, 2 usage error"},
+    {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges,
+     "Bring back a deleted namespace, object or key prefix",
+     "namespace/shop\n--prefix /config/ --at 40m --overwrite",
+     "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
+     "interruption. KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
+    {"salvage", SalvageCommand, kOnFiles,
+     "Write a backup of a stopped member whose files are damaged", "new.db --from last-night.db",
+     "It takes unreadable records from the member's archive and from --from, and lists what stays\n"
+     "lost. It changes none of the member's files, and copies the store to TMPDIR or /var/tmp.",
+     "0 nothing is lost, 1 failure, 2 usage error, 3 saved, but something is lost"},
+    {"inspect", nullptr, 0, "Inspect a member's WAL, store or snapshot files", "",
+     "It only reads and takes no lock, so a running member's writes can look like corruption.",
+     kInspectStatuses},
+    {"inspect wal", InspectWalCommand, kOnFiles | kBadInputFails,
+     "Show the WAL's segments and hard state, and the location and effect of any corruption",
+     "/var/lib/pintle --entries", "", kInspectStatuses},
+    {"inspect store", InspectStoreCommand, kOnFiles | kBadInputFails,
+     "Show the store's counts, revision, Raft index and keys, and any corrupt keys",
+     "/var/lib/pintle --prefix /registry/pods/", "", kInspectStatuses},
+    {"inspect snapshot", InspectSnapshotCommand, kBadInputFails,
+     "Show a snapshot file's records, leases and members, and any corrupt pages", "backup.db", "",
+     kInspectStatuses},
+
+    {.summary = "Migration commands"},
+    {"migrate", MigrateCommand, kMigration, "Move a running etcd member to Pintle",
+     "\n--api-server",
+     "Run it as root on every member's machine; they switch together when all are ready. After an\n"
+     "interruption, run it again."},
+    {"migrate check", MigrateCommand, kMigration,
+     "Rehearse the migration in scratch files, up to the switch", "--json", "",
+     "0 go, 1 no go, 2 usage error"},
+    {"migrate abort", MigrateCommand, kMigration, "Undo a migration that has not switched yet"},
+    {"rollback", RollbackCommand, kMigration,
+     "Convert a stopped member's data directory to etcd's format", "--data-dir /var/lib/etcd",
+     "It keeps all writes. Stop all members first, then run it on each."},
+    {"downgrade", DowngradeCommand, kOnFiles | kMakesChanges,
+     "Convert a stopped member's store for release 1.0.0", "--data-dir /var/lib/pintle",
+     "Run it before you start that or an earlier release; the Debian package does so by itself.\n"
+     "It can be repeated after an interruption, and starting this release again undoes it."},
+
+    {.summary = "Controller commands"},
+    {"controllers", ControllersCommand, 0, "Run the controllers against a cluster's API",
+     "--kubeconfig admin.kubeconfig --simulated-nodes 2",
+     "They handle Deployments, ReplicaSets, scheduling, Service endpoints, PodDisruptionBudgets,\n"
+     "garbage collection, namespaces and node lifecycle. Several instances may run; only the\n"
+     "holder of the Lease kube-system/pintle-controllers is active."},
+    {"envtest", EnvtestCommand, 0, "Print a KUBEBUILDER_ASSETS directory for controller tests",
+     "--dir bin/envtest",
+     "Its etcd and kube-apiserver are this binary: KUBEBUILDER_ASSETS=$(pintle envtest) go test\n"
+     "With PINTLE_ENVTEST_CONTROLLERS=true, tests also get garbage collection, namespace\n"
+     "deletion, and Deployments that become ready on a simulated node."},
+};
+
+}  // namespace
+
+std::span<const Command> Commands() { return kCommands; }
+
+}  // namespace pintle::server::cli

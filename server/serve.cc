@@ -1,0 +1,145 @@
+#include "server/serve.h"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <cstring>
+#include <ctime>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "base/advice.h"
+#include "server/etcd/version.h"
+#include "server/server.h"
+#include "server/startup/notify.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr int kExitFailure = 1;
+
+// The signals that end a member, blocked in every thread and taken by main with sigwait.
+sigset_t BlockEndSignals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  signal(SIGPIPE, SIG_IGN);
+  return signals;
+}
+
+// Why the member has to end for good; then main is woken by the signal that it waits for.
+struct End {
+  std::mutex mutex;
+  std::optional<replica::Refusal> reason;
+  std::string why;
+
+  void Note(replica::Refusal refusal, const std::string& text) {
+    const std::lock_guard lock(mutex);
+    if (reason) return;
+    reason = refusal;
+    why = text;
+    kill(getpid(), SIGTERM);
+  }
+  // A member that was removed, or has yielded, has not failed: it must not be restarted.
+  std::optional<int> ExitCode() {
+    const std::lock_guard lock(mutex);
+    if (!reason) return std::nullopt;
+    Log(spdlog::level::critical, "fatal error; shutting down", {{"error", why}});
+    return *reason == replica::Refusal::kOtherDataDir ? kExitFailure : 0;
+  }
+};
+
+// So that the parent sees what ended us, as with etcd.
+int EndBySignal(int number, const sigset_t& signals) {
+  signal(number, SIG_DFL);
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  std::raise(number);
+  return 0;
+}
+
+// Until a signal comes. Meanwhile, once, says that the member is ready.
+int WaitForSignal(const sigset_t& signals, Server& server, const Config& config,
+                  const ServeHooks& hooks) {
+  constexpr timespec kPoll = {.tv_sec = 0, .tv_nsec = 10'000'000};
+  int number = -1;
+  while (number < 0 && !server.Ready()) number = sigtimedwait(&signals, nullptr, &kPoll);
+  if (number >= 0) return number;
+  server.SayReady(config);
+  NotifyServiceManager("READY=1");
+  if (hooks.on_ready) hooks.on_ready();
+  sigwait(&signals, &number);
+  return number;
+}
+
+void SayClosing(std::string_view message, const Config& config) {
+  Log(spdlog::level::info, message,
+      {{"name", config.name},
+       {"data-dir", config.data_dir},
+       {"advertise-peer-urls", absl::StrJoin(config.initial_advertise_peer_urls, ",")},
+       {"advertise-client-urls", absl::StrJoin(config.advertise_client_urls, ",")}});
+}
+
+}  // namespace
+
+int LogFailure(std::string_view what, const absl::Status& status, spdlog::level::level_enum level) {
+  const std::string error(status.message());
+  const std::string advice = base::AdviceOf(status);
+  if (advice.empty()) {
+    Log(level, what, {{"error", error}});
+  } else {
+    Log(level, what, {{"error", error}, {"advice", advice}});
+  }
+  return kExitFailure;
+}
+
+int Serve(Config config, const ServeHooks& hooks) {
+  if (const absl::Status status = OpenLog(config); !status.ok()) {
+    return LogFailure("failed to open the log", status);
+  }
+  if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
+  for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
+  sigset_t signals = BlockEndSignals();
+  const absl::Status prepared = hooks.before_start ? hooks.before_start(config) : absl::OkStatus();
+  if (!prepared.ok()) return LogFailure("failed to start", prepared);
+  End end;
+  int number = 0;
+  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(
+      config, [&end](replica::Refusal refusal, const std::string& why) { end.Note(refusal, why); },
+      [&signals, &number](absl::Duration limit) {
+        const timespec time = absl::ToTimespec(limit);
+        const int taken = sigtimedwait(&signals, nullptr, &time);
+        if (taken > 0) number = taken;
+        return taken <= 0;
+      });
+  if (number != 0) return EndBySignal(number, signals);
+  if (!server.ok()) return LogFailure("failed to start", server.status());
+  number = WaitForSignal(signals, **server, config, hooks);
+  if (hooks.on_stopping) hooks.on_stopping();
+  NotifyServiceManager("STOPPING=1");
+  const std::optional<int> end_code = end.ExitCode();
+  if (!end_code) {
+    Log(spdlog::level::info, "received signal; shutting down",
+        {{"signal", absl::AsciiStrToLower(strsignal(number))}});
+  }
+  SayClosing("closing etcd server", config);
+  // Whoever asks a second time does not want to wait for clients.
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  if (!end_code && config.api.shutdown_delay_duration > absl::ZeroDuration()) {
+    (*server)->AnnounceStop();
+    absl::SleepFor(config.api.shutdown_delay_duration);
+  }
+  (*server)->Stop();
+  server->reset();
+  SayClosing("closed etcd server", config);
+  if (end_code) return *end_code;
+  return EndBySignal(number, signals);
+}
+
+}  // namespace pintle::server

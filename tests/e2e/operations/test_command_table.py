@@ -1,0 +1,181 @@
+"""Every command of `pintle help`, with every shared flag, on every kind of data directory and in deploy/up's environment.
+
+Commands look for members in /proc, so this runs in namespaces of its own. Exit status 77: it cannot create them."""
+
+import os
+import pathlib
+import shlex
+import subprocess
+import sys
+import unittest
+
+from deploy.install import manual
+from tests.lib.cluster import Cluster
+from tests.lib.deadline import wait_for
+from tests.lib.member import Member
+from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, main, pintle, run, temporary_directory
+
+# The commands that find a member, with the arguments that they need.
+ARGUMENTS = {
+    "status": "", "member add": "", "member replace": "m9", "member remove": "m9", "member sync": "", "member recover": "",
+    "member resume": "", "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
+    "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",
+    "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
+    "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "", "downgrade": ""}
+WITHOUT_MEMBER = {"member run", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
+NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
+ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback", "downgrade"}
+CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "downgrade",
+            *(name for name in ARGUMENTS if name.startswith(("member", "migrate")))}
+# A command takes all of a group, or none.
+GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],
+          ["--cacert=x", "--cert=x", "--key=x", "--insecure-skip-tls-verify"], ["--password=x", "--user=x"])
+
+
+def contents(*directories: str) -> dict[pathlib.Path, int]:
+    return {path: hash(path.read_bytes()) for directory in directories for path in pathlib.Path(directory).rglob("*")
+            if path.is_file()}
+
+
+class CommandTableTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.pages = {" ".join(page.words[1:]): page for page in manual.ask(BINARY, ["pintle"]).everything()[1:]
+                     if not page.usage[0].endswith("COMMAND")}
+
+    def setUp(self) -> None:
+        self.directory = temporary_directory(self.addCleanup)
+        self.env = {"PATH": os.environ["PATH"], "HOME": self.directory}
+
+    def pintle(self, *words: str, check: bool = True) -> subprocess.CompletedProcess[str]:
+        return pintle(*words, check=check, cwd=self.directory, env=self.env)
+
+    def rehearse(self, name: str, *flags: str) -> subprocess.CompletedProcess[str]:
+        pathlib.Path(self.directory, "out.db").unlink(missing_ok=True)
+        dry = ["--dry-run", "--yes"] if name in CHANGING else []
+        return self.pintle(*name.split(), *ARGUMENTS[name].split(), *dry, *flags, check=False)
+
+    def assert_parses(self, *words: str) -> None:
+        """An unknown flag keeps the command from running, and must be the only complaint."""
+        done = self.pintle(*words, "--unknown", check=False)
+        self.assertEqual(done.returncode, 2, words)
+        self.assertIn("not expected: --unknown (", done.stderr, words)
+
+    def member(self, name: str) -> Member:
+        member = Member(self.directory, name)
+        self.addCleanup(member.stop)
+        return member
+
+    def test_shared_flags(self) -> None:
+        self.assertEqual(set(self.pages), set(ARGUMENTS) | WITHOUT_MEMBER)
+        for name, arguments in ARGUMENTS.items():
+            known = {flag.long() for flag in self.pages[name].flags()}
+            self.assertIn("--config-file", known, name)
+            for flag in (flag for group in GROUPS if group[0].partition("=")[0] in known for flag in group):
+                self.assert_parses(*name.split(), *arguments.split(), flag)
+            for wrong in (["--data-dir", ""], ["--unit=x", "--config-file=x"]):
+                self.assertEqual(self.rehearse(name, *wrong).returncode, 2, name)
+
+    def test_examples_and_help(self) -> None:
+        for name, page in self.pages.items():
+            self.assertNotRegex(self.pintle("help", *name.split()).stdout, "INT|Excludes|REQUIRED")
+            examples = [line for line in page.about if line.startswith("  pintle " + name)]
+            self.assertTrue(examples, name)
+            for line in examples if name != "member run" else []:
+                self.assert_parses(*shlex.split(line.partition(">")[0].replace("/var/lib/etcd", "."))[1:])
+
+    def test_missing_arguments_are_usage_errors(self) -> None:
+        for line in ("snapshot", "snapshot restore", "snapshot save", "snapshot status", "member remove", "member replace",
+                     "undo", "history", "salvage", "rollback", "archive export", "inspect snapshot", "controllers"):
+            self.assertEqual(self.pintle(*line.split(), check=False).returncode, 2, line)
+
+    def prepare(self, kind: str) -> tuple[Member, list[str]]:
+        """A stopped member and its flags."""
+        member = self.member(kind)
+        flags = [f"--wal-dir={member.data_dir}.wal"] if kind.endswith("-wal") else []
+        etcd = fetch_etcd("3.5") + "/etcd"
+        for program in {"native": [BINARY], "etcd": [etcd], "migrated": [etcd, BINARY]}.get(kind.removesuffix("-wal"), []):
+            member.start(*flags, program=program).etcdctl("put", "k", "v")
+            if kind == "native":
+                self.pintle("snapshot", "save", "backup.db", "--data-dir", member.data_dir)
+            member.stop()
+        os.makedirs(member.data_dir + ("/restoring" if kind == "interrupted" else ""), exist_ok=True)
+        return member, member.command(*flags)[1:]
+
+    def test_every_kind_of_data_directory(self) -> None:
+        for kind in ("native", "native-wal", "migrated", "migrated-wal", "etcd", "empty", "interrupted"):
+            member, flags = self.prepare(kind)
+            config = pathlib.Path(self.directory, kind + ".yaml")
+            config.write_text("".join(flag[2:].replace("=", ": ", 1) + "\n" for flag in flags), encoding="utf-8")
+            before = contents(member.data_dir, member.data_dir + ".wal")
+            for name in ARGUMENTS:
+                with self.subTest(kind=kind, command=name):
+                    done = self.rehearse(name, f"--config-file={config}")
+                    self.assertIn(done.returncode, [2] if name in NEED_KEYRING else [0, 1], done.stderr)
+                    self.assertEqual(self.rehearse(name, "--", *flags).returncode, done.returncode)
+                    wal_dir = flags[-1:] if name == "rollback" and kind.endswith("-wal") else []
+                    by_directory = self.rehearse(name, "--data-dir", member.data_dir, *wal_dir)
+                    self.assertIn(by_directory.returncode, [0, 1], by_directory.stderr)
+                    if name in ON_FILES and kind.startswith(("native", "migrated")):
+                        self.assertEqual((done.returncode, by_directory.returncode), (0, 0), done.stderr + by_directory.stderr)
+            self.assertEqual(contents(member.data_dir, member.data_dir + ".wal"), before, kind)
+            if kind.endswith("-wal"):
+                self.pintle("inspect", "wal", member.data_dir + ".wal")
+
+    def test_environment_of_deploy_up(self) -> None:
+        Cluster(self.directory, 3, secure=True).remember(archive=True)
+        cluster = Cluster(self.directory, None)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        self.pintle("status")
+        self.member("stranger").start()
+        variables = run("bash", "-c", '. "$0"; env -0', cluster.environment_file(), env=self.env).stdout
+        self.env = dict(item.split("=", 1) for item in variables.split("\0") if item)
+        cluster.etcdctl("put", "k", "v")
+        cluster.etcdctl("del", "k")
+        self.pintle("snapshot", "save", "backup.db")
+        wait_for("the deletion to be archived", lambda: self.rehearse("undo").returncode == 0)
+        for name in sorted(set(ARGUMENTS) - {"archive serve"}):
+            with self.subTest(name):
+                done = self.rehearse(name)
+                if name in ON_FILES or name.startswith(("member", "migrate", "snapshot restore")):
+                    self.assertNotEqual(done.returncode, 0)
+                    self.assertRegex(done.stdout + done.stderr, "several members|is required")
+                else:
+                    self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(cluster.api().items("/api/v1/namespaces/kube-system/secrets"), [])  # no bootstrap token
+        self.pintle("member", "remove", "m3", "--dry-run", "--data-dir", cluster.data_dir(1))
+        kubeconfig = pathlib.Path(self.directory, "printed")
+        kubeconfig.write_text(self.pintle("kubeconfig").stdout, encoding="utf-8")
+        run(KUBECTL, "--kubeconfig", kubeconfig, "get", "--raw", "/api/v1/namespaces", env=self.env)
+        served = Process("served", self.directory, [BINARY, "archive", "serve"])
+        self.addCleanup(served.stop)
+        served.start(self.env)
+        served.wait_for_log("127.0.0.1")
+        cluster.kill(0)
+        self.assertIn("m2", self.pintle("status", check=False).stdout)
+
+    def test_members_of_two_clusters_are_not_guessed(self) -> None:
+        self.member("one").start()
+        self.pintle("snapshot", "save", "backup.db")
+        self.member("two").start()
+        self.assertIn("several members", self.pintle("status", check=False).stderr)
+
+    def test_archive_false_is_no_directory(self) -> None:
+        for word in ("false", "Off", "no"):
+            pathlib.Path(self.directory, "c.yaml").write_text(f"archive: {word}\n", encoding="utf-8")
+            self.assertIn("has no archive", self.rehearse("archive list", "--config-file=c.yaml").stderr)
+
+
+if __name__ == "__main__":
+    if os.getpid() != 1:
+        UNSHARE = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", *(["--map-root-user"] if os.geteuid() else [])]
+        if run(*UNSHARE, "true", check=False).returncode != 0:
+            sys.exit(77)
+        fetch_etcd("3.5")  # while there is a network
+        os.execvp("unshare", [*UNSHARE, sys.executable, *sys.argv])
+    run("ip", "link", "set", "lo", "up")
+    # Hides a member that is installed on this machine.
+    for installed in filter(os.path.isdir, ("/etc/pintle", "/etc/kubernetes", "/etc/systemd/system", "/run/systemd")):
+        run("mount", "-t", "tmpfs", "none", installed)
+    main()
