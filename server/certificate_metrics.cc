@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "net/tls/certificates.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
@@ -39,7 +39,7 @@ std::vector<CertificateReport> ExamineCertificates(const Config& config,
 
 void CertificateMetrics::AddTo(const Config& config, admin::Page& page) {
   const base::MutexLock lock(mutex_);
-  if (const absl::Time now = absl::Now(); absl::AbsDuration(now - read_at_) >= absl::Minutes(1)) {
+  if (const absl::Time now = base::MonotonicNow(); now - read_at_ >= absl::Minutes(1)) {
     read_at_ = now;
     std::optional<keyring::Keyring> keys;
     if (auto read = keyring::ReadKeyring(config.keyring); read.ok()) keys = *std::move(read);

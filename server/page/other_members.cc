@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "server/replica/peers/peer_address.h"
 
 namespace pintle::server::page {
@@ -15,8 +15,8 @@ constexpr size_t kMostAnswerBytes = size_t{256} << 10;
 
 std::map<uint64_t, OtherMembers::Facts> OtherMembers::Read(absl::Duration max_age) {
   const std::lock_guard lock(mutex_);
-  const absl::Time now = absl::Now();
-  if (now - asked_ >= kPause || now < asked_) {
+  const absl::Time now = base::MonotonicNow();
+  if (now - asked_ >= kPause) {
     asked_ = now;
     executor_.Post([this] { AskAll(); });
   }
@@ -56,7 +56,7 @@ void OtherMembers::AskAll() {
 }
 
 void OtherMembers::Note(uint64_t id, const absl::StatusOr<net::HttpClientResponse>& answer) {
-  Facts facts{.time = absl::Now(), .answers = answer.ok()};
+  Facts facts{.time = base::MonotonicNow(), .answers = answer.ok()};
   if (answer.ok() && answer->status == 200) facts.status = health::ParseFacts(answer->body);
   if (facts.status) {
     const uint64_t committed = member_.status().committed_index;

@@ -299,6 +299,19 @@ def check_header(path, text):
     return out
 
 
+# Certificates, tokens, and times that another process has recorded or will read.
+COMPUTES_WITH_DATES = ("/controllers_process.cc", "/join_command.cc", "/metrics_store.cc", "/own_facts.cc", "/recover.cc", "/serve.cc",
+                       "/tls_policies.cc")
+
+
+def check_wall_clock(path, text):
+    if not path.startswith(("server/", "net/")) or not path.endswith(CODE) or path.endswith(COMPUTES_WITH_DATES):
+        return []
+    if re.search(r"absl::Now\(\)\s*[-+<>]|[-<>]=?\s*absl::Now\(\)", strip_code(text)):
+        return [f"{path}: an interval uses base::MonotonicNow(); for a date, see COMPUTES_WITH_DATES"]
+    return []
+
+
 def check_words(path, text):
     if path.startswith("tests/tidy/"):
         return []
@@ -348,4 +361,4 @@ def check_links(path, text, exists):
 
 
 RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams, check_python]
+         check_kube_seams, check_wall_clock, check_python]

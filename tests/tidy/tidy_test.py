@@ -84,6 +84,11 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_header, "kv/x.h", "// Says what.\n#pragma once\nvoid F(absl::string_view);\n")
         self.passes(rules.check_header, "kv/x.h", "// Says what.\n#pragma once\n")
 
+    def test_wall_clock(self):
+        self.fails(rules.check_wall_clock, "server/x.cc", "auto deadline = absl::Now() + kTimeout;")
+        self.fails(rules.check_wall_clock, "net/x.cc", "if (deadline <= absl::Now()) return;")
+        self.passes(rules.check_wall_clock, "server/x.cc", "Origin origin{.time = absl::Now()};")
+
     def test_words(self):
         self.fails(rules.check_words, "kv/x.cc", "// TO" + "DO: later\n")
         self.fails(rules.check_words, "kv/x.cc", "x" * 130)

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/backup/restore.h"
 #include "server/storage/peer_notes.h"
@@ -179,15 +180,16 @@ absl::Status CheckStopped(const Config& config) {
 }
 
 Step StopStep(const Installation& installation) {
-  return {"stop " + installation.supervisor->name(), [&installation] {
-            PINTLE_RETURN_IF_ERROR(installation.supervisor->Stop());
-            // A kubelet looks at its manifests every 20 seconds, at worst.
-            const absl::Time deadline = absl::Now() + absl::Minutes(2);
-            const bool is_pod = installation.supervisor->name().starts_with('/');
-            while (is_pod && !CheckStopped(installation.config).ok() && absl::Now() < deadline)
-              absl::SleepFor(absl::Milliseconds(200));
-            return CheckStopped(installation.config);
-          }};
+  return {
+      "stop " + installation.supervisor->name(), [&installation] {
+        PINTLE_RETURN_IF_ERROR(installation.supervisor->Stop());
+        // A kubelet looks at its manifests every 20 seconds, at worst.
+        const absl::Time deadline = base::MonotonicNow() + absl::Minutes(2);
+        const bool is_pod = installation.supervisor->name().starts_with('/');
+        while (is_pod && !CheckStopped(installation.config).ok() && base::MonotonicNow() < deadline)
+          absl::SleepFor(absl::Milliseconds(200));
+        return CheckStopped(installation.config);
+      }};
 }
 
 Step StartStep(const Installation& installation) {

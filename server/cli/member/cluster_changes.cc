@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/replica/errors.h"
@@ -22,14 +23,14 @@ constexpr absl::Duration kProgressInterval = absl::Seconds(5);
 template <typename Response, typename Request>
 absl::Status ChangeMembership(Client& client, const std::string& method, const Request& request,
                               const absl::Status& applied) {
-  const absl::Time deadline = absl::Now() + kRetryFor;
+  const absl::Time deadline = base::MonotonicNow() + kRetryFor;
   while (true) {
     absl::Status status = client.Call<Response>(method, request, kChangeTimeout).status();
     if (status.ok() || status.message() == applied.message()) return absl::OkStatus();
     // A new ID is derived from the URLs and the current second.
     const bool transient = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
                            status.message() == replica::ErrMemberIdExists().message();
-    if (!transient || absl::Now() > deadline) return status;
+    if (!transient || base::MonotonicNow() > deadline) return status;
     absl::SleepFor(kPollInterval);
   }
 }
@@ -92,16 +93,16 @@ Step WaitStep(const std::string& description, const Supervisor& supervisor,
               std::function<std::optional<std::string>(const Survey&)> pending) {
   return {description,
           [&supervisor, &connector, peer_urls, cluster_id, pending = std::move(pending)] {
-            const absl::Time start = absl::Now();
-            for (absl::Time printed = start; absl::Now() - start < absl::Hours(1);) {
+            const absl::Time start = base::MonotonicNow();
+            for (absl::Time printed = start; base::MonotonicNow() - start < absl::Hours(1);) {
               absl::SleepFor(kPollInterval);
               const absl::StatusOr<Survey> survey = TakeSurvey(connector, peer_urls, cluster_id);
               const std::optional<std::string> missing =
                   survey.ok() ? pending(*survey) : "the member is starting";
               if (!missing) return absl::OkStatus();
               PINTLE_RETURN_IF_ERROR(supervisor.CheckRuns());
-              if (absl::Now() - printed < kProgressInterval) continue;
-              printed = absl::Now();
+              if (base::MonotonicNow() - printed < kProgressInterval) continue;
+              printed = base::MonotonicNow();
               PrintProgress(absl::StrCat(absl::ToInt64Seconds(printed - start), " s: ", *missing));
             }
             return absl::DeadlineExceededError(

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/fold.h"
@@ -63,7 +64,8 @@ class ArchivePast final : public Past {
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {
     const std::string series = catalog_.series().name;
     if (catalog_.series().newest().last >= revision) return true;
-    for (const absl::Time end = absl::Now() + absl::Seconds(15); absl::Now() < end;) {
+    for (const absl::Time end = base::MonotonicNow() + absl::Seconds(15);
+         base::MonotonicNow() < end;) {
       PINTLE_ASSIGN_OR_RETURN(const std::optional<archive::FileName> newest,
                               archive::FindNewestSegment(files_->bucket(), series));
       if (newest && newest->last >= revision) break;

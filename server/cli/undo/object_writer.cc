@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/cli/core/plan.h"
@@ -31,10 +32,11 @@ class ObjectWriter {
   }
 
   absl::Status Run(absl::Duration patience) {
-    for (absl::Time deadline = absl::Now() + patience; !Interrupted();) {
+    for (absl::Time deadline = base::MonotonicNow() + patience; !Interrupted();) {
       if (TryAll()) {
-        deadline = absl::Now() + patience;
-      } else if (absl::Now() < deadline && std::ranges::any_of(work_, &Work::may_succeed_later)) {
+        deadline = base::MonotonicNow() + patience;
+      } else if (base::MonotonicNow() < deadline &&
+                 std::ranges::any_of(work_, &Work::may_succeed_later)) {
         absl::SleepFor(absl::Seconds(1));
       } else {
         break;

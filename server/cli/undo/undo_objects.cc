@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "server/cli/core/terminal.h"
@@ -32,10 +33,11 @@ absl::StatusOr<std::string> DoubtOfCluster(const PastObjects& past, LiveApi& api
 
 absl::StatusOr<ObjectPlan> PlanOnceDeleted(const PastObjects& objects, const UndoRequest& request,
                                            LiveApi& api) {
-  const absl::Time deadline = absl::Now() + request.patience;
+  const absl::Time deadline = base::MonotonicNow() + request.patience;
   for (bool is_first = true;; is_first = false) {
     absl::StatusOr<ObjectPlan> plan = PlanObjects(objects, api, request.overwrites);
-    if (!absl::IsFailedPrecondition(plan.status()) || absl::Now() >= deadline || Interrupted())
+    if (!absl::IsFailedPrecondition(plan.status()) || base::MonotonicNow() >= deadline ||
+        Interrupted())
       return plan;
     if (is_first) Say(absl::StrCat("Waiting: ", plan.status().message(), "."));
     absl::SleepFor(absl::Seconds(1));

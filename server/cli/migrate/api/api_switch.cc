@@ -6,6 +6,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/migrate/api/api_server.h"
@@ -76,10 +77,10 @@ class Switcher {
   }
 
   absl::Status WaitFor(const char* what, absl::FunctionRef<bool()> condition) const {
-    for (const absl::Time deadline = absl::Now() + kStepTimeout; !condition();
+    for (const absl::Time deadline = base::MonotonicNow() + kStepTimeout; !condition();
          absl::SleepFor(absl::Milliseconds(200))) {
       if (interruptible_ && Interrupted()) return absl::CancelledError("interrupted");
-      if (absl::Now() > deadline)
+      if (base::MonotonicNow() > deadline)
         return absl::DeadlineExceededError(
             absl::StrCat("timed out waiting for ", what, ": see the logs of the kubelet's pods"));
     }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "server/cli/client/client.h"
@@ -64,9 +65,10 @@ absl::Status SetKubeadmEtcdImage(const std::string& image) {
   Client session(endpoints.front());
   const Json settings{{"imageRepository", image.substr(0, name)},
                       {"imageTag", image.substr(name + kName.size())}};
-  for (const absl::Time deadline = absl::Now() + kTimeout;; absl::SleepFor(absl::Seconds(1))) {
+  for (const absl::Time deadline = base::MonotonicNow() + kTimeout;;
+       absl::SleepFor(absl::Seconds(1))) {
     absl::Status updated = UpdateConfigMap(session, settings);
-    if (updated.ok() || absl::IsFailedPrecondition(updated) || absl::Now() > deadline)
+    if (updated.ok() || absl::IsFailedPrecondition(updated) || base::MonotonicNow() > deadline)
       return updated;
   }
 }
