@@ -14,10 +14,11 @@ constexpr char kInspectStatuses[] = "0 intact, 1 corrupt or unreadable, 2 usage 
 
 constexpr Command kCommands[] = {
     {.summary = "Cluster commands"},
-    {"status", StatusCommand, kOnCluster | kUsesTls,
+    {"status", StatusCommand, kOnCluster | kUsesTls | kLogsIn,
      "Show the cluster's health, and what to do about problems", "\n--json",
      "It shows each member's state, release, lag and size, the alarms, and this machine's free\n"
-     "space and certificates. It needs no quorum and no etcd password.",
+     "space and certificates. It needs no quorum. It tries a write that changes nothing, and a\n"
+     "read through each member; with etcd authentication, those need --user.",
      "0 healthy or only warnings, 1 a problem or failure, 2 usage error"},
     {"member", nullptr, 0, "Add, replace or remove a member; recover from quorum loss", "",
      "Each command checks before it acts, and can be repeated after an interruption."},

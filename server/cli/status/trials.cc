@@ -8,10 +8,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/clock.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -119,8 +118,8 @@ bool ClaimsToServe(const MemberReport& report) {
 void RefreshFacts(const Connector& connector, uint64_t awaited_index, MemberReport& report) {
   // One that was not tried keeps the facts that say why.
   if (report.details() == nullptr || !ClaimsToServe(report)) return;
-  const replica::SteadyClock clock;
-  for (const absl::Time deadline = clock.Now() + kTrialTimeout; clock.Now() < deadline;) {
+  const absl::Time deadline = base::MonotonicNow() + kTrialTimeout;
+  while (base::MonotonicNow() < deadline) {
     absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, report.url);
     if (!facts.ok()) return;
     const bool is_full = facts->disk_full;

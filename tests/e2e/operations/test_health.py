@@ -77,8 +77,9 @@ class OneVoter(unittest.TestCase):
                           "--client-cert-auth")
         for flags in ([], [f"--cacert={servers.ca}"]):
             findings = self.status(*flags)["findings"]
-            self.assertEqual({each["topic"] for each in findings}, {"untried", "offsite"}, findings)
-        self.assertTrue(self.status(f"--cacert={servers.ca}", f"--cert={client[0]}", f"--key={client[1]}")["healthy"])
+            self.assertEqual({each["topic"] for each in findings}, {"untried", "offsite", "certificate"}, findings)
+        status = self.status(f"--cacert={servers.ca}", f"--cert={client[0]}", f"--key={client[1]}")
+        self.assertEqual(status["write"]["result"], "passed")
 
     def test_another_cluster_at_the_client_url_gets_no_write(self) -> None:
         other = Member(self.directory, "other")
@@ -126,12 +127,12 @@ class Machines(HostsTest):
         for host in (leader, one):
             wait_for("the finding", lambda host=host: f"losing {leader.name} would stop" in host.pintle("status", status=None))
         one.machine.join(other.machine)
-        wait_for("health", lambda: leader.status()["healthy"])
+        wait_for("health", lambda: HEALTHY in leader.pintle("status", ROOT_USER, status=None))
 
     def test_a_member_that_was_restored_alone(self) -> None:
         m1, _, m3 = self.start_cluster()
         backup = str(self.directory / "backup.db")
-        m1.pintle("snapshot", "save", backup)
+        m1.pintle("snapshot", "save", backup, ROOT_USER)
         for host in (m1, m3):
             host.process.stop()
         wait_for("the loss of quorum", lambda: not m1.status()["quorum"])
@@ -140,9 +141,9 @@ class Machines(HostsTest):
             host.process.start()
         wait_for("the finding", lambda: re.search("m3 was restored.*\n.*member replace m3", m3.pintle("status", status=1)))
         m3.process.stop()
-        m3.pintle("member", "replace", "m3")
+        m3.pintle("member", "replace", "m3", ROOT_USER)
         m3.process.start()
-        wait_for("health", lambda: m1.status()["healthy"])
+        wait_for("health", lambda: HEALTHY in m1.pintle("status", ROOT_USER, status=None))
 
     def test_a_survivor_at_a_new_address(self) -> None:
         hosts = self.start_cluster()
@@ -161,7 +162,7 @@ class Machines(HostsTest):
         moved.wait_for_members("m1")
         moved.etcdctl(ROOT_USER, *update.split())
         moved.pintle("member", "sync")
-        wait_for("health", lambda: moved.status()["healthy"])
+        wait_for("health", lambda: HEALTHY in moved.pintle("status", ROOT_USER, status=None))
         self.assertEqual(moved.value(), "first")
 
 

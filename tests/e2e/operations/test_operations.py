@@ -21,7 +21,7 @@ LATER_IDENTITY = "pintle data directory\nformat 99\ncrc32c ef974037\n"
 class Operations(HostsTest):
     def test_replace_and_remove(self):
         m1, m2, m3 = self.start_cluster()
-        self.assertIn("The cluster is healthy.", m1.pintle("status"))
+        self.assertIn("The cluster is healthy.", m1.pintle("status", ROOT_USER))
         release = pintle("version").stdout.split("pintle-")[-1].split("+")[0]
         self.assertEqual([each["release"] for each in m1.status()["members"]], [release] * 3)
         self.assertIn("etcd CA", [each["name"] for each in m1.status()["certificates"]])

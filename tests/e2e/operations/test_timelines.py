@@ -84,7 +84,7 @@ class Timelines(HostsTest):
         m3.process.start()
         m1.wait_for_members("m1", "m2", "m3")
         self.assertEqual(keys(m3), {"key", "still", *(f"majority{i}" for i in range(5))})
-        self.assertIn("The cluster is healthy.", m1.pintle("status"))
+        self.assertIn("The cluster is healthy.", m1.pintle("status", ROOT_USER))
         backup = re.search(r"as the backup (\S+)\.\n", said)[1]
         self.assertIn(b"alone1", Path(backup).read_bytes())
         m3.process.stop()
