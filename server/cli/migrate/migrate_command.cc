@@ -61,6 +61,7 @@ MigrationReport ExamineMigration(const Context& context, const MigrateArguments&
 
 void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
   MigrateRequest& request = arguments.request;
+  app.get_option("--data-dir")->get_validator(0)->active(false);  // empty: the only etcd
   app.add_flag("--api-server", request.api_server,
                "After the store, also replace kubeadm's kube-apiserver");
   AddOption(app, "--image IMAGE", request.options.image, "Pintle's image, if etcd is a static pod");

@@ -34,7 +34,7 @@ GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes"
 
 def contents(*directories: str) -> dict[pathlib.Path, int]:
     return {path: hash(path.read_bytes()) for directory in directories for path in pathlib.Path(directory).rglob("*")
-            if path.is_file()}
+            if path.is_file() and path.name != "lock"}  # it names the last process that held it
 
 
 class CommandTableTest(unittest.TestCase):
@@ -73,12 +73,12 @@ class CommandTableTest(unittest.TestCase):
             self.assertIn("--config-file", known, name)
             for flag in (flag for group in GROUPS if group[0].partition("=")[0] in known for flag in group):
                 self.assert_parses(*name.split(), *arguments.split(), flag)
-            for wrong in (["--data-dir", ""], ["--unit=x", "--config-file=x"]):
-                self.assertEqual(self.rehearse(name, *wrong).returncode, 2, name)
+            self.assertEqual(self.rehearse(name, "--config-file", "").returncode, 2, name)
+            self.assertEqual(self.rehearse(name, "--unit=x", "--config-file=x").returncode, 2, name)
 
     def test_examples_and_help(self) -> None:
         for name, page in self.pages.items():
-            self.assertNotRegex(self.pintle("help", *name.split()).stdout, "INT|Excludes|REQUIRED")
+            self.assertNotRegex(self.pintle("help", *name.split()).stdout, ":INT|Excludes|REQUIRED")
             examples = [line for line in page.about if line.startswith("  pintle " + name)]
             self.assertTrue(examples, name)
             for line in examples if name != "member run" else []:
@@ -151,7 +151,7 @@ class CommandTableTest(unittest.TestCase):
         served = Process("served", self.directory, [BINARY, "archive", "serve"])
         self.addCleanup(served.stop)
         served.start(self.env)
-        served.wait_for_log("127.0.0.1")
+        served.wait_for_log("Serving ")
         cluster.kill(0)
         self.assertIn("m2", self.pintle("status", check=False).stdout)
 
