@@ -71,7 +71,8 @@ class WrongClockTest(unittest.TestCase):
             wait_for("the client to be accepted", lambda: status() == 200)
 
     def test_tokens_outlast_a_renewal_of_their_key_under_a_wrong_clock(self) -> None:
-        pintle("certs", "--keyring=m1.keyring", "--user=old", "--group=system:masters", "--days=3000", cwd=self.directory, env=self.env)
+        pintle("certs", "--keyring=m1.keyring", "--user=old", "--group=system:masters", "--days=3000",
+               cwd=self.directory, env=self.env)
         api = Api(API, client_tls((f"{self.directory}/old.crt", f"{self.directory}/old.key")))
         self.boot(-100)
         api.create(NAMESPACE + "/serviceaccounts", {"metadata": {"name": "a"}})
