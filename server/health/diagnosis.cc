@@ -30,7 +30,8 @@ bool CanWrite(const Survey& survey) {
 }
 
 Finding AwaitingRestore(const Survey& survey, const MemberReport& report) {
-  const std::string name = report.label();
+  // Its list has no names yet, and the others may know it by another ID.
+  const std::string& name = report.details()->standing.member.name;
   const bool others_run =
       survey.HasQuorum() || std::ranges::any_of(survey.members, &MemberReport::is_displaced);
   return Problem(

@@ -119,6 +119,9 @@ TEST(Findings, NameTheSurvivorWithTheNewestLog) {
   DetailsOf(survey, 4).is_repairing = true;
   EXPECT_THAT(FindingsText(survey), HasSubstr("recover` on m4"));
   DetailsOf(survey, 4).standing.timeline.kind = replica::Timeline::Kind::kRestored;
+  DetailsOf(survey, 4).standing.member.name = "own";
+  survey.members[0].is_displaced = true;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("`pintle member replace own`"));
   EXPECT_THAT(FindingsText(survey), Not(HasSubstr("recover")));
 }
 
