@@ -165,6 +165,13 @@ class MigrationProofsTest(ServerTest):
             self.assertRegex(run(*machine.arguments("check", "--user=root:secret")).stdout, expected)
             machine.etcd.stop()
 
+    def test_users_and_roles_whose_names_are_not_utf8(self):
+        machine = Machine(self, tools_of("3.4"), "m", ports=free_ports(2), extra=["--bcrypt-cost=4"])
+        machine.etcd.start()
+        for command in ("role add café", "user add rené:x", "user grant-role rené café", "role grant-permission café read a"):
+            machine.etcd.ctl(*os.fsdecode(command.encode("latin-1")).split(), text=False)
+        self.assertEqual(obstacles(machine), {})
+
     def test_a_permission_that_the_standby_lacks_cancels_the_migration(self):
         # This etcd claims a release that rejects a range that ends before it begins, but accepts one.
         tools, patched = tools_of("3.4"), Path(self.path("etcd"))
