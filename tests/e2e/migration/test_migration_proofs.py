@@ -172,6 +172,16 @@ class MigrationProofsTest(ServerTest):
             machine.etcd.ctl(*os.fsdecode(command.encode("latin-1")).split(), text=False)
         self.assertEqual(obstacles(machine), {})
 
+    def test_a_short_loss_of_quorum_does_not_cancel_the_migration(self):
+        first, second = (Machine(self, tools_of("3.5"), f"m{i}", **place) for i, place in enumerate(places(2)))
+        start_all([first.etcd, second.etcd])
+        first.migrate().until("waiting for")
+        second.etcd.stop()
+        first.until("trying again")
+        second.etcd.start()
+        second.migrate().finish()
+        first.finish()
+
     def test_a_permission_that_the_standby_lacks_cancels_the_migration(self):
         # This etcd claims a release that rejects a range that ends before it begins, but accepts one.
         tools, patched = tools_of("3.4"), Path(self.path("etcd"))

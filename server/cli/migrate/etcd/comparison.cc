@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/migrate/etcd/etcd_access.h"
 #include "server/cli/migrate/etcd/own_endpoint.h"
 #include "server/storage/layout.h"
@@ -123,12 +124,20 @@ absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, OthersHave
   ComparedItems suspects;
   absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    const absl::StatusOr<ComparedItems> theirs = ItemsOfEtcd(etcd, with_auth);
-    if (!theirs.ok()) {
+    absl::StatusOr<ComparedItems> theirs = ItemsOfEtcd(etcd, with_auth);
+    // etcd needs a quorum to list users. An election or a restart must not cancel the migration.
+    for (int failures = 1; !theirs.ok(); ++failures) {
       if (switched()) return absl::OkStatus();
-      if (!written.ok()) return CannotCompare(theirs.status());
-      written = theirs.status();  // an election must not cancel the migration
-      continue;
+      PINTLE_RETURN_IF_ERROR(standby.CheckStillWanted());
+      if (failures == kAttempts) {
+        return absl::UnavailableError(absl::StrCat("cannot list etcd's leases, users and roles: ",
+                                                   theirs.status().message()));
+      }
+      if (failures == 2)
+        Warn(absl::StrCat("etcd does not list its users; trying again: ",
+                          theirs.status().message()));
+      absl::SleepFor(kBetweenAttempts);
+      theirs = ItemsOfEtcd(etcd, with_auth);
     }
     absl::SleepFor(attempt < 2 ? 2 * kStandbyPoll : kBetweenAttempts);
     PINTLE_ASSIGN_OR_RETURN(const ComparedItems ours, ItemsOfStandby(standby, with_auth));
