@@ -118,9 +118,7 @@ absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby, bool with_aut
 // They have no revision to compare them at, so only one that differs again and again counts.
 absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
   constexpr int kAttempts = 25;
-  // A standby of release 1.1.0 does not list its users.
-  const bool with_auth =
-      !absl::IsNotFound(LinesOfStandby(standby, "auth", takeover::kAuthFile).status());
+  const bool with_auth = CanCompareAuth(standby);
   ComparedItems suspects;
   absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
@@ -180,6 +178,10 @@ absl::Status V2Watch::CheckNone() {
   return absl::DataLossError(
       absl::StrCat("etcd has v2 keys, which would be lost: move them to v3 and delete them (",
                    keys.size(), ", such as ", keys.front(), ")"));
+}
+
+bool CanCompareAuth(StandbyLink& standby) {
+  return !absl::IsNotFound(LinesOfStandby(standby, "auth", takeover::kAuthFile).status());
 }
 
 absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {

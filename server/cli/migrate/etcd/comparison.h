@@ -34,6 +34,9 @@ class V2Watch {
   takeover::V2Keys keys_{""};
 };
 
+// A standby of release 1.1.0 or earlier does not list its users and roles.
+bool CanCompareAuth(StandbyLink& standby);
+
 using OthersHaveSwitched = absl::FunctionRef<bool()>;
 
 // Keys with their history, leases, users and roles, as of now. DATA_LOSS: they differ.

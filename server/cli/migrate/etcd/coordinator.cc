@@ -107,6 +107,8 @@ absl::Status Coordinator::Prove() {
     return absl::FailedPreconditionError(absl::StrCat(
         "Pintle was started with ", theirs, ", but etcd has ", ports, ": give it etcd's settings"));
   }
+  if (!CanCompareAuth(standby_))
+    Say("warning: users and roles are not compared: the running Pintle is older than this command");
   Say("comparing hashes");
   PINTLE_RETURN_IF_ERROR(Compare());
   // A member that is switching at this moment does not respond.
