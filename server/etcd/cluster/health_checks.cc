@@ -84,7 +84,11 @@ class Probe : public std::enable_shared_from_this<Probe> {
       return;
     }
     const std::string& name = names_[results_.size()];
-    if (name == "serializable_read" || name == "linearizable_read") {
+    // A quorum confirms reads without its disks. Not for /health, which is a liveness probe in the
+    // manifests of kubeadm before 1.25.
+    if (name == "linearizable_read" && service_->member.cannot_commit()) {
+      Got(replica::ErrCannotCommit());
+    } else if (name == "serializable_read" || name == "linearizable_read") {
       CheckRead(*service_, name == "serializable_read", exchange_->executor(),
                 [self = shared_from_this()](absl::Status status) { self->Got(std::move(status)); });
     } else if (name == "non_learner") {
@@ -121,8 +125,6 @@ void CheckRead(const Service& service, bool serializable, net::Executor& executo
     done(ReadOneKey(*service.member.view()));
     return;
   }
-  // A quorum confirms reads without its disks.
-  if (service.member.cannot_commit()) return done(replica::ErrCannotCommit());
   service.member.LinearizableRead(
       [&executor,
        done = std::move(done)](absl::StatusOr<std::shared_ptr<const kv::ReadView>> view) mutable {

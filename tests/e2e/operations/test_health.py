@@ -112,6 +112,7 @@ class HangingDisks(ClusterTest):
             cluster.members[i].wait_for_log("cannot commit")
             self.assertEqual([http1.get(url + path).status for url in (cluster.client_url(i), cluster.api_url(i))
                               for path in ("/livez", "/readyz")], [200, 503, 200, 500])
+        self.assertNotIn("cannot commit", http1.get(cluster.client_url(leader) + "/health").text)
         for path in hanging.values():
             path.unlink()
         wait_for("health", lambda: HEALTHY in status_text(command))
