@@ -117,8 +117,24 @@ Finding Moved(const Survey& survey, const MemberReport& report) {
       absl::StrCat(report.label(), " responds at ", report.url, ", but is listed at ",
                    absl::StrJoin(report.member.peer_urls, ",")),
       absl::StrCat(CanWrite(survey) ? "If it has moved" : "Once the cluster has a quorum",
-                   ", run `etcdctl member update ", absl::Hex(report.member.id),
-                   " --peer-urls=", report.url, "`."));
+                   ", run `etcdctl member update ", absl::Hex(report.member.id), " --peer-urls=",
+                   report.url, "`. If it runs on a copy of the data, stop it instead."));
+}
+
+// One process can respond at several URLs, but advertises the same one at each.
+void DiagnoseCopies(const Survey& survey, const MemberReport& report, Findings& found) {
+  if (report.details() == nullptr) return;
+  const replica::Standing& listed = report.details()->standing;
+  for (const replica::Standing& other : survey.unlisted) {
+    if (other.member.id != listed.member.id || other.timeline.id != listed.timeline.id ||
+        other.member.peer_urls == listed.member.peer_urls)
+      continue;
+    found.push_back(Problem("member",
+                            absl::StrCat("a second process runs as ", report.label(), ", at ",
+                                         absl::StrJoin(other.member.peer_urls, ",")),
+                            absl::StrCat("Stop it: it disturbs the member at ", report.url, ".")));
+    return;
+  }
 }
 
 void DiagnoseDisk(const MemberReport& report, Findings& found) {
@@ -247,6 +263,7 @@ std::vector<Finding> Diagnose(const Survey& survey) {
     if (std::optional<Finding> damage = DiagnoseDamage(survey, report, /*note=*/""))
       found.push_back(*std::move(damage));
     if (report.has_moved()) found.push_back(Moved(survey, report));
+    DiagnoseCopies(survey, report, found);
     DiagnoseDisk(report, found);
   }
   DiagnoseLinks(survey, found);

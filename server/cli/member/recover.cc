@@ -57,6 +57,18 @@ absl::Status NotRunning(const Installation& installation) {
           ", without waiting until it is ready, and run this command again."));
 }
 
+// The member that responds is not the process of this data directory. Another advertised URL alone
+// does not show that, because the configuration may have changed since the start.
+bool RunsElsewhere(const Config& config, const Survey& survey, const MemberReport& own) {
+  const auto is_configured = [&](const replica::Standing& each) {
+    return each.member.id == own.member.id && !each.member.peer_urls.empty() &&
+           std::ranges::count(config.initial_advertise_peer_urls, each.member.peer_urls.front()) >
+               0;
+  };
+  if (own.details() == nullptr || is_configured(own.details()->standing)) return false;
+  return std::ranges::any_of(survey.unlisted, is_configured) || CheckStopped(config).ok();
+}
+
 absl::Status CheckMayRecover(const Installation& installation, const absl::StatusOr<Survey>& survey,
                              uint64_t self) {
   // An interrupted run has stopped the member after these checks.
@@ -71,6 +83,11 @@ absl::Status CheckMayRecover(const Installation& installation, const absl::Statu
     return Obstacle("this member was removed from the cluster",
                     "Run this command on a current member.");
   if (!own->responds) return if_stopped;
+  if (RunsElsewhere(installation.config, *survey, *own)) {
+    return Obstacle(
+        absl::StrCat("this data directory is a copy: ", own->label(), " runs at ", own->url),
+        "Run this command there.");
+  }
   if (MajorityRuns(*survey, self)) {
     return Obstacle(
         "a majority of the members is running, but has no leader",
@@ -109,6 +126,9 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
       plan.warnings.push_back(
           absl::StrCat("this member has moved. After the recovery, run `etcdctl member update ",
                        absl::Hex(self), " --peer-urls=", report.url, "`."));
+      plan.warnings.emplace_back(
+          "if this is a copy of a cluster that still exists, keep their networks apart: when they "
+          "meet, either one may stop.");
     }
     const MemberReport* own = survey.Find(self);
     if (own == nullptr || &report == own || !report.responds) continue;

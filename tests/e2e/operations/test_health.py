@@ -81,6 +81,29 @@ class OneVoter(unittest.TestCase):
         status = self.status(f"--cacert={servers.ca}", f"--cert={client[0]}", f"--key={client[1]}")
         self.assertEqual(status["write"]["result"], "passed")
 
+    def test_a_copy_of_a_running_member_is_reported_and_not_recovered(self) -> None:
+        lost, copy = Member(self.directory, "lost"), Member(self.directory, "copy")
+        listed = f"m={self.member.peer_url},lost={lost.peer_url}"
+        for each in (lost, copy):
+            self.addCleanup(each.stop)
+        lost.start(initial_cluster=listed, wait=False)
+        self.member.start(initial_cluster=listed)
+        lost.wait_ready()
+        lost.stop()
+        self.member.stop()
+        shutil.copytree(self.member.data_dir, copy.data_dir)
+        self.member.start(initial_cluster=listed, wait=False)
+
+        def recover(member: Member) -> str:
+            done = pintle("member", "recover", "--dry-run", "--", *member.command()[1:], check=False)
+            return done.stdout + done.stderr
+        wait_for("a plan for the original", lambda: "starts a new timeline" in recover(self.member))
+        self.assertIn("directory is a copy", recover(copy))
+        copy.start(wait=False)
+        wait_for("the finding", lambda: "a second process runs as m," in status_text(copy.command()))
+        self.assertIn("directory is a copy", recover(copy))
+        self.assertIn("starts a new timeline", recover(self.member))
+
     def test_another_cluster_at_the_client_url_gets_no_write(self) -> None:
         other = Member(self.directory, "other")
         self.addCleanup(other.stop)
