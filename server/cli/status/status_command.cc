@@ -12,10 +12,20 @@
 namespace pintle::server::cli {
 namespace {
 
+// A script may have ETCDCTL_USER without a password. Only the trials need the login.
+absl::StatusOr<Connector> ConnectorForStatus(const Installation& installation,
+                                             const ClientFlags& flags) {
+  absl::StatusOr<Connector> connector = Connector::ForMember(installation, flags);
+  if (connector.ok() || flags.user.empty()) return connector;
+  ClientFlags anonymous = flags;
+  anonymous.user.clear();
+  return Connector::ForMember(installation, anonymous);
+}
+
 absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(context.member));
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
-                          Connector::ForMember(installation, context.client));
+                          ConnectorForStatus(installation, context.client));
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
   StatusReport report{.survey = survey.value_or(Survey()), .machine = ExamineMachine(installation)};
   TryCluster(connector, report.survey);

@@ -62,7 +62,7 @@ class OneVoter(unittest.TestCase):
         wait_for("health", lambda: self.status()["healthy"])
         for command in ("user add root:secret", "user add ann:secret", "user grant-role root root", "auth enable"):
             self.member.etcdctl(*command.split())
-        for flags in ([], ["--user=ann:secret"], ["--user=root:wrong"]):
+        for flags in ([], ["--user=ann:secret"], ["--user=root:wrong"], ["--user=root"]):
             status = self.status(*flags)
             self.assertEqual((status["healthy"], status["write"]["result"]), (False, "not tried"))
             self.assertEqual({each["severity"] for each in status["findings"]}, {"warning"}, status["findings"])
