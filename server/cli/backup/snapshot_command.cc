@@ -64,14 +64,22 @@ absl::StatusOr<std::optional<Installation>> InstallationForSave(
   if (endpoints.size() == 1 || (endpoints.empty() && context.client.tls.any())) return std::nullopt;
   absl::StatusOr<Installation> local = FindInstallation(context.member);
   if (endpoints.size() > 1) {
-    // A list in the environment is meant for etcdctl's other commands.
+    // A list in the environment is meant for etcdctl's other commands. If it names other machines,
+    // the members that run here are probably a test cluster.
+    const auto is_listed = [&](const auto& url) { return std::ranges::count(endpoints, url) > 0; };
+    if (local.ok() && std::ranges::none_of(local->config.advertise_client_urls, is_listed))
+      local = FindInstallation({.any_of_cluster = false});
     if (!local.ok()) return NotOneEndpoint(endpoints);
     return *std::move(local);
   }
   const bool at_default_endpoint =
       local.ok() && std::ranges::count(local->config.listen_client_urls, 2379, &Url::port) > 0;
+  if (at_default_endpoint) return *std::move(local);
   // Whatever else listens there, such as etcd or a tunnel, is what etcdctl would save.
-  if (!at_default_endpoint && (!local.ok() || IsDefaultPortInUse())) return std::nullopt;
+  if (IsDefaultPortInUse()) return std::nullopt;
+  // While the installed member is down, its backup must fail, and not hold another member's data.
+  local = FindInstallation({.may_be_stopped = true, .any_of_cluster = true});
+  if (!local.ok()) return std::nullopt;
   return *std::move(local);
 }
 
@@ -216,6 +224,7 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
 absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   std::string file;
   AddOption(app, "FILE", file, "Snapshot file")->required();
+  app.get_option("--endpoint")->check(NotEmpty());
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   const ClientFlags& flags = context.client;
   const bool has_flag = !context.endpoint.empty();

@@ -1,5 +1,7 @@
 #include "server/cli/certs/api_keyring.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/keyring/member_addresses.h"
@@ -15,8 +17,9 @@ absl::StatusOr<ApiKeyring> FindApiKeyring(Context& context) {
     PINTLE_ASSIGN_OR_RETURN(member.keyring, keyring::ReadKeyring(context.member.keyring));
   }
   std::string url = keyring::DefaultApiUrl(member.keyring->hosts().front());
-  if (const auto& own = member.config.api_listen_urls; !own.empty())
-    url = absl::StrCat(url.substr(0, url.rfind(':') + 1), own.front().port);
+  const auto& own = member.config.api_listen_urls;
+  if (const auto secure = std::ranges::find_if(own, &Url::tls); secure != own.end())
+    url = absl::StrCat(url.substr(0, url.rfind(':') + 1), secure->port);
   return ApiKeyring{*member.keyring, url};
 }
 

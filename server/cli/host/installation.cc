@@ -225,6 +225,8 @@ absl::StatusOr<Config> Installation::With(const keyring::Keyring& next) const {
 
 absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
   const std::vector<std::string> environment = ProcessEnvironment();
+  if (!hints.member_flags.empty() && !hints.data_dir.empty())
+    return absl::InvalidArgumentError("put --data-dir after `--`, with the member's other flags");
   if (!hints.member_flags.empty()) return OfLaunch({hints.member_flags, environment});
   if (!hints.config_file.empty()) return WithConfigFile(hints.config_file);
   if (!hints.keyring.empty()) return OfLaunch({.arguments = {"--keyring=" + hints.keyring}});

@@ -14,6 +14,8 @@ absl::Status RunInspector(CLI::App& app, Context& context, decltype(inspect::Ins
   std::string path;
   AddOption(app, "PATH", path, about_path)->check(NotEmpty())->required(!of_member);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  if (!path.empty() && context.member.names_one())
+    return context.UsageError("give either PATH or a member");
   if (path.empty()) path = context.member.data_dir;
   if (path.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const Installation member, context.FindMemberInsteadOf("PATH"));

@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <iostream>
 #include <utility>
@@ -44,6 +46,11 @@ absl::Status StatusCommand(CLI::App& app, Context& context) {
   bool json = false;
   app.add_flag("--json", json, "Print JSON");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  // ETCDCTL_USER may be set for etcdctl, and a monitoring script cannot enter a password.
+  ClientFlags& login = context.client;
+  const bool would_ask = login.password.empty() && login.user.find(':') == std::string::npos;
+  const bool has_flag = std::ranges::count(app.parse_order(), app.get_option("--user")) > 0;
+  if (would_ask && !has_flag && isatty(STDIN_FILENO) == 0) login.user.clear();
   PINTLE_ASSIGN_OR_RETURN(const StatusReport report, GatherStatus(context));
   std::cout << (json ? StatusJson(report) : StatusTable(report));
   context.exit_status = health::HasProblem(report.findings) ? 1 : 0;

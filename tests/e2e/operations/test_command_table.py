@@ -128,6 +128,8 @@ class CommandTableTest(unittest.TestCase):
         self.addCleanup(cluster.stop)
         cluster.start()
         self.pintle("status")
+        self.env["ETCDCTL_ENDPOINTS"] = "http://127.0.0.1:3,http://127.0.0.1:4"  # another cluster
+        self.assertIn("not multiple", self.rehearse("snapshot save").stderr)
         self.member("stranger").start()
         variables = run("bash", "-c", '. "$0"; env -0', cluster.environment_file(), env=self.env).stdout
         self.env = dict(item.split("=", 1) for item in variables.split("\0") if item)
@@ -160,6 +162,34 @@ class CommandTableTest(unittest.TestCase):
         self.pintle("snapshot", "save", "backup.db")
         self.member("two").start()
         self.assertIn("several members", self.pintle("status", check=False).stderr)
+
+    def test_no_backup_of_another_member(self) -> None:
+        self.member("stranger").start()
+        with self.subTest("an unset variable"):
+            self.assertEqual(self.rehearse("snapshot save", "--endpoints", "").returncode, 2)
+        for directory in ("etc/pintle", "installed/member"):
+            pathlib.Path(self.directory, directory).mkdir(parents=True)
+        pathlib.Path(self.directory, "etc/pintle/pintle.yaml").write_text("data-dir: installed\n", encoding="utf-8")
+        done = run("unshare", "--mount", "sh", "-c", 'mount --bind etc /etc && exec "$0" snapshot save out.db', BINARY,
+                   check=False, cwd=self.directory, env=self.env)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("2379", done.stderr)
+
+    def test_a_second_name_for_the_member_is_not_ignored(self) -> None:
+        for line in ("member recover --data-dir a -- --name=b", "inspect wal a --data-dir b", "inspect store a --unit b"):
+            self.assertEqual(self.pintle(*line.split(), check=False).returncode, 2, line)
+
+    def test_status_asks_no_script_for_the_password_of_etcdctl(self) -> None:
+        self.member("one").start()
+        self.env["ETCDCTL_USER"] = "root"
+        self.assertIn("requires a password", self.rehearse("status", "--user=root").stderr)
+        self.assertIn("is healthy", self.pintle("status").stdout)
+
+    def test_kubeconfig_names_the_port_with_tls(self) -> None:
+        self.pintle("certs", "m1=127.0.0.1")
+        done = self.pintle("kubeconfig", "--", "--keyring=m1.keyring",
+                           "--api-listen-url=http://127.0.0.1:8080,https://127.0.0.1:7443")
+        self.assertIn("https://127.0.0.1:7443", done.stdout)
 
     def test_archive_false_is_no_directory(self) -> None:
         for word in ("false", "Off", "no"):
