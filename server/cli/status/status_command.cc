@@ -46,7 +46,7 @@ absl::Status StatusCommand(CLI::App& app, Context& context) {
   bool json = false;
   app.add_flag("--json", json, "Print JSON");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  // ETCDCTL_USER may be set for etcdctl, and a monitoring script cannot enter a password.
+  // ETCDCTL_USER may be set for etcdctl. Asking a script would wait for its input, or consume it.
   ClientFlags& login = context.client;
   const bool would_ask = login.password.empty() && login.user.find(':') == std::string::npos;
   const bool has_flag = std::ranges::count(app.parse_order(), app.get_option("--user")) > 0;

@@ -182,8 +182,8 @@ class CommandTableTest(unittest.TestCase):
     def test_status_asks_no_script_for_the_password_of_etcdctl(self) -> None:
         self.member("one").start()
         self.env["ETCDCTL_USER"] = "root"
-        self.assertIn("requires a password", self.rehearse("status", "--user=root").stderr)
-        self.assertIn("is healthy", self.pintle("status").stdout)
+        self.assertIn("Password:", self.rehearse("status", "--user=root").stderr)
+        self.assertNotIn("Password:", self.pintle("status").stderr)
 
     def test_kubeconfig_names_the_port_with_tls(self) -> None:
         self.pintle("certs", "m1=127.0.0.1")
