@@ -239,7 +239,12 @@ void CheckRepairsWereDemanded(Totals& totals) {
     const auto found = totals.faults.find("damage-rounds-" + kind);
     return found == totals.faults.end() ? 0 : found->second;
   };
-  const uint64_t overtaken = rounds("overtaken-by-compaction") + rounds("ambiguous");
+  constexpr uint64_t kRoundsOfOneSeed = 3;
+  if (rounds("ambiguous") > kRoundsOfOneSeed + rounds("repairable") / 1000) {
+    ++totals.violations;
+    std::printf("\nVIOLATION: too many damage rounds were excused by an ambiguous copy\n");
+  }
+  const uint64_t overtaken = rounds("overtaken-by-compaction");
   const uint64_t excused = rounds("beyond-repair") + overtaken;
   if (excused < kMinExcusedRounds || excused <= 3 * (rounds("repairable") - overtaken)) return;
   ++totals.violations;

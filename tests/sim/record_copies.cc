@@ -226,22 +226,24 @@ std::optional<std::string> RecordCopies::FindAmbiguousCopy(const Members& runnin
   for (SimMember* machine : running) stores.push_back(Read(*machine));
   const int64_t compacted =
       std::ranges::max_element(stores, {}, &Store::finished_compaction)->finished_compaction;
-  for (size_t i = 0; i < stores.size(); ++i) {
-    const kv::Store& store = running[i]->member().store();
-    if (store.view()->revision() >= compacted && !store.has_unknown_keys()) return std::nullopt;
-  }
+  const auto is_in_doubt = [&](size_t i, size_t live, size_t lost) {
+    const Store& store = stores[i];
+    const auto view = running[i]->member().store().view();
+    const int64_t lost_at = records[lost].event.revision.main;
+    if (!records[lost].IsLive(store.finished_compaction))
+      return !store.Has(live) && view->unknown_through() >= records[live].event.revision.main;
+    return !store.Has(lost) && (view->revision() < lost_at || view->unknown_through() >= lost_at);
+  };
   for (size_t lost = 0; lost < records.size(); ++lost) {
-    const auto has_it = [&](const Store& store) { return store.Has(lost); };
-    if (records[lost].IsLive(compacted) || std::ranges::any_of(stores, has_it)) continue;
-    for (size_t live = 0; live < lost; ++live) {
-      const auto is_certain = [&](const Store& store) {
-        return store.Has(live) && !records[lost].IsLive(store.finished_compaction);
-      };
-      const auto holds_it = [&](const Store& store) { return store.Has(live); };
-      if (records[live].IsLive(compacted) && std::ranges::any_of(stores, holds_it) &&
-          std::ranges::none_of(stores, is_certain))
-        return absl::StrCat(records[live].Name(), " may have been deleted by the lost ",
-                            records[lost].Name(), " before the compaction at ", compacted);
+    for (size_t live = 0; live < lost && !records[lost].IsLive(compacted); ++live) {
+      bool is_ambiguous =
+          records[live].IsLive(compacted) &&
+          std::ranges::any_of(stores, [&](const Store& store) { return store.Has(live); });
+      for (size_t i = 0; is_ambiguous && i < stores.size(); ++i)
+        is_ambiguous = is_in_doubt(i, live, lost);
+      if (!is_ambiguous) continue;
+      return absl::StrCat(records[live].Name(), " may have been deleted by the lost ",
+                          records[lost].Name(), " before the compaction at ", compacted);
     }
   }
   return std::nullopt;
