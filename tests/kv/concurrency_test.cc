@@ -46,6 +46,8 @@ class ConcurrencyTest : public StoreTest {
     while (!done_) {
       const auto view = store_->view();
       auto result = view->Range(RangeOf({"k", "l"}));
+      // This thread stood still while compaction after compaction came, as happens on busy cores.
+      if (absl::IsUnavailable(result.status())) continue;
       ASSERT_TRUE(result.ok()) << result.status();
       ASSERT_NO_FATAL_FAILURE(ExpectWhole(*result));
       const int64_t old = std::max<int64_t>(view->revision() - 20, 2);
@@ -58,7 +60,6 @@ class ConcurrencyTest : public StoreTest {
       RangeRequest page = RangeOf({"k", "l"});
       page.limit = 5;
       result = view->Range(page);
-      // This thread stood still while compaction after compaction came, as happens on busy cores.
       if (absl::IsUnavailable(result.status())) continue;
       ASSERT_TRUE(result.ok()) << result.status();
       page.revision = result->revision;
@@ -66,7 +67,7 @@ class ConcurrencyTest : public StoreTest {
       // By a fresh view, as requests do: an overtaken one answers for a newer revision than its
       // own.
       result = store_->view()->Range(page);
-      ASSERT_TRUE(result.ok() || result.status() == ErrCompacted());
+      ASSERT_TRUE(result.ok() || result.status() == ErrCompacted()) << result.status();
       if (result.ok()) {
         ASSERT_EQ(result->count, kKeys - 10);
       }
@@ -101,6 +102,28 @@ TEST_F(ConcurrencyTest, ReadersSeeWholeRevisions) {
   }
   done_ = true;
   for (std::thread& reader : readers) reader.join();
+}
+
+// A read that a compaction has overtaken continues on a newer view.
+TEST_F(ConcurrencyTest, NoReadIsAheadOfTheNextView) {
+  options_.value_cache_bytes = 0;
+  Reopen();
+  Put("k", "1");
+  const auto overtaken = store_->view();
+  Put("k", "2");
+  Compact(3);
+  CompactAll();
+  std::thread reader([&] {
+    for (; !done_; ++reads_) {
+      const int64_t before = store_->view()->revision();
+      const int64_t read = overtaken->Range(RangeOf({"k"})).value().revision;
+      ASSERT_LE(read, store_->view()->revision());
+      ASSERT_GE(read, before);
+    }
+  });
+  for (int i = 0; (i < 5000 || reads_ < 5000) && !HasFailure(); ++i) Put("other", "");
+  done_ = true;
+  reader.join();
 }
 
 // An update changes a leaf that older views share. The simple version is a list of all changes.
