@@ -225,6 +225,24 @@ void VirtualDisk::Reboot() {
   fail_next_sync_ = fail_next_write_ = false;
 }
 
+VirtualDisk::Copy VirtualDisk::TakeCopy() const {
+  const std::lock_guard lock(mutex_);
+  Copy copy{.folders = folders_};
+  for (const auto& [path, content] : names_) copy.files[path] = content->now;
+  return copy;
+}
+
+void VirtualDisk::Load(const Copy& copy) {
+  const std::lock_guard lock(mutex_);
+  names_.clear();
+  for (const auto& [path, bytes] : copy.files)
+    names_[path] = std::make_shared<Content>(Content{.now = bytes, .synced = bytes});
+  synced_names_ = names_;
+  folders_ = copy.folders;
+  lost_files_.clear();
+  written_.clear();
+}
+
 absl::StatusOr<std::unique_ptr<File>> VirtualDisk::OpenForWrite(const std::string& path) {
   const std::lock_guard lock(mutex_);
   if (!folders_.contains(Parent(path))) return absl::NotFoundError(path);

@@ -70,6 +70,15 @@ class VirtualDisk final : public server::storage::FileSystem {
   // Nobody holds a File any more. Shows the image; takes it first if Freeze was not called.
   void Reboot();
 
+  // What a volume snapshot holds: every file as a reader sees it at one moment.
+  struct Copy {
+    std::map<std::string, std::string> files;
+    std::set<std::string> folders;
+  };
+  Copy TakeCopy() const;
+  // Replaces all content, durably. Nobody may hold a File.
+  void Load(const Copy& copy);
+
   // Called before every write and sync (after the count has gone up), outside of any lock.
   void SetOperationListener(std::function<void(uint64_t count)> listener) {
     listener_ = std::move(listener);

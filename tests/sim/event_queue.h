@@ -73,13 +73,15 @@ class VirtualClock final : public server::replica::Clock {
       : queue_(queue), offset_(offset), rate_(rate) {}
   absl::Time Now() const override { return absl::UnixEpoch() + offset_ + queue_.now() * rate_; }
   absl::Time WallTime() const override {
-    return absl::FromUnixSeconds(1'800'000'000) + queue_.now();  // in 2027
+    return absl::FromUnixSeconds(1'800'000'000) + queue_.now() + wall_error_;  // in 2027
   }
+  void StepWallTime(absl::Duration step) { wall_error_ += step; }
 
  private:
   const EventQueue& queue_;
   const absl::Duration offset_;
   const double rate_;
+  absl::Duration wall_error_;
 };
 
 }  // namespace pintle::sim

@@ -34,6 +34,16 @@ SimMember& ScriptedCluster::AddMachine(bool joins) {
       place, settings_, events_, network_, Hooks(), SimMember::Start{UrlOf(place), joins}));
 }
 
+SimMember& ScriptedCluster::AddClone(const SimMember::Image& image) {
+  SimMember& clone = AddMachine(image.joins);
+  clone.LoadImage(image);
+  return clone;
+}
+
+void ScriptedCluster::Refused(SimMember& /*machine*/, server::replica::Refusal reason) {
+  if (reason != server::replica::Refusal::kMustYield) Fail("a member has stopped without yielding");
+}
+
 Outcome ScriptedCluster::Run() {
   const absl::Status result = Play();
   outcome_.violation.Update(result);
@@ -60,8 +70,7 @@ SimMember::Hooks ScriptedCluster::Hooks() {
           .refused =
               [this](SimMember& member, server::replica::Refusal reason) {
                 Tell(absl::StrCat("member ", member.place(), " stops"));
-                if (reason != server::replica::Refusal::kMustYield)
-                  Fail("a member has stopped without yielding");
+                Refused(member, reason);
               },
           .urls = [] { return std::vector<std::string>{UrlOf(0)}; }};
 }

@@ -29,9 +29,13 @@ class ScriptedCluster {
   virtual void Booted(SimMember& /*machine*/) {}
   virtual void Stopping(SimMember& /*machine*/) {}
   virtual void Turned(SimMember& /*machine*/) {}
+  // The member has stopped by itself. By default, any reason but yielding fails the run.
+  virtual void Refused(SimMember& machine, server::replica::Refusal reason);
 
   // At the next place; not started.
   SimMember& AddMachine(bool joins);
+  // The same, with the image's data and member ID, at the URL of its own place.
+  SimMember& AddClone(const SimMember::Image& image);
   Places AllPlaces() const;
   // Removes so many from `from`, at random.
   Places Take(Places& from, size_t count);

@@ -101,12 +101,12 @@ SimMember::~SimMember() {
 MemberOptions SimMember::Options() {
   MemberOptions options;
   options.cluster_id = 1;
-  options.member_id = place_ + 1;
+  options.member_id = id_.value();
   for (size_t i = 0; i < settings_.members && !start_.joins; ++i) {
     options.members.push_back({.id = i + 1, .peer_urls = {UrlOf(i)}});
   }
   options.peer_urls = {start_.url};
-  options.name = absl::StrCat("m", place_);
+  options.name = absl::StrCat("m", id_.value() - 1);
   // Some begin with an older version, and are updated when they start again.
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
   options.feature_level = older ? 1 : server::replica::kFeatureLevel;
@@ -207,6 +207,15 @@ void SimMember::Wipe() {
   if (member_ != nullptr) Kill(/*power=*/true);
   PINTLE_CHECK(disk_.RemoveFolder(kDataDir).ok(), "a folder that cannot be removed");
   wiped_ = true;
+}
+
+void SimMember::LoadImage(const Image& image) {
+  if (member_ != nullptr) Kill(/*power=*/true);
+  disk_.Load(image.disk);
+  id_ = image.id;
+  start_.joins = image.joins;
+  // The files may be newer than the old release that some first starts imitate.
+  incarnation_ = std::max<uint64_t>(incarnation_, 1);
 }
 
 void SimMember::DropStore() {
@@ -479,6 +488,7 @@ void SimMember::WriteLater() {
 }
 
 void SimMember::DoWrite() {
+  if (disk_hangs_) return Later(kTick, [this] { DoWrite(); });
   write_planned_ = false;
   member_->log_writer().Step();
   if (member_->log_writer().waits_for_room()) {
@@ -508,6 +518,7 @@ void SimMember::StoreLater() {
 }
 
 void SimMember::DoStore() {
+  if (disk_hangs_) return Later(kTick, [this] { DoStore(); });
   store_planned_ = false;
   member_->store_writer().Step();
   if (member_->store_writer().waits_for_room()) {

@@ -78,6 +78,12 @@ class SimMember final : private server::replica::MemberHost {
     std::string url;     // where it listens
     bool joins = false;  // a cluster that runs; else it begins one, with the others
   };
+  // A copy of a machine: its disk and its configuration.
+  struct Image {
+    VirtualDisk::Copy disk;
+    raft::MemberId id;
+    bool joins = false;
+  };
 
   SimMember(Place place, const Settings& settings, EventQueue& events, VirtualNetwork& network,
             Hooks hooks, Start start);
@@ -91,6 +97,15 @@ class SimMember final : private server::replica::MemberHost {
   void Freeze(const std::string& why);
   void Pause(absl::Duration how_long);
   void StallDisk(absl::Duration how_long);
+  // No write of the log or the store finishes until this is undone.
+  void HangDisk(bool hangs) { disk_hangs_ = hangs; }
+  bool disk_hangs() const { return disk_hangs_; }
+  // Lasts across restarts. The monotonic clock is unaffected.
+  void StepWallClock(absl::Duration step) { clock_.StepWallTime(step); }
+  // The process may be running.
+  Image TakeImage() const { return {disk_.TakeCopy(), id_, start_.joins}; }
+  // Ends the process. Its own image rolls the machine back; another's makes it a clone.
+  void LoadImage(const Image& image);
   // To whoever is best, if this one leads.
   void TransferLeadership();
   // Nothing of its data-dir is left; nothing of its store.
@@ -117,7 +132,7 @@ class SimMember final : private server::replica::MemberHost {
   // The members as it was told of them at its first start. Empty: it is a founder.
   const std::vector<server::replica::ClusterMember>& joined_with() const { return joined_with_; }
   Place place() const { return place_; }
-  raft::MemberId id() const { return raft::MemberId(place_ + 1); }
+  raft::MemberId id() const { return id_; }
   // Counts boots: an answer of an earlier process means nothing.
   uint64_t incarnation() const { return incarnation_; }
   server::replica::Member& member() const { return *member_; }
@@ -191,6 +206,7 @@ class SimMember final : private server::replica::MemberHost {
   void Later(absl::Duration delay, std::function<void()> action);
 
   const Place place_;
+  raft::MemberId id_{place_ + 1};
   const Settings& settings_;
   EventQueue& events_;
   VirtualNetwork& network_;
@@ -214,6 +230,7 @@ class SimMember final : private server::replica::MemberHost {
   bool frozen_ = false;
   bool wiped_ = false;
   bool recovers_ = false;
+  bool disk_hangs_ = false;
   bool was_whole_ = true;
   std::vector<raft::Entry> applied_;  // and not told yet
   raft::EntryId durable_;             // of the store, when the process went
