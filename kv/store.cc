@@ -26,14 +26,13 @@ class ReloadableStore final : public Store {
         options_);
     PINTLE_RETURN_IF_ERROR(content->Load(index_file));
     content->shared()->opened_sequence = content->sequence();
-    content->Publish();
     base::FaultPoint("kv.reload_loaded");
     shared_.With([&](auto& shared) {
       if (shared != nullptr) shared->replaced = true;
       shared = content->shared();
     });
     std::swap(content_, content);
-    Show();
+    Publish();
     return absl::OkStatus();
   }
 
@@ -81,14 +80,11 @@ class ReloadableStore final : public Store {
   }
 
   void Publish() override {
-    content_->Publish();
-    Show();
+    content_->Publish([this](auto& view) { Show(view); });
   }
 
   absl::StatusOr<bool> CompactSlice() override {
-    auto more = content_->CompactSlice();
-    Show();
-    return more;
+    return content_->CompactSlice([this](auto& view) { Show(view); });
   }
 
   uint64_t compacted_records() const override { return content_->compacted_records(); }
@@ -116,13 +112,11 @@ class ReloadableStore final : public Store {
   int64_t size_bytes() const override { return size_bytes_.load(std::memory_order_relaxed); }
 
  private:
-  void Show() {
-    auto view = content_->view();
+  void Show(std::shared_ptr<const ReadView>& view) {
     auth_enabled_.store(view->auth().enabled(), std::memory_order_relaxed);
     unknown_keys_.store(view->unknown_through() > 0, std::memory_order_relaxed);
     size_bytes_.store(content_->size_bytes(), std::memory_order_relaxed);
-    newest_.Write([&](auto& newest) { std::swap(newest, view); });  // the old one goes outside
-    content_->FenceOlderViews();
+    newest_.Write([&](auto& newest) { std::swap(newest, view); });
   }
 
   const StoreOptions options_;

@@ -207,7 +207,7 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
   return absl::OkStatus();
 }
 
-void StoreImpl::Publish() {
+void StoreImpl::Publish(Show show) {
   PINTLE_CHECK(state_.batch.ops.empty(), "what is published must have been written");
   StoreView::Content content{.keys = state_.keys.root(state_.revision),
                              .leases = state_.leases.roots(),
@@ -219,13 +219,17 @@ void StoreImpl::Publish() {
                              .unknown_through = state_.unknown_through};
   std::shared_ptr<const StoreView> view =
       std::make_shared<const StoreView>(shared_, std::move(content), state_.reclaimer.Seal());
-  // The old one is freed outside the lock.
-  shared_->views.With([&](SharedState::Views& views) { std::swap(views.newest, view); });
+  std::shared_ptr<const ReadView> shown = view;
+  // One step, or a read that a compaction has overtaken could be ahead of the next read. The old
+  // view is freed outside the locks.
+  shared_->views.With([&](SharedState::Views& views) {
+    std::swap(views.newest, view);
+    show(shown);
+  });
+  shared_->compact_revision = state_.compact_revision;
 }
 
-void StoreImpl::FenceOlderViews() { shared_->compact_revision = state_.compact_revision; }
-
-absl::StatusOr<bool> StoreImpl::CompactSlice() {
+absl::StatusOr<bool> StoreImpl::CompactSlice(Show show) {
   PINTLE_RETURN_IF_ERROR(state_.failure);
   PINTLE_CHECK(state_.batch.ops.empty(), "a compaction runs between batches");
   // A tombstone must not go before its key's older versions, which the index may lack.
@@ -239,7 +243,7 @@ absl::StatusOr<bool> StoreImpl::CompactSlice() {
     state_.Fail(status);
     return status;
   }
-  Publish();  // readers let go of what the index has forgotten
+  Publish(show);  // readers let go of what the index has forgotten
   FinishWaitingSnapshots();
   return !compacted();
 }
@@ -277,13 +281,6 @@ std::shared_ptr<const BackendReader> StoreImpl::NewSnapshot() const {
   };
   auto held = std::make_shared<Held>(Held{backend_, backend_->NewSnapshot()});
   return {held, held->reader.get()};
-}
-
-std::shared_ptr<const ReadView> StoreImpl::view() const {
-  return shared_->views.With(
-      [](const SharedState::Views& views) -> std::shared_ptr<const ReadView> {
-        return views.newest;
-      });
 }
 
 }  // namespace pintle::kv

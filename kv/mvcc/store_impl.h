@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "kv/byte_source.h"
 #include "kv/mvcc/compaction.h"
 #include "kv/mvcc/quick.h"
@@ -34,7 +35,6 @@ class StoreImpl {
   uint64_t term() const { return written_.term; }
   uint64_t hash() const { return written_.hash; }
   const std::shared_ptr<SharedState>& shared() const { return shared_; }
-  std::shared_ptr<const ReadView> view() const;
 
   int64_t size_bytes() const { return state_.size_bytes; }
   absl::StatusOr<CommandResult> Apply(const auth::Caller& caller, const Command& command,
@@ -47,11 +47,11 @@ class StoreImpl {
   uint64_t EndEntry(Sequence sequence, uint64_t term);
   void BeginHashChain() { ended_.hash = 1; }
   absl::Status Write(Sequence sequence, uint64_t term);
-  void Publish();
-  // Makes older views fail below the newest one's compact revision. Call it once readers get that
-  // view: they ask it what has been compacted. Records are deleted only afterwards.
-  void FenceOlderViews();
-  absl::StatusOr<bool> CompactSlice();
+  // `show` swaps the view with the one that new readers get. Then older views fail below its
+  // compact revision, and only after that are records deleted.
+  using Show = absl::FunctionRef<void(std::shared_ptr<const ReadView>&)>;
+  void Publish(Show show);
+  absl::StatusOr<bool> CompactSlice(Show show);
   uint64_t compacted_records() const { return compaction_.deleted_records(); }
   bool compacted() const { return compaction_.FinishedUpTo(state_.compact_revision); }
   int64_t finished_compaction() const { return compaction_.finished(); }
