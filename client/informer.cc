@@ -179,7 +179,7 @@ void Informer::OpenStream() {
   stream_status_ = 0;
   relist_ = false;
   line_.clear();
-  stream_opened_ = loop_.now();
+  stream_opened_ = loop_.monotonic_now();
   std::weak_ptr<bool> alive = alive_;
   const auto current = [this, alive, id] { return !alive.expired() && id == stream_id_; };
   net::HttpClient::StreamCallbacks callbacks;
@@ -266,7 +266,7 @@ void Informer::OnStreamEnd(absl::Status status) {
       status = absl::UnavailableError(absl::StrCat("HTTP status ", stream_status_, " ", why));
     }
   }
-  if (loop_.now() - stream_opened_ > absl::Seconds(10)) failures_ = 0;
+  if (loop_.monotonic_now() - stream_opened_ > absl::Seconds(10)) failures_ = 0;
   const size_t endpoint = stream_endpoint_;
   CloseStream();
   if (relist_) {

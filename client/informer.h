@@ -74,7 +74,7 @@ class Informer {
   bool HasSynced() const { return synced_; }
   bool live() const { return live_; }  // a watch is open now
   absl::Duration live_for() const {
-    return live_ ? loop_.now() - stream_opened_ : absl::ZeroDuration();
+    return live_ ? loop_.monotonic_now() - stream_opened_ : absl::ZeroDuration();
   }
   bool list_failed() const { return list_failed_; }  // the last attempt to list
   const ResourceType& type() const { return type_; }

@@ -40,7 +40,7 @@ KubeClient::KubeClient(Loop& loop, Transport& transport, EndpointSet& endpoints,
       endpoints_(endpoints),
       options_(std::move(options)),
       tokens_(options_.burst),
-      refilled_at_(loop.now()) {}
+      refilled_at_(loop.monotonic_now()) {}
 
 KubeClient::~KubeClient() = default;
 
@@ -64,7 +64,7 @@ void KubeClient::Send(ApiRequest request, Done done) {
 }
 
 void KubeClient::Admit() {
-  const absl::Time now = loop_.now();
+  const absl::Time now = loop_.monotonic_now();
   const bool limited = options_.qps > 0;
   if (limited) {
     tokens_ = std::min<double>(options_.burst,
@@ -113,7 +113,7 @@ void KubeClient::Attempt(uint64_t id) {
   if (found == calls_.end()) return;
   Call& call = *found->second;
   net::HttpClientRequest http = ToHttp(call.request);
-  const absl::Duration left = call.deadline - loop_.now();
+  const absl::Duration left = call.deadline - loop_.monotonic_now();
   http.timeout = std::max(std::min(left, options_.attempt_timeout), absl::Milliseconds(10));
   const size_t endpoint = endpoints_.current();
   std::weak_ptr<bool> alive = alive_;
@@ -158,7 +158,7 @@ void KubeClient::OnAnswer(uint64_t id, size_t endpoint,
 
 void KubeClient::Retry(uint64_t id, absl::Duration delay, ApiReply failure) {
   Call& call = *calls_.at(id);
-  if (loop_.now() + delay >= call.deadline) return Finish(id, std::move(failure));
+  if (loop_.monotonic_now() + delay >= call.deadline) return Finish(id, std::move(failure));
   call.timer = loop_.After(delay, [this, id] { Attempt(id); });
 }
 

@@ -33,7 +33,7 @@ void LeaderElection::Start() { Try(); }
 
 void LeaderElection::Try() {
   if (stopped_) return;
-  attempt_at_ = loop_.now();
+  attempt_at_ = loop_.monotonic_now();
   ApiRequest request = GetObject(Leases(), options_.name_space, options_.name);
   request.timeout = options_.renew_deadline / 2;
   std::weak_ptr<bool> alive = alive_;
@@ -56,7 +56,8 @@ void LeaderElection::OnRead(ApiReply reply) {
   Observe(reply.body);
   const std::string_view holder = Str(reply.body, "spec.holderIdentity");
   const absl::Duration duration = absl::Seconds(Int(reply.body, "spec.leaseDurationSeconds"));
-  if (!holder.empty() && holder != options_.identity && observed_at_ + duration > loop_.now()) {
+  if (!holder.empty() && holder != options_.identity &&
+      observed_at_ + duration > loop_.monotonic_now()) {
     if (leading_) {  // somebody took it: our clock must have stood still
       leading_ = false;
       callbacks_.on_lost();
@@ -114,7 +115,7 @@ void LeaderElection::Observe(const Json& lease) {
   const Json& spec = At(lease, "spec");
   if (spec != observed_spec_) {
     observed_spec_ = spec;
-    observed_at_ = loop_.now();
+    observed_at_ = loop_.monotonic_now();
   }
   const std::string holder(Str(spec, "holderIdentity"));
   if (holder == reported_leader_) return;
@@ -130,7 +131,7 @@ void LeaderElection::Again() {
 
 void LeaderElection::CheckDeadline() {
   if (!leading_ || stopped_) return;
-  const absl::Duration left = renewed_at_ + options_.renew_deadline - loop_.now();
+  const absl::Duration left = renewed_at_ + options_.renew_deadline - loop_.monotonic_now();
   if (left <= absl::ZeroDuration()) {
     leading_ = false;
     base::LogError("failed to renew the leader lease for {}; no longer the leader",
@@ -146,7 +147,7 @@ void LeaderElection::Release(std::function<void()> done) {
   deadline_timer_.reset();
   if (!leading_) return done();
   leading_ = false;
-  GiveUp(loop_.now() + kReleaseTimeout, std::move(done));
+  GiveUp(loop_.monotonic_now() + kReleaseTimeout, std::move(done));
 }
 
 // A renewal that was in flight may change the lease before the read or after it, so a conflict
@@ -157,7 +158,7 @@ void LeaderElection::GiveUp(absl::Time deadline, std::function<void()> done) {
     done();
   };
   ApiRequest read = GetObject(Leases(), options_.name_space, options_.name);
-  read.timeout = deadline - loop_.now();
+  read.timeout = deadline - loop_.monotonic_now();
   std::weak_ptr<bool> alive = alive_;
   client_.Send(std::move(read), [this, alive, deadline, done, finish](ApiReply current) {
     if (alive.expired() || !current.ok() ||
@@ -165,9 +166,10 @@ void LeaderElection::GiveUp(absl::Time deadline, std::function<void()> done) {
       return finish(current);
     }
     ApiRequest write = UpdateObject(Leases(), Released(std::move(current.body), loop_.now()));
-    write.timeout = std::max(deadline - loop_.now(), absl::Milliseconds(1));
+    write.timeout = std::max(deadline - loop_.monotonic_now(), absl::Milliseconds(1));
     client_.Send(std::move(write), [this, alive, deadline, done, finish](const ApiReply& reply) {
-      if (reply.code != 409 || alive.expired() || loop_.now() >= deadline) return finish(reply);
+      if (reply.code != 409 || alive.expired() || loop_.monotonic_now() >= deadline)
+        return finish(reply);
       GiveUp(deadline, done);
     });
   });

@@ -18,8 +18,9 @@ namespace pintle::client {
 
 struct Loop {
   net::Executor& executor;
-  std::function<absl::Time()> now;
+  std::function<absl::Time()> now;  // for the timestamps of objects
   std::mt19937_64 random;
+  std::function<absl::Time()> monotonic_now = now;  // for intervals
 
   using Timer = std::unique_ptr<net::Executor::Timer>;
   [[nodiscard]] Timer After(absl::Duration delay, absl::AnyInvocable<void()> work) {

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "client/certificate_expiry.h"
 #include "net/server.h"
 
@@ -72,7 +73,7 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
   net::Executor& executor = threads.executor(0);
   std::random_device device;
   Loop loop{executor, [] { return absl::Now(); },
-            std::mt19937_64((uint64_t{device()} << 32) ^ device())};
+            std::mt19937_64((uint64_t{device()} << 32) ^ device()), base::MonotonicNow};
   std::unique_ptr<Running> running;
   executor.Post([&] {
     running = std::make_unique<Running>(loop, connection, make);

@@ -40,7 +40,7 @@ void WorkQueue::Add(const std::string& key) {
 
 void WorkQueue::AddAfter(const std::string& key, absl::Duration delay) {
   if (delay <= absl::ZeroDuration()) return Add(key);
-  const absl::Time when = loop_.now() + delay;
+  const absl::Time when = loop_.monotonic_now() + delay;
   const auto found = delayed_.find(key);
   if (found != delayed_.end()) {
     if (found->second <= when) return;
@@ -90,13 +90,13 @@ void WorkQueue::Done(const std::string& key) {
 void WorkQueue::ArmTimer() {
   if (by_time_.empty() || by_time_.begin()->first >= armed_for_) return;
   armed_for_ = by_time_.begin()->first;
-  timer_ =
-      loop_.After(std::max(armed_for_ - loop_.now(), absl::ZeroDuration()), [this] { OnTimer(); });
+  timer_ = loop_.After(std::max(armed_for_ - loop_.monotonic_now(), absl::ZeroDuration()),
+                       [this] { OnTimer(); });
 }
 
 void WorkQueue::OnTimer() {
   armed_for_ = absl::InfiniteFuture();
-  const absl::Time now = loop_.now();
+  const absl::Time now = loop_.monotonic_now();
   while (!by_time_.empty() && by_time_.begin()->first <= now) {
     const std::string key = by_time_.begin()->second;
     by_time_.erase(by_time_.begin());

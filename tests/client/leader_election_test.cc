@@ -62,6 +62,22 @@ struct LeaderElectionFixture {
   Cable cable_b;
 };
 
+TEST(LeaderElection, StepsOfTheWallClockChangeNothing) {
+  LeaderElectionFixture f;
+  Candidate a(f.executor, f.cable_a, "a");
+  f.executor.Advance(absl::Seconds(1));
+  Candidate b(f.executor, f.cable_b, "b");
+  int hours = 0;
+  a.loop.now = b.loop.now = [&] { return f.executor.now() + absl::Hours(hours); };
+  for (; hours < 100; ++hours) f.executor.Advance(absl::Milliseconds(300));
+  EXPECT_EQ(a.lost + b.acquired, 0);
+  f.cable_a.cut = true;
+  hours = -100;
+  f.executor.Advance(absl::Seconds(30));
+  EXPECT_FALSE(a.election->leading());
+  EXPECT_TRUE(b.election->leading());
+}
+
 TEST(LeaderElection, OneOfTwoLeadsAndRenews) {
   LeaderElectionFixture f;
   Candidate a(f.executor, f.cable_a, "a");

@@ -78,7 +78,9 @@ class VirtualExecutor final : public net::Executor {
 
 struct VirtualLoop {
   VirtualExecutor executor;
-  Loop loop{executor, [this] { return executor.now(); }, std::mt19937_64(7)};
+  // The clocks are years apart, so code that compares one with the other fails its tests.
+  Loop loop{executor, [this] { return executor.now(); }, std::mt19937_64(7),
+            [this] { return executor.now() - absl::Hours(100'000); }};
 };
 
 }  // namespace pintle::client::testing

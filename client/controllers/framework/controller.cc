@@ -51,21 +51,21 @@ void Controller::Work() {
   // Keys that finish at once must not starve the other controllers. Nor must slow ones delay the
   // Lease.
   constexpr int kMaxKeysPerCall = 256;
-  const absl::Time until = context_.loop.now() + absl::Milliseconds(10);
+  const absl::Time until = context_.loop.monotonic_now() + absl::Milliseconds(10);
   for (int keys = 0; started_ && busy_ < workers_; ++keys) {
-    if (keys == kMaxKeysPerCall || context_.loop.now() > until) return WorkLater();
+    if (keys == kMaxKeysPerCall || context_.loop.monotonic_now() > until) return WorkLater();
     std::optional<std::string> key = queue_.Get();
     if (!key) return;
     ++busy_;
     // Only the time on this thread counts, not the wait for responses.
-    const absl::Time start = context_.loop.now();
+    const absl::Time start = context_.loop.monotonic_now();
     const auto returned = std::make_shared<absl::Time>(absl::InfiniteFuture());
     SyncAsync(*key,
               [this, key = *key, start, returned](PlanResult result, absl::Duration requeue_after) {
-                Release(key, std::min(*returned, context_.loop.now()) - start);
+                Release(key, std::min(*returned, context_.loop.monotonic_now()) - start);
                 Finished(key, result, requeue_after);
               });
-    *returned = context_.loop.now();
+    *returned = context_.loop.monotonic_now();
   }
 }
 

@@ -50,7 +50,7 @@ void ResourceMonitors::Refresh(absl::AnyInvocable<void()> done) {
 }
 
 void ResourceMonitors::DiscoverAfter(absl::Duration delay) {
-  const absl::Time now = context_.loop.now();
+  const absl::Time now = context_.loop.monotonic_now();
   next_discovery_ =
       std::min(next_discovery_, std::max(now + delay, last_discovery_ + kMinDiscoveryGap));
   if (discovering_) return;
@@ -60,7 +60,7 @@ void ResourceMonitors::DiscoverAfter(absl::Duration delay) {
 
 void ResourceMonitors::RunDiscovery() {
   discovering_ = true;
-  last_discovery_ = context_.loop.now();
+  last_discovery_ = context_.loop.monotonic_now();
   next_discovery_ = absl::InfiniteFuture();
   Discover(context_.client, [this, served = waiting_.size()](
                                 const std::string& failure,
@@ -111,7 +111,7 @@ void ResourceMonitors::Watch(const ResourceType& type) {
                                                                            const ObjectPtr& after) {
     callbacks_.on_object(informer.type(), before, after);
     if (!defines) return;
-    last_api_change_ = context_.loop.now();
+    last_api_change_ = context_.loop.monotonic_now();
     DiscoverAfter(absl::ZeroDuration());
   };
   Monitor& monitor = monitors_[type.Id()];
@@ -127,7 +127,7 @@ void ResourceMonitors::Unwatch(const ResourceType& type) {
 }
 
 bool ResourceMonitors::Settled() {
-  const absl::Time now = context_.loop.now();
+  const absl::Time now = context_.loop.monotonic_now();
   bool settled = failing_since_ == absl::InfiniteFuture() ||
                  now - failing_since_ >= kMaxWaitForFailingResource;
   for (auto& [id, monitor] : monitors_) {

@@ -49,7 +49,7 @@ void NodeLifecycle::EnqueueAll() {
 void NodeLifecycle::OnStarted() { Monitor(); }
 
 void NodeLifecycle::Monitor() {
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   // While we could not see, or did not look, nobody was silent.
   const bool blind =
       !nodes_.live() || !leases_.live() || now - last_monitored_ > options_.monitor_period * 3;
@@ -97,7 +97,7 @@ std::string NodeLifecycle::HeartbeatsOf(const Json& node) const {
 bool NodeLifecycle::Silent(const Json& node) {
   const auto sign = signs_.find(std::string(Name(node)));
   return sign != signs_.end() &&
-         context().loop.now() - sign->second.seen_at > options_.monitor_grace_period &&
+         context().loop.monotonic_now() - sign->second.seen_at > options_.monitor_grace_period &&
          sign->second.heartbeats == HeartbeatsOf(node);
 }
 
@@ -193,7 +193,7 @@ void NodeLifecycle::SyncMissingNode(const std::string& name, SyncDone done) {
     missing_since_.erase(name);
     return done({}, absl::InfiniteDuration());
   }
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   const auto [since, fresh] = missing_since_.emplace(name, now);
   if (const absl::Duration left = since->second + kMissingQuarantine - now;
       left > absl::ZeroDuration()) {

@@ -117,7 +117,7 @@ std::map<std::string, int64_t> ReplicaSetController::RelatedByNode(const Json& s
 void ReplicaSetController::SyncAsync(const std::string& key, SyncDone done) {
   const ObjectPtr set = sets_.Get(key);
   if (set == nullptr) return done({}, absl::InfiniteDuration());
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   const bool may_act = expectations_.Satisfied(std::string(Uid(*set)), now) && !Deleting(*set);
 
   // Its own and those it might adopt; what others control is none of its business.
@@ -136,7 +136,7 @@ void ReplicaSetController::SyncAsync(const std::string& key, SyncDone done) {
   auto view = std::make_shared<ReplicaSetView>();
   view->set = set;
   view->pods = std::move(claims.owned);
-  view->now = now;
+  view->now = context().loop.now();
   const int64_t missing = may_act ? PodsMissing(*view) : 0;
   if (missing == 0) return WriteStatus(*view, {}, "", std::move(done));
   RunPlan(context().client, context().events, ManagePods(std::string(Uid(*set)), *view),
@@ -165,7 +165,7 @@ Action ReplicaSetController::CreatePod(const std::string& key, const ObjectPtr& 
   Json pod = PodFromTemplate(*set, RandomSuffix(context().loop));
   const std::string name(Name(pod));
   const std::string pod_key = KeyOf(pod);
-  expectations_.ExpectCreation(key, pod_key, context().loop.now());
+  expectations_.ExpectCreation(key, pod_key, context().loop.monotonic_now());
   Action action;
   action.request = CreateObject(Pods(), std::move(pod));
   action.on_success = Note(set, "SuccessfulCreate", "Created pod: " + name, false);
@@ -181,7 +181,7 @@ Action ReplicaSetController::CreatePod(const std::string& key, const ObjectPtr& 
 Action ReplicaSetController::DeletePod(const std::string& key, const ObjectPtr& set,
                                        const ObjectPtr& pod) {
   const std::string uid(Uid(*pod));
-  expectations_.ExpectDeletion(key, uid, context().loop.now());
+  expectations_.ExpectDeletion(key, uid, context().loop.monotonic_now());
   Action action;
   action.request = DeleteObject(Pods(), Namespace(*pod), Name(*pod), {.uid = uid});
   action.tolerated = {404};

@@ -185,14 +185,14 @@ void Scheduler::SyncAsync(const std::string& key, SyncDone done) {
 }
 
 Plan Scheduler::Park(const ObjectPtr& pod, const std::string& message) {
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   Parked& parked = parked_[Rank(*pod)];
   parked.tried_at_change = changes_;
   const Json& current = FindCondition(At(*pod, "status.conditions"), "PodScheduled");
   const EventNote note{Pods(), pod, true, "FailedScheduling", message};
   Plan plan;
   if (Str(current, "reason") != "Unschedulable" || Str(current, "message") != message) {
-    plan.actions.push_back(MarkUnschedulable(*pod, message, now));
+    plan.actions.push_back(MarkUnschedulable(*pod, message, context().loop.now()));
     plan.actions.back().on_success = note;
     parked.last_event = now;
   } else if (now - parked.last_event >= kRetryUnschedulable) {

@@ -113,6 +113,7 @@ int SimulatedNodes::FreeIndex() const {
 
 void SimulatedNodes::SyncNode(const std::string& name, State& state, Plan& plan) {
   const absl::Time now = context().loop.now();
+  const absl::Time started = context().loop.monotonic_now();
   const ObjectPtr node = nodes_.Get(name);
   if (node != nullptr && IndexOfRange(*node) > 0) state.index = IndexOfRange(*node);
   if (state.index == 0) state.index = FreeIndex();
@@ -125,15 +126,16 @@ void SimulatedNodes::SyncNode(const std::string& name, State& state, Plan& plan)
     base::LogError("node {} already exists and is not simulated; skipping it", name);
     state.dismissed = true;
     return;
-  } else if (!state.registered || !IsReady(*node) || now - state.status_told >= kTellStatusEvery) {
+  } else if (!state.registered || !IsReady(*node) ||
+             started - state.status_told >= kTellStatusEvery) {
     action.request = PatchObject(Nodes(), "", name, PatchType::kStrategicMerge,
                                  {{"status", SimulatedNodeStatus(identity, *node, now)}}, "status");
   }
   if (!action.request.path.empty()) {
-    action.after = [&state, now](const ApiReply& reply) {
+    action.after = [&state, started](const ApiReply& reply) {
       if (!reply.ok() && reply.code != 409) return;
       state.registered = true;
-      state.status_told = now;
+      state.status_told = started;
     };
     plan.actions.push_back(std::move(action));
   }
@@ -215,7 +217,7 @@ void SimulatedNodes::EndPod(const ObjectPtr& pod, Plan& plan) {
 }
 
 void SimulatedNodes::StopPod(const ObjectPtr& pod, Plan& plan) {
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   const std::string uid(Uid(*pod));
   auto stop = stop_at_.find(uid);
   if (stop == stop_at_.end()) {

@@ -115,7 +115,7 @@ Plan SimulatedVolumes::SyncClaim(const std::string& key) {
   view.volumes = volumes_.ByIndex(kByClaim, key);
   for (ObjectPtr& volume : volumes_.ByIndex(kByClaim, kUnbound))
     view.volumes.push_back(std::move(volume));
-  const absl::Time now = context().loop.now();
+  const absl::Time now = context().loop.monotonic_now();
   const absl::Time at = provision_at_.emplace(key, now + kWaitForExistingVolume).first->second;
   view.may_provision = at <= now;
   Plan plan = ReconcileClaim(view);
