@@ -16,7 +16,7 @@ absl::Status UnknownLink() { return absl::NotFoundError("the link is unknown, us
 
 ClusterSignIns::ClusterSignIns(replica::LocalMember& member, std::shared_ptr<net::TlsPolicy> tls,
                                std::function<absl::Time()> now)
-    : member_(member), tls_(std::move(tls)), now_(std::move(now)), local_(now_) {}
+    : member_(member), tls_(std::move(tls)), now_(std::move(now)) {}
 
 void ClusterSignIns::MakeLink(Credentials credentials, net::Executor& executor,
                               absl::AnyInvocable<void(std::string)> done) {
@@ -115,7 +115,12 @@ bool ClusterSignIns::TakeLinkAllowance() {
 
 std::optional<SignInRecord> ClusterSignIns::Unexpired(Kind kind, const std::string& secret) const {
   std::optional<SignInRecord> record = SignInRecord::Parse(kind, secret);
-  if (record && record->end() <= now_()) return std::nullopt;
+  if (!record) return std::nullopt;
+  // One that was made while a clock was ahead must not last that much longer.
+  constexpr absl::Duration kMaxClockSkew = absl::Hours(1);
+  const absl::Duration lifetime = kind == Kind::kLink ? SignIns::kLinkLifetime : SignIns::kLifetime;
+  const absl::Duration left = record->end() - now_();
+  if (left <= absl::ZeroDuration() || left > lifetime + kMaxClockSkew) return std::nullopt;
   return record;
 }
 

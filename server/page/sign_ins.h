@@ -16,8 +16,8 @@
 #include <optional>
 #include <string>
 
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "net/http/http.h"
 
 namespace pintle::server::page {
@@ -37,7 +37,7 @@ class SignIns {
   static constexpr size_t kMostBrowsers = 1000;
   static constexpr size_t kMaxBytes = size_t{8} << 20;
 
-  explicit SignIns(std::function<absl::Time()> now = absl::Now) : now_(std::move(now)) {}
+  explicit SignIns(std::function<absl::Time()> now = base::MonotonicNow) : now_(std::move(now)) {}
 
   std::string MakeLink(Credentials credentials);
   // What the browser's cookie has to be; nullopt: the link is unknown, used, or too old.

@@ -83,6 +83,16 @@ TEST_F(ClusterSignInsTest, StoreRevealsNeitherCredentialsNorSecrets) {
   }
 }
 
+TEST_F(ClusterSignInsTest, AClockThatWasAheadProlongsNothing) {
+  const std::string link = Link(first_);
+  const std::string cookie = Session();
+  now_ -= absl::Minutes(10);
+  EXPECT_TRUE(second_.Find(cookie));
+  now_ -= absl::Hours(24);
+  EXPECT_FALSE(second_.Find(cookie));
+  EXPECT_TRUE(absl::IsNotFound(Open(second_, link).status()));
+}
+
 TEST_F(ClusterSignInsTest, EndCannotBeMoved) {
   const std::string late = Link(first_);
   std::string cookie = Session();
