@@ -481,13 +481,14 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
 // Listeners read the files again by themselves. Certificates expire by the wall clock, so a step
 // of that clock must also lead to a check.
 void Server::Impl::RenewCertificates(std::shared_ptr<const Config> config, absl::Time checked) {
-  if (config->keyring.empty()) return;
+  if (config->keyring.empty() && !config->client_auto_tls && !config->peer_auto_tls) return;
   renewal = io->executor(0).After(absl::Seconds(5), [this, config = std::move(config), checked] {
     const absl::Time now = absl::Now();
     if (now >= checked && now < checked + absl::Hours(12))
       return RenewCertificates(config, checked);
     node->member().RunInBackground([config] {
-      const absl::Status kept = KeepCertificates(*config);
+      absl::Status kept = KeepCertificates(*config);
+      kept.Update(RenewSelfSigned(*config));
       if (kept.ok()) return;
       Log(spdlog::level::err, "failed to renew certificates",
           {{"error", std::string(kept.message())}});

@@ -130,8 +130,7 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakePolicy(net::TlsOptions optio
   return policy;
 }
 
-absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config) {
-  net::TlsOptions options = WithShared(config, config.client_tls);
+std::vector<Url> UrlsWithClientTls(const Config& config) {
   std::vector<Url> urls;
   for (const auto* list :
        {&config.listen_client_urls, &config.listen_client_http_urls, &config.listen_metrics_urls}) {
@@ -139,6 +138,12 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config)
   }
   if (!HasOwnApiTls(config))
     urls.insert(urls.end(), config.api_listen_urls.begin(), config.api_listen_urls.end());
+  return urls;
+}
+
+absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForClients(const Config& config) {
+  net::TlsOptions options = WithShared(config, config.client_tls);
+  const std::vector<Url> urls = UrlsWithClientTls(config);
   WarnOfPlainUrls(config.listen_client_urls, options);
   if (config.client_auto_tls) {
     PINTLE_RETURN_IF_ERROR(UseSelfSigned(config, "client", urls, options));
@@ -200,6 +205,15 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
 }
 
 }  // namespace
+
+absl::Status RenewSelfSigned(const Config& config) {
+  net::TlsOptions client = config.client_tls;
+  if (config.client_auto_tls && !HasPair(client))
+    PINTLE_RETURN_IF_ERROR(UseSelfSigned(config, "client", UrlsWithClientTls(config), client));
+  net::TlsOptions peer = config.peer_tls;
+  if (!config.peer_auto_tls || HasPair(peer)) return absl::OkStatus();
+  return UseSelfSigned(config, "peer", config.listen_peer_urls, peer);
+}
 
 absl::Status CheckApiTls(const Config& config) { return ForApi(config).status(); }
 

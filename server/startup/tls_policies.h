@@ -20,6 +20,8 @@ struct TlsPolicies {
 };
 
 absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config);
+// Replaces the certificates of --auto-tls and --peer-auto-tls if they have expired.
+absl::Status RenewSelfSigned(const Config& config);
 // Reads only the API's files, and creates none.
 absl::Status CheckApiTls(const Config& config);
 

@@ -91,6 +91,18 @@ class WrongClockTest(unittest.TestCase):
         trusting = client_tls(ca=f"{member.data_dir}/fixtures/client/cert.pem")
         self.assertEqual(http1.get(member.client_url + "/health", tls=trusting).status, 200)
 
+    def test_a_self_signed_certificate_from_the_past(self) -> None:
+        member = Member(self.directory, scheme="https")
+        self.addCleanup(member.stop)
+        self.set_clock(-400)
+        member.start("--auto-tls", env=self.env)
+
+        def status() -> int:
+            return Api(member.client_url, client_tls(ca=f"{member.data_dir}/fixtures/client/cert.pem")).status("/health")
+        self.assertEqual(status(), 0)
+        self.set_clock(0)
+        wait_for("a valid certificate", lambda: status() == 200)
+
 
 if __name__ == "__main__":
     main()
