@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/raft_codec.h"
@@ -18,11 +19,13 @@ using server::replica::PeerTransport;
 
 class VirtualNetwork::Transport final : public PeerTransport {
  public:
-  Transport(VirtualNetwork& net, Place at) : network(net), place(at) {}
+  Transport(VirtualNetwork& net, Place at, std::vector<std::string> urls)
+      : network(net), place(at), id(net.IdOf(at)), listen_urls(std::move(urls)) {}
   ~Transport() override { Stop(); }
 
   absl::Status Start(PeerSelf itself, server::replica::PeerHandler& its_handler) override {
     self = std::move(itself);
+    if (listen_urls.empty()) listen_urls = self.peer_urls;
     handler = &its_handler;
     network.Attach(*this);
     return absl::OkStatus();
@@ -39,10 +42,12 @@ class VirtualNetwork::Transport final : public PeerTransport {
   }
   void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
            AskDone done) override;
-  Stats stats() const override { return {}; }
+  Stats stats() const override;
 
   VirtualNetwork& network;
   const Place place;
+  const raft::MemberId id;
+  std::vector<std::string> listen_urls;
   PeerSelf self;
   server::replica::PeerHandler* handler = nullptr;  // null: not started, or stopped
   PeerBook book;
@@ -50,9 +55,35 @@ class VirtualNetwork::Transport final : public PeerTransport {
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
 
-std::unique_ptr<PeerTransport> VirtualNetwork::MakeTransport(Place place) {
+std::unique_ptr<PeerTransport> VirtualNetwork::MakeTransport(Place place, raft::MemberId id,
+                                                             std::vector<std::string> listen_urls) {
   frozen_.erase(place);
-  return std::make_unique<Transport>(*this, place);
+  ids_[place] = id == raft::kNoMember ? raft::MemberId(place + 1) : id;
+  return std::make_unique<Transport>(*this, place, std::move(listen_urls));
+}
+
+std::string VirtualNetwork::AddressOf(Place place) { return absl::StrCat("10.0.0.", place + 1); }
+
+PeerTransport::Stats VirtualNetwork::Transport::stats() const {
+  Stats stats;
+  if (handler == nullptr) return stats;
+  for (const server::replica::Peer& peer : book.set().peers) {
+    if (peer.id != id)
+      stats.link_errors[peer.id.value()] = network.LinkError(*network.attached_.at(place), peer.id);
+  }
+  return stats;
+}
+
+// In PeerLink's words.
+std::string VirtualNetwork::LinkError(Transport& from, raft::MemberId peer) {
+  PeerBook::Contact contact = *from.book.Find(peer, events_.now());
+  LookUp(from, contact);
+  const Transport* const to = contact.listens ? ProcessAt(contact.place) : nullptr;
+  if (to == nullptr) return "connect: Connection refused";
+  if (cut_.contains({from.place, to->place})) return "timed out waiting for a response";
+  if (expired_.contains(to->place)) return "tls: certificate has expired";
+  if (expired_.contains(from.place)) return "read: sslv3 alert certificate expired (SSL routines)";
+  return to->heard.contains(from.place) ? "" : contact.handshake_error;
 }
 
 VirtualNetwork::Transport* VirtualNetwork::ProcessAt(Place place) const {
@@ -62,7 +93,7 @@ VirtualNetwork::Transport* VirtualNetwork::ProcessAt(Place place) const {
 
 void VirtualNetwork::Attach(Transport& transport) {
   attached_[transport.place] = &transport;
-  for (const std::string& url : transport.self.peer_urls) listeners_[url] = transport.place;
+  for (const std::string& url : transport.listen_urls) listeners_[url] = transport.place;
   ++state_;
   // Connections of an earlier process are not its own.
   for (const auto& [place, other] : attached_) other->heard.erase(transport.place);
@@ -81,12 +112,29 @@ void VirtualNetwork::Link(Place one, Place other) {
 void VirtualNetwork::Connected(Place from, Place to) {
   Transport* const process = ProcessAt(from);
   if (process == nullptr || ProcessAt(to) == nullptr || IsCut(from, to) || IsCut(to, from)) return;
-  if (Dial(*process, IdOf(to)) == nullptr) return;
+  if (IdOf(to) == process->id || Dial(*process, IdOf(to)) != ProcessAt(to)) return;
   process->handler->OnConnected(IdOf(to));
   on_arrived(from);
 }
 
+void VirtualNetwork::Cut(Place from, Place to) {
+  cut_.insert({from, to});
+  ++state_;
+}
+
+void VirtualNetwork::ExpireCertificate(Place place) {
+  expired_.insert(place);
+  ++state_;
+}
+
+void VirtualNetwork::RenewCertificate(Place place) {
+  if (expired_.erase(place) == 0) return;
+  ++state_;
+  for (const auto& [other, process] : attached_) Link(place, other);
+}
+
 void VirtualNetwork::Heal() {
+  ++state_;
   for (const auto& [from, to] : std::exchange(cut_, {})) Link(from, to);
 }
 
@@ -97,9 +145,11 @@ void VirtualNetwork::Detach(Transport& transport) {
   std::erase_if(listeners_, [&](const auto& listener) { return listener.second == gone; });
   ++state_;
   for (const auto& [other, process] : attached_) {
-    if (process->book.Find(IdOf(gone), events_.now()) == nullptr) continue;
+    const PeerBook::Contact* const contact = process->book.Find(transport.id, events_.now());
+    if (contact == nullptr || process->id == transport.id) continue;
+    if (contact->listens && contact->place != gone) continue;
     events_.After(random_.Latency(faults_.usual_delay), [this, from = other, gone] {
-      Unreachable(from, gone);
+      Unreachable(from, IdOf(gone));
       Gone(from, gone);
     });
   }
@@ -114,33 +164,47 @@ void VirtualNetwork::Gone(Place from, Place to) {
   on_arrived(from);
 }
 
-void VirtualNetwork::Unreachable(Place from, Place to) {
+void VirtualNetwork::Unreachable(Place from, raft::MemberId peer) {
   const Transport* const process = ProcessAt(from);
   if (process == nullptr) return;
-  process->handler->OnUnreachable(IdOf(to));
+  process->handler->OnUnreachable(peer);
   on_arrived(from);
 }
 
+VirtualNetwork::Transport* VirtualNetwork::ListenerAt(const std::string& url,
+                                                      raft::MemberId member) const {
+  const auto listener = listeners_.find(url);
+  if (listener == listeners_.end() || IdOf(listener->second) != member) return nullptr;
+  return attached_.at(listener->second);
+}
+
 // Each URL in turn, until it is that member that answers.
+void VirtualNetwork::LookUp(const Transport& from, PeerBook::Contact& contact) const {
+  contact.listens = false;
+  for (const auto* urls : {&contact.urls, &contact.told_urls}) {
+    for (const std::string& url : *urls) {
+      const Transport* const listener = ListenerAt(url, contact.id);
+      if (listener == nullptr) continue;
+      contact.listens = true;
+      contact.place = listener->place;
+      if (!IsCut(from.place, listener->place)) return;
+    }
+  }
+}
+
 VirtualNetwork::Transport* VirtualNetwork::Dial(Transport& from, raft::MemberId peer) {
   PeerBook::Contact* const contact = from.book.Find(peer, events_.now());
   if (contact == nullptr) return nullptr;
   if (contact->looked_up_in != state_) {
     contact->looked_up_in = state_;
-    contact->listens = false;
-    for (const auto* urls : {&contact->urls, &contact->told_urls}) {
-      for (const std::string& url : *urls) {
-        const auto listener = listeners_.find(url);
-        contact->listens |= listener != listeners_.end() && listener->second == PlaceOf(peer);
-      }
-    }
+    LookUp(from, *contact);
     if (!contact->listens && !std::exchange(contact->said_unreachable, true)) {
       events_.After(random_.Latency(faults_.usual_delay),
-                    [this, place = from.place, peer] { Unreachable(place, PlaceOf(peer)); });
+                    [this, place = from.place, peer] { Unreachable(place, peer); });
     }
     if (contact->listens) contact->said_unreachable = false;
   }
-  return contact->listens ? attached_.at(PlaceOf(peer)) : nullptr;
+  return contact->listens ? attached_.at(contact->place) : nullptr;
 }
 
 // What that process sends is taken: its connection stands, or is made now.
@@ -164,7 +228,7 @@ void VirtualNetwork::Refuse(Transport& dialer, Place by, const HelloRefused& ref
     const Transport* const process = ProcessAt(from);
     if (asker.expired() || process == nullptr) return;
     if (refused.reason != server::replica::Refusal::kOther) process->handler->OnRefused(refused);
-    Unreachable(from, by);
+    Unreachable(from, IdOf(by));
   });
 }
 
@@ -172,14 +236,19 @@ bool VirtualNetwork::Greet(Transport& from, Transport& to) {
   const Hello hello{.from = IdOf(from.place), .to = IdOf(to.place), .self = from.self};
   std::optional<HelloRefused> refused = to.handler->OnStanding(from.handler->OwnStanding());
   if (!refused) refused = ObjectionTo(hello, to.book.set());
+  const auto fail = [&](std::string error) {
+    if (PeerBook::Contact* const contact = from.book.Find(to.id, events_.now()))
+      contact->handshake_error = std::move(error);
+    return false;
+  };
   if (refused) {
     Refuse(from, to.place, *refused);
-    return false;
+    return fail("rejected the connection: " + refused->Explanation());
   }
   const HelloOk answer{.member = hello.to, .data_dir = to.self.data_dir};
-  if (!ObjectionTo(answer, from.book.set()).empty()) {
-    Unreachable(from.place, to.place);
-    return false;
+  if (std::string objection = ObjectionTo(answer, from.book.set()); !objection.empty()) {
+    Unreachable(from.place, to.id);
+    return fail(std::move(objection));
   }
   to.heard.insert(from.place);
   to.book.Greeted(hello.from, from.self.peer_urls, events_.now());
@@ -204,15 +273,22 @@ void VirtualNetwork::Probe(Transport& dialer, Transport& acceptor) {
 void VirtualNetwork::GreetPeers(Place place) {
   Transport* const process = ProcessAt(place);
   if (process == nullptr) return;
+  const auto reaches = [&](Place to) {
+    return !IsCut(place, to) && !IsCut(to, place) && ProcessAt(to) != nullptr;
+  };
   for (const server::replica::Peer& peer : std::vector(process->book.set().peers)) {
-    const Place to = PlaceOf(peer.id);
-    if (to == place || IsCut(place, to) || IsCut(to, place) || ProcessAt(to) == nullptr) continue;
-    if (Transport* const other = Dial(*process, peer.id)) (void)IsHeard(place, *other);
+    const bool is_reachable = std::ranges::any_of(attached_, [&](const auto& other) {
+      return other.second->id == peer.id && reaches(other.first);
+    });
+    Transport* const other =
+        peer.id != process->id && is_reachable ? Dial(*process, peer.id) : nullptr;
+    if (other != nullptr && reaches(other->place)) (void)IsHeard(place, *other);
   }
   for (const server::replica::Peer& peer : std::vector(process->book.set().dropped)) {
-    const Place to = PlaceOf(peer.id);
-    if (IsCut(place, to) || IsCut(to, place) || ProcessAt(to) == nullptr) continue;
-    Probe(*process, *ProcessAt(to));
+    for (const std::string& url : peer.urls) {
+      Transport* const other = ListenerAt(url, peer.id);
+      if (other != nullptr && reaches(other->place)) Probe(*process, *other);
+    }
   }
 }
 
@@ -226,12 +302,13 @@ absl::Duration VirtualNetwork::DelayOf(Place from, Place to) {
 
 void VirtualNetwork::Send(Transport& sender, raft::Message message) {
   const Place from = sender.place;
-  const Place to = PlaceOf(message.to);
   if (frozen_.contains(from)) return;
   ++counts_.sent;
   on_sent(message);
-  if (Dial(sender, message.to) == nullptr) return;
-  if (cut_.contains({from, to})) {
+  const Transport* const receiver = Dial(sender, message.to);
+  if (receiver == nullptr) return;
+  const Place to = receiver->place;
+  if (IsCut(from, to)) {
     ++counts_.cut;
     return;
   }
@@ -243,14 +320,14 @@ void VirtualNetwork::Send(Transport& sender, raft::Message message) {
     ++counts_.damaged;
     if (SurvivesDamage(message)) on_broken("a damaged frame was taken for a whole one");
     events_.After(random_.Latency(faults_.usual_delay),
-                  [this, from, to] { Unreachable(from, to); });
+                  [this, from, to] { Unreachable(from, IdOf(to)); });
     return;
   }
   if (random_.Chance(faults_.duplicates)) {
     ++counts_.doubled;
-    Deliver(message, DelayOf(from, to));
+    Deliver(from, to, message);
   }
-  Deliver(message, DelayOf(from, to));
+  Deliver(from, to, message);
 }
 
 bool VirtualNetwork::SurvivesDamage(const raft::Message& message) {
@@ -266,19 +343,19 @@ bool VirtualNetwork::SurvivesDamage(const raft::Message& message) {
          server::replica::FrameCheck::kWhole;
 }
 
-void VirtualNetwork::Deliver(const raft::Message& message, absl::Duration delay) {
-  const auto restored_as = [this, from = PlaceOf(message.from)] {
+void VirtualNetwork::Deliver(Place from, Place to, const raft::Message& message) {
+  const auto restored_as = [this, from] {
     const Transport* const sender = ProcessAt(from);
     const bool is_restored = sender != nullptr && sender->self.restored.is_file();
     return is_restored ? sender->self.data_dir : server::storage::DataDirId();
   };
-  events_.After(delay, [this, message, restored_as, sent_as = restored_as()] {
-    const Place from = PlaceOf(message.from);
+  events_.After(DelayOf(from, to), [this, from, to, message, restored_as, sent_as = restored_as()] {
     // Raft copes with an earlier process's message, but not with one from before a restore. TCP
     // delivers neither on the new process's connection.
     if (restored_as() != sent_as) return;
-    Transport* const process = ProcessAt(PlaceOf(message.to));
-    if (process == nullptr || cut_.contains({from, process->place})) return;
+    Transport* const process = ProcessAt(to);
+    if (process == nullptr || IsCut(from, to)) return;
+    if (process->id != message.to || IdOf(from) != message.from) return;
     if (!IsHeard(from, *process)) return;
     process->handler->OnMessage(message);
     on_arrived(process->place);
@@ -288,17 +365,16 @@ void VirtualNetwork::Deliver(const raft::Message& message, absl::Duration delay)
 void VirtualNetwork::Transport::Ask(raft::MemberId peer, PeerQuestion question,
                                     absl::Duration timeout, AskDone done) {
   VirtualNetwork& net = network;
-  const Place to = PlaceOf(peer);
   // Answered once: by the peer, or when the time is up; not when the asker's process is gone.
   const auto shared = std::make_shared<AskDone>(std::move(done));
   const auto finish = [shared, asker = std::weak_ptr(alive)](absl::StatusOr<std::string> answer) {
     if (!asker.expired() && *shared) std::exchange(*shared, nullptr)(std::move(answer));
   };
   net.events_.After(timeout, [finish] { finish(absl::UnavailableError("no answer")); });
-  if (net.Dial(*this, peer) == nullptr || net.cut_.contains({place, to}) ||
-      net.random_.Chance(net.faults_.loss)) {
-    return;
-  }
+  const Transport* const receiver = net.Dial(*this, peer);
+  if (receiver == nullptr) return;
+  const Place to = receiver->place;
+  if (net.IsCut(place, to) || net.random_.Chance(net.faults_.loss)) return;
   net.events_.After(net.DelayOf(place, to), [&net, from = place, to, question, finish] {
     Transport* const process = net.ProcessAt(to);
     if (process == nullptr || net.IsCut(to, from) || !net.IsHeard(from, *process)) {

@@ -21,6 +21,7 @@
 
 #include "server/replica/peers/peer_transport.h"
 #include "tests/sim/event_queue.h"
+#include "tests/sim/peer_book.h"
 #include "tests/sim/random.h"
 
 namespace pintle::sim {
@@ -54,8 +55,12 @@ class VirtualNetwork {
   // Both sides agree to talk.
   std::function<void(Place from, Place to)> on_greeted = [](Place, Place) {};
 
-  // The door of the member at `place`, whose id is one more; for one process.
-  std::unique_ptr<server::replica::PeerTransport> MakeTransport(Place place);
+  // For one process at `place`. By default, its member ID is one more than its place, and it
+  // listens at the URLs that it advertises.
+  std::unique_ptr<server::replica::PeerTransport> MakeTransport(
+      Place place, raft::MemberId id = raft::kNoMember, std::vector<std::string> listen_urls = {});
+  // The source address of its connections.
+  static std::string AddressOf(Place place);
   // What whoever listens at `url` tells somebody at `place` who wants to join; empty: nothing.
   std::string AskMembers(Place place, const std::string& url);
   // Real links are dialed though nobody has anything to say: so whoever has moved, or joined, is
@@ -63,13 +68,18 @@ class VirtualNetwork {
   void GreetPeers(Place place);
 
   void SetFaults(const NetworkFaults& faults) { faults_ = faults; }
-  void Cut(Place from, Place to) { cut_.insert({from, to}); }
+  void Cut(Place from, Place to);
+  // It has no connection in either direction until RenewCertificate. Heal does not renew.
+  void ExpireCertificate(Place place);
+  void RenewCertificate(Place place);
   void Heal();
   void HealAll() {
     Heal();
     faults_ = {};
   }
-  bool IsCut(Place from, Place to) const { return cut_.contains({from, to}); }
+  bool IsCut(Place from, Place to) const {
+    return cut_.contains({from, to}) || expired_.contains(from) || expired_.contains(to);
+  }
   // Nothing that the process at this place does reaches anybody any more.
   void Freeze(Place place) { frozen_.insert(place); }
 
@@ -79,8 +89,8 @@ class VirtualNetwork {
   class Transport;
   friend class Transport;
 
-  static Place PlaceOf(raft::MemberId id) { return id.value() - 1; }
-  static raft::MemberId IdOf(Place place) { return raft::MemberId(place + 1); }
+  // Of the latest process there.
+  raft::MemberId IdOf(Place place) const { return ids_.at(place); }
 
   void Attach(Transport& transport);
   void Detach(Transport& transport);
@@ -88,26 +98,32 @@ class VirtualNetwork {
   Transport* ProcessAt(Place place) const;
   // Where that peer listens for a process that knows it; nullptr: nowhere.
   Transport* Dial(Transport& from, raft::MemberId peer);
+  // The process of that member that listens at `url`; nullptr: none.
+  Transport* ListenerAt(const std::string& url, raft::MemberId member) const;
+  std::string LinkError(Transport& from, raft::MemberId peer);
+  void LookUp(const Transport& from, PeerBook::Contact& contact) const;
   bool IsHeard(Place from, Transport& to);
   void Refuse(Transport& dialer, Place by, const server::replica::HelloRefused& refused);
   void Probe(Transport& dialer, Transport& acceptor);
   bool Greet(Transport& from, Transport& to);
   void Send(Transport& from, raft::Message message);
-  void Deliver(const raft::Message& message, absl::Duration delay);
+  void Deliver(Place from, Place to, const raft::Message& message);
   bool SurvivesDamage(const raft::Message& message);
   void Link(Place one, Place other);
   void Connected(Place from, Place to);
-  void Unreachable(Place from, Place to);
+  void Unreachable(Place from, raft::MemberId peer);
   void Gone(Place from, Place to);
   absl::Duration DelayOf(Place from, Place to);
 
   EventQueue& events_;
   SimRandom random_;
   NetworkFaults faults_;
+  std::map<Place, raft::MemberId> ids_;
   std::map<Place, Transport*> attached_;
   std::map<std::string, Place> listeners_;  // by URL
-  uint64_t state_ = 1;                      // counts who begins and ends to listen
+  uint64_t state_ = 1;                      // counts changes of listeners and cuts
   std::set<std::pair<Place, Place>> cut_;
+  std::set<Place> expired_;
   std::set<Place> frozen_;
   std::map<std::pair<Place, Place>, absl::Duration> last_arrival_;
   Counts counts_;

@@ -26,6 +26,7 @@ class PeerBook {
     size_t place = 0;
     bool listens = false;
     bool said_unreachable = false;
+    std::string handshake_error = "not connected yet";
   };
 
   void Follow(server::replica::PeerSet set, absl::Duration now);

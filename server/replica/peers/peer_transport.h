@@ -76,6 +76,7 @@ enum class Refusal : uint8_t {
   // The peer is on another timeline. The text is its encoded standing (timelines/standing.h).
   kMustYield = 3,
   kPeerYields = 4,
+  kClone = 5,  // another process responds at our listed peer URL (peer_processes.h)
 };
 
 struct HelloRefused {
@@ -144,6 +145,8 @@ class PeerTransport {
     std::map<uint64_t, uint64_t> receive_failures;
     // Why this member cannot send to the peer; empty: it is connected.
     std::map<uint64_t, std::string> link_errors;
+    // The source addresses of further processes that have lately used the peer's ID.
+    std::map<uint64_t, std::vector<std::string>> clones;
   };
   virtual Stats stats() const = 0;
 };
