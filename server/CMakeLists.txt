@@ -1,4 +1,4 @@
-# Five libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
+# Six libraries, each built on earlier ones. The directories are in the order of their layers, and each adds its
 # sources to one library (cmake/Targets.cmake).
 
 # A member without an API. The ThreadSanitizer tests need no more than this.
@@ -23,6 +23,10 @@ pintle_library(pintle_etcd
 add_subdirectory(archive)
 pintle_library(pintle_archive DEPS pintle_etcd PRIVATE_DEPS ${ZSTD_ARCHIVE} ${EXPAT_ARCHIVE} ${CMAKE_DL_LIBS})
 
+# The diagnosis, which the simulator runs too.
+add_subdirectory(health)
+pintle_library(pintle_health DEPS pintle_archive)
+
 # The Kubernetes API.
 add_subdirectory(kube)
 pintle_library(pintle_kube
@@ -30,7 +34,6 @@ pintle_library(pintle_kube
   PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::LIBYAML yaml-cpp)
 
 # The process: web UI, configuration, startup and commands.
-add_subdirectory(health)
 add_subdirectory(page)
 add_subdirectory(keyring)
 add_subdirectory(config)
@@ -39,5 +42,5 @@ add_subdirectory(startup)
 add_subdirectory(cli)
 pintle_library(pintle_server
   COLD certificate_metrics.cc own_facts.cc process_host.cc serve.cc server.cc
-  DEPS pintle_kube pintle_archive pintle_controllers spdlog::spdlog
+  DEPS pintle_kube pintle_health pintle_controllers spdlog::spdlog
   PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)

@@ -3,16 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
-#include "kv/mvcc/alarm_set.h"
 #include "server/admin/build_info.h"
 #include "server/config/shared_settings.h"
 #include "server/etcd/version.h"
 #include "server/health/damage.h"
+#include "server/health/replica_facts.h"
 #include "server/keyring/rotation.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/storage/layout.h"
@@ -80,21 +79,11 @@ void OwnFacts::Attach(replica::Member& member, uint64_t quota_bytes) {
 std::optional<health::MemberFacts> OwnFacts::Read() {
   replica::Member* const member = member_;
   if (member == nullptr) return std::nullopt;
-  const replica::MemberStatus status = member->status();
-  health::MemberFacts facts{
-      .applied = status.applied_index,
-      .used_bytes = static_cast<uint64_t>(std::max<int64_t>(status.db_size_bytes, 0)),
-      .version = etcd::ReportedVersion(),
-      .release = admin::Release(),
-      .commit = admin::Commit(),
-      .has_leader = status.leader_id != 0,
-      .is_leader = status.is_leader,
-      .disk_full = member->disk_is_full(),
-      .quota_bytes = quota_bytes_,
-      .details = DetailsOf(*member)};
-  const std::shared_ptr<const kv::ReadView> view = member->view();
-  for (const kv::Alarm& alarm : view->Alarms())
-    facts.alarms.try_emplace(std::string(kv::NameOf(alarm.type)), alarm.member_id);
+  health::MemberFacts facts = health::ReplicaFacts(*member, DetailsOf(*member));
+  facts.version = etcd::ReportedVersion();
+  facts.release = admin::Release();
+  facts.commit = admin::Commit();
+  facts.quota_bytes = quota_bytes_;
   bool measures = false;
   if (!facts.details->is_measured) {
     const base::MutexLock lock(mutex_);
@@ -107,25 +96,9 @@ std::optional<health::MemberFacts> OwnFacts::Read() {
 health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   const absl::Time now = replica::SteadyClock().Now();
   health::Details details = fixed_;
-  details.standing = member.timelines().standing();
-  if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
-    details.meeting = health::Warning("timeline", meeting->Text(), meeting->Advice());
-    details.stopped_member = meeting->other.member.id;
-  }
   if (details.encryption && encryption_ != nullptr)
     details.encryption = encryption_->rules()->KeyIds();
-  details.downgrade_target = member.downgrade_target();
-  details.progress = member.write_progress();
-  details.links = member.peer_stats().link_errors;
-  for (auto& [peer, error] : details.links)  // a peer's words, on their way to a terminal
-    std::ranges::replace_if(
-        error, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');
-  details.is_repairing = !member.store_usable();
   const replica::DamageReport damage = member.counters().damage.Get();
-  details.damage = {.unreadable_records = damage.unreadable_records,
-                    .has_unknown_keys = damage.unknown_through > 0,
-                    .is_corrupt = !damage.corruption.empty(),
-                    .apply_waits = member.counters().apply_waits_for_repair};
   if (archiver_ != nullptr) details.archive = archiver_->report();
   if (details.archive && details.archive->newest)
     details.archive_age =

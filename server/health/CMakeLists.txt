@@ -1,11 +1,14 @@
-pintle_sources(pintle_server
+pintle_sources(pintle_health
   COLD
     agreement.cc
     archive_findings.cc
     archive_json.cc
     damage.cc
     diagnosis.cc
+    gathering.cc
     links.cc
     member_facts.cc
+    replica_facts.cc
     serving.cc
-    survey.cc)
+    survey.cc
+    trial_rules.cc)

@@ -23,8 +23,7 @@ const MemberReport* FindByName(const Survey& survey, const std::string& name, co
 absl::StatusOr<health::MemberFacts> FetchFacts(const Connector& connector,
                                                const std::string& peer_url);
 
-// Starts with `peer_urls`, and goes on to the members that those know. If `cluster_id` is not 0,
-// other clusters are ignored. UNAVAILABLE: no member responds.
+// See health::GatherSurvey.
 absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
                                   const std::vector<std::string>& peer_urls, uint64_t cluster_id);
 

@@ -11,15 +11,14 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/health/trial_rules.h"
 
 namespace pintle::server::cli {
 namespace {
 
+using health::ClaimsToServe;
+using health::kTrialTimeout;
 using health::Trial;
-
-// Long enough for a member to notice that the write stalls.
-constexpr absl::Duration kTrialTimeout = absl::Seconds(6);
-static_assert(kTrialTimeout > replica::WriteProgress::kLogStallsAfter);
 
 // One client URL of one member, and the result of its latest request.
 struct TrialRoute {
@@ -82,20 +81,38 @@ Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::stri
   return {.url = url};
 }
 
+// Both requests change nothing, so they can be repeated after an election.
+template <typename Attempt>
+absl::Status RetryTrial(const Attempt& attempt) {
+  const absl::Time deadline = base::MonotonicNow() + kTrialTimeout;
+  while (true) {
+    absl::Status status = attempt(deadline - base::MonotonicNow());
+    if (!health::ShouldRetry(status, deadline - base::MonotonicNow())) return status;
+    absl::SleepFor(health::kTrialPause);
+  }
+}
+
 // Through the leader if possible, so that one follower's trouble does not count as the cluster's.
+// Each retry takes the next route, because the former leader may have stopped.
 Trial TryWrite(const std::vector<TrialRoute>& routes) {
-  const TrialRoute* chosen = nullptr;
+  std::vector<const TrialRoute*> usable;
   Trial untried{.outcome = Trial::Outcome::kNoOwnRoute, .error = "no client URL is usable"};
   for (const TrialRoute& route : routes) {
     const MemberReport& report = *route.report;
     if (route.trial.outcome == Trial::Outcome::kDenied) untried = route.trial;
     if (!route.trial.passed() || !report.votes()) continue;
-    if (chosen == nullptr || (report.facts && report.facts->is_leader)) chosen = &route;
+    usable.insert(report.facts && report.facts->is_leader ? usable.begin() : usable.end(), &route);
   }
-  if (chosen == nullptr) return untried;
-  const auto deleted = chosen->client->Call<etcdserverpb::DeleteRangeResponse>(
-      "KV/DeleteRange", OfEmptyRange<etcdserverpb::DeleteRangeRequest>(), kTrialTimeout);
-  return TrialOf(chosen->trial.url, deleted.status());
+  if (usable.empty()) return untried;
+  const TrialRoute* chosen = usable.front();
+  size_t attempts = 0;
+  const absl::Status status = RetryTrial([&](absl::Duration timeout) {
+    chosen = usable[attempts++ % usable.size()];
+    const auto deleted = chosen->client->Call<etcdserverpb::DeleteRangeResponse>(
+        "KV/DeleteRange", OfEmptyRange<etcdserverpb::DeleteRangeRequest>(), timeout);
+    return deleted.status();
+  });
+  return TrialOf(chosen->trial.url, status);
 }
 
 // A linearizable read also shows that the member has applied the write.
@@ -103,18 +120,12 @@ void TryRead(TrialRoute& route) {
   if (!route.trial.passed()) return;
   auto request = OfEmptyRange<etcdserverpb::RangeRequest>();
   request.set_serializable(route.report->member.is_learner);
-  const auto read =
-      route.client->Call<etcdserverpb::RangeResponse>("KV/Range", request, kTrialTimeout);
-  route.trial = TrialOf(route.trial.url, read.status());
+  const absl::Status status = RetryTrial([&](absl::Duration timeout) {
+    return route.client->Call<etcdserverpb::RangeResponse>("KV/Range", request, timeout).status();
+  });
+  route.trial = TrialOf(route.trial.url, status);
 }
 
-// Otherwise it has a finding already, and a request would only wait for its timeout.
-bool ClaimsToServe(const MemberReport& report) {
-  return report.responds && !report.member.promotes_itself && !report.is_repairing() &&
-         (!report.facts || report.facts->has_leader);
-}
-
-// A write commits without a minority's disks, so each member gets time to sync it or to stall.
 void RefreshFacts(const Connector& connector, uint64_t awaited_index, MemberReport& report) {
   // One that was not tried keeps the facts that say why.
   if (report.details() == nullptr || !ClaimsToServe(report)) return;
@@ -122,23 +133,16 @@ void RefreshFacts(const Connector& connector, uint64_t awaited_index, MemberRepo
   while (base::MonotonicNow() < deadline) {
     absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, report.url);
     if (!facts.ok()) return;
-    const bool is_full = facts->disk_full;
     report.facts = *std::move(facts);
-    const replica::WriteProgress* progress = report.progress();
-    if (progress == nullptr || progress->synced_index >= awaited_index || progress->sync_stalls() ||
-        is_full || !ClaimsToServe(report))
-      return;
-    absl::SleepFor(absl::Milliseconds(50));
+    if (health::HasSyncedOrStalled(report, awaited_index)) return;
+    absl::SleepFor(health::kTrialPause);
   }
 }
 
 }  // namespace
 
 void TryCluster(const Connector& connector, Survey& survey) {
-  const bool is_corrupt = std::ranges::any_of(survey.members, [](const MemberReport& each) {
-    return each.facts && each.facts->alarms.contains("CORRUPT");
-  });
-  if (!survey.HasQuorum() || is_corrupt) return;
+  if (!health::IsWorthTrying(survey)) return;
   std::vector<TrialRoute> routes;
   for (MemberReport& report : survey.members) {
     if (!ClaimsToServe(report)) continue;

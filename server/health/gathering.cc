@@ -1,0 +1,107 @@
+#include "server/health/gathering.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/advice.h"
+
+namespace pintle::server::health {
+namespace {
+
+const replica::JoinFacts* NewestFacts(const PeerResponses& responses, uint64_t cluster_id) {
+  const replica::JoinFacts* newest = nullptr;
+  for (const auto& [url, response] : responses) {
+    const absl::StatusOr<replica::JoinFacts>& facts = response.listing;
+    if (!facts.ok() || (cluster_id != 0 && facts->cluster_id != cluster_id)) continue;
+    if (newest == nullptr || facts->applied > newest->applied) newest = &*facts;
+  }
+  return newest;
+}
+
+absl::Status NoResponse(const PeerResponses& responses, uint64_t cluster_id) {
+  std::string text = "no member responds";
+  for (const auto& [url, response] : responses)
+    absl::StrAppend(&text, "\n  ", url, ": ", response.WhyNotOf(cluster_id));
+  return base::WithAdvice(absl::UnavailableError(text),
+                          "Start the members. If they run, check the addresses, and that this "
+                          "machine has their keyring or certificates.");
+}
+
+// A member is known by its ID and its data. Only one that does not tell them is known by its URL.
+bool IsResponseOf(const MemberReport& report, const PeerResponse& response, bool at_listed_url) {
+  const replica::Standing* standing = response.standing();
+  if (standing == nullptr) return at_listed_url;
+  if (standing->member.id != report.member.id) return false;
+  if (standing->member.data_dir == report.member.data_dir) return true;
+  // A restore keeps the ID, but makes a new data directory.
+  return at_listed_url && (!report.has_started() || response.listing.ok());
+}
+
+// Empty: it responds nowhere. A listed URL comes first, so that a copy does not stand in for it.
+std::string UrlOfMember(const MemberReport& report, uint64_t cluster_id,
+                        const PeerResponses& responses) {
+  std::string elsewhere;
+  for (const auto& [url, response] : responses) {
+    const bool is_listed = std::ranges::count(report.member.peer_urls, url) > 0;
+    if (response.cluster_id() != cluster_id || !IsResponseOf(report, response, is_listed)) continue;
+    if (is_listed) return url;
+    elsewhere = url;
+  }
+  return elsewhere;
+}
+
+MemberReport ReportOn(const replica::ClusterMember& member, uint64_t cluster_id,
+                      const PeerResponses& responses) {
+  MemberReport report{.member = member};
+  report.url = UrlOfMember(report, cluster_id, responses);
+  if (report.url.empty()) {
+    for (const std::string& url : member.peer_urls) {
+      const PeerResponse& other = responses.at(url);
+      report.error = absl::StrCat(url, ": ", other.WhyNotOf(cluster_id));
+      if (other.cluster_id() != 0 && other.cluster_id() != cluster_id) report.is_displaced = true;
+    }
+    return report;
+  }
+  const PeerResponse& response = responses.at(report.url);
+  report.responds = true;
+  report.applied = response.listing.ok() ? response.listing->applied.value() : 0;
+  report.facts = response.facts;
+  return report;
+}
+
+// A recovered member is not in the list of the others, nor they in its own.
+void AddUnlisted(const PeerResponses& responses, Survey& survey) {
+  for (const auto& [url, response] : responses) {
+    if (response.cluster_id() == survey.cluster_id && response.standing() != nullptr &&
+        std::ranges::count(survey.members, url, &MemberReport::url) == 0)
+      survey.unlisted.push_back(*response.standing());
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>& peer_urls,
+                                    uint64_t cluster_id) {
+  PeerResponses responses;
+  ask(peer_urls, responses);
+  // Each round can reveal a newer list, with members that have not been asked.
+  constexpr int kMaxRounds = 4;
+  Survey survey{.cluster_id = cluster_id};
+  for (int round = 0; round < kMaxRounds; ++round) {
+    const replica::JoinFacts* newest = NewestFacts(responses, survey.cluster_id);
+    if (newest == nullptr) return NoResponse(responses, cluster_id);
+    survey.cluster_id = newest->cluster_id;
+    survey.list = newest->list;
+    std::vector<std::string> urls;
+    for (const replica::ClusterMember& member : survey.list.members)
+      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+    ask(urls, responses);
+  }
+  for (const replica::ClusterMember& member : survey.list.members)
+    survey.members.push_back(ReportOn(member, survey.cluster_id, responses));
+  std::ranges::sort(survey.members, {}, &MemberReport::label);
+  AddUnlisted(responses, survey);
+  return survey;
+}
+
+}  // namespace pintle::server::health

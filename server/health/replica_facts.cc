@@ -1,0 +1,42 @@
+#include "server/health/replica_facts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "kv/mvcc/alarm_set.h"
+
+namespace pintle::server::health {
+
+MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
+  details.standing = member.timelines().standing();
+  if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
+    details.meeting = Warning("timeline", meeting->Text(), meeting->Advice());
+    details.stopped_member = meeting->other.member.id;
+  }
+  details.downgrade_target = member.downgrade_target();
+  details.progress = member.write_progress();
+  details.links = member.peer_stats().link_errors;
+  for (auto& [peer, error] : details.links)  // a peer's words, on their way to a terminal
+    std::ranges::replace_if(
+        error, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');
+  details.is_repairing = !member.store_usable();
+  const replica::DamageReport damage = member.counters().damage.Get();
+  details.damage = {.unreadable_records = damage.unreadable_records,
+                    .has_unknown_keys = damage.unknown_through > 0,
+                    .is_corrupt = !damage.corruption.empty(),
+                    .apply_waits = member.counters().apply_waits_for_repair};
+  const replica::MemberStatus status = member.status();
+  MemberFacts facts{.applied = status.applied_index,
+                    .used_bytes = static_cast<uint64_t>(std::max<int64_t>(status.db_size_bytes, 0)),
+                    .has_leader = status.leader_id != 0,
+                    .is_leader = status.is_leader,
+                    .disk_full = member.disk_is_full(),
+                    .details = std::move(details)};
+  const std::shared_ptr<const kv::ReadView> view = member.view();
+  for (const kv::Alarm& alarm : view->Alarms())
+    facts.alarms.try_emplace(std::string(kv::NameOf(alarm.type)), alarm.member_id);
+  return facts;
+}
+
+}  // namespace pintle::server::health
