@@ -12,8 +12,8 @@ namespace pintle::server::health {
 
 // Of the findings that need no trial. Trials add "client" and "untried".
 inline constexpr std::array kTopics = {
-    "quorum",     "member",   "space",  "corruption", "timeline", "settings", "release",
-    "encryption", "rotation", "backup", "archive",    "offsite",  "link",     "disk"};
+    "quorum",   "member", "space",   "corruption", "timeline", "settings", "release", "encryption",
+    "rotation", "backup", "archive", "offsite",    "link",     "disk",     "clone"};
 
 // Problems come first.
 std::vector<Finding> Diagnose(const Survey& survey);

@@ -1,6 +1,7 @@
 #include "server/health/links.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -48,6 +49,24 @@ std::vector<std::string> IndispensableMembers(const Survey& survey, Reports runn
   return names;
 }
 
+void DiagnoseClones(const Survey& survey, const MemberReport& cloned, std::vector<Finding>& found) {
+  std::set<std::string> sources;
+  for (const MemberReport& peer : survey.members) {
+    const Details* details = peer.details();
+    if (details == nullptr || !details->clones.contains(cloned.member.id)) continue;
+    const std::vector<std::string>& seen = details->clones.at(cloned.member.id);
+    sources.insert(seen.begin(), seen.end());
+  }
+  if (sources.empty()) return;
+  found.push_back(Warning(
+      "clone",
+      absl::StrCat("more than one process has just connected as ", cloned.label(), " (from ",
+                   absl::StrJoin(sources, " and "), ")"),
+      absl::StrCat(
+          "Its machine or data directory was cloned. Stop and disable every copy but the one at ",
+          absl::StrJoin(cloned.member.peer_urls, ","), ".")));
+}
+
 }  // namespace
 
 const MemberReport* ConnectedPeer(const Survey& survey, const MemberReport& report) {
@@ -59,6 +78,7 @@ const MemberReport* ConnectedPeer(const Survey& survey, const MemberReport& repo
 }
 
 void DiagnoseLinks(const Survey& survey, std::vector<Finding>& found) {
+  for (const MemberReport& report : survey.members) DiagnoseClones(survey, report, found);
   Reports running;  // a member that is down has a finding of its own
   for (const MemberReport& report : survey.members) {
     if ((report.responds && !report.is_awaited) || ConnectedPeer(survey, report) != nullptr)

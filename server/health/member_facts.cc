@@ -88,8 +88,10 @@ Details ParseDetails(const json& object) {
   }
   if (object.contains("log")) details.progress = ParseProgress(object.at("log"));
   for (const json& link : object.value("links", json::array())) {
-    if (uint64_t peer = 0; absl::SimpleHexAtoi(link.value("peer", ""), &peer))
+    if (uint64_t peer = 0; absl::SimpleHexAtoi(link.value("peer", ""), &peer)) {
       details.links[peer] = link.value("error", "");
+      if (link.contains("clones")) ReadField(link, "clones", details.clones[peer]);
+    }
   }
   ReadField(object, "settings", details.settings);
   ReadField(object, "ignoredKeys", details.ignored_keys);
@@ -142,6 +144,7 @@ json LinksJson(const Details& details) {
   for (const auto& [peer, error] : details.links) {
     links.push_back(
         {{"peer", absl::StrCat(absl::Hex(peer))}, {"connected", error.empty()}, {"error", error}});
+    if (details.clones.contains(peer)) links.back()["clones"] = details.clones.at(peer);
   }
   return links;
 }

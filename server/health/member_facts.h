@@ -50,9 +50,10 @@ struct Details {
   Damage damage{};
   bool wants_archive = false;  // false with --archive=none
   std::optional<archive::Report> archive{};
-  // Build e7457e30 of 1.1.0 does not publish these two.
+  // Build e7457e30 of 1.1.0 does not publish these three.
   std::optional<replica::WriteProgress> progress{};
   std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
+  std::map<uint64_t, std::vector<std::string>> clones{};  // by peer: their source addresses
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};

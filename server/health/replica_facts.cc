@@ -16,7 +16,9 @@ MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   }
   details.downgrade_target = member.downgrade_target();
   details.progress = member.write_progress();
-  details.links = member.peer_stats().link_errors;
+  const auto peers = member.peer_stats();
+  details.links = peers.link_errors;
+  details.clones = peers.clones;
   for (auto& [peer, error] : details.links)  // a peer's words, on their way to a terminal
     std::ranges::replace_if(
         error, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');

@@ -101,4 +101,6 @@ pintle_sources(pintle_member
     damage/record_source.cc
     damage/scrubber.cc
     damage/snapshot_trial.cc
-    integrity/abstention.cc)
+    integrity/abstention.cc
+    peers/asio_peer_processes.cc
+    peers/peer_processes.cc)

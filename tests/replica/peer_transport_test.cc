@@ -559,6 +559,45 @@ TEST_F(PeerTransportTest, AMovedPeerIsAnsweredWhereItSaysThatItListens) {
   ASSERT_TRUE(Connect(*one, *two));
 }
 
+TEST_F(PeerTransportTest, RejectsACloneWithoutBreakingTheMembersConnections) {
+  const PeerSet peers{.peers = {PeerOf(1), PeerOf(2)}};
+  const auto one = Make(OptionsOf(1), peers);
+  const auto two = Make(OptionsOf(2), peers);
+  ASSERT_TRUE(Connect(*one, *two) && Connect(*two, *one));
+  const int losses = one->losses() + two->losses();
+  auto options = OptionsOf(2);
+  options.listen = {{"127.0.0.1", ports_[2]}};
+  const auto clone = Make(options, peers, {.peer_urls = {UrlOf(3)}});
+  EXPECT_EQ(clone->WaitRefused().first, Refusal::kClone);
+  ASSERT_TRUE(Connect(*one, *two) && Connect(*two, *one));
+  EXPECT_EQ(one->losses() + two->losses(), losses);
+  EXPECT_TRUE(clone->got().empty());
+}
+
+// As after a power cut: both connections with the previous process stay open.
+TEST_F(PeerTransportTest, ReplacesTheStaleConnectionsOfARebootedPeer) {
+  asio::io_context io;
+  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
+  const auto one = Make(1);
+  tcp::socket link = acceptor.accept();
+  const HelloOk response{.version = 1, .member = raft::MemberId(2), .process = ProcessId(7)};
+  const std::string frame = MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response));
+  asio::write(link, asio::buffer(frame));
+  ASSERT_TRUE(one->WaitConnected(2));
+  acceptor.close();
+  Stranger session(ports_[0]);
+  Hello hello = kGoodHello;
+  hello.process = response.process;
+  session.Greet(hello);
+  std::string body;
+  ASSERT_EQ(session.ReadFrame(body), FrameKind::kHelloOk);
+
+  const auto two = Make(2);
+  ASSERT_TRUE(Connect(*two, *one) && Connect(*one, *two));
+  EXPECT_EQ(session.ReadToEnd(), "");
+  EXPECT_TRUE((**one).stats().clones.empty());
+}
+
 TEST_F(PeerTransportTest, AMemberWithoutItsDataIsToldAndAnswersNobody) {
   const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2, 77)}});
   auto two = Make(OptionsOf(2), {.peers = {PeerOf(1)}}, {.data_dir = {77, 77}});

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_greeting.h"
+#include "server/replica/peers/peer_processes.h"
 #include "server/replica/peers/raft_codec.h"
 #include "tests/sim/peer_book.h"
 
@@ -13,6 +14,7 @@ namespace pintle::sim {
 using server::replica::Hello;
 using server::replica::HelloOk;
 using server::replica::HelloRefused;
+using server::replica::PeerProcesses;
 using server::replica::PeerQuestion;
 using server::replica::PeerSelf;
 using server::replica::PeerTransport;
@@ -38,11 +40,16 @@ class VirtualNetwork::Transport final : public PeerTransport {
     for (raft::Message& message : messages) network.Send(*this, std::move(message));
   }
   void SetPeers(server::replica::PeerSet peers) override {
+    for (const server::replica::Peer& peer : peers.peers) {
+      const auto known = std::ranges::find(book.set().peers, peer.id, &server::replica::Peer::id);
+      if (known == book.set().peers.end() || known->urls != peer.urls) processes.Forget(peer.id);
+    }
     book.Follow(std::move(peers), network.events_.now());
   }
   void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
            AskDone done) override;
   Stats stats() const override;
+  absl::Time now() const { return absl::UnixEpoch() + network.events_.now(); }
 
   VirtualNetwork& network;
   const Place place;
@@ -51,6 +58,8 @@ class VirtualNetwork::Transport final : public PeerTransport {
   PeerSelf self;
   server::replica::PeerHandler* handler = nullptr;  // null: not started, or stopped
   PeerBook book;
+  server::replica::ProcessId process_id;
+  PeerProcesses processes;
   std::set<Place> heard;  // whose connection to us stands
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
@@ -71,6 +80,7 @@ PeerTransport::Stats VirtualNetwork::Transport::stats() const {
     if (peer.id != id)
       stats.link_errors[peer.id.value()] = network.LinkError(*network.attached_.at(place), peer.id);
   }
+  stats.clones = processes.CloneSources(now());
   return stats;
 }
 
@@ -94,7 +104,7 @@ VirtualNetwork::Transport* VirtualNetwork::ProcessAt(Place place) const {
 void VirtualNetwork::Attach(Transport& transport) {
   attached_[transport.place] = &transport;
   for (const std::string& url : transport.listen_urls) listeners_[url] = transport.place;
-  ++state_;
+  transport.process_id = server::replica::ProcessId(++state_);
   // Connections of an earlier process are not its own.
   for (const auto& [place, other] : attached_) other->heard.erase(transport.place);
   for (const auto& [place, other] : attached_) Link(place, transport.place);
@@ -211,7 +221,11 @@ VirtualNetwork::Transport* VirtualNetwork::Dial(Transport& from, raft::MemberId 
 bool VirtualNetwork::IsHeard(Place from, Transport& to) {
   PeerBook::Contact* const contact = to.book.Find(IdOf(from), events_.now());
   if (to.heard.contains(from)) {
-    if (contact != nullptr) {
+    // A link that reaches another process of that member closes this one's connection.
+    const bool is_replaced = contact != nullptr && contact->looked_up_in == state_ &&
+                             contact->listens && contact->place != from &&
+                             !IsCut(to.place, contact->place);
+    if (contact != nullptr && !is_replaced) {
       to.book.Heard(*contact, events_.now());
       return true;
     }
@@ -227,15 +241,45 @@ void VirtualNetwork::Refuse(Transport& dialer, Place by, const HelloRefused& ref
   events_.After(DelayOf(by, dialer.place), [this, asker, refused, from = dialer.place, by] {
     const Transport* const process = ProcessAt(from);
     if (asker.expired() || process == nullptr) return;
-    if (refused.reason != server::replica::Refusal::kOther) process->handler->OnRefused(refused);
+    if (IsBinding(refused, process->id, process->book.set())) process->handler->OnRefused(refused);
     Unreachable(from, IdOf(by));
   });
+}
+
+// A check takes no time here, and no connection outlives its process.
+std::optional<HelloRefused> VirtualNetwork::ReviewProcess(const Transport& from, Transport& to) {
+  const PeerBook::Contact* const contact = to.book.Find(from.id, events_.now());
+  if (contact == nullptr) return std::nullopt;
+  std::optional<PeerProcesses::Responder> responder;
+  std::optional<PeerProcesses::Incumbent> incumbent;
+  for (const std::string& url : contact->urls) {
+    const Transport* const listed = ListenerAt(url, from.id);
+    if (listed == nullptr || frozen_.contains(listed->place) || IsCut(to.place, listed->place))
+      continue;
+    responder = {listed->process_id, url};
+    incumbent = {.process = listed->process_id, .received = contact->received};
+    break;
+  }
+  for (const Place place : to.heard) {
+    const Transport* const heard = ProcessAt(place);
+    if (heard != nullptr && heard->id == from.id)
+      incumbent = {heard->process_id, AddressOf(place), contact->received};
+  }
+  const Hello hello{.from = from.id, .to = to.id, .self = from.self, .process = from.process_id};
+  std::optional<HelloRefused> refused =
+      to.processes.Review(hello, AddressOf(from.place), incumbent, to.now());
+  if (refused) {
+    to.processes.CheckStarted(from.id);
+    to.processes.CheckEnded(from.id, responder);
+  }
+  return refused;
 }
 
 bool VirtualNetwork::Greet(Transport& from, Transport& to) {
   const Hello hello{.from = IdOf(from.place), .to = IdOf(to.place), .self = from.self};
   std::optional<HelloRefused> refused = to.handler->OnStanding(from.handler->OwnStanding());
   if (!refused) refused = ObjectionTo(hello, to.book.set());
+  if (!refused) refused = ReviewProcess(from, to);
   const auto fail = [&](std::string error) {
     if (PeerBook::Contact* const contact = from.book.Find(to.id, events_.now()))
       contact->handshake_error = std::move(error);
@@ -250,6 +294,7 @@ bool VirtualNetwork::Greet(Transport& from, Transport& to) {
     Unreachable(from.place, to.id);
     return fail(std::move(objection));
   }
+  std::erase_if(to.heard, [&](Place place) { return IdOf(place) == from.id; });
   to.heard.insert(from.place);
   to.book.Greeted(hello.from, from.self.peer_urls, events_.now());
   on_greeted(from.place, to.place);

@@ -3,8 +3,8 @@
 //
 // A process listens at the URLs that it gives for itself, and reaches others at theirs
 // (peer_book.h). Before the first message between two processes one greets the other, and is judged
-// by production's rules (peer_greeting.h): who was removed, or came back without its data, is
-// refused and hears so.
+// by production's rules (peer_greeting.h, peer_processes.h): a member that was removed or came
+// back without its data is refused and hears so, and so is a clone.
 //
 // A damaged frame is really encoded, damaged and decoded: the checksum must refuse it; then the
 // message is lost and the sender hears that its connection broke, as TCP would have it. One thread.
@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -105,6 +106,7 @@ class VirtualNetwork {
   bool IsHeard(Place from, Transport& to);
   void Refuse(Transport& dialer, Place by, const server::replica::HelloRefused& refused);
   void Probe(Transport& dialer, Transport& acceptor);
+  std::optional<server::replica::HelloRefused> ReviewProcess(const Transport& from, Transport& to);
   bool Greet(Transport& from, Transport& to);
   void Send(Transport& from, raft::Message message);
   void Deliver(Place from, Place to, const raft::Message& message);

@@ -52,6 +52,7 @@ PeerBook::Contact* PeerBook::Find(raft::MemberId peer, absl::Duration now) {
 }
 
 void PeerBook::Heard(Contact& contact, absl::Duration now) const {
+  ++contact.received;
   if (contact.until == absl::InfiniteDuration()) return;
   if (std::ranges::count(set_.removed, contact.id) == 0) contact.until = now + kFarewell;
 }

@@ -25,6 +25,7 @@ class PeerBook {
     uint64_t looked_up_in = 0;
     size_t place = 0;
     bool listens = false;
+    uint64_t received = 0;
     bool said_unreachable = false;
     std::string handshake_error = "not connected yet";
   };

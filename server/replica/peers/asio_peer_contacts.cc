@@ -6,7 +6,6 @@
 
 #include "base/fault_point.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/replica/peers/peer_greeting.h"
 
 namespace pintle::server::replica {
 
@@ -29,9 +28,9 @@ std::shared_ptr<PeerLink> AsioPeerTransport::LinkTo(raft::MemberId peer) const {
   return found == contacts_.end() ? nullptr : found->second.link;
 }
 
-bool AsioPeerTransport::HasSession(raft::MemberId peer) const {
-  return std::ranges::any_of(sessions_,
-                             [&](const auto& session) { return session->peer() == peer; });
+PeerSession* AsioPeerTransport::SessionOf(raft::MemberId peer) const {
+  const auto found = std::ranges::find(sessions_, peer, &PeerSession::peer);
+  return found == sessions_.end() ? nullptr : found->get();
 }
 
 void AsioPeerTransport::FollowSet() {
@@ -42,6 +41,7 @@ void AsioPeerTransport::FollowSet() {
     if (peer.id == options_.self) continue;
     const auto known = contacts_.find(peer.id);
     if (known == contacts_.end() || known->second.urls != peer.urls) {
+      ForgetProcesses(peer.id);
       Meet(peer.id, peer.urls,
            known == contacts_.end() ? peer.urls : std::vector(known->second.told_urls));
     } else {
@@ -58,12 +58,13 @@ void AsioPeerTransport::FollowSet() {
 }
 
 Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
-  return {options_.lowest_version,
-          options_.highest_version,
-          options_.cluster_id,
-          options_.self,
-          peer,
-          self_};
+  return {.lowest_version = options_.lowest_version,
+          .highest_version = options_.highest_version,
+          .cluster_id = options_.cluster_id,
+          .from = options_.self,
+          .to = peer,
+          .self = self_,
+          .process = process_};
 }
 
 // A member that was recovered as well has dropped this one in turn, and would never connect.
@@ -102,7 +103,7 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
       loop_, probe_options_, PeerLink::Target{peer.id, PeerAddressesOf(peer.urls)},
       HelloTo(peer.id), std::make_shared<PeerCounters>(),
       PeerLink::Callbacks{
-          .on_connected = [] {},
+          .on_connected = [](ProcessId) {},
           .on_unreachable = std::move(on_unreachable),
           .on_gone = [] {},
           .on_refused =
@@ -114,7 +115,9 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.
-void AsioPeerTransport::Greeted(raft::MemberId peer, const std::vector<std::string>& told_urls) {
+void AsioPeerTransport::Greeted(const Hello& hello) {
+  const raft::MemberId peer = hello.from;
+  const std::vector<std::string>& told_urls = hello.self.peer_urls;
   const auto known = contacts_.find(peer);
   if (known == contacts_.end()) {
     Meet(peer, told_urls, told_urls);
@@ -125,9 +128,11 @@ void AsioPeerTransport::Greeted(raft::MemberId peer, const std::vector<std::stri
     return std::ranges::count(urls, url) == 0 &&
            std::ranges::count(known->second.told_urls, url) == 0;
   });
-  if (!is_new) return known->second.link->DialNow();
+  const bool replaces = known->second.link->process().value_or(hello.process) != hello.process;
+  if (!is_new && !replaces) return known->second.link->DialNow();
   const bool leaves = known->second.farewell != nullptr;
   Meet(peer, urls, told_urls);
+  if (replaces) handler_->OnUnreachable(peer);
   if (leaves) SayFarewell(peer);
 }
 
@@ -150,11 +155,11 @@ void AsioPeerTransport::Meet(raft::MemberId peer, const std::vector<std::string>
       loop_, options_, PeerLink::Target{peer, PeerAddressesOf(dialed)}, HelloTo(peer),
       contact.counters,
       PeerLink::Callbacks{
-          .on_connected = [this, peer] { handler_->OnConnected(peer); },
+          .on_connected = [this, peer](ProcessId process) { OnConnected(peer, process); },
           .on_unreachable = [this, peer] { OnUnreachable(peer); },
           .on_gone = [this, peer] { handler_->OnGone(peer); },
           .on_refused = [this](const HelloRefused& refused) { OnRefused(refused); },
-          .objection = [this](const HelloOk& hello) { return ObjectionTo(hello, *set()); },
+          .objection = [this](const HelloOk& hello) { return ReviewResponse(hello); },
           .standing = [this] { return handler_->OwnStanding(); }});
   const std::shared_ptr<PeerLink> link = contact.link;
   {
@@ -174,7 +179,7 @@ void AsioPeerTransport::SayFarewell(raft::MemberId peer) {
     const std::shared_ptr<const PeerSet> now = set();
     if (std::ranges::count(now->peers, peer, &Peer::id) > 0) return;
     const bool removed = std::ranges::count(now->removed, peer) > 0;
-    if (HasSession(peer) && !removed) return SayFarewell(peer);
+    if (SessionOf(peer) != nullptr && !removed) return SayFarewell(peer);
     Forget(peer);
   });
   contacts_.at(peer).farewell = std::move(timer);

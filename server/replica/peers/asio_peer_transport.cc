@@ -10,6 +10,7 @@
 #include <asio/post.hpp>
 #include <cctype>
 #include <chrono>
+#include <random>
 #include <span>
 #include <utility>
 
@@ -17,9 +18,9 @@
 #include "base/advice.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
-#include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/raft_codec.h"
 
 namespace pintle::server::replica {
@@ -85,12 +86,21 @@ void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t m
   out.resize(at);
 }
 
+ProcessId NewProcessId() {
+  std::random_device device;
+  return ProcessId(std::uniform_int_distribution<uint64_t>(1)(device));
+}
+
 absl::Status Stopped() { return absl::UnavailableError("this member is shutting down"); }
 
 }  // namespace
 
 AsioPeerTransport::AsioPeerTransport(net::EventLoop& loop, PeerOptions options)
-    : options_(std::move(options)), probe_options_(options_), loop_(loop), io_(loop.io()) {
+    : process_(NewProcessId()),
+      options_(std::move(options)),
+      probe_options_(options_),
+      loop_(loop),
+      io_(loop.io()) {
   probe_options_.redial_max *= 4;
 }
 
@@ -149,6 +159,7 @@ void AsioPeerTransport::CloseEverything() {
   }
   for (const auto& [peer, link] : probes_) link->Stop();
   for (const auto& [peer, link] : dialed_back_) link->Stop();
+  for (const auto& [peer, link] : checks_) link->Stop();
   while (!sessions_.empty()) (*sessions_.begin())->Close();
 }
 
@@ -176,10 +187,12 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
     return;  // closes it
   }
   const auto session = std::make_shared<PeerSession>(
-      std::move(socket), tls, options_, self_.data_dir,
+      std::move(socket), tls, options_,
+      HelloOk{.member = options_.self, .data_dir = self_.data_dir, .process = process_},
       PeerSession::Callbacks{
           .review_standing = [this](const Hello& hello) { return ReviewStanding(hello); },
-          .objection = [this](const Hello& hello) { return ObjectionTo(hello, *set()); },
+          .objection = [this](const Hello& hello,
+                              const std::string& source) { return ReviewHello(hello, source); },
           .on_greeted = [this](PeerSession& greeted,
                                const Hello& hello) { OnGreeted(greeted, hello); },
           .on_members_question = [this] { return handler_->OnMembersQuestion(); },
@@ -199,7 +212,7 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
 }
 
 void AsioPeerTransport::OnGreeted(PeerSession& session, const Hello& hello) {
-  Greeted(session.peer(), hello.self.peer_urls);
+  Greeted(hello);
   // A peer has one connection to us: an older one is dead or about to be, and what still comes over
   // it would overtake or repeat.
   std::vector<std::shared_ptr<PeerSession>> older;
@@ -265,7 +278,7 @@ bool AsioPeerTransport::OnAnswer(PeerSession& session, const Frame& frame) {
 }
 
 void AsioPeerTransport::OnRefused(const HelloRefused& refused) {
-  if (refused.reason != Refusal::kOther) handler_->OnRefused(refused);
+  if (IsBinding(refused, options_.self, *set())) handler_->OnRefused(refused);
 }
 
 void AsioPeerTransport::OnUnreachable(raft::MemberId peer) {
@@ -367,6 +380,7 @@ PeerTransport::Stats AsioPeerTransport::stats() const {
     stats.receive_failures[peer.value()] = contact.counters->receive_failures;
     stats.link_errors[peer.value()] = contact.link->error();
   }
+  stats.clones = processes_.CloneSources(base::MonotonicNow());
   return stats;
 }
 

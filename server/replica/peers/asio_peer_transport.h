@@ -27,6 +27,7 @@
 #include "server/replica/peers/complaints.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_link.h"
+#include "server/replica/peers/peer_processes.h"
 #include "server/replica/peers/peer_session.h"
 #include "server/replica/peers/peer_transport.h"
 
@@ -100,13 +101,24 @@ class AsioPeerTransport final : public PeerTransport {
   Hello HelloTo(raft::MemberId peer) const;
   void Meet(raft::MemberId peer, const std::vector<std::string>& urls,
             const std::vector<std::string>& told_urls);
-  void Greeted(raft::MemberId peer, const std::vector<std::string>& told_urls);
+  void Greeted(const Hello& hello);
   void SayFarewell(raft::MemberId peer);
   void Forget(raft::MemberId peer);
-  bool HasSession(raft::MemberId peer) const;
+  PeerSession* SessionOf(raft::MemberId peer) const;  // null: it has none
   std::shared_ptr<const PeerSet> set() const;
   std::shared_ptr<PeerLink> LinkTo(raft::MemberId peer) const;
 
+  // Which process of a peer is talked to: asio_peer_processes.cc.
+  std::optional<PeerProcesses::Incumbent> IncumbentOf(raft::MemberId peer) const;
+  std::optional<HelloRefused> ReviewHello(const Hello& hello, const std::string& source);
+  std::string ReviewResponse(const HelloOk& response) const;
+  void OnConnected(raft::MemberId peer, ProcessId process);
+  void CheckUrl(raft::MemberId peer, size_t index);
+  void StopCheck(raft::MemberId peer);
+  void EndCheck(raft::MemberId peer, const std::optional<PeerProcesses::Responder>& responder);
+  void ForgetProcesses(raft::MemberId peer);
+
+  const ProcessId process_;
   const PeerOptions options_;
   PeerOptions probe_options_;
   PeerSelf self_;
@@ -115,9 +127,11 @@ class AsioPeerTransport final : public PeerTransport {
   net::EventLoop& loop_;
   asio::io_context& io_;
   std::vector<std::unique_ptr<Acceptor>> acceptors_;
-  mutable std::mutex mutex_;  // guards the next two; the loop's thread alone changes contacts_
+  mutable std::mutex mutex_;  // guards the next three; the loop's thread alone changes contacts_
   std::shared_ptr<const PeerSet> set_ = std::make_shared<const PeerSet>();
   std::map<raft::MemberId, Contact> contacts_;
+  PeerProcesses processes_;
+  std::map<raft::MemberId, std::shared_ptr<PeerLink>> checks_;       // for processes_
   std::map<raft::MemberId, std::shared_ptr<PeerLink>> probes_;       // of PeerSet::dropped
   std::map<raft::MemberId, std::shared_ptr<PeerLink>> dialed_back_;  // each dials once
   std::set<std::shared_ptr<PeerSession>> sessions_;

@@ -102,8 +102,13 @@ std::string EncodeHello(const Hello& hello) {
     out += urls[i];
   }
   out += EncodeRestoreOrigin(hello.self.restored);
-  if (!hello.standing.empty()) base::AppendVarint(out, hello.standing.size());
-  return out + hello.standing;
+  const bool has_process = hello.process != kUnknownProcess;
+  if (has_process || !hello.standing.empty()) base::AppendVarint(out, hello.standing.size());
+  out += hello.standing;
+  if (!has_process) return out;
+  base::AppendFixed64(out, hello.process.value());
+  out.push_back(hello.is_check ? '\1' : '\0');
+  return out;
 }
 
 bool DecodeHello(std::string_view body, Hello& hello) {
@@ -122,7 +127,12 @@ bool DecodeHello(std::string_view body, Hello& hello) {
   if (!reader.TakeBytes(kRestoreOriginBytes, bytes) ||
       !DecodeRestoreOrigin(bytes, hello.self.restored))
     return false;
-  if (reader.TakeDelimited(bytes)) hello.standing = bytes;
+  if (!reader.TakeDelimited(bytes)) return true;
+  hello.standing = bytes;
+  if (uint64_t process = 0; reader.TakeFixed64(process) && reader.TakeBytes(1, bytes)) {
+    hello.process = ProcessId(process);
+    hello.is_check = (bytes[0] & 1) != 0;
+  }
   return true;
 }
 
@@ -131,13 +141,17 @@ std::string EncodeHelloOk(const HelloOk& hello) {
   base::AppendFixed32(out, hello.version);
   base::AppendFixed64(out, hello.member.value());
   PutDataDir(out, hello.data_dir);
+  base::AppendFixed64(out, hello.process.value());
   return out;
 }
 
 bool DecodeHelloOk(std::string_view body, HelloOk& hello) {
   ByteReader reader(body);
-  return reader.TakeFixed32(hello.version) && TakeMemberId(reader, hello.member) &&
-         TakeDataDir(reader, hello.data_dir);
+  const bool whole = reader.TakeFixed32(hello.version) && TakeMemberId(reader, hello.member) &&
+                     TakeDataDir(reader, hello.data_dir);
+  if (uint64_t process = 0; whole && reader.TakeFixed64(process))
+    hello.process = ProcessId(process);
+  return whole;
 }
 
 std::string EncodeHelloRefused(const HelloRefused& refused) {
@@ -148,7 +162,7 @@ std::string EncodeHelloRefused(const HelloRefused& refused) {
 bool DecodeHelloRefused(std::string_view body, HelloRefused& refused) {
   if (body.empty()) return false;
   const auto reason = static_cast<Refusal>(body[0]);
-  refused.reason = reason <= Refusal::kPeerYields ? reason : Refusal::kOther;
+  refused.reason = reason <= Refusal::kClone ? reason : Refusal::kOther;
   refused.text = std::string(body.substr(1));
   return true;
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/strong_int.h"
 #include "raft/types.h"
 #include "server/replica/peers/peer_transport.h"
 
@@ -47,6 +48,10 @@ enum class FrameCheck { kWhole, kIncomplete, kTooLarge, kDamaged };
 // the length field (kind and body).
 FrameCheck TakeFrame(std::string_view bytes, size_t limit, Frame& frame);
 
+// Random, and new with every start.
+using ProcessId = base::StrongInt<struct ProcessIdTag, uint64_t>;
+inline constexpr ProcessId kUnknownProcess{0};  // of build e7457e30 of 1.1.0, or earlier
+
 struct Hello {
   uint32_t lowest_version = kLowestPeerProtocol;
   uint32_t highest_version = kHighestPeerProtocol;
@@ -55,6 +60,8 @@ struct Hello {
   raft::MemberId to;
   PeerSelf self;
   std::string standing{};  // empty: from release 1.0.0 or earlier
+  ProcessId process{};
+  bool is_check = false;  // it only asks which process responds, and opens no session
 };
 inline constexpr size_t kLargestHelloBytes = 4096;
 std::string EncodeHello(const Hello& hello);
@@ -64,6 +71,7 @@ struct HelloOk {
   uint32_t version = 0;
   raft::MemberId member;
   storage::DataDirId data_dir{};
+  ProcessId process{};
 };
 std::string EncodeHelloOk(const HelloOk& hello);
 bool DecodeHelloOk(std::string_view body, HelloOk& hello);

@@ -168,7 +168,12 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
     Lose(connection, objection);
     return false;
   }
+  if (hello_.is_check) {
+    callbacks_.on_connected(hello.process);
+    return false;
+  }
   connected_ = true;
+  process_ = hello.process;
   version_.store(hello.version, std::memory_order_relaxed);
   quick_dials_ = 0;
   timer_.cancel();
@@ -182,7 +187,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
     accepting_ = true;
     error_.clear();
   }
-  callbacks_.on_connected();
+  callbacks_.on_connected(process_);
   return true;
 }
 
@@ -216,7 +221,7 @@ void PeerLink::Lose(const ConnectionPtr& connection, const std::string& reason) 
     queued_bytes_ = 0;
   }
   ++counters_->send_failures;
-  if (reason != last_reason_) {
+  if (reason != last_reason_ && !hello_.is_check) {
     base::LogWarning("peer {:x} at {}: {}", peer_.value(), address().text(), reason);
     last_reason_ = reason;
   }

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 #include <string_view>
@@ -39,7 +40,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // the queue becomes full. `on_gone`: an established connection was closed and a new one is
   // refused, so no process listens there any more; once per such loss.
   struct Callbacks {
-    std::function<void()> on_connected;
+    std::function<void(ProcessId)> on_connected;
     std::function<void()> on_unreachable;
     std::function<void()> on_gone;
     std::function<void(const HelloRefused&)> on_refused;
@@ -67,6 +68,12 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   uint32_t version() const { return version_.load(std::memory_order_relaxed); }
   // Why there is no connection; empty: there is one. Any thread.
   std::string error() const;
+  // At the other end; nullopt: there is no connection.
+  std::optional<ProcessId> process() const {
+    return connected_ ? std::optional(process_) : std::nullopt;
+  }
+  // Of the target's address that is in use.
+  size_t address_index() const { return dials_ % addresses_.size(); }
 
  private:
   // One attempt and, if it succeeds, the connection; a late callback of an earlier one finds its
@@ -79,7 +86,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   using ConnectionPtr = std::shared_ptr<Connection>;
 
   void Dial();
-  const PeerAddress& address() const { return addresses_[dials_ % addresses_.size()]; }
+  const PeerAddress& address() const { return addresses_[address_index()]; }
   void AnswerRefusal(const ConnectionPtr& connection, const Frame& frame);
   void Dialed(const ConnectionPtr& connection, std::string_view step,
               const asio::error_code& error);
@@ -107,6 +114,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::unique_ptr<net::Lookup> lookup_;
   asio::steady_timer timer_;  // ends an attempt, or the wait before the next
   ConnectionPtr connection_;
+  ProcessId process_;
   bool stopped_ = false;
   bool connected_ = false;
   bool writing_ = false;

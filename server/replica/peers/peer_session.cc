@@ -23,11 +23,11 @@ std::string RemoteText(const PeerStream& stream) {
 }  // namespace
 
 PeerSession::PeerSession(PeerStream::Socket socket, bool tls, const PeerOptions& options,
-                         storage::DataDirId own_data_dir, Callbacks callbacks)
+                         HelloOk response, Callbacks callbacks)
     : stream_(std::move(socket)),
       tls_(tls),
       options_(options),
-      own_data_dir_(own_data_dir),
+      response_(response),
       callbacks_(std::move(callbacks)),
       reader_(stream_),
       timer_(stream_.get_executor()),
@@ -76,9 +76,11 @@ void PeerSession::RefuseTls(const std::string& why) {
   Close();
 }
 
+std::string PeerSession::source() const { return remote_.substr(0, remote_.rfind(':')); }
+
 // The same from another port is no news.
 bool PeerSession::IsNews(const std::string& what) const {
-  return callbacks_.is_news(absl::StrCat(remote_.substr(0, remote_.rfind(':')), " ", what));
+  return callbacks_.is_news(absl::StrCat(source(), " ", what));
 }
 
 void PeerSession::Complain(const std::string& what) {
@@ -135,6 +137,11 @@ bool PeerSession::OnFirstFrame(const Frame& frame) {
     Refuse(*refused);
     return false;
   }
+  response_.version = std::min(hello.highest_version, options_.highest_version);
+  if (hello.is_check) {
+    WriteAndClose(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response_)));
+    return false;
+  }
   Accept(hello);
   return !closed_;
 }
@@ -180,7 +187,7 @@ std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
                         hello.lowest_version, hello.highest_version, options_.lowest_version,
                         options_.highest_version));
   }
-  return callbacks_.objection(hello);
+  return callbacks_.objection(hello, source());
 }
 
 void PeerSession::Refuse(const HelloRefused& refused) {
@@ -203,10 +210,9 @@ void PeerSession::Accept(const Hello& hello) {
   peer_ = hello.from;
   timer_.cancel();
   reader_.set_limit(options_.max_frame_bytes);
-  version_ = std::min(hello.highest_version, options_.highest_version);
-  const HelloOk ok{.version = version_, .member = options_.self, .data_dir = own_data_dir_};
+  process_ = hello.process;
   const auto answer =
-      std::make_shared<const std::string>(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(ok)));
+      std::make_shared<const std::string>(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response_)));
   asio::async_write(stream_, asio::buffer(*answer),
                     [self = shared_from_this(), answer](const asio::error_code& error, size_t) {
                       if (error) self->Close();

@@ -24,7 +24,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
     // Comes first: a restore may have changed the cluster's ID, and those of its members.
     std::function<std::optional<HelloRefused>(const Hello&)> review_standing;
     // Why the greeting is not taken, besides cluster, target and versions.
-    std::function<std::optional<HelloRefused>(const Hello&)> objection;
+    std::function<std::optional<HelloRefused>(const Hello&, const std::string& source)> objection;
     std::function<void(PeerSession&, const Hello&)> on_greeted;
     std::function<std::string()> on_members_question;
     PeerPageAt page;
@@ -37,16 +37,18 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
     std::function<bool(const std::string& sentence)> is_news;
   };
 
-  // `own_data_dir` goes with the answer to a greeting.
-  PeerSession(PeerStream::Socket socket, bool tls, const PeerOptions& options,
-              storage::DataDirId own_data_dir, Callbacks callbacks);
+  // `response` accepts a hello, once it has the protocol version.
+  PeerSession(PeerStream::Socket socket, bool tls, const PeerOptions& options, HelloOk response,
+              Callbacks callbacks);
 
   void Start();
   // Idempotent; on_closed runs once.
   void Close();
 
-  raft::MemberId peer() const { return peer_; }  // kNoMember: not greeted yet
-  uint32_t version() const { return version_; }  // of the protocol, once greeted
+  raft::MemberId peer() const { return peer_; }           // kNoMember: not greeted yet
+  uint32_t version() const { return response_.version; }  // of the protocol, once greeted
+  ProcessId process() const { return process_; }
+  std::string source() const;  // the remote address, without its port
 
  private:
   void Secure();
@@ -67,13 +69,13 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   PeerStream stream_;
   const bool tls_;
   const PeerOptions& options_;
-  const storage::DataDirId own_data_dir_;
+  HelloOk response_;
   const Callbacks callbacks_;
   PeerFrameReader reader_;
   asio::steady_timer timer_;
   std::string remote_;
   raft::MemberId peer_;
-  uint32_t version_ = 0;
+  ProcessId process_;
   bool closed_ = false;
 };
 

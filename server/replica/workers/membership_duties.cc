@@ -27,7 +27,11 @@ void MembershipDuties::PublishAttributes() {
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   const ClusterMember* listed = deps_.cluster.recorded() ? list->Find(options.member_id) : nullptr;
   const uint32_t level = LevelToPublish(*list, options.member_id, options.feature_level);
-  if (listed == nullptr || (published_ && listed->feature_level == level)) return;
+  if (listed == nullptr) return;
+  // A clone may have published its own while this member was down.
+  const bool is_current =
+      listed->name == options.name && listed->client_urls == options.client_urls;
+  if (published_ && is_current && listed->feature_level == level) return;
   const ClusterMember self{.id = options.member_id,
                            .name = options.name,
                            .client_urls = options.client_urls,
