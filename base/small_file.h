@@ -1,27 +1,22 @@
-// Reads a file of settings, which may be a pipe. Errors: INVALID_ARGUMENT, with the path.
+// The reader of settings, keys and /proc files. A file may be a pipe. Blocks; any thread.
 #pragma once
 
-#include <array>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 
 namespace pintle::base {
 
-inline absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t max_bytes) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text;
-  std::array<char, 4096> chunk{};
-  while (text.size() < max_bytes && file.read(chunk.data(), chunk.size()).gcount() > 0)
-    text.append(chunk.data(), static_cast<size_t>(file.gcount()));
-  if (!file.is_open() || file.bad())
-    return absl::InvalidArgumentError(absl::StrCat("open ", path, ": ", std::strerror(errno)));
-  if (text.size() >= max_bytes) return absl::InvalidArgumentError(path + " is too large");
-  return text;
-}
+inline constexpr size_t kMaxSmallFileBytes = size_t{16} << 20;
+
+// Errors: INVALID_ARGUMENT, in Go's words: "read /etc: is a directory".
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
+                                          size_t max_bytes = kMaxSmallFileBytes);
+
+// As much as can be read, up to kMaxSmallFileBytes. For files that may be missing.
+std::string ReadOrEmpty(const std::string& path);
+
+// Whether it can be opened. Takes nothing from a pipe.
+absl::Status CheckReadable(const std::string& path);
 
 }  // namespace pintle::base

@@ -4,7 +4,6 @@ pintle_library(pintle_client
     api_request.cc
     certificate_expiry.cc
     cluster_config.cc
-    config_file.cc
     connection.cc
     controllers/framework/controller.cc
     controllers/framework/plan.cc

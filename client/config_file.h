@@ -5,9 +5,17 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "base/small_file.h"
+#include "client/cluster_config.h"
 
 namespace pintle::client {
 
-absl::StatusOr<std::string> ReadConfigFile(const std::string& path);  // without outer whitespace
+// Without outer whitespace.
+inline absl::StatusOr<std::string> ReadConfigFile(const std::string& path) {
+  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMaxConfigFileBytes);
+  if (!text.ok()) return absl::FailedPreconditionError(text.status().message());
+  return std::string(absl::StripAsciiWhitespace(*text));
+}
 
 }  // namespace pintle::client

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/monotonic_clock.h"
+#include "base/small_file.h"
 #include "net/tls/certificates.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
-#include "server/kube/request/config_object.h"
 
 namespace pintle::server {
 
@@ -28,11 +28,9 @@ std::vector<CertificateReport> ExamineCertificates(const Config& config,
            {"peer port", &config.peer_tls},
            {"API port", &config.api.tls}}) {
     const bool issued = keyring::IsMemberCertificate(tls->cert_file);
-    add(port + " certificate", kube::ReadConfigText(tls->cert_file).value_or(""),
+    add(port + " certificate", base::ReadOrEmpty(tls->cert_file),
         issued ? Renewal::kByMember : Renewal::kByOperator);
-    if (!issued)
-      add(port + " CA", kube::ReadConfigText(tls->trusted_ca_file).value_or(""),
-          Renewal::kByOperator);
+    if (!issued) add(port + " CA", base::ReadOrEmpty(tls->trusted_ca_file), Renewal::kByOperator);
   }
   return found;
 }

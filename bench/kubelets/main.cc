@@ -2,11 +2,11 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
 #include <sstream>
 #include <string>
 
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "bench/kubelets/phases.h"
 #include "net/server.h"
@@ -23,12 +23,6 @@ constexpr char kUsage[] =
     "  steady SECONDS                      the fleet's usual requests, on schedule\n"
     "  burst OPERATION SECONDS MAX_COUNT   lease, node-status, pod-status, pod-create,\n"
     "                                      list-node, list-label or list-page, at full speed";
-
-std::string ReadText(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
 
 absl::StatusOr<std::string> Execute(const std::string& line, const SteadyLoad& load,
                                     Phases& phases) {
@@ -98,7 +92,7 @@ int FleetMain(int argc, char** argv) {
   absl::StatusOr<std::vector<net::Endpoint>> endpoints = net::ParseEndpoints(servers, {});
   if (!endpoints.ok()) Exit(endpoints.status());
   options.servers = *std::move(endpoints);
-  options.ca = {.certificate = ReadText(ca_file), .key = ReadText(ca_key_file)};
+  options.ca = {.certificate = base::ReadOrEmpty(ca_file), .key = base::ReadOrEmpty(ca_key_file)};
 
   net::IoThreads threads(1);
   Fleet fleet(threads.executor(0), std::move(options));

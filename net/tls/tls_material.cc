@@ -6,15 +6,13 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "base/line_ends.h"
 #include "base/log.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/tls/memory_file.h"
@@ -113,23 +111,13 @@ absl::StatusOr<SslContextPtr> NewContext(const TlsOptions& options, const SSL_ME
   return context;
 }
 
-absl::Status CheckReadable(const std::string& path) {
-  const std::ifstream file(path, std::ios::binary);
-  if (file) return absl::OkStatus();
-  std::string why = std::strerror(errno);
-  if (!why.empty()) why[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(why[0])));
-  return Bad(Concat("open ", path, ": ", why));
-}
-
 // A PEM file for OpenSSL, which does not end a line at a lone CR and would skip such a block.
 class PemFile {
  public:
   explicit PemFile(const std::string& path) : path_(path) {
-    std::error_code error;  // also for a pipe, which can be read only once
-    const uintmax_t size = std::filesystem::file_size(path, error);
-    if (error || size > kMaxTlsFileBytes) return;
-    std::string text(size, '\0');
-    std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(size));
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(path, ignored)) return;  // a pipe can be read only once
+    const std::string text = base::ReadSmallFile(path, kMaxTlsFileBytes).value_or("");
     if (text.find('\r') != std::string::npos) copy_ = MemoryFile::Of(base::NormalizeLineEnds(text));
   }
 
@@ -141,8 +129,8 @@ class PemFile {
 };
 
 absl::Status UsePair(SSL_CTX* context, const std::string& cert_file, const std::string& key_file) {
-  PINTLE_RETURN_IF_ERROR(CheckReadable(cert_file));
-  PINTLE_RETURN_IF_ERROR(CheckReadable(key_file));
+  PINTLE_RETURN_IF_ERROR(base::CheckReadable(cert_file));
+  PINTLE_RETURN_IF_ERROR(base::CheckReadable(key_file));
   ERR_clear_error();
   if (SSL_CTX_use_certificate_chain_file(context, PemFile(cert_file).path()) != 1) {
     return Bad(Concat(cert_file, ": not a PEM certificate: ", TakeTlsError()));
@@ -180,7 +168,7 @@ absl::Status UseAuthorities(SSL_CTX* context, const std::string& ca_file, bool t
   // As Go: whatever stands in the file is believed, also when it is not its own issuer.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   if (ca_file.empty()) return absl::OkStatus();  // TrustSystem, when it is needed
-  PINTLE_RETURN_IF_ERROR(CheckReadable(ca_file));
+  PINTLE_RETURN_IF_ERROR(base::CheckReadable(ca_file));
   ERR_clear_error();
   const PemFile bundle(ca_file);
   if (SSL_CTX_load_verify_file(context, bundle.path()) != 1) {
@@ -235,16 +223,9 @@ std::string HexOf(const ASN1_INTEGER* serial) {
 }
 
 absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked) {
-  PINTLE_RETURN_IF_ERROR(CheckReadable(path));
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
-  const std::streamoff size = file.tellg();
-  if (size < 0 || static_cast<size_t>(size) > kMaxTlsFileBytes) {
-    return Bad(Concat(path, ": not a regular file, or larger than 64 MiB"));
-  }
-  std::string bytes(static_cast<size_t>(size), '\0');
-  file.seekg(0);
-  file.read(bytes.data(), size);
-  bytes.resize(static_cast<size_t>(file.gcount()));
+  if (std::error_code ignored; std::filesystem::is_other(path, ignored))
+    return Bad(Concat(path, ": not a regular file"));  // it is read more than once
+  PINTLE_ASSIGN_OR_RETURN(std::string bytes, base::ReadSmallFile(path, kMaxTlsFileBytes));
   const bool is_pem = bytes.find("-----BEGIN") != std::string::npos;
   if (is_pem) bytes = base::NormalizeLineEnds(bytes);
   BIO* bio = BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size()));

@@ -1,10 +1,9 @@
 #include "net/tls/tls_self_signed.h"
 
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "absl/time/clock.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/tls/certificates.h"
@@ -18,10 +17,9 @@ constexpr absl::Duration kYear = absl::Hours(365 * 24);
 bool StillGood(const std::string& cert_path, const std::string& key_path) {
   std::error_code ignored;
   if (!std::filesystem::exists(key_path, ignored)) return false;
-  std::ostringstream certificate;
-  certificate << std::ifstream(cert_path).rdbuf();
+  const std::string certificate = base::ReadOrEmpty(cert_path);
   const absl::Time now = absl::Now();
-  return EndOf(certificate.str()) > now;
+  return EndOf(certificate) > now;
 }
 
 }  // namespace

@@ -4,16 +4,17 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 #include <string>
 #include <system_error>
+
+#include "base/small_file.h"
 
 namespace pintle::server::admin {
 namespace {
 
 double BootTimeUnixSeconds() {
-  std::ifstream stat("/proc/stat");
+  std::istringstream stat(base::ReadOrEmpty("/proc/stat"));
   std::string word;
   double value = 0;
   while (stat >> word) {
@@ -28,7 +29,7 @@ double BootTimeUnixSeconds() {
 // Fields 14 (utime), 15 (stime) and 22 (starttime) of /proc/self/stat, counted behind the closing
 // parenthesis.
 void ReadStat(ProcessFacts& facts) {
-  std::ifstream file("/proc/self/stat");
+  std::istringstream file(base::ReadOrEmpty("/proc/self/stat"));
   std::string line;
   if (!std::getline(file, line)) return;
   std::istringstream rest(line.substr(line.rfind(')') + 2));
@@ -45,7 +46,7 @@ void ReadStat(ProcessFacts& facts) {
 
 // Two lines of each kind: the names of its fields, and their values.
 void ReadNetwork(ProcessFacts& facts) {
-  std::ifstream file("/proc/self/net/netstat");
+  std::istringstream file(base::ReadOrEmpty("/proc/self/net/netstat"));
   for (std::string names, values; std::getline(file, names) && std::getline(file, values);) {
     if (!names.starts_with("IpExt:")) continue;
     std::istringstream name_words(names);
@@ -65,7 +66,7 @@ ProcessFacts ReadProcessFacts() {
   ProcessFacts facts;
   ReadStat(facts);
   ReadNetwork(facts);
-  std::ifstream statm("/proc/self/statm");
+  std::istringstream statm(base::ReadOrEmpty("/proc/self/statm"));
   statm >> facts.virtual_bytes >> facts.resident_bytes;
   facts.virtual_bytes *= sysconf(_SC_PAGESIZE);
   facts.resident_bytes *= sysconf(_SC_PAGESIZE);

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/line_ends.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/config/default_host.h"
@@ -127,7 +128,7 @@ absl::StatusOr<ApiServerCommand> CommandOfPod(const Json& pod,
 
 absl::StatusOr<ApiServerCommand> ReadApiServerCommand(
     const std::string& path, const std::map<std::string, std::string>& variables) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, kube::ReadConfigText(path));
+  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, base::ReadSmallFile(path));
   const kube::Result<std::string> text = kube::YamlAsUtf8(bytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
   const kube::Result<Json> document = kube::ParseYaml(*text, nullptr);

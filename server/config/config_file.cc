@@ -1,10 +1,6 @@
 #include "server/config/config_file.h"
 
-#include <cerrno>
 #include <cmath>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -16,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
 #include "base/line_ends.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/config/flags.h"
 #include "yaml-cpp/yaml.h"
@@ -224,18 +221,7 @@ absl::Status ApplyConfigText(Config& config, const std::string& text, const std:
 }
 
 absl::Status ApplyConfigFile(Config& config, const std::string& path) {
-  std::error_code ignored;
-  if (std::filesystem::is_directory(path, ignored))
-    return absl::InvalidArgumentError(absl::StrCat("read ", path, ": is a directory"));
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("open ", path, ": ", absl::AsciiStrToLower(std::strerror(errno))));
-  }
-  std::string text(kMostConfigFileBytes + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (file.bad()) return absl::InvalidArgumentError("cannot read --config-file " + path);
-  text.resize(static_cast<size_t>(file.gcount()));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadSmallFile(path));
   return ApplyConfigText(config, text, path);
 }
 

@@ -6,13 +6,12 @@
 #include <sys/socket.h>
 
 #include <cstdint>
-#include <fstream>
 #include <sstream>
+
+#include "base/small_file.h"
 
 namespace pintle::server {
 namespace {
-
-constexpr size_t kMostRouteBytes = size_t{1} << 20;
 
 std::string AddressOf(const std::string& interface) {
   ifaddrs* all = nullptr;
@@ -32,11 +31,7 @@ std::string AddressOf(const std::string& interface) {
 }  // namespace
 
 std::string DefaultHost() {
-  std::ifstream file("/proc/net/route");
-  std::string routes(kMostRouteBytes, '\0');
-  file.read(routes.data(), static_cast<std::streamsize>(routes.size()));
-  routes.resize(static_cast<size_t>(file.gcount()));
-  return AddressOf(DefaultInterface(routes));
+  return AddressOf(DefaultInterface(base::ReadOrEmpty("/proc/net/route")));
 }
 
 // Iface Destination Gateway Flags RefCnt Use Metric Mask …

@@ -1,9 +1,6 @@
 #include "server/keyring/keyring.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
@@ -11,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/crypto/sealed.h"
 
@@ -181,13 +179,11 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
   const auto bad = [&path](const std::string& why) {
     return absl::FailedPreconditionError(absl::StrCat(path, ": ", why));
   };
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return bad(absl::StrCat("cannot read the keyring: ", std::strerror(errno)));
-  std::string text(kMostBytes + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() > kMostBytes) return bad("too large to be a keyring");
-  const json object = base::ParseJson(text);
+  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMostBytes);
+  if (!text.ok())
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot read the keyring: ", text.status().message()));
+  const json object = base::ParseJson(*text);
   if (!object.is_object() || !object.contains("pintle-keyring")) {
     return bad("not a keyring: create one for each member with pintle certs");
   }

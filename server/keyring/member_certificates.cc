@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
 
@@ -16,12 +14,6 @@ namespace {
 
 constexpr absl::Duration kPairLives = absl::Hours(24 * 365);
 constexpr absl::Duration kMadeBefore = absl::Minutes(5);
-
-std::string Read(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return std::move(text).str();
-}
 
 struct Pair {
   std::string name;
@@ -39,15 +31,16 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair, const Keyring
   const std::string names = absl::StrCat(folder, "/", pair.name, ".hosts");
   std::string hosts;
   for (const std::string& host : pair.hosts) absl::StrAppend(&hosts, host, "\n");
-  const std::string there = Read(certificate);
+  const std::string there = base::ReadOrEmpty(certificate);
   const std::string above = absl::StrCat(folder, "/", pair.name, "-ca.crt");
   // The clock may be wrong in either direction, and the certificate must also be valid at the right
   // time. So it begins with its CA, and never ends before the one that it replaces.
   const absl::Time begins = net::BeginningOf(authority.certificate);
   now = std::max(now, begins);
   const absl::Time ends = std::max(now + kPairLives, net::EndOf(there));
-  if (Read(above) == bundle && !Read(key).empty() && Read(names) == hosts &&
-      net::BeginningOf(there) <= now && net::EndOf(there) - now > kPairLives / 3) {
+  if (base::ReadOrEmpty(above) == bundle && !base::ReadOrEmpty(key).empty() &&
+      base::ReadOrEmpty(names) == hosts && net::BeginningOf(there) <= now &&
+      net::EndOf(there) - now > kPairLives / 3) {
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey made,

@@ -1,14 +1,13 @@
 #include "server/startup/api_options.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
+#include <filesystem>
 #include <sstream>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/line_ends.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/config/default_host.h"
@@ -24,20 +23,18 @@
 namespace pintle::server {
 namespace {
 
-constexpr size_t kMostFileBytes = size_t{16} << 20;
-
 absl::StatusOr<std::string> ReadFile(std::string_view flag, const std::string& path) {
   if (path.empty()) return std::string();
-  std::ifstream file(path, std::ios::binary);
-  std::string text;
-  char chunk[4096];
-  while (text.size() < kMostFileBytes && file.read(chunk, sizeof chunk).gcount() > 0) {
-    text.append(chunk, static_cast<size_t>(file.gcount()));
-  }
-  if (file.is_open() && text.size() < kMostFileBytes) return text;
-  return absl::FailedPreconditionError(
-      absl::StrCat("--", std::string(flag), "=", path, ": ",
-                   file.is_open() ? "too large" : std::strerror(errno)));
+  absl::StatusOr<std::string> text = base::ReadSmallFile(path);
+  if (text.ok()) return text;
+  const std::string why =
+      absl::StrCat("--", std::string(flag), "=", path, ": ", text.status().message());
+  if (std::error_code ignored; !std::filesystem::is_directory(path, ignored))
+    return absl::FailedPreconditionError(why);
+  // Earlier releases start with it. Container runtimes create one for a mount without a source.
+  Log(spdlog::level::warn, "a flag names a directory, which is read as an empty file",
+      {{"error", why}});
+  return std::string();
 }
 
 // Clients get it from a ConfigMap, and their PEM readers need line feeds.

@@ -3,13 +3,11 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
 
@@ -22,23 +20,14 @@ absl::Status About(const std::string& path, absl::StatusCode code, std::string_v
   return {code, absl::StrCat("--api-encryption-provider-config=", path, ": ", std::string(why))};
 }
 
-absl::StatusOr<std::string> ReadConfig(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text(kMostConfigBytes, '\0');
-  if (!file.read(text.data(), static_cast<std::streamsize>(text.size())) && !file.eof())
-    return About(path, absl::StatusCode::kFailedPrecondition, std::strerror(errno));
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() == kMostConfigBytes)
-    return About(path, absl::StatusCode::kFailedPrecondition, "too large");
-  return text;
-}
-
 absl::StatusOr<kube::EncryptionRules> ParseConfig(const std::string& path,
                                                   std::shared_ptr<kube::KmsPlugins> kms,
                                                   const kube::HostPaths& host_paths) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfig(path));
+  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMostConfigBytes);
+  if (!text.ok())
+    return About(path, absl::StatusCode::kFailedPrecondition, std::string(text.status().message()));
   absl::StatusOr<kube::EncryptionRules> rules =
-      kube::EncryptionRules::Parse(text, std::move(kms), host_paths);
+      kube::EncryptionRules::Parse(*text, std::move(kms), host_paths);
   if (!rules.ok()) return About(path, rules.status().code(), std::string(rules.status().message()));
   return rules;
 }

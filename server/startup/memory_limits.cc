@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
+#include <sstream>
+
+#include "base/small_file.h"
 
 namespace pintle::server {
 namespace {
@@ -17,7 +19,8 @@ uint64_t LowestCgroupLimit(const std::string& mount, std::filesystem::path cgrou
   uint64_t lowest = UINT64_MAX;
   for (;; cgroup = cgroup.parent_path()) {
     uint64_t limit = 0;  // "max" is no number
-    if (std::ifstream(mount + (cgroup / file).string()) >> limit) lowest = std::min(lowest, limit);
+    if (std::istringstream(base::ReadOrEmpty(mount + (cgroup / file).string())) >> limit)
+      lowest = std::min(lowest, limit);
     if (!cgroup.has_relative_path()) return lowest;
   }
 }
@@ -58,7 +61,7 @@ MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_requ
 uint64_t AvailableMemory(const std::string& root) {
   uint64_t bytes =
       static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
-  std::ifstream cgroups(root + "/proc/self/cgroup");
+  std::istringstream cgroups(base::ReadOrEmpty(root + "/proc/self/cgroup"));
   for (std::string line; std::getline(cgroups, line);) {
     const size_t path = line.find(":/");
     if (path == std::string::npos) continue;

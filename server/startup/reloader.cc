@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/monotonic_clock.h"
-#include "server/kube/request/config_object.h"
+#include "base/small_file.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server {
@@ -21,7 +21,7 @@ constexpr int64_t kRetriesBeforeError = 3;
 std::string TextOfFile(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(path, ignored)) return {};
-  return kube::ReadConfigText(path).value_or("");
+  return base::ReadOrEmpty(path);
 }
 
 // Of a directory: the names and hashes of its files.

@@ -1,8 +1,6 @@
 #include "server/startup/tls_policies.h"
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +11,7 @@
 #include "absl/time/time.h"
 #include "base/advice.h"
 #include "base/line_ends.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/certificates.h"
 #include "net/tls/tls_self_signed.h"
@@ -99,9 +98,7 @@ absl::Status UseSelfSigned(const Config& config, std::string_view kind,
 
 // Served all the same, as etcd does: clients may look at other things.
 void WarnOfTimes(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  const std::string pem = base::NormalizeLineEnds(text.str());
+  const std::string pem = base::NormalizeLineEnds(base::ReadOrEmpty(path));
   const absl::Time begins = net::BeginningOf(pem);
   const absl::Time ends = net::EndOf(pem);
   const bool is_over = ends < absl::Now() && ends > absl::InfinitePast();

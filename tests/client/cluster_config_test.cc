@@ -109,7 +109,7 @@ TEST_F(ClusterConfigTest, RejectsWhatItCannotHonor) {
       {LoadKubeconfig({Write("map", "contexts: {a: b}")}, "a"), "map: "},
       {LoadKubeconfig({Write("deep", std::string(100000, '['))}), "deep:"},
       {LoadKubeconfig({Write("large", std::string(kMaxConfigFileBytes + 1, ' '))}), "larger than"},
-      {LoadKubeconfig({directory}), "Is a directory"}};
+      {LoadKubeconfig({directory}), "is a directory"}};
   for (const auto& [config, expected] : table) {
     EXPECT_THAT(std::string(config.status().message()), ::testing::HasSubstr(expected));
   }

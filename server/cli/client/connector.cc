@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/keyring/member_certificates.h"
-#include "server/kube/request/config_object.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -95,7 +95,7 @@ absl::Status Connector::UseKeyring(const Installation& installation, const std::
 absl::Status Connector::KeepFilesOfProcess(net::TlsOptions& own) {
   for (std::string* path : {&own.cert_file, &own.key_file, &own.trusted_ca_file}) {
     if (!path->starts_with("/proc/")) continue;
-    if (const absl::StatusOr<std::string> pem = kube::ReadConfigText(*path); pem.ok())
+    if (const absl::StatusOr<std::string> pem = base::ReadSmallFile(*path); pem.ok())
       PINTLE_RETURN_IF_ERROR(Keep(*pem, *path));
   }
   return absl::OkStatus();

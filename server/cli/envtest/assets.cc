@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/cli/envtest/apiserver_program.h"
 #include "server/cli/envtest/files.h"
@@ -44,7 +45,7 @@ std::string ShellQuoted(const std::string& text) {
 absl::Status WriteScript(const fs::path& path, const std::string& binary,
                          void (*print_help)(std::ostream&)) {
   std::error_code error;
-  if (fs::exists(path, error) && !ReadSmallFile(path).value_or("").starts_with(kScriptHeader)) {
+  if (fs::exists(path, error) && !base::ReadOrEmpty(path).starts_with(kScriptHeader)) {
     return absl::FailedPreconditionError(
         absl::StrCat(path.string(), " is another program: choose another --dir"));
   }

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "base/check.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "client/controllers/controller_choice.h"
 #include "net/tls/certificates.h"
@@ -41,7 +42,7 @@ absl::StatusOr<std::string> WriteCredentials(Config& config) {
   std::string bundle = ca.certificate;
   std::string& ca_file = config.api.tls.trusted_ca_file;
   if (!ca_file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string suite_cas, ReadSmallFile(ca_file));
+    PINTLE_ASSIGN_OR_RETURN(const std::string suite_cas, base::ReadSmallFile(ca_file));
     bundle += suite_cas;
   }
   ca_file = directory + "/client-ca.crt";

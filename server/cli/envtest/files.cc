@@ -7,26 +7,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
 
 namespace pintle::server::cli::envtest {
 
 absl::Status ErrnoError(const std::string& what) {
   return absl::FailedPreconditionError(what + ": " + std::strerror(errno));
-}
-
-absl::StatusOr<std::string> ReadSmallFile(const std::string& path) {
-  constexpr size_t kMaxBytes = size_t{1} << 20;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return ErrnoError(path);
-  std::string content;
-  char chunk[4096];
-  while (file.read(chunk, sizeof chunk).gcount() > 0) {
-    content.append(chunk, static_cast<size_t>(file.gcount()));
-    if (content.size() > kMaxBytes) return absl::FailedPreconditionError(path + ": too large");
-  }
-  if (file.bad()) return ErrnoError(path);
-  return content;
 }
 
 absl::Status ReplaceFile(const std::string& path, std::string_view content, mode_t mode) {

@@ -1,22 +1,17 @@
 #include "server/cli/host/proc.h"
 
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 
 namespace pintle::server::cli {
 
 std::string ProcPath(pid_t pid, const char* name) { return absl::StrCat("/proc/", pid, "/", name); }
 
-std::string ProcText(pid_t pid, const char* name) {
-  std::ostringstream text;
-  text << std::ifstream(ProcPath(pid, name)).rdbuf();
-  return text.str();
-}
+std::string ProcText(pid_t pid, const char* name) { return base::ReadOrEmpty(ProcPath(pid, name)); }
 
 std::vector<std::string> ProcList(pid_t pid, const char* name) {
   std::vector<std::string> items = absl::StrSplit(ProcText(pid, name), '\0');

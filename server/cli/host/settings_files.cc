@@ -12,10 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
 #include "server/config/config_file.h"
-#include "server/kube/request/config_object.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
@@ -74,7 +74,7 @@ absl::Status PlanStartMode(const Installation& installation,
     plan.notes.push_back(absl::StrCat("Set ", wanted, " in the member's flags or variables."));
     return absl::OkStatus();
   }
-  PINTLE_ASSIGN_OR_RETURN(std::string text, kube::ReadConfigText(path));
+  PINTLE_ASSIGN_OR_RETURN(std::string text, base::ReadSmallFile(path));
   for (const auto& [key, value] : changes) text = WithConfigKey(text, key, value);
   Config result;
   if (!ApplyConfigText(result, text, path).ok() ||

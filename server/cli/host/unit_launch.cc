@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
+#include <sstream>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -33,7 +34,7 @@ std::vector<std::string> SplitWords(const std::string& text) {
 }
 
 void ReadEnvironmentFile(const std::string& path, Variables& variables) {
-  std::ifstream file(path);
+  std::istringstream file(base::ReadOrEmpty(path));
   std::string line;
   for (std::string part; std::getline(file, part);) {
     absl::StripTrailingAsciiWhitespace(&part);

@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <fstream>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <sstream>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/crypto/signed_token.h"
 
@@ -45,12 +44,9 @@ absl::StatusOr<Options> ParseOptions(const std::string& flag) {
 absl::StatusOr<std::string> FileOf(const Options& options, const std::string& name) {
   const auto option = options.find(name);
   if (option == options.end() || option->second.empty()) return std::string();
-  std::ifstream file(option->second, std::ios::binary);
-  std::ostringstream bytes;
-  if (!file || !(bytes << file.rdbuf())) {
-    return BadFlag(absl::StrCat("cannot read ", name, " ", option->second));
-  }
-  return std::move(bytes).str();
+  std::string bytes = base::ReadSmallFile(option->second).value_or("");
+  if (bytes.empty()) return BadFlag(absl::StrCat("cannot read ", name, " ", option->second));
+  return bytes;
 }
 
 class SignedTokens final : public Jwt {

@@ -3,11 +3,12 @@
 #include <malloc.h>
 #include <sys/resource.h>
 
-#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "base/small_file.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Json CommandLine() {
-  std::ifstream file("/proc/self/cmdline", std::ios::binary);
+  std::istringstream file(base::ReadOrEmpty("/proc/self/cmdline"));
   Json arguments = Json::array();
   for (std::string argument; std::getline(file, argument, '\0');) arguments.push_back(argument);
   return arguments;

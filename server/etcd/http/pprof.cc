@@ -2,8 +2,6 @@
 
 #include <array>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "base/small_file.h"
 #include "server/etcd/cluster/health_checks.h"
 #include "server/etcd/http/cpu_profile.h"
 #include "server/etcd/http/http_replies.h"
@@ -33,8 +32,7 @@ constexpr std::string_view kIndex =
 using ExchangePtr = std::shared_ptr<net::HttpExchange>;
 
 void RespondCommandLine(net::HttpExchange& exchange) {
-  std::ifstream file("/proc/self/cmdline", std::ios::binary);
-  std::string line{std::istreambuf_iterator<char>(file), {}};
+  std::string line = base::ReadOrEmpty("/proc/self/cmdline");
   if (!line.empty() && line.back() == '\0') line.pop_back();
   exchange.Respond(200, PlainHeaders(kPlainText), std::move(line));
 }

@@ -9,13 +9,13 @@
 
 #include "absl/status/status.h"
 #include "base/line_ends.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/admission/admission_request.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
-#include "server/kube/request/config_object.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/kube/resources/validation.h"
@@ -91,7 +91,7 @@ class ManifestReader {
   explicit ManifestReader(std::string_view kind) : kind_(kind) {}
 
   absl::Status AddFile(const std::string& path) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string content, ReadConfigText(path));
+    PINTLE_ASSIGN_OR_RETURN(const std::string content, base::ReadSmallFile(path));
     const Result<std::string> text = YamlAsUtf8(content);
     if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
     for (const std::string& each : SplitYamlDocuments(base::NormalizeLineEnds(*text))) {

@@ -13,18 +13,9 @@
 #include "server/kube/request/media.h"
 
 namespace pintle::server::kube {
-namespace {
-
-constexpr size_t kMaxConfigBytes = size_t{16} << 20;
-
-}  // namespace
-
-absl::StatusOr<std::string> ReadConfigText(const std::string& path) {
-  return base::ReadSmallFile(path, kMaxConfigBytes);
-}
 
 absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(path));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadSmallFile(path));
   if (Trim(text).empty()) return Json();
   StrictProblems problems;
   Result<Json> document = ParseYaml(text, &problems);

@@ -32,7 +32,6 @@ struct ConfigFile {
   ConfigFile Named(const std::string& name) const;
 };
 
-absl::StatusOr<std::string> ReadConfigText(const std::string& path);
 // YAML or JSON; of several documents the first, as upstream. Null: the file is empty. A repeated
 // key is an error, or with `is_lenient` a warning.
 absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient = false);

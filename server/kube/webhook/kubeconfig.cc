@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
 #include "net/tls/tls_policy.h"
@@ -82,7 +83,7 @@ absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin) {
   callee.takes_any_certificate = At(cluster, {"insecure-skip-tls-verify"}) == true;
   PINTLE_ASSIGN_OR_RETURN(callee.authorities, InlineData(cluster, "certificate-authority"));
   if (const std::string file = StringAt(cluster, {"certificate-authority"}); !file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(callee.authorities, ReadConfigText(origin.Named(file).path));
+    PINTLE_ASSIGN_OR_RETURN(callee.authorities, base::ReadSmallFile(origin.Named(file).path));
   }
   PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(
       origin, NamedEntry(kubeconfig, "user", StringAt(context, {"user"})), callee));

@@ -4,16 +4,16 @@
 
 #include "base/log.h"
 #include "base/monotonic_clock.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/text.h"
-#include "server/kube/request/config_object.h"
 
 namespace pintle::server::kube {
 namespace {
 
 absl::StatusOr<std::string> CheckedWebhookToken(std::string token, const std::string& file) {
   if (!file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadConfigText(file));
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadSmallFile(file));
     token = Trim(text);
   }
   if (token.find_first_of("\r\n") != std::string::npos)

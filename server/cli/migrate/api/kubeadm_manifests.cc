@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/time/clock.h"
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/times.h"
 #include "server/cli/host/static_pod.h"
@@ -106,7 +107,7 @@ std::string KubeadmManifests::ApiServerFile() const {
 }
 
 bool KubeadmManifests::MemberServesApi() const {
-  return absl::StrContains(kube::ReadConfigText(member_).value_or(""), kFlagsFrom);
+  return absl::StrContains(base::ReadOrEmpty(member_), kFlagsFrom);
 }
 
 absl::Status KubeadmManifests::StopApiServer() const {
@@ -158,7 +159,7 @@ absl::Status KubeadmManifests::RemoveApiFromMember() const {
 // If kubeadm has written a manifest meanwhile, that one is newer.
 absl::Status KubeadmManifests::RestoreApiServer() const {
   if (ApiServerIsActive()) return absl::OkStatus();
-  if (const absl::StatusOr<std::string> text = kube::ReadConfigText(kSavedManifest); text.ok())
+  if (const absl::StatusOr<std::string> text = base::ReadSmallFile(kSavedManifest); text.ok())
     PINTLE_RETURN_IF_ERROR(WriteManifest(kSavedManifest, WithRestoreTime(*text)));
   return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), kSavedManifest, kActiveManifest);
 }
