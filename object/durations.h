@@ -1,17 +1,11 @@
-// Durations as Go reads them and as kubectl prints them. Pure; any thread.
+// Durations as kubectl prints them. Pure; any thread.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 
 #include "absl/time/time.h"
 
 namespace pintle::inline object {
-
-// Nanoseconds. "1h30m", "-1.5s".
-std::optional<int64_t> ParseGoDuration(std::string_view text);
 
 // As kubectl's tables print them: "5s", "2m42s", "25m", "3h12m", "2d3h", "15d", "2y10d".
 // "<invalid>" for what lies more than two seconds in the future: clocks may differ by a little.

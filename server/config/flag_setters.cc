@@ -12,8 +12,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/go_bool.h"
+#include "base/go_duration.h"
 #include "base/status_macros.h"
-#include "object/durations.h"
 
 namespace pintle::server {
 namespace {
@@ -189,9 +189,8 @@ absl::StatusOr<int64_t> ParseGoNumber(std::string_view text) {
 }
 
 absl::StatusOr<absl::Duration> ParseGoDuration(std::string_view text) {
-  const std::optional<int64_t> nanos = object::ParseGoDuration(text);
-  if (!nanos) return ErrParse();
-  return absl::Nanoseconds(*nanos);
+  if (const auto duration = base::ParseGoDuration(text)) return *duration;
+  return ErrParse();
 }
 
 absl::StatusOr<bool> ParseGoTruth(std::string_view text) {

@@ -5,15 +5,6 @@
 namespace pintle {
 namespace {
 
-TEST(GoDuration, TakesOnlyWhatGoTakes) {
-  EXPECT_EQ(ParseGoDuration("1h30m"), 5'400'000'000'000);
-  EXPECT_EQ(ParseGoDuration("-1.5s"), -1'500'000'000);
-  EXPECT_EQ(ParseGoDuration("1ms5\u00b5s5\u03bcs5us1ns"), 1'015'001);
-  EXPECT_EQ(ParseGoDuration("0"), 0);
-  for (const char* bad : {"", "1", "s", "1d", "inf", "2562048h"})
-    EXPECT_EQ(ParseGoDuration(bad), std::nullopt) << bad;
-}
-
 TEST(HumanDuration, PrintsWhatKubectlUsersKnow) {
   const struct {
     absl::Duration duration;

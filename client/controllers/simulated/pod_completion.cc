@@ -2,6 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/go_duration.h"
 #include "client/controllers/framework/pod_util.h"
 
 namespace pintle::client::controllers {
@@ -18,8 +19,9 @@ PodCompletion CompletionOf(const Json& pod) {
     const bool is_hook = !Annotation(pod, "helm.sh/hook").empty() && policy != "Always";
     return is_hook || Str(ControllerRef(pod), "kind") == "Job" ? completion : PodCompletion();
   }
-  if (!run_for.empty() && (!absl::ParseDuration(run_for, &completion.after) ||
-                           completion.after < absl::ZeroDuration())) {
+  if (!run_for.empty())
+    completion.after = base::ParseLongDuration(run_for, "").value_or(-absl::InfiniteDuration());
+  if (completion.after < absl::ZeroDuration()) {
     return {.warning = std::string(kRunForAnnotation) + " must be a duration such as 5s, or inf"};
   }
   if (!exit_code.empty() && (!absl::SimpleAtoi(exit_code, &completion.exit_code) ||

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/go_duration.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
@@ -33,8 +34,9 @@ void AddDuration(CLI::App& app, const std::string& name, absl::Duration& value,
   app.add_option_function<std::string>(
          name,
          [&value, name](const std::string& text) {
-           absl::Duration parsed;
-           if (!absl::ParseDuration(text, &parsed) || parsed <= absl::ZeroDuration()) {
+           const absl::Duration parsed =
+               base::ParseLongDuration(text, name).value_or(absl::ZeroDuration());
+           if (parsed <= absl::ZeroDuration()) {
              throw CLI::ValidationError(
                  name, absl::StrCat("'", text, "' is not a positive duration such as 40s or 5m"));
            }

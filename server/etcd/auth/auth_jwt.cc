@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/go_duration.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/crypto/signed_token.h"
@@ -98,9 +99,10 @@ absl::StatusOr<std::shared_ptr<const Jwt>> Jwt::FromFlag(std::string_view flag) 
   if (method == options.end()) return BadFlag("sign-method is missing");
   absl::Duration time_to_live = kDefaultTtl;
   const auto ttl = options.find("ttl");
-  if (ttl != options.end() && !ttl->second.empty() &&
-      (!absl::ParseDuration(ttl->second, &time_to_live) || time_to_live < absl::ZeroDuration() ||
-       time_to_live == absl::InfiniteDuration())) {
+  if (ttl != options.end() && !ttl->second.empty())
+    time_to_live =
+        base::ParseLongDuration(ttl->second, "--auth-token").value_or(absl::InfiniteDuration());
+  if (time_to_live < absl::ZeroDuration() || time_to_live == absl::InfiniteDuration()) {
     return BadFlag(absl::StrCat("ttl ", ttl->second, " is not a valid duration"));
   }
   if (time_to_live == absl::ZeroDuration()) time_to_live = kDefaultTtl;

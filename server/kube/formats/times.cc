@@ -8,7 +8,7 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/time/civil_time.h"
-#include "object/durations.h"
+#include "base/go_duration.h"
 #include "object/text.h"
 #include "object/times.h"
 
@@ -32,7 +32,7 @@ constexpr TimeUnit kTimeUnits[] = {
 }  // namespace
 
 std::optional<int64_t> ParseSchemaDuration(std::string_view text) {
-  if (const std::optional<int64_t> nanos = object::ParseGoDuration(text)) return nanos;
+  if (const auto duration = base::ParseGoDuration(text)) return absl::ToInt64Nanoseconds(*duration);
   static const re2::RE2& part = *new re2::RE2("(\\d+)\\s*([A-Za-zµ]+)");
   re2::StringPiece rest(text.data(), text.size());
   std::optional<int64_t> total;

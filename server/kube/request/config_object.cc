@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/go_duration.h"
 #include "base/log.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
@@ -78,10 +79,10 @@ ConfigFile ConfigFile::Named(const std::string& name) const {
 absl::StatusOr<absl::Duration> ConfigDuration(const Json& object, std::string_view name,
                                               absl::Duration otherwise) {
   const std::string text = StringAt(object, {name});
-  absl::Duration duration = otherwise;
-  if (!text.empty() && (!absl::ParseDuration(text, &duration) || duration < absl::ZeroDuration()))
-    return absl::InvalidArgumentError(StrCat(name, ": ", Quoted(text), " is not a duration"));
-  return duration;
+  if (text.empty()) return otherwise;
+  const auto duration = base::ParseLongDuration(text, name);
+  if (duration && *duration >= absl::ZeroDuration()) return *duration;
+  return absl::InvalidArgumentError(StrCat(name, ": ", Quoted(text), " is not a duration"));
 }
 
 }  // namespace pintle::server::kube

@@ -5,7 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "base/go_bool.h"
-#include "object/durations.h"
+#include "base/go_duration.h"
 #include "object/text.h"
 #include "server/kube/cel/library/overload.h"
 #include "server/kube/cel/value_text.h"
@@ -61,8 +61,9 @@ Value ParseBool(const Call& call) {
 }
 
 Value ParseDuration(const Call& call) {
-  const std::optional<int64_t> nanos = object::ParseGoDuration(call.Scan(0));
-  return nanos ? Value::Duration(*nanos) : ConversionError(call[0], Kind::kDuration);
+  const std::optional<absl::Duration> duration = base::ParseGoDuration(call.Scan(0));
+  return duration ? Value::Duration(absl::ToInt64Nanoseconds(*duration))
+                  : ConversionError(call[0], Kind::kDuration);
 }
 
 Value ParseTimestamp(const Call& call) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/go_duration.h"
 #include "net/http/forwarding_exchange.h"
 #include "net/io/guarded_executor.h"
 #include "server/kube/handlers/access.h"
@@ -91,13 +92,10 @@ bool IsAdministrator(const Call& call) {
 }
 
 absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& request) {
-  absl::Duration asked;
-  const bool asks =
-      request.query.find("timeout=") != std::string::npos &&
-      absl::ParseDuration(std::string(QueryParameters::Parse(request.query).Get("timeout")),
-                          &asked) &&
-      asked > absl::ZeroDuration();
-  return asks ? std::min(asked, face.options.request_timeout) : face.options.request_timeout;
+  const absl::Duration longest = face.options.request_timeout;
+  if (request.query.find("timeout=") == std::string::npos) return longest;
+  const auto asked = base::ParseGoDuration(QueryParameters::Parse(request.query).Get("timeout"));
+  return asked && *asked > absl::ZeroDuration() ? std::min(*asked, longest) : longest;
 }
 
 }  // namespace

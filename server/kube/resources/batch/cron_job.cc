@@ -67,7 +67,9 @@ void ValidateSchedule(const std::string& schedule, FieldErrors& errors) {
 
 void ValidateCronJob(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateSchedule(StringAt(spec, {"schedule"}), errors);
+  // An earlier release may have stored a schedule that is rejected now.
+  if (old == nullptr || At(*old, {"spec", "schedule"}) != At(spec, {"schedule"}))
+    ValidateSchedule(StringAt(spec, {"schedule"}), errors);
   ValidateTimeZone(At(spec, {"timeZone"}), errors);
   const Json& job = At(spec, {"jobTemplate", "spec"});
   ValidateJobSpec(job, "spec.jobTemplate.spec", errors);

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "base/go_duration.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -81,8 +82,7 @@ std::string CheckNamedSchedule(const std::string& name) {
   constexpr std::string_view kEvery = "@every ";
   if (!name.starts_with(kEvery)) return "unrecognized descriptor: " + name;
   const std::string length = name.substr(kEvery.size());
-  absl::Duration duration;
-  if (absl::ParseDuration(length, &duration)) return {};
+  if (base::ParseGoDuration(length)) return {};
   return "failed to parse duration " + name + ": time: invalid duration \"" + length + "\"";
 }
 

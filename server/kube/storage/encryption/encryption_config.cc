@@ -9,10 +9,12 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
+#include "base/go_duration.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
+#include "server/kube/document/path.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/yaml_text.h"
 #include "server/kube/storage/encryption/encryption.h"
@@ -87,11 +89,6 @@ absl::StatusOr<Json> ListAt(const std::string& where, const Json& object, const 
   return *found;
 }
 
-std::string ConfigText(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 struct ProviderSort {
   std::string_view name;
   std::string_view prefix;
@@ -126,9 +123,9 @@ const ProviderSort kSorts[] = {
 absl::StatusOr<ValueProvider::Key> KeyOf(const std::string& where, Json object,
                                          const ProviderSort& sort) {
   PINTLE_RETURN_IF_ERROR(CheckFields(where, object, {"name", "secret"}));
-  const std::string name = ConfigText(object, "name");
+  const std::string name = StringAt(object, {"name"});
   if (name.empty()) return Wrong(StrCat(where, ".name"), "is required");
-  std::string packed = ConfigText(object, "secret"), secret;
+  std::string packed = StringAt(object, {"secret"}), secret;
   if (packed.empty()) return Wrong(StrCat(where, ".secret"), "is required");
   std::erase_if(packed, [](char c) { return c == '\n' || c == '\r'; });
   if (packed.size() % 4 != 0 || !absl::Base64Unescape(packed, &secret))
@@ -154,8 +151,8 @@ absl::StatusOr<ValueProvider> KmsProviderOf(const std::string& where, Json& sett
   constexpr std::string_view kScheme = "unix://";
   PINTLE_RETURN_IF_ERROR(
       CheckFields(where, settings, {"apiVersion", "name", "endpoint", "timeout", "cachesize"}));
-  const std::string version = ConfigText(settings, "apiVersion"),
-                    name = ConfigText(settings, "name");
+  const std::string version = StringAt(settings, {"apiVersion"}),
+                    name = StringAt(settings, {"name"});
   if (version.empty() || version == "v1")
     return AtField(where, absl::UnimplementedError(
                               StrCat(where, ": KMS v1 is not supported: set apiVersion: v2")));
@@ -163,13 +160,14 @@ absl::StatusOr<ValueProvider> KmsProviderOf(const std::string& where, Json& sett
   if (settings.contains("cachesize")) return Wrong(where + ".cachesize", "is not supported in v2");
   if (name.empty() || Contains(name, ":"))
     return Wrong(where + ".name", "is required, and must have no colon");
-  const std::string endpoint = ConfigText(settings, "endpoint");
+  const std::string endpoint = StringAt(settings, {"endpoint"});
   if (!endpoint.starts_with("unix:///") || endpoint.size() < kScheme.size() + 2)
     return Wrong(where + ".endpoint", "must be unix:///PATH or unix:///@NAME");
   absl::Duration timeout = absl::Seconds(3);
-  if (settings.contains("timeout") &&
-      (!absl::ParseDuration(ConfigText(settings, "timeout"), &timeout) ||
-       timeout <= absl::ZeroDuration()))
+  if (settings.contains("timeout"))
+    timeout = base::ParseLongDuration(StringAt(settings, {"timeout"}), where + ".timeout")
+                  .value_or(absl::ZeroDuration());
+  if (timeout <= absl::ZeroDuration())
     return Wrong(where + ".timeout", "must be a positive duration, such as 3s");
   if (std::ranges::any_of(kms.named,
                           [&](const KmsPlugin* each) { return each->settings().name == name; }))
@@ -258,8 +256,8 @@ absl::StatusOr<std::vector<GroupResource>> EncryptedKindsOf(const std::string& w
 
 // Also as it was called in Kubernetes 1.7 to 1.12.
 bool IsEncryptionConfiguration(const Json& document) {
-  const std::string kind = ConfigText(document, "kind"),
-                    version = ConfigText(document, "apiVersion");
+  const std::string kind = StringAt(document, {"kind"}),
+                    version = StringAt(document, {"apiVersion"});
   return (kind == "EncryptionConfiguration" && version == "apiserver.config.k8s.io/v1") ||
          (kind == "EncryptionConfig" && version == "v1");
 }
@@ -274,7 +272,7 @@ absl::StatusOr<Json> ReadDocument(std::string_view text) {
                                                             : problems.yaml.front());
   if (!document->is_object() || !IsEncryptionConfiguration(*document))
     return AtField(
-        ConfigText(*document, "kind") == "EncryptionConfiguration" ? "apiVersion" : "kind",
+        StringAt(*document, {"kind"}) == "EncryptionConfiguration" ? "apiVersion" : "kind",
         absl::InvalidArgumentError(
             "expected kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
   PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, *document, {"kind", "apiVersion", "resources"}));
