@@ -12,6 +12,7 @@ HttpTransport::HttpTransport(net::Executor& executor, const std::vector<net::End
   options.server_name = tls_server_name;
   for (const net::Endpoint& endpoint : endpoints) {
     options.tls = endpoint.tls;
+    options.socket_path = endpoint.socket_path;
     clients_.push_back(
         std::make_unique<net::HttpClient>(executor, endpoint.host, endpoint.port, options));
   }

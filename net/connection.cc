@@ -14,6 +14,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/address.h"
 #include "net/io/concat.h"
 #include "net/io/dial.h"
 #include "net/tls/tls_policy.h"
@@ -50,7 +51,7 @@ std::string PeerName(const Connection::Socket& socket) {
   if (peer.protocol().family() == AF_UNIX) return std::string(kNoAddress);
   tcp::endpoint address;
   std::memcpy(address.data(), peer.data(), std::min(peer.size(), address.capacity()));
-  return HostPort(PlainAddress(address.address()).to_string(), address.port());
+  return base::JoinHostPort(PlainAddress(address.address()).to_string(), address.port());
 }
 
 }  // namespace

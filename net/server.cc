@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/address.h"
 #include "base/status_macros.h"
 #include "net/connection.h"
 #include "net/io/concat.h"
@@ -306,7 +307,7 @@ absl::StatusOr<uint16_t> Server::Listen(const std::string& host, uint16_t port, 
   if (error) {
     close(made.file);
     return absl::FailedPreconditionError(
-        Concat("listen tcp ", HostPort(host, port), ": ", ErrorText(error)));
+        Concat("listen tcp ", base::JoinHostPort(host, port), ": ", ErrorText(error)));
   }
   PINTLE_RETURN_IF_ERROR(impl_->Add(std::move(acceptor), "", std::move(security)));
   return made.port;

@@ -52,7 +52,7 @@ std::unique_ptr<net::GrpcChannel> Runner::Dial(int connection) {
   const net::Endpoint& endpoint =
       options_.endpoints[static_cast<size_t>(connection) % options_.endpoints.size()];
   return std::make_unique<net::GrpcChannel>(threads_.executor(0), endpoint.host, endpoint.port,
-                                            endpoint.tls);
+                                            endpoint.tls, endpoint.socket_path);
 }
 
 Runner::~Runner() {

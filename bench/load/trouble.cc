@@ -25,7 +25,7 @@ constexpr std::string_view kBehindKeys = "/registry0";
 class Caller : public Trouble {
  public:
   Caller(const net::Endpoint& endpoint, net::Executor& executor)
-      : channel_(executor, endpoint.host, endpoint.port, endpoint.tls) {}
+      : channel_(executor, endpoint.host, endpoint.port, endpoint.tls, endpoint.socket_path) {}
 
  protected:
   // The whole fails when the call does.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/address.h"
 #include "net/tls/tls_policy.h"
 
 namespace pintle::net {
@@ -19,7 +20,11 @@ struct Endpoint {
   std::string host;
   uint16_t port = 0;
   std::shared_ptr<TlsPolicy> tls{};  // null: plain
+  std::string socket_path{};         // of a Unix socket, dialed instead of the host and port
 };
+
+// `tls` is used if the address calls for it.
+Endpoint EndpointOf(const base::Address& address, const std::shared_ptr<TlsPolicy>& tls);
 
 // What a tool believes and shows; PEM files.
 struct ClientTlsFlags {
@@ -33,7 +38,7 @@ struct ClientTlsFlags {
   }
 };
 
-// "https://127.0.0.1:2379,http://[::1]:2379/,localhost:2379". Without a scheme there is TLS when a
+// "https://[::1]:2379/,unix:///run/etcd.sock,localhost:2379". Without a scheme there is TLS when a
 // flag speaks of it, as with etcdctl. The files are read here; at least one endpoint is wanted.
 absl::StatusOr<std::vector<Endpoint>> ParseEndpoints(std::string_view list,
                                                      const ClientTlsFlags& flags);

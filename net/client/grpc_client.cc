@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/address.h"
 #include "net/client/grpc_client_session.h"
 #include "net/connection.h"
 #include "net/io/concat.h"
@@ -36,7 +37,7 @@ struct GrpcChannel::Impl : std::enable_shared_from_this<GrpcChannel::Impl> {
       : loop(event_loop),
         host(std::move(host_name)),
         port(host_port),
-        authority(HostPort(host, port)),
+        authority(base::JoinHostPort(host, port)),
         tls(std::move(tls_policy)) {}
 
   void Start(std::shared_ptr<GrpcClientCall> call);
@@ -79,8 +80,7 @@ void GrpcChannel::Impl::Connect() {
   Dialed done = [weak = weak_from_this()](absl::StatusOr<Socket> socket) {
     if (const auto self = weak.lock()) self->OnConnected(std::move(socket));
   };
-  dialing = socket_path.empty() ? Dial(loop, host, port, kConnectTimeout, std::move(done))
-                                : DialUnix(loop, socket_path, kConnectTimeout, std::move(done));
+  dialing = Dial(loop, host, port, socket_path, kConnectTimeout, std::move(done));
 }
 
 void GrpcChannel::Impl::OnConnected(absl::StatusOr<Socket> socket) {
@@ -137,11 +137,8 @@ void GrpcChannel::Impl::Close() {
 }
 
 GrpcChannel::GrpcChannel(Executor& executor, std::string host, uint16_t port,
-                         std::shared_ptr<TlsPolicy> tls)
-    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(host), port, std::move(tls))) {}
-
-GrpcChannel::GrpcChannel(Executor& executor, std::string socket_path)
-    : GrpcChannel(executor, "localhost", 0) {
+                         std::shared_ptr<TlsPolicy> tls, std::string socket_path)
+    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(host), port, std::move(tls))) {
   impl_->socket_path = std::move(socket_path);
 }
 

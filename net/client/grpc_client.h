@@ -20,11 +20,9 @@ namespace pintle::net {
 
 class GrpcChannel {
  public:
-  // `tls`: null for a plain connection.
+  // `tls`: null for a plain connection. `socket_path`: a Unix socket to dial instead.
   GrpcChannel(Executor& executor, std::string host, uint16_t port,
-              std::shared_ptr<TlsPolicy> tls = nullptr);
-  // To a Unix socket, without TLS. A path that begins with '@' is an abstract name.
-  GrpcChannel(Executor& executor, std::string socket_path);
+              std::shared_ptr<TlsPolicy> tls = nullptr, std::string socket_path = {});
   ~GrpcChannel();  // calls under way end with CANCELLED
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;  // status code and message as

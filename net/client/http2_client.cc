@@ -4,6 +4,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "net/connection.h"
 #include "net/http2/connection.h"
@@ -157,7 +158,7 @@ void Http2Client::Impl::Send(Http2ClientRequest request) {
   if (dialing_ != nullptr) return;
   const Endpoint& endpoint = endpoints_[current_];
   dialing_ = Dial(
-      loop_, endpoint.host, endpoint.port, kDialTimeout,
+      loop_, endpoint.host, endpoint.port, endpoint.socket_path, kDialTimeout,
       [this](absl::StatusOr<Socket> socket) { shared_from_this()->OnDialed(std::move(socket)); });
 }
 
@@ -169,7 +170,7 @@ void Http2Client::Impl::OnDialed(absl::StatusOr<Socket> socket) {
   const auto make_inner = [this, &endpoint](SessionHost& host) {
     host_ = &host;
     return std::make_unique<ClientSession>(shared_from_this(),
-                                           HostPort(endpoint.host, endpoint.port));
+                                           base::JoinHostPort(endpoint.host, endpoint.port));
   };
   connection_ = std::make_shared<Connection>(loop_, *std::move(socket), nullptr);
   connection_->Start(

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/address.h"
 #include "net/client/http1_client_session.h"
 #include "net/client/proxy_tunnel.h"
 #include "net/connection.h"
@@ -25,7 +26,7 @@ bool IsIdempotent(std::string_view method) {
 
 // Without the default port, as other clients send it: servers build their own URLs from it.
 std::string HostHeaderOf(const std::string& host, uint16_t port, bool tls) {
-  std::string header = HostPort(host, port);
+  std::string header = base::JoinHostPort(host, port);
   if (port == (tls ? 443 : 80)) header.erase(header.rfind(':'));
   return header;
 }
@@ -148,8 +149,9 @@ void HttpClient::Impl::Dial(std::shared_ptr<HttpClientCall> call) {
     self->OnDialed(link, std::move(socket));
   };
   const absl::Duration timeout = options.connect_timeout;
-  link->dialing = options.proxy.is_set() ? DialProxy(loop, options.proxy, timeout, std::move(done))
-                                         : net::Dial(loop, host, port, timeout, std::move(done));
+  link->dialing = options.proxy.is_set()
+                      ? DialProxy(loop, options.proxy, timeout, std::move(done))
+                      : net::Dial(loop, host, port, options.socket_path, timeout, std::move(done));
 }
 
 void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<Socket> socket) {
@@ -186,7 +188,7 @@ std::unique_ptr<Session> HttpClient::Impl::MakeOuterSession(Link* link, SessionH
   if (!options.proxy.is_set()) return MakeSession(link, session_host);
   return MakeTunnel(
       session_host, options.proxy,
-      {.target = HostPort(host, port),
+      {.target = base::JoinHostPort(host, port),
        .timeout = options.connect_timeout,
        .make_inner = [this, link](SessionHost& tunnel) { return MakeSession(link, tunnel); },
        .on_failure =

@@ -42,6 +42,7 @@ struct HttpClientOptions {
   std::shared_ptr<TlsPolicy> tls;  // null: plain
   std::string server_name{};       // that the certificate must be for; empty: the host
   HttpProxy proxy{};               // that tunnels the connections
+  std::string socket_path{};       // of a Unix socket, dialed instead of the host and port
 };
 
 struct HttpClientRequest {

@@ -233,9 +233,7 @@ std::unique_ptr<DialAttempt> DialProxy(EventLoop& loop, const HttpProxy& proxy,
     if (socket.ok()) return done(std::move(socket));
     done(ProxyError(socket.status().code(), std::string(socket.status().message())));
   };
-  return proxy.socket_path.empty()
-             ? Dial(loop, proxy.host, proxy.port, timeout, std::move(labelled))
-             : DialUnix(loop, proxy.socket_path, timeout, std::move(labelled));
+  return Dial(loop, proxy.host, proxy.port, proxy.socket_path, timeout, std::move(labelled));
 }
 
 std::unique_ptr<Session> MakeTunnel(SessionHost& host, const HttpProxy& proxy,

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/address.h"
 #include "net/io/concat.h"
 #include "net/io/lookup.h"
 
@@ -107,30 +108,22 @@ class Attempt final : public DialAttempt {
 }  // namespace
 
 std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host, uint16_t port,
-                                  absl::Duration timeout, Dialed done) {
-  const auto state =
-      std::make_shared<State>(loop, "tcp " + HostPort(host, port), timeout, std::move(done));
-  state->lookup =
-      LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& found) {
-        if (raw->done) raw->shared_from_this()->OnLookedUp(found, port);
-      });
-  return std::make_unique<Attempt>(state);
-}
-
-std::unique_ptr<DialAttempt> DialUnix(EventLoop& loop, const std::string& path,
-                                      absl::Duration timeout, Dialed done) {
-  const auto state = std::make_shared<State>(loop, "unix " + path, timeout, std::move(done));
-  if (path.size() < sizeof(sockaddr_un::sun_path)) {
-    state->ConnectToPath(path);
+                                  const std::string& socket_path, absl::Duration timeout,
+                                  Dialed done) {
+  const auto state = std::make_shared<State>(
+      loop, socket_path.empty() ? "tcp " + base::JoinHostPort(host, port) : "unix " + socket_path,
+      timeout, std::move(done));
+  if (socket_path.empty()) {
+    state->lookup =
+        LookUp(loop.io().get_executor(), host, [raw = state.get(), port](const auto& found) {
+          if (raw->done) raw->shared_from_this()->OnLookedUp(found, port);
+        });
+  } else if (socket_path.size() < sizeof(sockaddr_un::sun_path)) {
+    state->ConnectToPath(socket_path);
   } else {
     loop.Post([state] { state->Fail("", "the path is too long"); });
   }
   return std::make_unique<Attempt>(state);
-}
-
-std::string HostPort(const std::string& host, uint16_t port) {
-  return host.find(':') == std::string::npos ? Concat(host, ":", port)
-                                             : Concat("[", host, "]:", port);
 }
 
 }  // namespace pintle::net

@@ -25,14 +25,9 @@ class DialAttempt {
 };
 
 // On the loop's thread; `done` runs there, never from inside Dial.
+// Unless `socket_path` is empty, it dials that Unix socket instead; '@' begins an abstract name.
 [[nodiscard]] std::unique_ptr<DialAttempt> Dial(EventLoop& loop, const std::string& host,
-                                                uint16_t port, absl::Duration timeout, Dialed done);
-
-// The same for a Unix socket. A path that begins with '@' is an abstract name.
-[[nodiscard]] std::unique_ptr<DialAttempt> DialUnix(EventLoop& loop, const std::string& path,
-                                                    absl::Duration timeout, Dialed done);
-
-// "host:port", with brackets around an IPv6 address.
-std::string HostPort(const std::string& host, uint16_t port);
+                                                uint16_t port, const std::string& socket_path,
+                                                absl::Duration timeout, Dialed done);
 
 }  // namespace pintle::net

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/address.h"
 #include "base/advice.h"
 #include "base/mutex.h"
 #include "base/status_macros.h"
@@ -47,7 +48,7 @@ std::optional<BindAddress> FindAddress(const std::string& host, uint16_t port) {
   address.size = chosen->ai_addrlen;
   char text[NI_MAXHOST];
   getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
-  address.text = HostPort(text, port);
+  address.text = base::JoinHostPort(text, port);
   freeaddrinfo(found);
   return address;
 }

@@ -21,16 +21,6 @@ int ConnectionIndex() {
   return index;
 }
 
-// "127.0.0.1:50123", "[::1]:50123" → the address.
-std::string WithoutPort(std::string_view address) {
-  const size_t colon = address.rfind(':');
-  if (colon != std::string_view::npos) address = address.substr(0, colon);
-  if (address.starts_with('[') && address.ends_with(']')) {
-    address = address.substr(1, address.size() - 2);
-  }
-  return std::string(address);
-}
-
 }  // namespace
 
 // OpenSSL's question whether a chain is good: its own answer, and then what the options ask for.
@@ -135,7 +125,7 @@ std::unique_ptr<TlsConnection> TlsPolicy::New(bool dialed, std::string other_sid
 }
 
 std::unique_ptr<TlsConnection> TlsPolicy::NewServer(std::string_view address) {
-  std::unique_ptr<TlsConnection> connection = New(false, WithoutPort(address));
+  std::unique_ptr<TlsConnection> connection = New(false, base::WithoutPort(address));
   if (connection != nullptr) SSL_set_accept_state(connection->ssl_);
   return connection;
 }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/address.h"
 #include "base/go_bool.h"
 #include "base/go_duration.h"
 #include "base/status_macros.h"
@@ -21,16 +22,6 @@ namespace {
 absl::Status Bad(std::string why) { return absl::InvalidArgumentError(std::move(why)); }
 
 absl::Status ErrParse() { return Bad("parse error"); }  // Go's words for all that it cannot read
-
-absl::Status ParsePort(std::string_view digits, std::string_view text, uint16_t& port) {
-  uint32_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc() || end != digits.data() + digits.size() || number > 65535) {
-    return Bad(absl::StrCat("the port must be a number from 0 to 65535: ", std::string(text)));
-  }
-  port = static_cast<uint16_t>(number);
-  return absl::OkStatus();
-}
 
 }  // namespace
 
@@ -128,40 +119,12 @@ std::vector<std::string> SplitList(std::string_view value) {
 }
 
 absl::StatusOr<Url> ParseUrl(std::string_view text) {
-  for (const std::string scheme : {"unix", "unixs"}) {
-    if (text.starts_with(scheme + ":/") && !text.starts_with(scheme + "://"))
-      return ParseUrl(absl::StrCat(scheme, "://", std::string(text.substr(scheme.size() + 1))));
-  }
-  const auto scheme_end = text.find("://");
-  Url url{.text = std::string(text)};
-  if (scheme_end != std::string_view::npos) {
-    url.scheme = absl::AsciiStrToLower({text.data(), scheme_end});
-  }
-  const bool local = url.scheme == "unix" || url.scheme == "unixs";
-  if (scheme_end == std::string_view::npos ||
-      (!local && url.scheme != "http" && url.scheme != "https")) {
-    return Bad("URL scheme must be http, https, unix, or unixs: " + url.text);
-  }
-  const std::string_view rest = text.substr(scheme_end + 3);
-  url.text = absl::StrCat(url.scheme, "://", std::string(rest));
-  if (local) {  // a file's name: host and path, as etcd reads it
-    if (rest.empty()) return Bad("the socket name is missing: " + url.text);
-    url.host = std::string(rest);
-    return url;
-  }
-  if (rest.find_first_of("/?#") != std::string_view::npos) {
-    return Bad("URL must not contain a path: " + url.text);
-  }
-  const auto colon = rest.rfind(':');
-  url.host = std::string(rest.substr(0, colon));
-  const bool bracketed = url.host.size() > 2 && url.host.front() == '[' && url.host.back() == ']';
-  if (bracketed) url.host = url.host.substr(1, url.host.size() - 2);
-  if (colon == std::string_view::npos || colon + 1 == rest.size() || url.host.empty() ||
-      (!bracketed && url.host.find(':') != std::string::npos)) {
-    return Bad("URL address does not have the form \"host:port\": " + url.text);
-  }
-  PINTLE_RETURN_IF_ERROR(ParsePort(rest.substr(colon + 1), text, url.port));
-  return url;
+  PINTLE_ASSIGN_OR_RETURN(const base::Address address, base::ParseAddress(text));
+  const std::string scheme = address.scheme();
+  // Not address.text(): member IDs are derived from the spelling.
+  const std::string rest =
+      address.local ? "://" + address.host : std::string(text.substr(scheme.size()));
+  return Url{.scheme = scheme, .host = address.host, .port = address.port, .text = scheme + rest};
 }
 
 absl::StatusOr<int64_t> ParseGoNumber(std::string_view text) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "base/address.h"
 #include "base/status_macros.h"
 #include "server/config/flag_setters.h"
 #include "server/keyring/keyring.h"
@@ -20,8 +21,7 @@ constexpr uint16_t kClientPort = 2379;
 constexpr uint16_t kApiPort = 6443;
 
 std::string UrlOf(const std::string& host, uint16_t port) {
-  const bool v6 = host.find(':') != std::string::npos;
-  return absl::StrCat("https://", v6 ? "[" : "", host, v6 ? "]" : "", ":", port);
+  return "https://" + base::JoinHostPort(host, port);
 }
 
 void ListenEverywhere(std::vector<Url>& urls, uint16_t port) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/address.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -42,8 +43,7 @@ absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts) {
 }
 
 std::string DefaultApiUrl(const std::string& host) {
-  const bool v6 = host.find(':') != std::string::npos;
-  return absl::StrCat("https://", v6 ? "[" : "", host, v6 ? "]" : "", ":6443");
+  return "https://" + base::JoinHostPort(host, 6443);
 }
 
 std::vector<std::string> WithSharedHosts(std::vector<std::string> hosts, const Members& members) {

@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "absl/strings/str_cat.h"
+#include "base/address.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/status_text.h"
@@ -37,8 +38,10 @@ absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(const auto status,
                           client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
                                                                     etcdserverpb::StatusRequest()));
-  return absl::StrCat("revision ", status.header().revision(), " of ", client.endpoint().host, ":",
-                      client.endpoint().port, ", about ",
+  const net::Endpoint& at = client.endpoint();
+  const std::string place =
+      at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
+  return absl::StrCat("revision ", status.header().revision(), " of ", place, ", about ",
                       backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())), ", at ",
                       path, " (", backup::HumanBytes(free), " free)");
 }

@@ -44,10 +44,11 @@ Client::Client(net::Endpoint endpoint, std::optional<Credentials> credentials, M
       files_(std::move(files)) {
   OnThread([this] {
     net::Executor& executor = thread_.executor(0);
-    grpc_ =
-        std::make_unique<net::GrpcChannel>(executor, endpoint_.host, endpoint_.port, endpoint_.tls);
-    http_ = std::make_unique<net::HttpClient>(executor, endpoint_.host, endpoint_.port,
-                                              net::HttpClientOptions{.tls = endpoint_.tls});
+    grpc_ = std::make_unique<net::GrpcChannel>(executor, endpoint_.host, endpoint_.port,
+                                               endpoint_.tls, endpoint_.socket_path);
+    http_ = std::make_unique<net::HttpClient>(
+        executor, endpoint_.host, endpoint_.port,
+        net::HttpClientOptions{.tls = endpoint_.tls, .socket_path = endpoint_.socket_path});
   });
 }
 

@@ -68,9 +68,8 @@ absl::StatusOr<Connector> Connector::ForApi(const keyring::Keyring& keyring,
 }
 
 absl::StatusOr<std::shared_ptr<Client>> Connector::Connect(const std::string& url) const {
-  PINTLE_ASSIGN_OR_RETURN(
-      std::vector<net::Endpoint> endpoints,
-      net::ParseEndpoints(url, url.starts_with("http:") ? net::ClientTlsFlags{} : client_tls_));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<net::Endpoint> endpoints,
+                          net::ParseEndpoints(url, client_tls_));
   return std::make_shared<Client>(std::move(endpoints.front()), credentials_, files_);
 }
 

@@ -80,11 +80,9 @@ void AddMetrics(const Connector& connector, MemberReport& report) {
 absl::StatusOr<health::MemberFacts> FetchFacts(const Connector& connector,
                                                const std::string& peer_url) {
   replica::PeerAddress address;
-  if (!replica::ParsePeerUrl(peer_url, address) || address.local)
-    return absl::InvalidArgumentError("not a TCP address");
-  Client client({.host = address.host,
-                 .port = address.port,
-                 .tls = address.tls ? connector.peer_tls() : nullptr});
+  if (!replica::ParsePeerUrl(peer_url, address))
+    return absl::InvalidArgumentError("invalid peer URL");
+  Client client(net::EndpointOf(address, connector.peer_tls()));
   // The first request makes the member measure what needs its disk.
   constexpr int kMaxRequests = 20;
   for (int request = 1;; ++request) {

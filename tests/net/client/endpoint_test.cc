@@ -21,7 +21,7 @@ TEST(ParseEndpointsTest, TakesUrlsAndAddresses) {
 }
 
 TEST(ParseEndpointsTest, SaysWhatIsWrong) {
-  for (const char* bad : {"", ",", "unix://a:1", "http://a", "http://a:0", "http://a:70000",
+  for (const char* bad : {"", ",", "unix://", "http://a", "http://a:0", "http://a:70000",
                           "http://:1", "http://[::1:1", "http://a/b:1"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(ParseEndpoints(bad, {}).status())) << bad;
   }

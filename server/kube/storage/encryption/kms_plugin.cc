@@ -106,7 +106,8 @@ absl::StatusOr<std::string> KmsPlugin::FindSeed(const WrappedSeed& wrapped) {
 void KmsPlugin::CallPlugin(const char* method, std::string request,
                            absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) {
   if (channel_ == nullptr)
-    channel_ = std::make_unique<net::GrpcChannel>(executor_, settings_.socket_path);
+    channel_ = std::make_unique<net::GrpcChannel>(executor_, "localhost", 0, nullptr,
+                                                  settings_.socket_path);
   channel_->Unary(StrCat("/v2.KeyManagementService/", method), std::move(request),
                   settings_.timeout,
                   [this, done = std::move(done)](absl::StatusOr<std::string> response) mutable {
