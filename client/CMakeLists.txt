@@ -18,8 +18,7 @@ pintle_library(pintle_client
     transport.cc
     work_queue.cc
   DEPS pintle_net pintle_object absl::status absl::statusor absl::strings absl::time absl::any_invocable
-    nlohmann_json::nlohmann_json
-  PRIVATE_DEPS yaml-cpp)
+    nlohmann_json::nlohmann_json)
 
 pintle_library(pintle_controllers
   SOURCES

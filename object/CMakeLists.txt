@@ -7,4 +7,6 @@ pintle_library(pintle_object
     quantity.cc
     text.cc
     times.cc
+  COLD kubeconfig.cc
+  PRIVATE_DEPS yaml-cpp
   DEPS pintle_base nlohmann_json::nlohmann_json absl::int128 absl::status absl::statusor absl::str_format absl::strings absl::time)

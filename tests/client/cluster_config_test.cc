@@ -106,7 +106,7 @@ TEST_F(ClusterConfigTest, RejectsWhatItCannotHonor) {
       {Load("", ""), "must begin with https://"},
       {LoadKubeconfig({Write("empty", "")}), "no current-context"},
       {LoadKubeconfig({Write("scalars", "contexts: [1, [2]]")}, "a"), "no context 'a'"},
-      {LoadKubeconfig({Write("map", "contexts: {a: b}")}, "a"), "map: "},
+      {LoadKubeconfig({Write("map", "contexts: {a: b}")}, "a"), "map:1: "},
       {LoadKubeconfig({Write("deep", std::string(100000, '['))}), "deep:"},
       {LoadKubeconfig({Write("large", std::string(kMaxConfigFileBytes + 1, ' '))}), "larger than"},
       {LoadKubeconfig({directory}), "is a directory"}};

@@ -1,0 +1,40 @@
+// The reader of kubeconfigs: one context, with its cluster and user. It reads what it can and lists
+// the problems, so that each caller decides which of them it tolerates. Pure; any thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace pintle::inline object {
+
+struct KubeconfigFile {
+  std::string name, text;
+  std::function<std::string(const std::string&)> locate;  // the path of a file that it names
+  // The text is JSON, in which a value's type counts, and a list's only entry needs no name.
+  bool is_for_webhook = false;
+};
+
+struct Kubeconfig {
+  struct Pem {
+    std::string data, file;
+  };
+  struct Problem {
+    absl::Status status;
+    std::string field;  // if it is not supported (UNIMPLEMENTED), or not base64
+  };
+
+  std::string name_space, server, tls_server_name, token, token_file;
+  bool insecure_skip_tls_verify = false;
+  Pem certificate_authority, client_certificate, client_key;
+  std::vector<Problem> problems;
+};
+
+// The first file that defines a name wins. An empty `context` means current-context. Fails only for
+// bad YAML, or if no context is selected.
+absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& files,
+                                           std::string context = {});
+
+}  // namespace pintle::inline object
