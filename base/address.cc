@@ -12,10 +12,9 @@ std::string JoinHostPort(const std::string& host, uint16_t port) {
          std::to_string(port);
 }
 
-std::string WithoutPort(std::string_view host_port) {
-  const std::string_view host = host_port.substr(0, host_port.rfind(':'));
-  const bool bracketed = host.size() > 2 && host.starts_with('[') && host.ends_with(']');
-  return std::string(bracketed ? host.substr(1, host.size() - 2) : host);
+std::string_view HostOf(std::string_view text) {
+  if (text.starts_with('[')) return text.substr(1, text.find(']') - 1);
+  return text.substr(0, text.find(':'));
 }
 
 std::string Address::tls_name() const {
@@ -43,11 +42,12 @@ absl::StatusOr<Address> ParseAddress(std::string_view url, UrlLeniency allows) {
   if (rest.find_first_of("/?#") != std::string::npos) return bad("URL must not contain a path");
   if (allows.no_port && (rest.ends_with(']') || rest.find(':') == std::string::npos))
     rest += address.tls ? ":443" : ":80";
-  address.host = WithoutPort(rest);
   const size_t colon = rest.rfind(':');
-  const bool is_bare_ipv6 = address.host.size() == colon && rest.find(':') != colon;
+  const std::string host = rest.substr(0, colon);
+  const bool bracketed = host.size() > 2 && host.starts_with('[') && host.ends_with(']');
+  address.host = bracketed ? host.substr(1, host.size() - 2) : host;
   if (colon == std::string::npos || colon == 0 || rest.ends_with(':') ||
-      (is_bare_ipv6 && !allows.loose_host_port))
+      (!bracketed && rest.find(':') != colon && !allows.loose_host_port))
     return bad("URL address does not have the form \"host:port\"");
   const std::string digits = rest.substr(colon + 1);
   uint32_t port = 0;

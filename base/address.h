@@ -12,8 +12,8 @@ namespace pintle::base {
 
 // With brackets around an IPv6 address.
 std::string JoinHostPort(const std::string& host, uint16_t port);
-// "[::1]:2379" → "::1"
-std::string WithoutPort(std::string_view host_port);
+// Of a Host header or a remote address: "host:port", "[::1]:port" or "host".
+std::string_view HostOf(std::string_view text);
 
 struct Address {
   std::string host;  // name or address; resolved at every dial

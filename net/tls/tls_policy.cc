@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/address.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/tls/client_chain.h"
@@ -125,7 +126,7 @@ std::unique_ptr<TlsConnection> TlsPolicy::New(bool dialed, std::string other_sid
 }
 
 std::unique_ptr<TlsConnection> TlsPolicy::NewServer(std::string_view address) {
-  std::unique_ptr<TlsConnection> connection = New(false, base::WithoutPort(address));
+  std::unique_ptr<TlsConnection> connection = New(false, std::string(base::HostOf(address)));
   if (connection != nullptr) SSL_set_accept_state(connection->ssl_);
   return connection;
 }

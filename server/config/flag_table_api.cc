@@ -324,21 +324,13 @@ std::vector<Flag> RetentionFlags() {
     return config.api.etcd_compaction_interval.emplace();
   };
   return {
-      {"api-etcd-compaction-interval",
-       "5m0s",
-       "Interval between compactions once the API is in use; 0: none. Any auto-compaction setting "
-       "overrides it.",
-       false,
-       NonNegativeDuration(interval),
-       {},
-       true},
-      {"api-event-ttl",
-       "1h0m0s",
-       "Retention time of Events; 0: unlimited.",
-       false,
-       NonNegativeDuration(Api(&ApiConfig::event_ttl)),
-       {},
-       true},
+      DurationFlag("api-etcd-compaction-interval", "5m0s",
+                   "Interval between compactions once the API is in use; 0: none. Any "
+                   "auto-compaction setting "
+                   "overrides it.",
+                   interval),
+      DurationFlag("api-event-ttl", "1h0m0s", "Retention time of Events; 0: unlimited.",
+                   Api(&ApiConfig::event_ttl)),
   };
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/address.h"
 #include "net/io/listen.h"
 #include "server/page/page_files.h"
 
@@ -20,12 +21,6 @@ std::string TypeOf(std::string_view kind) {
   if (kind == "svg") return "image/svg+xml";
   if (kind == "json") return "application/json";
   return "text/plain; charset=utf-8";
-}
-
-// "host:port", "[::1]:port", "host" → the host.
-std::string_view HostIn(std::string_view text) {
-  if (text.starts_with('[')) return text.substr(1, text.find(']') - 1);
-  return text.substr(0, text.find(':'));
 }
 
 }  // namespace
@@ -76,7 +71,7 @@ bool IsFromThisPage(const net::HttpRequest& request) {
 }
 
 bool IsAskedByOwnName(const net::HttpRequest& request, const std::vector<std::string>& names) {
-  const std::string host(HostIn(request.headers.Get("host")));
+  const std::string host(base::HostOf(request.headers.Get("host")));
   return request.secure || host == "localhost" || net::IsAddressToListenOn(host) ||
          std::ranges::find(names, host) != names.end();
 }

@@ -19,12 +19,6 @@
 namespace pintle::server {
 namespace {
 
-absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status) {
-  if (status.ok()) return status;
-  return absl::FailedPreconditionError(
-      absl::StrCat("--api-", flag, "=", path, ": ", status.message()));
-}
-
 absl::Status Excludes(const char* flag, const char* others) {
   return absl::FailedPreconditionError(
       absl::StrCat("--api-", flag, " cannot be used with --api-", others));
@@ -137,6 +131,12 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
 }
 
 }  // namespace
+
+absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status) {
+  if (status.ok()) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat("--api-", flag, "=", path, ": ", status.message()));
+}
 
 absl::StatusOr<std::vector<kube::AuthorizerOptions>> ReadAuthorizers(
     const ApiConfig& api, const kube::EgressSelector& egress) {

@@ -9,6 +9,9 @@
 
 namespace pintle::server {
 
+// Puts "--api-FLAG=PATH: " before an error.
+absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status);
+
 // After the service account options. Errors name the flag and its file.
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options);
 // The part of that which a reload repeats.

@@ -23,43 +23,35 @@
 namespace pintle::server {
 namespace {
 
-absl::StatusOr<std::string> ReadFile(std::string_view flag, const std::string& path) {
+absl::StatusOr<std::string> ReadFile(const char* flag, const std::string& path) {
   if (path.empty()) return std::string();
   absl::StatusOr<std::string> text = base::ReadSmallFile(path);
   if (text.ok()) return text;
-  const std::string why =
-      absl::StrCat("--", std::string(flag), "=", path, ": ", text.status().message());
-  if (std::error_code ignored; !std::filesystem::is_directory(path, ignored))
-    return absl::FailedPreconditionError(why);
+  absl::Status error = OfFlag(flag, path, text.status());
+  if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) return error;
   // Earlier releases start with it. Container runtimes create one for a mount without a source.
   Log(spdlog::level::warn, "a flag names a directory, which is read as an empty file",
-      {{"error", why}});
+      {{"error", std::string(error.message())}});
   return std::string();
 }
 
 // Clients get it from a ConfigMap, and their PEM readers need line feeds.
-absl::StatusOr<std::string> ReadCaBundle(std::string_view flag, const std::string& path) {
+absl::StatusOr<std::string> ReadCaBundle(const char* flag, const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(const std::string text, ReadFile(flag, path));
   return base::NormalizeLineEnds(text);
 }
 
 // Key and token files are checked here, where an error can name them.
-absl::Status InFile(std::string_view flag, const std::string& path, const absl::Status& status) {
-  return {status.code(), absl::StrCat("--", std::string(flag), "=", path, ": ", status.message())};
-}
-
-absl::StatusOr<std::string> ReadKeyFile(std::string_view flag, const std::string& path) {
+absl::StatusOr<std::string> ReadKeyFile(const char* flag, const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile(flag, path));
-  if (text.empty()) return text;
-  const absl::Status status = crypto::ReadPublicKeys(text).status();
-  if (!status.ok()) return InFile(flag, path, status);
+  if (!text.empty())
+    PINTLE_RETURN_IF_ERROR(OfFlag(flag, path, crypto::ReadPublicKeys(text).status()));
   return text;
 }
 
 absl::StatusOr<std::string> ReadTokenFile(const std::string& path) {
-  PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile("api-token-auth-file", path));
-  const absl::Status status = kube::StaticTokens::Parse(text).status();
-  if (!status.ok()) return InFile("api-token-auth-file", path, status);
+  PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile("token-auth-file", path));
+  PINTLE_RETURN_IF_ERROR(OfFlag("token-auth-file", path, kube::StaticTokens::Parse(text).status()));
   return text;
 }
 
@@ -75,10 +67,10 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   } else if (!api.service_account_signing_key_file.empty()) {
     options.longest = absl::InfiniteDuration();  // only generated keys are ever dropped
   }
-  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadKeyFile("api-service-account-signing-key-file",
+  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadKeyFile("service-account-signing-key-file",
                                                            api.service_account_signing_key_file));
   for (const std::string& path : api.service_account_key_files) {
-    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadKeyFile("api-service-account-key-file", path));
+    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadKeyFile("service-account-key-file", path));
     options.keys.push_back(std::move(key));
   }
   if (!config.keyring.empty()) {
@@ -140,9 +132,9 @@ void LogKeyRotation(const keyring::Keyring& own) {
 
 absl::StatusOr<kube::PublishedCas> ReadPublishedCas(const ApiConfig& api) {
   kube::PublishedCas cas{.keeps_others = api.is_from_kube_apiserver};
-  PINTLE_ASSIGN_OR_RETURN(cas.clients, ReadCaBundle("api-client-ca-file", api.tls.trusted_ca_file));
-  PINTLE_ASSIGN_OR_RETURN(cas.proxies, ReadCaBundle("api-requestheader-client-ca-file",
-                                                    api.requestheader_client_ca_file));
+  PINTLE_ASSIGN_OR_RETURN(cas.clients, ReadCaBundle("client-ca-file", api.tls.trusted_ca_file));
+  PINTLE_ASSIGN_OR_RETURN(
+      cas.proxies, ReadCaBundle("requestheader-client-ca-file", api.requestheader_client_ca_file));
   return cas;
 }
 

@@ -209,9 +209,9 @@ TEST(PeerAddress, IsReadFromAUrl) {
   EXPECT_EQ(address, (PeerAddress{"::1", 1}));
   EXPECT_EQ(address.text(), "[::1]:1");
   EXPECT_EQ(address.tls_name(), "::1");
-  for (const char* bad :
-       {"", "10.0.0.1:2380", "ftp://a:1", "http://a", "http://a:", "http://:1", "http://a:b",
-        "http://a:70000", "http://a:1/path", "http://a/b:1", "http://::1:1", "unix://"}) {
+  for (const char* bad : {"", "10.0.0.1:2380", "ftp://a:1", "http://a", "http://a:", "http://:1",
+                          "http://a:b", "http://a:70000", "http://a:1/path", "http://a/b:1",
+                          "http://::1:1", "unix://", "HTTP://a:1", "unix:/a"}) {
     EXPECT_FALSE(ParsePeerUrl(bad, address)) << bad;
   }
 }

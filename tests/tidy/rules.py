@@ -312,6 +312,24 @@ def check_wall_clock(path, text):
     return []
 
 
+# A pattern, the only files of the product that may have it, and the reader that others use.
+READERS = [
+    (r'\bi?fstream\b(?!>)|\bfopen\(.*"rb?"|YAML::LoadFile', ("base/small_file.cc", "server/logging/rotating_file.cc"),
+     "base/small_file.h"),
+    (r"absl::ParseDuration", ("base/go_duration.cc",), "base/go_duration.h"),
+    (r'"unixs\b|(==|starts_with\() ?"unix"', ("base/address.cc", "server/config/config.h"), "base/address.h"),
+    (r'"current-context"', ("object/kubeconfig.cc",), "object/kubeconfig.h"),
+]
+
+
+def check_readers(path, text):
+    if path.startswith(("tests/", "bench/")) or not path.endswith(CODE):
+        return []
+    code = re.sub(r"(^|\s)//.*", "", text)
+    return [f"{path}: {found.group()}: use {reader}" for pattern, files, reader in READERS
+            if path not in files and (found := re.search(pattern, code))]
+
+
 def check_words(path, text):
     if path.startswith("tests/tidy/"):
         return []
@@ -361,4 +379,4 @@ def check_links(path, text, exists):
 
 
 RULES = [check_layers, check_inner_layers, check_sizes, check_core_is_pure, check_namespace, check_header, check_words,
-         check_kube_seams, check_wall_clock, check_python]
+         check_kube_seams, check_wall_clock, check_readers, check_python]

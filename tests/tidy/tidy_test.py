@@ -89,6 +89,13 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_wall_clock, "net/x.cc", "if (deadline <= absl::Now()) return;")
         self.passes(rules.check_wall_clock, "server/x.cc", "Origin origin{.time = absl::Now()};")
 
+    def test_readers(self):
+        for text in ("std::ifstream file(path);", 'fopen(path, "r");', "absl::ParseDuration(text, &d);", 'scheme == "unix"',
+                     'node["current-context"]'):
+            self.fails(rules.check_readers, "server/x.cc", text)
+        self.passes(rules.check_readers, "server/x.cc", "#include <fstream>\nstd::ofstream file(path);  // no ifstream")
+        self.passes(rules.check_readers, "base/small_file.cc", "std::ifstream file(path);")
+
     def test_words(self):
         self.fails(rules.check_words, "kv/x.cc", "// TO" + "DO: later\n")
         self.fails(rules.check_words, "kv/x.cc", "x" * 130)

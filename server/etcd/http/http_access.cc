@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/address.h"
 #include "net/http/forwarding_exchange.h"
 
 namespace pintle::server::etcd {
@@ -14,12 +15,6 @@ bool Allows(const std::vector<std::string>& list, std::string_view one) {
   return list.empty() || std::ranges::any_of(list, [one](const std::string& allowed) {
            return allowed == "*" || allowed == one;
          });
-}
-
-// "host:port", "[::1]:port", "host" → the host.
-std::string_view HostOf(std::string_view text) {
-  if (text.starts_with('[')) return text.substr(1, text.find(']') - 1);
-  return text.substr(0, text.find(':'));
 }
 
 std::string UnknownHostText(std::string_view host) {
@@ -70,7 +65,7 @@ class ForOrigin final : public net::ForwardingExchange {
 
 void HttpAccess::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExchange> exchange) {
   if (!request.secure) {
-    const std::string_view host = HostOf(request.headers.Get("host"));
+    const std::string_view host = base::HostOf(request.headers.Get("host"));
     if (!Allows(allowed_.hosts, host)) {
       return exchange->Respond(421, PlainText(), UnknownHostText(host));
     }

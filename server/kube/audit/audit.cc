@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/address.h"
 #include "net/http/forwarding_exchange.h"
 #include "net/io/budget.h"
 #include "object/text.h"
@@ -62,13 +63,6 @@ Json ObjectReference(const AuditRecord& record) ABSL_EXCLUSIVE_LOCKS_REQUIRED(re
     if (!value->empty()) reference[name] = value->substr(0, kMostTextBytes);
   }
   return reference;
-}
-
-// "127.0.0.1:50123" → the address.
-std::string WithoutPort(const std::string& address) {
-  std::string host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return host;
 }
 
 std::string AuditedObject(const AuditRule& rule, std::string json) {
@@ -325,7 +319,7 @@ std::string AuditLine(const AuditRecord& record, std::string_view stage, int sta
                       std::string response) {
   const base::MutexLock lock(record.mutex);
   Json sources = record.forwarded_for;
-  if (const std::string peer = WithoutPort(record.source);
+  if (const std::string peer(base::HostOf(record.source));
       sources.empty() || sources.back() != peer)
     sources.push_back(peer);
   Json line = {{"kind", "Event"},

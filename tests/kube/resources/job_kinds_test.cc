@@ -109,6 +109,8 @@ TEST(CronSchedules, AreRead) {
       {"? 5/2 * * SUN", ""},
       {"@daily", ""},
       {"@every 1h30m", ""},
+      {"@every 5000000µs", ""},
+      {"@every inf", "failed to parse duration @every inf: time: invalid duration \"inf\""},
       {"* * * *", "expected exactly 5 fields, found 4: [* * * *]"},
       {"60 * * * *", "end of range (60) above maximum (59): 60"},
       {"* * 0 * *", "beginning of range (0) below minimum (1): 0"},

@@ -1,0 +1,64 @@
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <array>
+
+#include "base/address.h"
+#include "base/go_duration.h"
+#include "base/small_file.h"
+
+namespace pintle::base {
+namespace {
+
+TEST(SmallFile, ReadsFilesWithoutASize) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(pipe(ends.data()), 0);
+  ASSERT_EQ(write(ends[1], "abc", 3), 3);
+  close(ends[1]);
+  const std::string path = "/dev/fd/" + std::to_string(ends[0]);
+  EXPECT_TRUE(CheckReadable(path).ok());
+  EXPECT_EQ(ReadSmallFile(path, 3).value_or(""), "abc");
+  close(ends[0]);
+  EXPECT_TRUE(ReadOrEmpty("/proc/self/status").starts_with("Name:"));
+}
+
+TEST(SmallFile, NamesTheFileAndTheCause) {
+  EXPECT_EQ(ReadSmallFile("/").status().message(), "read /: is a directory");
+  EXPECT_EQ(CheckReadable("/nowhere").message(), "open /nowhere: no such file or directory");
+  EXPECT_EQ(ReadSmallFile("/dev/zero", 5).status().message(), "/dev/zero: larger than 5 bytes");
+  EXPECT_EQ(ReadOrEmpty("/"), "");
+}
+
+TEST(GoDuration, TakesOnlyWhatGoTakes) {
+  EXPECT_EQ(ParseGoDuration("1h30m"), absl::Minutes(90));
+  EXPECT_EQ(ParseGoDuration("-1.5s"), absl::Milliseconds(-1500));
+  EXPECT_EQ(ParseGoDuration("1ms5\u00b5s5\u03bcs5us1ns"), absl::Nanoseconds(1'015'001));
+  EXPECT_EQ(ParseGoDuration("0"), absl::ZeroDuration());
+  for (const char* bad : {"", "1", "s", "1d", "inf", "2562048h"})
+    EXPECT_EQ(ParseGoDuration(bad), std::nullopt) << bad;
+}
+
+TEST(GoDuration, StaysLongWhereItCouldBe) {
+  EXPECT_EQ(ParseLongDuration("inf", ""), absl::InfiniteDuration());
+  EXPECT_EQ(ParseLongDuration("9999999h", ""), absl::Hours(9'999'999));
+  EXPECT_EQ(ParseLongDuration("1d", ""), std::nullopt);
+}
+
+TEST(ParseAddress, UnescapesNothing) {
+  EXPECT_EQ(ParseAddress("HTTPS://[fe80::1%eth0]:02").value(), (Address{"fe80::1%eth0", 2, true}));
+  EXPECT_EQ(ParseAddress("unix:/a b%20").value(), (Address{.host = "/a b%20", .local = true}));
+}
+
+TEST(ParseAddress, IsLenientOnlyWhenAsked) {
+  constexpr UrlLeniency kAll{.final_slash = true, .loose_host_port = true, .no_port = true};
+  for (const char* url :
+       {"http://[::1]:80/", "http://::1:80", "http://[::1]:+80", "http://[::1]"}) {
+    EXPECT_FALSE(ParseAddress(url).ok()) << url;
+    EXPECT_EQ(ParseAddress(url, kAll).value(), (Address{"::1", 80})) << url;
+  }
+  for (const char* url : {"", "http", "http:/a:1", "unixx://a", "http://", "http://a:65536"})
+    EXPECT_FALSE(ParseAddress(url, kAll).ok()) << url;
+}
+
+}  // namespace
+}  // namespace pintle::base
