@@ -157,6 +157,12 @@ TEST(CronJobs, AreFilledInAndChecked) {
             (Lines{"n", "@hourly", "<none>", "False", "0", "<none>", "5m", "c", "i:1", "<none>"}));
 }
 
+TEST(CronJobs, KeepAStoredScheduleThatIsNoLongerValid) {
+  Json stored = Json::parse(kCronJob);
+  stored["spec"]["schedule"] = "@every inf";
+  ExpectUpdateProblems("CronJob", stored.dump().c_str(), {{R"({"spec":{"suspend":true}})", {}}});
+}
+
 constexpr const char* kController = R"({"spec":{"template":{"metadata":{"labels":{"app":"a"}},
     "spec":{"containers":[{"name":"c","image":"i:1"}]}}}})";
 

@@ -1,0 +1,77 @@
+"""Files, URLs, durations and kubeconfigs, in the forms that the member and the commands must agree on."""
+
+import json
+import os
+import unittest
+from pathlib import Path
+
+from tests.e2e.security.review_webhooks import ReviewWebhooks
+from tests.lib.api_server import ApiServer
+from tests.lib.member import Member
+from tests.lib.pki import Authority
+from tests.lib.processes import main, pintle, run, temporary_directory
+
+
+class OneMember(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = temporary_directory(self.addCleanup)
+        self.member = Member(self.directory, api=True)
+        self.addCleanup(self.member.stop)
+
+    def test_commands_reach_unix_sockets(self) -> None:
+        authority = Authority(self.directory, "ca")
+        certificate, key = authority.sign("m", "m", "DNS:localhost")
+        plain, secure = f"unix://{self.directory}/plain", f"unixs://{self.directory}/secure"
+        self.member.peer_url = f"unix://{self.directory}/peer"
+        self.member.start(f"--listen-client-urls={self.member.client_url},{plain},{secure}", f"--advertise-client-urls={plain}",
+                          f"--cert-file={certificate}", f"--key-file={key}")
+        backup = self.directory + "/backup"
+        for url in (plain, plain.replace("://", ":"), secure):
+            pintle("snapshot", "save", backup, f"--endpoints={url}", f"--cacert={authority.ca}")
+            os.remove(backup)
+        self.assertIn("certificate", pintle("snapshot", "save", backup, f"--endpoints={secure}", check=False).stderr)
+        self.assertIn("is healthy", pintle("status", f"--data-dir={self.member.data_dir}").stdout)
+
+    def test_a_directory_as_a_file_starts_with_a_warning(self) -> None:
+        flags = [f"--api-{name}-file={self.directory}" for name in ("token-auth", "service-account-signing-key")]
+        self.member.start(*flags)
+        for flag in flags:
+            self.assertIn(f"{flag}: read {self.directory}: is a directory", self.member.log())
+
+    def test_a_file_may_be_a_pipe(self) -> None:
+        self.member.start("--api-token-auth-file=/dev/stdin", "--api-authorization-mode=AlwaysAllow",
+                          wrapper=("bash", "-c", 'exec "$@" < <(echo secret,jane,1)', "-"))
+        for token, status in (("secret", 200), ("other", 401)):
+            self.assertEqual(self.member.api.request("GET", "/api", headers={"Authorization": "Bearer " + token})[0], status)
+
+    def test_a_webhooks_kubeconfig_that_cannot_be_honored_is_rejected(self) -> None:
+        path = Path(self.directory, "kubeconfig")
+        for cluster, user, error in (({}, {"exec": {"command": "login"}}, "is not supported"),
+                                     ({"proxy-url": self.member.client_url}, {}, "proxy-url is not supported"),
+                                     ({"certificate-authority-data": "!"}, {}, "is not base64")):
+            server = {"server": f"https://127.0.0.1:{self.member.client_port}", **cluster}
+            path.write_text(json.dumps({"clusters": [{"cluster": server}], "users": [{"user": user}]}))
+            self.assertIn(error, run(*self.member.command(f"--api-audit-webhook-config-file={path}"), check=False).stderr)
+
+
+class Webhooks(unittest.TestCase):
+    def test_what_earlier_releases_took_starts_with_a_warning(self) -> None:
+        api = self.enterContext(ApiServer())
+        webhooks = ReviewWebhooks(api)
+        webhooks.serve("hook", lambda request, _: {"allowed": request.headers["Authorization"] == "Bearer secret"})
+        authorizer = webhooks.authorizer("hook")
+        authorizer["webhook"].update(authorizedTTL="inf", cacheAuthorizedRequests=True)
+        api.write("token", "secret\n")
+        cluster = {"server": f"https://localhost:{webhooks.port}/hook", "certificate-authority": webhooks.authority.ca,
+                   "insecure-skip-tls-verify": "true"}
+        api.write("hook-kubeconfig", {"current-context": "gone", "clusters": [{"name": "only", "cluster": cluster}],
+                                      "users": [{"name": "only", "user": {"tokenFile": "token", "as-groups": ["a"]}}]})
+        api.start("--authorization-config=" + api.authorization_config(authorizer))
+        self.assertEqual(api.status("/api/v1/nodes", "jane"), 200)
+        for warning in ("inf is not a Go duration", "no context 'gone'", "insecure-skip-tls-verify has the wrong type",
+                        "as-groups is not supported"):
+            self.assertIn(warning, api.log())
+
+
+if __name__ == "__main__":
+    main()
