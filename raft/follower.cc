@@ -109,7 +109,8 @@ Transition Follower::Handle(Core& core, const Message& envelope, const AppendEnt
   if (!IsWellFormed(append, core.term())) return Transition::kStay;
   RaftLog& log = core.log;
   if (append.previous.index < log.commit_index()) {
-    // Late: all that it could say up to here is committed, so it is equal.
+    // Late: all that it could say up to here is committed, so it is equal. The owner keeps
+    // leaders of another history away (server/replica/timelines/history_guard.h).
     Agree(core, log.commit_index());
     return Transition::kStay;
   }

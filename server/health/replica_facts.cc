@@ -12,7 +12,7 @@ MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   details.standing = member.timelines().standing();
   if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
     details.meeting = Warning("timeline", meeting->Text(), meeting->Advice());
-    details.stopped_member = meeting->other.member.id;
+    if (!meeting->is_apart()) details.stopped_member = meeting->other.member.id;
   }
   details.downgrade_target = member.downgrade_target();
   details.progress = member.write_progress();

@@ -4,6 +4,7 @@ pintle_sources(pintle_member
     apply/simple_tokens.cc
     apply/store_installer.cc
     archive_feed.cc
+    clock.cc
     cluster/cluster.cc
     cluster/peer_directory.cc
     codec/auth_codec.cc
@@ -79,8 +80,11 @@ pintle_sources(pintle_member
     store/active_store.cc
     store/index_keeper.cc
     store/store_repair.cc
+    timelines/history.cc
+    timelines/history_guard.cc
     timelines/meeting.cc
     timelines/standing.cc
+    timelines/standing_file.cc
     timelines/timeline_keeper.cc
     workers/apply_worker.cc
     workers/driver.cc

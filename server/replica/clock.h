@@ -1,11 +1,12 @@
 // Clock: the time by which leases and deadlines are measured here. It only goes forward, whatever
 // happens to the wall clock (a step of NTP must neither expire every lease nor keep requests
-// waiting). What it says means nothing outside of this process and is never stored.
+// waiting). What it says means nothing after a reboot.
 //
 // Passed in: the simulator has a clock of its own. Threads: any.
 #pragma once
 
 #include <chrono>
+#include <string>
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -18,6 +19,8 @@ class Clock {
   virtual absl::Time Now() const = 0;
   // The date and time, which may jump. Only timelines and the archive use it.
   virtual absl::Time WallTime() const { return Now(); }
+  // Readings of Now() with the same boot ID are comparable between processes. Empty: unknown.
+  virtual std::string BootId() const { return ""; }
 };
 
 // Production's: the machine's monotonic clock.
@@ -28,6 +31,7 @@ class SteadyClock final : public Clock {
            absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
   }
   absl::Time WallTime() const override { return absl::Now(); }
+  std::string BootId() const override;
 };
 
 }  // namespace pintle::server::replica

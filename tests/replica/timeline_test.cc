@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <random>
 
 #include "server/replica/peers/peer_frame.h"
@@ -44,7 +45,8 @@ Standing RecoveredAlone() {
           .is_alone = true,
           .in_step = true,
           .is_settled = true,
-          .run = ServingRun{.length = absl::Seconds(59)}};
+          .run = ServingRun{.length = absl::Seconds(59)},
+          .age = absl::Minutes(1)};
 }
 
 TEST(RaisedRevision, FollowsTheClockAndStaysBelow14Digits) {
@@ -72,15 +74,15 @@ TEST(WritesOnlyIn, CountsFromTheLastSharedRevision) {
 
 TEST(Judge, ALoneMemberYieldsOnlyToAMajorityThatNeverStopped) {
   const auto verdict = [](const Standing& own, const Standing& other) {
-    return Judge(own, other, {}, kToday);
+    return Judge(own, other, {});
   };
   EXPECT_EQ(verdict(RecoveredAlone(), Original()), Verdict::kOwnYields);
-  EXPECT_EQ(verdict(Original(), RecoveredAlone()), Verdict::kUndecided);
-  EXPECT_EQ(Judge(RecoveredAlone(), Original(), {3}, kToday), Verdict::kOtherYields);
+  EXPECT_EQ(verdict(Original(), RecoveredAlone()), Verdict::kOtherYields);
+  EXPECT_EQ(Judge(RecoveredAlone(), Original(), {.stopped = {3}}), Verdict::kApart);
 
   Standing grown = RecoveredAlone();
   grown.is_alone = false;
-  EXPECT_EQ(verdict(grown, Original()), Verdict::kOtherYields);
+  EXPECT_EQ(verdict(grown, Original()), Verdict::kApart);
 
   Standing other = Original();
   other.run = ServingRun{.length = absl::Seconds(10)};
@@ -92,6 +94,81 @@ TEST(Judge, ALoneMemberYieldsOnlyToAMajorityThatNeverStopped) {
   EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kOtherYields);
   other.is_settled = false;  // it has just restarted
   EXPECT_EQ(verdict(RecoveredAlone(), other), Verdict::kUndecided);
+}
+
+TEST(Judge, NoCopyStopsAMajorityThatNeverStoppedWhateverItsClockSays) {
+  for (const absl::Duration error : {-absl::Hours(100'000), absl::Hours(100'000)}) {
+    Standing copy = RecoveredAlone();
+    copy.timeline.began += error;
+    EXPECT_EQ(Judge(Original(), copy, {.other_is_elsewhere = true}), Verdict::kApart);
+    copy.is_alone = false;
+    copy.voters = {1, 2, 3};  // a restore with the same flags
+    EXPECT_EQ(Judge(Original(), copy, {}), Verdict::kApart);
+    Standing electing = Original();
+    electing.in_step = false;
+    EXPECT_EQ(Judge(electing, copy, {}), Verdict::kUndecided);
+
+    Standing sibling = Original();  // itself restored, after the copy's backup was taken
+    sibling.timeline = {.id = 5, .kind = Timeline::Kind::kRestored, .began = kToday};
+    sibling.age = absl::Hours(2);
+    EXPECT_TRUE(IsNewer(copy, sibling));
+    EXPECT_EQ(Judge(sibling, copy, {}), Verdict::kApart);
+  }
+}
+
+TEST(Judge, TimelinesStayApartAfterARestart) {
+  Standing restarted = Original();
+  restarted.run.reset();
+  EXPECT_EQ(Judge(restarted, RecoveredAlone(), {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(restarted, RecoveredAlone(), {.other_is_copy = true}), Verdict::kApart);
+  restarted.apart = {9};
+  EXPECT_EQ(Judge(restarted, RecoveredAlone(), {}), Verdict::kApart);
+  EXPECT_EQ(Judge(RecoveredAlone(), restarted, {}), Verdict::kApart);
+}
+
+TEST(Judge, AHistoryYieldsOnlyToAQuorumAndNotDuringAnElection) {
+  Standing own = Original();
+  EXPECT_EQ(Judge(own, Original(), {}), Verdict::kUndecided);
+  own.in_step = false;
+  EXPECT_EQ(Judge(own, Original(), {}), Verdict::kUndecided);
+  own.run.reset();
+  EXPECT_EQ(Judge(own, own, {}), Verdict::kUndecided);
+  EXPECT_EQ(Judge(own, Original(), {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(Original(), own, {}), Verdict::kOtherYields);
+  own = Original();
+  own.voters = {1};  // rolled back to when it was alone
+  EXPECT_EQ(Judge(own, Original(), {}), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(Original(), own, {}), Verdict::kOtherYields);
+}
+
+// Each is a term, and its first and last index.
+History HistoryOfTerms(const std::vector<std::array<uint64_t, 3>>& terms) {
+  History history;
+  for (const auto& [term, first, last] : terms)
+    history.Add(raft::Term(term), {raft::Index(first), raft::Index(last)});
+  return history;
+}
+
+TEST(History, ConflictsOnlyIfNoLogCanHoldBoth) {
+  History own = HistoryOfTerms({{2, 1, 10}, {4, 11, 30}});
+  const auto conflicts = [&own](const History& other) {
+    History decoded;
+    EXPECT_TRUE(DecodeHistory(EncodeHistory(other), decoded));
+    EXPECT_EQ(decoded.ConflictsWith(own), own.ConflictsWith(other));
+    return own.ConflictsWith(other);
+  };
+  EXPECT_FALSE(conflicts({}));
+  EXPECT_FALSE(conflicts(HistoryOfTerms({{2, 1, 7}})));
+  EXPECT_FALSE(conflicts(HistoryOfTerms({{4, 25, 90}, {9, 500, 600}})));
+  EXPECT_FALSE(conflicts(HistoryOfTerms({{5, 31, 31}})));
+  EXPECT_TRUE(conflicts(HistoryOfTerms({{5, 30, 9000}})));
+  EXPECT_TRUE(conflicts(HistoryOfTerms({{2, 1, 11}})));
+  EXPECT_TRUE(conflicts(HistoryOfTerms({{3, 500, 600}})));
+  History again = own;
+  own.marks[raft::Term(4)] = 1;
+  EXPECT_FALSE(conflicts(again));
+  again.marks[raft::Term(4)] = 2;
+  EXPECT_TRUE(conflicts(again));
 }
 
 TEST(Judge, TheTwoSidesNeverContradictEachOther) {
@@ -108,12 +185,12 @@ TEST(Judge, TheTwoSidesNeverContradictEachOther) {
   for (int i = 0; i < 10'000; ++i) {
     const Standing a = varied(Original(), 9);
     const Standing b = varied(RecoveredAlone(), 7);
-    const Verdict of_a = Judge(a, b, {}, kToday);
-    const Verdict of_b = Judge(b, a, {}, kToday);
-    ASSERT_TRUE(of_a == Verdict::kUndecided || of_a != of_b);
+    const Verdict of_a = Judge(a, b, {});
+    const Verdict of_b = Judge(b, a, {});
+    ASSERT_TRUE(of_a == Verdict::kUndecided || (of_a == Verdict::kApart) == (of_a == of_b));
     // Whichever side is left can serve.
     for (const auto& [verdict, own, other] : {std::tuple(of_a, a, b), std::tuple(of_b, b, a)})
-      ASSERT_TRUE(verdict == Verdict::kUndecided ||
+      ASSERT_TRUE(verdict == Verdict::kUndecided || verdict == Verdict::kApart ||
                   (verdict == Verdict::kOwnYields ? other : own).in_step);
   }
 }
@@ -123,8 +200,8 @@ TEST(Meeting, NamesBothWaysOutAndResumingOutranksTheWinner) {
   EXPECT_THAT(meeting.Text(), HasSubstr("of m1 has stopped, with 3 writes"));
   EXPECT_THAT(meeting.Text(), HasSubstr("of m2 keeps serving, with 50 writes"));
   EXPECT_THAT(meeting.Advice(), HasSubstr("which undoes the recovery, run `pintle member add`"));
-  EXPECT_EQ(Judge(Resumed(meeting).own, Original(), {}, kToday), Verdict::kOtherYields);
-  EXPECT_EQ(Judge(Original(), Resumed(meeting).own, {}, kToday), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(Resumed(meeting).own, Original(), {}), Verdict::kOtherYields);
+  EXPECT_EQ(Judge(Original(), Resumed(meeting).own, {}), Verdict::kOwnYields);
 }
 
 TEST(Meeting, OffersNoResumeWithoutEnoughMembersForAQuorum) {
@@ -152,15 +229,21 @@ TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
   standing.timeline.ancestors.assign(100, {UINT64_MAX, INT64_MAX / 4, INT64_MAX / 4, 1000});
   standing.timeline.dropped.assign(100, Original().member);
   standing.voters.assign(100, UINT64_MAX);
+  standing.apart.assign(Standing::kMaxApart, UINT64_MAX);
+  for (uint64_t i = 1; i <= History::kMaxTerms; ++i) {
+    standing.history.Add(raft::Term(i << 20),
+                         {raft::Index(i << 34), raft::Index((i << 34) + UINT32_MAX)});
+    standing.history.marks[raft::Term(i << 20)] = 1;
+  }
   hello.standing = EncodeStanding(standing);
-  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes / 2);
+  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes * 3 / 4);
 
   hello.standing = EncodeStanding(RecoveredAlone());
   Hello decoded;
   ASSERT_TRUE(DecodeHello(EncodeHello(hello), decoded));
   ASSERT_TRUE(DecodeStanding(decoded.standing, standing));
   EXPECT_EQ(EncodeStanding(standing), hello.standing);
-  EXPECT_EQ(Judge(standing, Original(), {}, kToday), Verdict::kOwnYields);
+  EXPECT_EQ(Judge(standing, Original(), {}), Verdict::kOwnYields);
 }
 
 }  // namespace

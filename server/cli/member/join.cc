@@ -113,9 +113,19 @@ bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberRep
   return identity && report != nullptr && survey.FindByData(*identity) == report;
 }
 
+// This machine's member has yielded, or has served apart from the surveyed cluster.
+bool HasPartedFrom(const Config& config, const Survey& survey) {
+  if (YieldedIn(config)) return true;
+  const std::optional<replica::Meeting> meeting =
+      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config))
+          .value_or(std::nullopt);
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  return meeting && timelines.size() == 1 && meeting->own.IsApartFrom(timelines.front());
+}
+
 // A restore lists the members that it has left out, under the same IDs.
 bool IsOfOtherTimeline(const Config& config, const Survey& survey) {
-  if (YieldedIn(config)) return true;
+  if (HasPartedFrom(config, survey)) return true;
   const std::vector<replica::Standing> timelines = survey.Timelines();
   if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
     return false;
@@ -127,7 +137,7 @@ bool IsOfOtherTimeline(const Config& config, const Survey& survey) {
 std::string ReplacedBy(const JoinRequest& request, const Installation& installation,
                        const Survey& survey) {
   const Identity identity = IdentityOf(installation.config);
-  if (!request.replaced.empty() || !identity || !YieldedIn(installation.config))
+  if (!request.replaced.empty() || !identity || !HasPartedFrom(installation.config, survey))
     return request.replaced;
   const MemberReport* listed = survey.FindByData(*identity);
   return listed != nullptr && listed->has_started() ? listed->label() : "";
@@ -138,7 +148,9 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
   const Identity identity = IdentityOf(installation.config);
   const std::vector<replica::Standing> timelines = survey.Timelines();
   Successor cluster{.name = "the cluster"};
-  if (identity && !timelines.empty()) {
+  // Two histories of one timeline have the same revisions for different writes.
+  const std::optional<replica::Meeting> meeting = YieldedIn(installation.config);
+  if (identity && !timelines.empty() && !(meeting && meeting->is_fork())) {
     // A cluster that was founded again with the same flags has the same IDs.
     const bool was_founded_again =
         timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <optional>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/log.h"
@@ -14,6 +15,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
+#include "server/replica/clock.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::cli {
@@ -27,14 +29,37 @@ constexpr char kAfterRecovery[] =
 
 std::string RequestPath(const Config& config) { return OwnDataDir(config) + storage::kRecoverPath; }
 
-// The member's user reads it.
-absl::Status WriteRequest(const std::string& path, bool keeps_revisions) {
-  PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*storage::MakePosixFileSystem(), path,
-                                               keeps_revisions ? kKeepRevisions : ""));
+// A file of its own, because release 1.1.0 compares the request's whole content.
+std::string RequestTimePath(const Config& config) {
+  return OwnDataDir(config) + storage::kRecoverTimePath;
+}
+
+absl::Status WriteForMembersUser(const std::string& path, const std::string& text) {
+  PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*storage::MakePosixFileSystem(), path, text));
   return chmod(path.c_str(), 0644) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
 }
 
+absl::Status WriteRequest(const Config& config, bool keeps_revisions) {
+  const replica::SteadyClock clock;
+  PINTLE_RETURN_IF_ERROR(
+      WriteForMembersUser(RequestTimePath(config),
+                          absl::StrCat(clock.BootId(), " ", absl::ToUnixSeconds(clock.Now()))));
+  return WriteForMembersUser(RequestPath(config), keeps_revisions ? kKeepRevisions : "");
+}
+
+// A reboot ends the request: no clock can be trusted to say how long it took.
 bool HasFreshRequest(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  if (const absl::StatusOr<std::string> text = files->ReadWhole(RequestTimePath(config));
+      text.ok()) {
+    const replica::SteadyClock clock;
+    const std::string boot = clock.BootId() + " ";
+    int64_t seconds = 0;
+    return files->Exists(RequestPath(config)) && text->starts_with(boot) &&
+           absl::SimpleAtoi(text->substr(boot.size()), &seconds) &&
+           absl::AbsDuration(clock.Now() - absl::FromUnixSeconds(seconds)) < kRequestLifetime;
+  }
+  // Release 1.1.0's command leaves only the file's date.
   struct stat info {};
   return stat(RequestPath(config).c_str(), &info) == 0 &&
          absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
@@ -128,7 +153,7 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
                        absl::Hex(self), " --peer-urls=", report.url, "`."));
       plan.warnings.emplace_back(
           "if this is a copy of a cluster that still exists, keep their networks apart: when they "
-          "meet, either one may stop.");
+          "meet, that cluster stops unless it has kept serving.");
     }
     const MemberReport* own = survey.Find(self);
     if (own == nullptr || &report == own || !report.responds) continue;
@@ -170,13 +195,13 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
                    ") starts a new timeline, without the writes that only "
                    "the other members have. If those are merely cut off and keep serving, ",
                    config.name, " stops when it meets them again."));
-  plan.steps.push_back({"ask the member to drop all others at its next start",
-                        [path = RequestPath(config), keeps_revisions] {
-                          return WriteRequest(path, keeps_revisions);
-                        }});
+  plan.steps.push_back(
+      {"ask the member to drop all others at its next start",
+       [&config, keeps_revisions] { return WriteRequest(config, keeps_revisions); }});
   if (installation.supervisor == nullptr) {
     plan.notes.emplace_back(
-        "Restart the member within ten minutes. Then run `pintle member add` on each other "
+        "Restart the member within ten minutes, without a reboot. Then run `pintle member add` on "
+        "each other "
         "machine.");
     return plan;
   }
@@ -201,6 +226,7 @@ absl::Status TakeRecoveryRequest(Config& config) {
   const bool keeps_revisions = files->ReadWhole(RequestPath(config)).value_or("") == kKeepRevisions;
   PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
   PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
+  files->Remove(RequestTimePath(config)).IgnoreError();
 
   Installation installation{.config = config};
   if (!config.keyring.empty()) {

@@ -38,8 +38,11 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
         "Run this command on the members that have stopped; `pintle status` names them.");
   }
   if (!meeting->CanResume()) {
-    return Obstacle("the other timeline has taken so many members that this one can have no quorum",
-                    meeting->Advice());
+    return Obstacle(
+        meeting->is_fork()
+            ? "the other history has the quorum, so this one can have none"
+            : "the other timeline has taken so many members that this one can have no quorum",
+        meeting->Advice());
   }
   Plan plan{.is_dangerous = true};
   plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",

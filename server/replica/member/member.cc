@@ -31,6 +31,7 @@ absl::Status Member::Start(const Recovered& recovered) {
   reads_.Applied(state.applied_index);
   PINTLE_RETURN_IF_ERROR(peers_.Start(!driver_.replica().node().conf_state().voters.empty()));
   PINTLE_RETURN_IF_ERROR(timelines_.Start());
+  history_guard_.Start(driver_.replica().node(), state.hard_state);
   // The commit index on disk lags. This member may have enforced a later change of permissions.
   Lifecycle::Start start{
       .commit_index = std::max(state.hard_state.commit_index, recovered.last_auth_change),

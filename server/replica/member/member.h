@@ -63,6 +63,7 @@
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/index_keeper.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/timelines/history_guard.h"
 #include "server/replica/timelines/timeline_keeper.h"
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/driver.h"
@@ -193,6 +194,7 @@ class Member final : public LocalMember {
 
   // timelines/
   TimelineKeeper timelines_;
+  HistoryGuard history_guard_;
 
   // store/
   IndexKeeper index_keeper_;

@@ -49,8 +49,15 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                   .store = store_,
                   .cluster = cluster_,
                   .lifecycle = lifecycle_,
-                  .proposer = proposer_},
+                  .proposer = proposer_,
+                  .snapshot_mailbox = snapshot_mailbox_},
                  recovered.recovered_as),
+      history_guard_({.options = *options_,
+                      .clock = environment.clock,
+                      .transport = environment.transport,
+                      .cluster = cluster_,
+                      .loop_mailbox = loop_mailbox_,
+                      .timelines = timelines_}),
       index_keeper_(environment.files, options_->index),
       repair_({.self = options_->self(),
                .damage = counters_->damage,
@@ -337,6 +344,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                .membership = membership_,
                .lease_expiry = lease_expiry_,
                .space_control = space_control_,
+               .history_guard = history_guard_,
                .housekeeping = housekeeping_},
               std::make_unique<Replica>(*RaftConfigOf(*options_), recovered.raft_state,
                                         std::move(recovered.log), environment.random)),
@@ -350,6 +358,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                         .lease_leader = lease_leader_,
                         .integrity = integrity_,
                         .record_source = record_source_,
+                        .history_guard = history_guard_,
                         .timelines = timelines_}) {}
 
 }  // namespace pintle::server::replica

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -22,16 +20,24 @@ std::string SideText(const Standing& side) {
   return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
 }
 
-bool ParseStandingLine(const std::string& line, Standing& standing) {
-  return line.size() % 2 == 0 && std::ranges::all_of(line, absl::ascii_isxdigit) &&
-         DecodeStanding(absl::HexStringToBytes(line), standing);
-}
-
 }  // namespace
 
 std::string Meeting::Text() const {
   const Standing& stopped = outcome == Outcome::kYielded ? own : other;
   const Standing& serving = outcome == Outcome::kYielded ? other : own;
+  if (is_fork()) {
+    return absl::StrFormat(
+        "two histories met at %s: %s and %s have committed different writes, as happens after a "
+        "disk is rolled back. %s has stopped and keeps its data; %s keeps serving",
+        UtcText(time), stopped.member.name, serving.member.name, stopped.member.name,
+        serving.member.name);
+  }
+  if (is_apart()) {
+    return absl::StrFormat(
+        "two timelines met, and both keep serving as separate clusters: %s here, and %s at %s",
+        SideText(own), SideText(other),
+        other.member.peer_urls.empty() ? "an unknown address" : other.member.peer_urls.front());
+  }
   return absl::StrFormat(
       "two timelines met at %s: %s has stopped, with %s that only it has; %s keeps serving, with "
       "%s that only it has",
@@ -40,9 +46,20 @@ std::string Meeting::Text() const {
 }
 
 std::string Meeting::Advice() const {
+  if (is_fork()) {
+    return "Run `pintle member add` on each stopped member; it saves that member's writes as a "
+           "backup first. To continue with those writes instead, then run `pintle snapshot "
+           "restore` with that backup on every member.";
+  }
+  if (is_apart()) {
+    return "Their writes are never merged, so check which one each client uses. If one is a copy, "
+           "stop it or block its access to the other's peer URLs; this warning ends a minute "
+           "later. To return to one cluster, stop all members of the other, and run `pintle member "
+           "add` on each; it saves that member's writes as a backup first.";
+  }
   const Timeline& stopped = (outcome == Outcome::kYielded ? own : other).timeline;
   const Timeline& serving = (outcome == Outcome::kYielded ? other : own).timeline;
-  const bool newer_stopped = IsNewer(stopped, serving);
+  const bool newer_stopped = IsNewer(own, other) == (outcome == Outcome::kYielded);
   const bool is_restore = (newer_stopped ? stopped : serving).kind == Timeline::Kind::kRestored;
   const std::string undoes =
       absl::StrCat(", which undoes the ", is_restore ? "restore" : "recovery");
@@ -59,7 +76,8 @@ std::string Meeting::Advice() const {
 bool Meeting::CanResume() const {
   const Standing& stopped = outcome == Outcome::kKeptServing ? other : own;
   const Standing& serving = outcome == Outcome::kKeptServing ? own : other;
-  if (IsNewer(stopped.timeline, serving.timeline)) return true;
+  if (is_fork()) return false;
+  if (IsNewer(stopped, serving)) return true;
   const auto left = std::ranges::count_if(stopped.voters, [&](uint64_t id) {
     return id == stopped.member.id || std::ranges::count(serving.voters, id) == 0;
   });
@@ -103,10 +121,10 @@ absl::Status WriteMeeting(storage::FileSystem& files, const std::string& data_di
                           const Meeting& meeting) {
   return storage::WriteDurably(
       files, MeetingPath(data_dir),
-      storage::WithChecksum(absl::StrFormat(
-          "%s\n%d\n%d\n%s\n%s\n", kMeetingHeader, static_cast<int>(meeting.outcome),
-          absl::ToUnixSeconds(meeting.time), absl::BytesToHexString(EncodeStanding(meeting.own)),
-          absl::BytesToHexString(EncodeStanding(meeting.other)))));
+      storage::WithChecksum(
+          absl::StrFormat("%s\n%d\n%d\n%s\n%s\n", kMeetingHeader, static_cast<int>(meeting.outcome),
+                          absl::ToUnixSeconds(meeting.time), StandingLine(meeting.own),
+                          StandingLine(meeting.other))));
 }
 
 }  // namespace pintle::server::replica

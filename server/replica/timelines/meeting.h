@@ -1,5 +1,5 @@
-// Meeting: the outcome when this member last met another timeline. It is kept in the data
-// directory, so that a member that has yielded stays stopped (docs/formats/data-dir.md).
+// Meeting: the outcome when this member last met another timeline or history. It is kept in the
+// data directory, so that a member that has yielded stays stopped (docs/formats/data-dir.md).
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,11 @@ struct Meeting {
   absl::Time time;
   Standing own;
   Standing other;
+
+  // Both sides keep serving.
+  bool is_apart() const { return outcome == Outcome::kKeptServing && own.IsApartFrom(other); }
+  // Two histories of one timeline.
+  bool is_fork() const { return own.timeline.id == other.timeline.id; }
 
   // For the operator: what happened, and the two ways out.
   std::string Text() const;

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "base/byte_codec.h"
 
 namespace pintle::server::replica {
@@ -12,31 +15,88 @@ namespace {
 constexpr size_t kMaxStandingText = 256;
 constexpr size_t kMaxStandingVoters = 32;
 
-enum StandingFlag : uint8_t { kComplete = 1, kAlone = 2, kInStep = 4, kSettled = 8, kHasRun = 16 };
+enum StandingFlag : uint8_t {
+  kComplete = 1,
+  kAlone = 2,
+  kInStep = 4,
+  kSettled = 8,
+  kHasRun = 16,
+  kChecksVerdicts = 32
+};
 
 uint64_t FlagsOf(const Standing& standing) {
   const auto bit = [](bool set, StandingFlag flag) -> uint64_t { return set ? flag : 0; };
   return bit(standing.is_complete, kComplete) | bit(standing.is_alone, kAlone) |
          bit(standing.in_step, kInStep) | bit(standing.is_settled, kSettled) |
-         bit(standing.run.has_value(), kHasRun);
+         bit(standing.run.has_value(), kHasRun) | bit(standing.checks_verdicts, kChecksVerdicts);
 }
 
 uint64_t MillisOf(absl::Duration duration) {
   return static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Milliseconds(duration), 0));
 }
 
-bool HasAncestor(const Timeline& timeline, uint64_t id) {
-  return std::ranges::count(timeline.ancestors, id, &Timeline::Ancestor::id) > 0;
+bool Follows(const Timeline& timeline, const Timeline& earlier) {
+  return earlier.kind == Timeline::Kind::kFirst ||
+         std::ranges::count(timeline.ancestors, earlier.id, &Timeline::Ancestor::id) > 0;
 }
 
-// The recovered member is no longer one of the other side's voters.
-bool KeepsMajority(const Standing& other, uint64_t self, const std::set<uint64_t>& stopped) {
-  const auto left = std::ranges::count_if(
-      other.voters, [&](uint64_t id) { return id != self && !stopped.contains(id); });
-  return 2 * static_cast<size_t>(left) > other.voters.size();
+bool AreSiblings(const Standing& a, const Standing& b) {
+  return Follows(a.timeline, b.timeline) == Follows(b.timeline, a.timeline);
+}
+
+// Without the members that the newer timeline has taken or stopped.
+bool KeepsMajority(const Standing& older, const Standing& newer, const Circumstances& known) {
+  const auto left = std::ranges::count_if(older.voters, [&](uint64_t id) {
+    return std::ranges::count(newer.voters, id) == 0 && !known.stopped.contains(id);
+  });
+  return 2 * static_cast<size_t>(left) > older.voters.size();
+}
+
+// For longer than a restart or an election explains.
+bool LacksQuorum(const Standing& side, absl::Duration grace) {
+  return side.is_settled && !side.in_step && (!side.run || side.run->pause >= grace);
+}
+
+bool HistoryYields(const Standing& side, const Standing& to, absl::Duration grace) {
+  if (!to.in_step) return false;
+  if (LacksQuorum(side, grace)) return true;
+  // Both can keep a quorum only if a disk went back to before a membership change.
+  if (!side.in_step || side.voters == to.voters || !side.run || !to.run) return false;
+  const absl::Duration lead = to.run->length - side.run->length;
+  if (absl::AbsDuration(lead) > grace) return lead > grace;
+  return std::pair(side.voters.size(), side.voters) < std::pair(to.voters.size(), to.voters);
+}
+
+Verdict JudgeHistories(const Standing& own, const Standing& other, const Circumstances& known) {
+  if (HistoryYields(other, own, known.grace)) return Verdict::kOtherYields;
+  const bool yields = !known.other_is_elsewhere && HistoryYields(own, other, known.grace);
+  return yields ? Verdict::kOwnYields : Verdict::kUndecided;
+}
+
+Verdict JudgeTimelines(const Standing& own, const Standing& other, const Circumstances& known) {
+  const bool is_newer = IsNewer(own, other);
+  const Standing& newer = is_newer ? own : other;
+  const Standing& older = is_newer ? other : own;
+  const bool never_stopped = older.run && older.run->length >= newer.age;
+  const bool keeps_majority = KeepsMajority(older, newer, known);
+  if (older.in_step && (never_stopped || known.other_is_copy)) {
+    const bool is_separate = !is_newer && (known.other_is_copy || known.other_is_elsewhere);
+    if (newer.is_alone && keeps_majority && !is_separate)
+      return is_newer ? Verdict::kOwnYields : Verdict::kOtherYields;
+    // A member needs a moment to notice that a restore has taken its quorum.
+    return newer.age >= known.grace ? Verdict::kApart : Verdict::kUndecided;
+  }
+  const bool may_go_on = never_stopped && (keeps_majority || !LacksQuorum(older, known.grace));
+  if (may_go_on || !older.is_settled || !newer.in_step) return Verdict::kUndecided;
+  return is_newer ? Verdict::kOtherYields : Verdict::kOwnYields;
 }
 
 }  // namespace
+
+bool Standing::IsApartFrom(const Standing& other) const {
+  return std::ranges::count(apart, other.timeline.id) > 0 &&
+         RoundAgainst(other) == other.RoundAgainst(*this);
+}
 
 std::string EncodeStanding(const Standing& standing) {
   const ClusterMember& member = standing.member;
@@ -60,6 +120,9 @@ std::string EncodeStanding(const Standing& standing) {
   base::AppendVarintField(out, 12, MillisOf(run.pause));
   base::AppendVarintField(out, 13, standing.rival);
   base::AppendVarintField(out, 14, standing.round);
+  base::AppendVarintField(out, 15, MillisOf(standing.age));
+  for (const uint64_t id : standing.apart) base::AppendVarintField(out, 16, id);
+  base::AppendMessageField(out, 17, EncodeHistory(standing.history));
   return out;
 }
 
@@ -84,13 +147,28 @@ bool DecodeStanding(std::string_view bytes, Standing& standing) {
     if (field.number == 12) run.pause = absl::Milliseconds(number);
     if (field.number == 13) standing.rival = field.integer;
     if (field.number == 14) standing.round = field.integer;
+    if (field.number == 15) standing.age = absl::Milliseconds(number);
+    if (field.number == 16 && standing.apart.size() < Standing::kMaxApart)
+      standing.apart.push_back(field.integer);
+    if (field.number == 17 && !DecodeHistory(field.bytes, standing.history)) return false;
   }
+  standing.checks_verdicts = (flags & kChecksVerdicts) != 0;
+  if (!standing.checks_verdicts) standing.age = run.length;
   standing.is_complete = (flags & kComplete) != 0;
   standing.is_alone = (flags & kAlone) != 0;
   standing.in_step = (flags & kInStep) != 0;
   standing.is_settled = (flags & kSettled) != 0;
   if ((flags & kHasRun) != 0) standing.run = run;
   return reader.ok() && standing.member.id != 0;
+}
+
+std::string StandingLine(const Standing& standing) {
+  return absl::BytesToHexString(EncodeStanding(standing));
+}
+
+bool ParseStandingLine(const std::string& line, Standing& standing) {
+  return line.size() % 2 == 0 && std::ranges::all_of(line, absl::ascii_isxdigit) &&
+         DecodeStanding(absl::HexStringToBytes(line), standing);
 }
 
 // A restore with another member list changes the cluster's ID, but not the IDs of the members that
@@ -103,26 +181,27 @@ bool AreRelated(const Standing& a, const Standing& b) {
   return a.cluster_id == b.cluster_id || replaces(a, b) || replaces(b, a);
 }
 
-bool IsNewer(const Timeline& a, const Timeline& b) {
-  if (HasAncestor(a, b.id) != HasAncestor(b, a.id)) return HasAncestor(a, b.id);
-  return std::tie(a.began, a.id) > std::tie(b.began, b.id);
+bool IsNewer(const Standing& a, const Standing& b) {
+  if (!AreSiblings(a, b)) return Follows(a.timeline, b.timeline);
+  return std::tie(a.age, a.timeline.id) < std::tie(b.age, b.timeline.id);
 }
 
-Verdict Judge(const Standing& own, const Standing& other, const std::set<uint64_t>& stopped,
-              absl::Time now) {
+Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known) {
+  if (own.timeline.id == 0) return Verdict::kUndecided;
+  if (own.timeline.id == other.timeline.id) return JudgeHistories(own, other, known);
   if (!own.is_complete || !other.is_complete) return Verdict::kUndecided;
   // The operator's choice counts once that side can serve.
   if (own.RoundAgainst(other) > other.RoundAgainst(own))
     return own.in_step ? Verdict::kOtherYields : Verdict::kUndecided;
   if (own.RoundAgainst(other) < other.RoundAgainst(own))
     return other.in_step ? Verdict::kOwnYields : Verdict::kUndecided;
-  if (!IsNewer(own.timeline, other.timeline)) return Verdict::kUndecided;
-
-  const Verdict older_yields = own.in_step ? Verdict::kOtherYields : Verdict::kUndecided;
-  if (!own.is_alone || !KeepsMajority(other, own.member.id, stopped)) return older_yields;
-  const bool never_stopped = other.run && other.run->length >= now - own.timeline.began;
-  if (never_stopped) return other.in_step ? Verdict::kOwnYields : Verdict::kUndecided;
-  return other.is_settled ? older_yields : Verdict::kUndecided;
+  if (own.IsApartFrom(other) || other.IsApartFrom(own)) return Verdict::kApart;
+  const Verdict verdict = JudgeTimelines(own, other, known);
+  // Siblings of nearly the same age can each take itself for the older, and both would yield.
+  const bool defers = known.other_has_dialed && other.checks_verdicts && AreSiblings(own, other) &&
+                      absl::AbsDuration(own.age - other.age) < known.grace &&
+                      own.timeline.id < other.timeline.id;
+  return defers && verdict != Verdict::kApart ? Verdict::kUndecided : verdict;
 }
 
 }  // namespace pintle::server::replica

@@ -1,5 +1,5 @@
 // Standing: what a member says about its timeline in every handshake, and the rule by which one of
-// two timelines yields. Pure; format: docs/formats/peers.md.
+// two timelines or histories yields. Pure; format: docs/formats/peers.md.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 
 #include "absl/time/time.h"
 #include "server/replica/membership/timeline.h"
+#include "server/replica/timelines/history.h"
 
 namespace pintle::server::replica {
 
@@ -23,6 +24,8 @@ struct ServingRun {
 };
 
 struct Standing {
+  static constexpr size_t kMaxApart = 16;
+
   uint64_t cluster_id = 0;
   ClusterMember member{};    // its ID, name, peer URLs and data directory
   Timeline timeline{};       // without `dropped`; its ID is 0 if the member does not know it yet
@@ -37,7 +40,12 @@ struct Standing {
   // round.
   uint64_t rival = 0;
   uint64_t round = 0;
+  absl::Duration age{};           // of the timeline: a lower bound, by monotonic clocks
+  std::vector<uint64_t> apart{};  // the timelines that serve beside this one, oldest first
+  History history{};
+  bool checks_verdicts = true;  // release 1.1.0 obeys any, and sends none of the three above
 
+  bool IsApartFrom(const Standing& other) const;
   uint64_t RoundAgainst(const Standing& other) const {
     return rival == other.timeline.id ? round : 0;
   }
@@ -46,16 +54,27 @@ struct Standing {
 
 std::string EncodeStanding(const Standing& standing);
 bool DecodeStanding(std::string_view bytes, Standing& standing);
+// The same in hex, for files.
+std::string StandingLine(const Standing& standing);
+bool ParseStandingLine(const std::string& line, Standing& standing);
 
 // One cluster, or a cluster and a restore of its backup that takes its place.
 bool AreRelated(const Standing& a, const Standing& b);
 // Of two different timelines, exactly one is the newer.
-bool IsNewer(const Timeline& a, const Timeline& b);
+bool IsNewer(const Standing& a, const Standing& b);
 
-enum class Verdict : uint8_t { kUndecided, kOwnYields, kOtherYields };
-// For the member that accepts a connection from another timeline. Only the newer side decides, so
-// that both never yield. `stopped`: the other timeline's members that were told to yield already.
-Verdict Judge(const Standing& own, const Standing& other, const std::set<uint64_t>& stopped,
-              absl::Time now);
+// What the judging member knows besides the two standings.
+struct Circumstances {
+  absl::Duration grace = absl::Seconds(3);  // enough to connect to the peers, or for an election
+  std::set<uint64_t> stopped{};             // the other side's members that were told to yield
+  bool other_has_dialed = false;
+  bool other_is_elsewhere = false;  // it has dialed, and is listed here with another URL
+  bool other_is_copy = false;       // it was recovered from a member that still runs on this side
+};
+
+enum class Verdict : uint8_t { kUndecided, kOwnYields, kOtherYields, kApart };
+// For different timelines, or conflicting histories of one. A member yields only by its own
+// verdict, and only to a side that has a quorum.
+Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known);
 
 }  // namespace pintle::server::replica

@@ -12,25 +12,63 @@
 namespace pintle::server::replica {
 namespace {
 
-// By then, a member that has started has been in contact with the peers that it can reach.
-constexpr absl::Duration kSettledAfter = absl::Seconds(3);
+constexpr absl::Duration kApartReportedFor = absl::Minutes(1);
 constexpr absl::Duration kMeetingReportedFor = absl::Hours(24);
 constexpr size_t kMaxStoppedMembers = 256;
+
+// The handshake has a better message for a member that was just restored.
+bool HistoriesConflict(const Standing& own, const Standing& other) {
+  return own.cluster_id == other.cluster_id && !own.timeline.is_pending() &&
+         !other.timeline.is_pending() && own.history.ConflictsWith(other.history);
+}
+
+HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& other) {
+  if (verdict == Verdict::kOtherYields) return {Refusal::kMustYield, EncodeStanding(own)};
+  if (verdict == Verdict::kOwnYields || (verdict == Verdict::kApart && other.checks_verdicts))
+    return {Refusal::kPeerYields, EncodeStanding(own)};
+  const std::string both = absl::StrCat(own.member.name, " and ", other.member.name);
+  if (verdict == Verdict::kApart)
+    return {.text =
+                both + " are on different timelines, and both keep serving as separate clusters"};
+  if (own.timeline.id == other.timeline.id) {
+    return {.text = both +
+                    " have committed different writes. Start all members; if there is still no "
+                    "quorum, stop one of the two and run `pintle member recover` on the other"};
+  }
+  return {
+      .text = both +
+              " are on different timelines, and it is not decided yet which of them keeps serving",
+      .dials_back = other.is_complete && IsNewer(other, own)};
+}
 
 }  // namespace
 
 TimelineKeeper::TimelineKeeper(const Dependencies& dependencies, uint64_t recovered_as)
-    : deps_(dependencies), started_(Now()), id_(recovered_as) {}
+    : deps_(dependencies),
+      file_(deps_.environment.files, deps_.data_dir.path(), deps_.environment.clock,
+            deps_.snapshot_mailbox),
+      id_(recovered_as),
+      id_known_at_(Now()) {}
+
+absl::Duration TimelineKeeper::grace() const {
+  return 3 * std::max(deps_.options.election_timeout(), absl::Seconds(1));
+}
 
 absl::Status TimelineKeeper::Start() {
-  Tick();
+  const Standing saved = file_.Load();
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Meeting> meeting,
                           ReadMeeting(deps_.files, deps_.data_dir.path()));
   const base::MutexLock lock(mutex_);
+  history_ = saved.history;
+  noted_id_ = saved.timeline.id;
+  began_by_ = Now() - saved.age;
+  apart_ = saved.apart;
+  if (Id() != 0 || noted_id_ != 0) was_member_at_ = Now();
   if (!meeting) return absl::OkStatus();
   if (id_ != 0 && meeting->own.timeline.id != id_)  // it has been recovered since
     return deps_.files.Remove(MeetingPath(deps_.data_dir.path()));
   meeting_ = meeting;
+  if (meeting->is_apart()) NoteApart(meeting->other.timeline.id);
   rival_ = meeting->own.rival;
   round_ = meeting->own.round;
   if (!HasYielded()) return absl::OkStatus();
@@ -40,18 +78,31 @@ absl::Status TimelineKeeper::Start() {
 // A member that joins replays earlier timelines, but is listed only in its own.
 uint64_t TimelineKeeper::Id() const {
   if (id_ == 0 && deps_.cluster.recorded() &&
-      deps_.cluster.list()->Find(deps_.options.member_id) != nullptr)
+      deps_.cluster.list()->Find(deps_.options.member_id) != nullptr) {
     id_ = deps_.cluster.timeline()->id;
+    id_known_at_ = Now();
+  }
+  if (id_ != 0 && id_ != noted_id_) {
+    noted_id_ = id_;
+    began_by_ = Now();
+    apart_.clear();
+  }
   return id_;
 }
 
 void TimelineKeeper::Tick() {
   const base::MutexLock lock(mutex_);
-  Id();  // before a repair empties the store
+  // Id() must be known before a repair empties the store.
+  if (Id() != 0 && !HasYielded()) file_.Update(StandingLocked());
   if (!deps_.lifecycle.InStep()) return;
   const absl::Time now = Now();
   if (now - last_served_ > ServingRun::kMaxPause) run_began_ = now;
-  last_served_ = now;
+  last_served_ = was_member_at_ = now;
+}
+
+void TimelineKeeper::SetHistory(const History& history) {
+  const base::MutexLock lock(mutex_);
+  history_ = history;
 }
 
 // Of several proposals, the first that is committed counts.
@@ -84,10 +135,14 @@ Standing TimelineKeeper::StandingLocked() const {
                .is_alone = deps_.cluster.list()->members.size() == 1,
                .in_step = deps_.lifecycle.InStep() && !HasYielded(),
                .rival = rival_,
-               .round = round_};
+               .round = round_,
+               .age = Now() - began_by_,
+               .apart = apart_,
+               .history = history_};
   for (const raft::MemberId voter : deps_.cluster.voters()) own.voters.push_back(voter.value());
   const absl::Time now = Now();
-  own.is_settled = own.in_step || now - started_ >= kSettledAfter;
+  own.is_settled =
+      (own.in_step && (own.is_alone || !heard_.empty())) || now - id_known_at_ >= grace();
   if (now - last_served_ <= ServingRun::kMaxPause)
     own.run = ServingRun{.length = now - run_began_, .pause = now - last_served_};
   return own;
@@ -98,25 +153,94 @@ std::optional<HelloRefused> TimelineKeeper::Review(std::string_view encoded) {
   if (!DecodeStanding(encoded, other)) return std::nullopt;
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
-  if (own.timeline.id == 0 || !AreRelated(own, other)) return std::nullopt;
-  if (other.timeline.id == 0) return ReviewWithoutTimeline(other);
-  if (other.timeline.id == own.timeline.id) {
+  if (!AreRelated(own, other)) return std::nullopt;
+  if (own.timeline.id == 0 || other.timeline.id == 0) {
+    std::optional<HelloRefused> refused =
+        own.timeline.id == 0 ? std::nullopt : ReviewWithoutTimeline(other);
+    if (refused || !HistoriesConflict(own, other)) return refused;
+    return HelloRefused{.text = absl::StrCat(own.member.name, " and ", other.member.name,
+                                             " have committed different writes")};
+  }
+  if (other.timeline.id == own.timeline.id && !HistoriesConflict(own, other)) {
     LearnFromPeer(other);
     return std::nullopt;
   }
-  const Verdict verdict = HasYielded()
-                              ? Verdict::kUndecided
-                              : Judge(own, other, stopped_, deps_.environment.clock.WallTime());
-  if (verdict == Verdict::kUndecided) {
-    return HelloRefused{
-        .text = absl::StrCat(own.member.name, " and ", other.member.name,
-                             " are on different timelines, and it is not decided "
-                             "yet which of them keeps serving"),
-        .dials_back = other.is_complete && !HasYielded() && IsNewer(other.timeline, own.timeline)};
+  const Verdict verdict = VerdictOn(own, other, /*has_dialed=*/true);
+  Follow(verdict, own, other);
+  return RefusalFor(verdict, verdict == Verdict::kApart ? StandingLocked() : own, other);
+}
+
+bool TimelineKeeper::SharesHistory(const Standing& peer) {
+  const base::MutexLock lock(mutex_);
+  const Standing own = StandingLocked();
+  if (HistoriesConflict(own, peer)) {
+    Follow(VerdictOn(own, peer, /*has_dialed=*/false), own, peer);
+    return false;
   }
-  const bool yields = verdict == Verdict::kOwnYields;
-  Conclude(yields ? Meeting::Outcome::kYielded : Meeting::Outcome::kKeptServing, own, other);
-  return HelloRefused{yields ? Refusal::kPeerYields : Refusal::kMustYield, EncodeStanding(own)};
+  if (own.timeline.id != 0 && own.timeline.id == peer.timeline.id) LearnFromPeer(peer);
+  return true;
+}
+
+// Its standing does not show the conflict, or it is of a release that sends no history.
+void TimelineKeeper::YieldToLeader(raft::MemberId leader) {
+  const base::MutexLock lock(mutex_);
+  const Standing own = StandingLocked();
+  if (own.in_step || own.timeline.id == 0 || HasYielded()) return;
+  Standing other{.member = {.id = leader.value(), .name = "the leader"}, .timeline = own.timeline};
+  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  if (const ClusterMember* listed = list->Find(leader.value())) other.member = *listed;
+  Conclude(Meeting::Outcome::kYielded, own, other);
+}
+
+// A recovery keeps one member's ID. If that member has run here since, its data exists twice.
+bool TimelineKeeper::IsCopy(const Standing& other) const {
+  const Timeline& timeline = other.timeline;
+  if (timeline.kind != Timeline::Kind::kRecovered || !other.in_step || timeline.ancestors.empty() ||
+      timeline.ancestors.front().id != id_)
+    return false;
+  const absl::Time since = Now() - std::min(grace(), other.age / 2);
+  for (const auto& [peer, time] : heard_) {
+    if (time > since && std::ranges::count(other.voters, peer) > 0) return true;
+  }
+  return std::ranges::count(other.voters, deps_.options.member_id) > 0;
+}
+
+Verdict TimelineKeeper::VerdictOn(const Standing& own, const Standing& other,
+                                  bool has_dialed) const {
+  if (HasYielded()) return Verdict::kUndecided;
+  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  const ClusterMember* listed = list->Find(other.member.id);
+  const std::vector<std::string>& urls = other.member.peer_urls;
+  return Judge(own, other,
+               {.grace = grace(),
+                .stopped = stopped_,
+                .other_has_dialed = has_dialed,
+                .other_is_elsewhere = has_dialed && listed != nullptr && !urls.empty() &&
+                                      std::ranges::count(listed->peer_urls, urls.front()) == 0,
+                .other_is_copy = IsCopy(other)});
+}
+
+void TimelineKeeper::Follow(Verdict verdict, const Standing& own, const Standing& other) {
+  if (verdict == Verdict::kOwnYields) Conclude(Meeting::Outcome::kYielded, own, other);
+  if (verdict == Verdict::kOtherYields && stopped_.size() < kMaxStoppedMembers &&
+      stopped_.insert(other.member.id).second)
+    Conclude(Meeting::Outcome::kKeptServing, own, other);
+  if (verdict != Verdict::kApart) return;
+  NoteApart(other.timeline.id);
+  const absl::Time now = Now();
+  // When one of several has gone, the report must name another.
+  if (std::ranges::any_of(met_apart_,
+                          [now](const auto& met) { return now - met.second > kApartReportedFor; }))
+    met_apart_.clear();
+  if (met_apart_.insert_or_assign(other.timeline.id, now).second || !meeting_ ||
+      (!meeting_->is_apart() && own.age - meeting_->own.age > kApartReportedFor))
+    Conclude(Meeting::Outcome::kKeptServing, StandingLocked(), other);
+}
+
+void TimelineKeeper::NoteApart(uint64_t timeline) {
+  if (std::ranges::count(apart_, timeline) > 0) return;
+  if (apart_.size() >= Standing::kMaxApart) apart_.erase(apart_.begin());
+  apart_.push_back(timeline);
 }
 
 // The other checks would stop such a member for good, although it may soon be part of a quorum.
@@ -143,29 +267,43 @@ void TimelineKeeper::LearnFromPeer(const Standing& peer) {
     rival_ = peer.rival;
     round_ = peer.round;
   }
-  if (!peer.run) return;
   const absl::Time now = Now();
+  began_by_ = std::min(began_by_, now - peer.age);
+  for (const uint64_t timeline : peer.apart) {
+    // Otherwise two full lists would displace each other's entries for ever.
+    if (apart_.size() < Standing::kMaxApart) NoteApart(timeline);
+  }
+  if (deps_.cluster.list()->Find(peer.member.id) != nullptr) heard_[peer.member.id] = now;
+  if (!peer.run) return;
   const bool has_run = now - last_served_ <= ServingRun::kMaxPause;
   run_began_ = std::min(has_run ? run_began_ : now, now - peer.run->length);
   last_served_ = std::max(last_served_, now - peer.run->pause);
 }
 
-void TimelineKeeper::Refused(Refusal reason, std::string_view encoded) {
-  Standing other;
-  if (!DecodeStanding(encoded, other)) return;
+// The peer repeats its refusal at every dial, so nothing is lost by waiting.
+void TimelineKeeper::Refused(const HelloRefused& refused) {
   const base::MutexLock lock(mutex_);
-  if (HasYielded()) return;
-  const bool yields = reason == Refusal::kMustYield;
-  Conclude(yields ? Meeting::Outcome::kYielded : Meeting::Outcome::kKeptServing, StandingLocked(),
-           other);
+  if (!refused.has_standing()) {
+    // No quorum follows a member that was really removed, or has lost its data.
+    const bool is_about_membership =
+        refused.reason == Refusal::kRemoved || refused.reason == Refusal::kOtherDataDir;
+    if (!is_about_membership || Now() - was_member_at_ >= grace())
+      deps_.environment.host.MustStop(refused.reason, refused.text);
+    return;
+  }
+  Standing other;
+  if (!DecodeStanding(refused.text, other) || HasYielded()) return;
+  const Standing own = StandingLocked();
+  if (own.timeline.id == other.timeline.id && !HistoriesConflict(own, other)) return;
+  if (refused.reason == Refusal::kPeerYields)
+    return Follow(other.IsApartFrom(own) ? Verdict::kApart : Verdict::kOtherYields, own, other);
+  const Verdict verdict = VerdictOn(own, other, /*has_dialed=*/false);
+  if (verdict != Verdict::kOtherYields) Follow(verdict, own, other);
 }
 
 void TimelineKeeper::Conclude(Meeting::Outcome outcome, const Standing& own,
                               const Standing& other) {
   const bool yields = outcome == Meeting::Outcome::kYielded;
-  if (!yields &&
-      (stopped_.size() >= kMaxStoppedMembers || !stopped_.insert(other.member.id).second))
-    return;
   meeting_ = Meeting{outcome, deps_.environment.clock.WallTime(), own, other};
   const std::string message = absl::StrCat(meeting_->Text(), ". ", meeting_->Advice());
   // Without the file, the timelines meet again after a restart.
@@ -181,9 +319,13 @@ bool TimelineKeeper::HasYielded() const {
 
 std::optional<Meeting> TimelineKeeper::open_meeting() const {
   const base::MutexLock lock(mutex_);
-  if (!meeting_ || meeting_->outcome != Meeting::Outcome::kKeptServing ||
-      deps_.environment.clock.WallTime() - meeting_->time > kMeetingReportedFor)
-    return std::nullopt;
+  if (!meeting_ || meeting_->outcome != Meeting::Outcome::kKeptServing) return std::nullopt;
+  if (meeting_->is_apart()) {
+    const auto met = met_apart_.find(meeting_->other.timeline.id);
+    return met != met_apart_.end() && Now() - met->second <= kApartReportedFor ? meeting_
+                                                                               : std::nullopt;
+  }
+  if (Now() - began_by_ - meeting_->own.age > kMeetingReportedFor) return std::nullopt;
   const ClusterMember& stopped = meeting_->other.member;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   const bool has_rejoined = std::ranges::any_of(list->members, [&](const ClusterMember& each) {

@@ -1,13 +1,16 @@
 // TimelineKeeper: begins a restored cluster's timeline, and keeps this member apart from other
-// timelines. When it meets one, it records the outcome, and stops the member if it has to yield.
+// timelines and histories. When it meets one, it records the outcome, and stops the member if it
+// has to yield.
 //
 // Threads: any. A meeting writes one small file, on the transport's thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "base/mutex.h"
@@ -17,6 +20,7 @@
 #include "server/replica/core/proposer.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/standing_file.h"
 
 namespace pintle::server::replica {
 
@@ -31,6 +35,7 @@ class TimelineKeeper {
     const Cluster& cluster;
     const Lifecycle& lifecycle;
     Proposer& proposer;
+    SnapshotMailbox& snapshot_mailbox;
   };
   // `recovered_as`: the timeline of this member's own recovery, if its store has yet to apply it.
   TimelineKeeper(const Dependencies& dependencies, uint64_t recovered_as);
@@ -48,10 +53,18 @@ class TimelineKeeper {
   }
   // With the standing of a member that connects. nullopt: the timelines are no reason to refuse it.
   std::optional<HelloRefused> Review(std::string_view encoded);
-  // With the standing of the member that refused this one.
-  void Refused(Refusal reason, std::string_view encoded);
+  // A peer has refused this member for good. Stops it, unless that peer may be a copy.
+  void Refused(const HelloRefused& refused);
 
-  // The other timeline has stopped, and its member has not rejoined yet.
+  // For the HistoryGuard.
+  void SetHistory(const History& history);
+  // With the standing of a connected peer.
+  bool SharesHistory(const Standing& peer);
+  // That leader keeps a quorum, although its log conflicts with this member's history.
+  void YieldToLeader(raft::MemberId leader);
+  absl::Duration grace() const;  // as in Circumstances
+
+  // The other side serves too, or has stopped and its member has not rejoined yet.
   std::optional<Meeting> open_meeting() const;
 
  private:
@@ -59,25 +72,41 @@ class TimelineKeeper {
   Standing StandingLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void LearnFromPeer(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<HelloRefused> ReviewWithoutTimeline(const Standing& other) const;
+  bool IsCopy(const Standing& other) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Verdict VerdictOn(const Standing& own, const Standing& other, bool has_dialed) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Follow(Verdict verdict, const Standing& own, const Standing& other)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteApart(uint64_t timeline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Conclude(Meeting::Outcome outcome, const Standing& own, const Standing& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasYielded() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Time Now() const { return deps_.environment.clock.Now(); }
 
   const Dependencies deps_;
-  const absl::Time started_;
+  StandingFile file_;
   absl::Time next_proposal_ = absl::InfinitePast();
 
   mutable base::Mutex mutex_;
   // The store goes back to earlier timelines while it is rebuilt from the log, but the member does
   // not.
   mutable uint64_t id_ ABSL_GUARDED_BY(mutex_);
+  mutable absl::Time id_known_at_ ABSL_GUARDED_BY(mutex_);
+  // The next two are about this timeline, which is the file's until `id_` is known.
+  mutable uint64_t noted_id_ ABSL_GUARDED_BY(mutex_) = 0;
+  mutable absl::Time began_by_ ABSL_GUARDED_BY(mutex_);
+  mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
+  History history_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, absl::Time> heard_ ABSL_GUARDED_BY(mutex_);  // listed peers of this history
+  // When it was last in step, or started with data.
+  absl::Time was_member_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   absl::Time run_began_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   absl::Time last_served_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   uint64_t rival_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t round_ ABSL_GUARDED_BY(mutex_) = 0;
   std::set<uint64_t> stopped_ ABSL_GUARDED_BY(mutex_);  // members that were told to yield
   std::optional<Meeting> meeting_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, absl::Time> met_apart_ ABSL_GUARDED_BY(mutex_);  // lately, by timeline
 };
 
 }  // namespace pintle::server::replica

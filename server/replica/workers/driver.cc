@@ -118,7 +118,7 @@ void Driver::Take(raft::Message& message) {
       heartbeats_sent_.erase(sent);
     }
   }
-  if (Throttles(message)) return;
+  if (Throttles(message) || !deps_.history_guard.Admits(message, replica_->node())) return;
   if (std::holds_alternative<raft::ForwardedProposal>(message.body))
     return forwarded_.push_back(std::move(message));
   replica_->node().Step(message);
@@ -333,6 +333,7 @@ void Driver::Tick() {
   BeginRound();  // for those whose round was dropped, or who wait behind one that was lost
   LeaveIfStoreIsBehind();
   LeaveIfAvoidingLeadership();
+  if (!standby_) deps_.history_guard.Tick(replica_->node());
   DropOldEntries();
   deps_.housekeeping.Tick(*replica_, *this);
 }

@@ -40,6 +40,7 @@
 #include "server/replica/space/peer_space.h"
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/timelines/history_guard.h"
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/housekeeping.h"
 #include "server/replica/workers/membership_duties.h"
@@ -73,6 +74,7 @@ class Driver final : public RaftControl {
     const MembershipDuties& membership;
     LeaseExpiry& lease_expiry;
     SpaceControl& space_control;
+    HistoryGuard& history_guard;
     Housekeeping& housekeeping;
   };
   Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replica);

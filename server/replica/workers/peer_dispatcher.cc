@@ -20,7 +20,9 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
   if (question.topic == PeerTopic::kReport) {
     if (std::optional<RecordRequest> request = DecodeRecordRequest(question.body))
       return deps_.record_source.Respond(*std::move(request), std::move(respond));
-    deps_.integrity.Heard(question.body);
+    if (std::optional<std::string> standing = deps_.history_guard.Respond(question.body))
+      return respond(*std::move(standing));
+    if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(question.body);
     respond("");
   } else if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {
     deps_.lease_leader.Answer(lease, [respond = std::move(respond)](const auto& answers) mutable {
@@ -47,10 +49,7 @@ std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
   return deps_.host.PeerPageAt(deps_.member, path);
 }
 
-void PeerDispatcher::OnRefused(const HelloRefused& refused) {
-  if (refused.has_standing()) return deps_.timelines.Refused(refused.reason, refused.text);
-  deps_.host.MustStop(refused.reason, refused.text);
-}
+void PeerDispatcher::OnRefused(const HelloRefused& refused) { deps_.timelines.Refused(refused); }
 
 std::string PeerDispatcher::OwnStanding() { return EncodeStanding(deps_.timelines.standing()); }
 

@@ -16,6 +16,7 @@
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/replica/timelines/history_guard.h"
 #include "server/replica/timelines/timeline_keeper.h"
 
 namespace pintle::server::replica {
@@ -33,6 +34,7 @@ class PeerDispatcher final : public PeerHandler {
     LeaseLeader& lease_leader;
     Integrity& integrity;
     RecordSource& record_source;
+    HistoryGuard& history_guard;
     TimelineKeeper& timelines;
   };
   explicit PeerDispatcher(const Dependencies& dependencies) : deps_(dependencies) {}

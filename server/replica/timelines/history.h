@@ -1,0 +1,46 @@
+// History: a summary of what a member has committed, which outlasts the log. Raft trusts that all
+// members agree on that, but a disk that was rolled back breaks the promise (docs/decisions/0027).
+//
+// It holds only facts, and may have gaps. So two histories of a sound cluster never conflict,
+// however old either is. A plain value; format: docs/formats/peers.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "raft/raw_node.h"
+#include "raft/types.h"
+
+namespace pintle::server::replica {
+
+struct History {
+  static constexpr size_t kMaxTerms = 64;  // the newest are kept
+
+  // Entries of each term that are known to be committed.
+  std::map<raft::Term, raft::IndexRange> committed{};
+  // A hash of each term's first request, committed or not. Request IDs are random, so it tells two
+  // uses of one term apart.
+  std::map<raft::Term, uint32_t> marks{};
+
+  raft::EntryId last() const;
+  // No log can hold both this history and that entry.
+  bool Excludes(raft::EntryId entry) const;
+  bool ConflictsWith(const History& other) const;
+
+  void Add(raft::Term term, raft::IndexRange range);
+  // Adds what the log shows. Reads only its newest terms.
+  void Extend(const raft::RawNode& node);
+  // At a start: forgets what the member has lost since this history was saved.
+  void LimitTo(const raft::RawNode& node);
+};
+
+// 0: it has none. Entries from etcd's log have none, and their bytes may differ between members.
+uint64_t RequestIdOf(const raft::Entry& entry);
+
+std::string EncodeHistory(const History& history);
+bool DecodeHistory(std::string_view bytes, History& history);
+
+}  // namespace pintle::server::replica

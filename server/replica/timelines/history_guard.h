@@ -1,0 +1,73 @@
+// HistoryGuard: keeps the messages of another history away from Raft, which would take entries
+// below its commit index for equal, and install any snapshot.
+//
+// A handshake compares histories, but they can also part while a connection lasts. So the guard
+// checks what a leader sends, and exchanges standings with each peer once a second and before a
+// snapshot. It only drops messages; the TimelineKeeper decides which member stops.
+//
+// Thread: the main loop; exceptions are marked.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/time/time.h"
+#include "raft/raw_node.h"
+#include "server/replica/core/loop_mailbox.h"
+#include "server/replica/timelines/timeline_keeper.h"
+
+namespace pintle::server::replica {
+
+class HistoryGuard {
+ public:
+  struct Dependencies {
+    const MemberOptions& options;
+    const Clock& clock;
+    PeerTransport& transport;
+    const Cluster& cluster;
+    LoopMailbox& loop_mailbox;
+    TimelineKeeper& timelines;
+  };
+  explicit HistoryGuard(const Dependencies& dependencies) : deps_(dependencies) {}
+
+  // After the keeper's start, and before the transport's.
+  void Start(const raft::RawNode& node, const raft::HardState& logged);
+  // Before the log is truncated.
+  void Tick(const raft::RawNode& node);
+  bool Admits(const raft::Message& message, const raft::RawNode& node);
+
+  // Any thread. nullopt: the question is about something else.
+  std::optional<std::string> Respond(std::string_view question);
+  // Any thread. This member may be outside the serving history. Its peers' hashes would then start
+  // a repair, which destroys its writes.
+  bool in_dispute() const { return in_dispute_; }
+
+ private:
+  // A leader whose log lacks what this member has committed.
+  struct Rival {
+    raft::MemberId id;
+    raft::Term term;
+    absl::Time since;
+  };
+
+  bool Contradicts(const raft::Message& message, const raft::RawNode& node);
+  bool Contradicts(const raft::AppendEntries& append, const raft::RawNode& node);
+  // `chunk`: of a snapshot; it is received again after the response.
+  void Exchange(raft::MemberId peer, std::optional<raft::Message> chunk);
+  void Compare(std::string_view encoded);
+
+  const Dependencies deps_;
+  History history_;
+  raft::Index min_read_index_;  // committed before this member found its leader
+  std::optional<Rival> rival_;
+  std::map<raft::MemberId, absl::Time> foreign_;  // peers, and when their history last differed
+  std::optional<uint64_t> checked_transfer_;
+  absl::Time next_exchange_ = absl::InfinitePast();
+  std::atomic<bool> in_dispute_ = false;
+};
+
+}  // namespace pintle::server::replica

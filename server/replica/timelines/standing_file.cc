@@ -1,0 +1,71 @@
+#include "server/replica/timelines/standing_file.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/log.h"
+#include "server/storage/layout.h"
+#include "server/storage/log/checked_text.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr absl::Duration kQuietAfter = absl::Milliseconds(500);
+constexpr absl::Duration kBusySaveInterval = absl::Seconds(10);
+
+}  // namespace
+
+StandingFile::StandingFile(storage::FileSystem& files, const std::string& data_dir,
+                           const Clock& clock, SnapshotMailbox& mailbox)
+    : files_(files), path_(data_dir + storage::kStandingPath), clock_(clock), mailbox_(mailbox) {}
+
+Standing StandingFile::Load() {
+  const std::string text = files_.Exists(path_) ? files_.ReadWhole(path_).value_or("") : "";
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  Standing standing;
+  int64_t written_ms = 0;
+  if (!storage::IsIntact(text) || lines.size() < 3 || !ParseStandingLine(lines[0], standing) ||
+      !absl::SimpleAtoi(lines[2], &written_ms))
+    return {};
+  if (!lines[1].empty() && lines[1] == clock_.BootId())
+    standing.age += std::max(clock_.Now() - absl::FromUnixMillis(written_ms), absl::ZeroDuration());
+  return saved_ = standing;
+}
+
+bool StandingFile::IsDue(const Standing& standing) const {
+  const absl::Time now = clock_.Now();
+  if (has_failed_) return now - saved_at_ >= kBusySaveInterval;
+  if (standing.timeline.id != saved_.timeline.id || standing.apart != saved_.apart ||
+      committed_.term != saved_.history.last().term ||
+      standing.history.marks != saved_.history.marks)
+    return true;
+  // The WAL records a commit only with the next entry, and so never the last one.
+  return committed_ != saved_.history.last() &&
+         (now - committed_at_ >= kQuietAfter || now - saved_at_ >= kBusySaveInterval);
+}
+
+void StandingFile::Update(const Standing& standing) {
+  const absl::Time now = clock_.Now();
+  const raft::EntryId committed = standing.history.last();
+  if (std::exchange(committed_, committed) != committed) committed_at_ = now;
+  if (is_writing_ || !IsDue(standing)) return;
+  is_writing_ = true;
+  saved_ = standing;
+  saved_at_ = now;
+  mailbox_.Post([this, line = StandingLine(standing), now] {
+    const std::string text =
+        absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n");
+    const absl::Status written = storage::WriteDurably(files_, path_, storage::WithChecksum(text));
+    if (!has_failed_.exchange(!written.ok()) && !written.ok())
+      base::LogWarning("cannot write {}: {}", path_, written.ToString());
+    is_writing_ = false;
+  });
+}
+
+}  // namespace pintle::server::replica

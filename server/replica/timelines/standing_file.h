@@ -1,0 +1,45 @@
+// StandingFile: keeps a member's history, its timeline's age and the timelines that it is apart
+// from across restarts (docs/formats/data-dir.md). A member also works without the file.
+//
+// Thread: the main loop, and the snapshot thread for the writes.
+#pragma once
+
+#include <atomic>
+#include <string>
+
+#include "absl/time/time.h"
+#include "server/replica/clock.h"
+#include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/timelines/standing.h"
+#include "server/storage/file_system.h"
+
+namespace pintle::server::replica {
+
+class StandingFile {
+ public:
+  StandingFile(storage::FileSystem& files, const std::string& data_dir, const Clock& clock,
+               SnapshotMailbox& mailbox);
+
+  // Empty if the file is missing or corrupt. The age includes the time since the file was written,
+  // unless the machine has rebooted.
+  Standing Load();
+  // Every tick. Writes in the background if something has changed, and so never when idle.
+  void Update(const Standing& standing);
+
+ private:
+  bool IsDue(const Standing& standing) const;
+
+  storage::FileSystem& files_;
+  const std::string path_;
+  const Clock& clock_;
+  SnapshotMailbox& mailbox_;
+
+  Standing saved_;
+  absl::Time saved_at_ = absl::InfinitePast();
+  raft::EntryId committed_;  // at the last tick
+  absl::Time committed_at_ = absl::InfinitePast();
+  std::atomic<bool> is_writing_ = false;
+  std::atomic<bool> has_failed_ = false;
+};
+
+}  // namespace pintle::server::replica
