@@ -25,9 +25,10 @@ absl::Status WritePrivately(const std::string& path, std::string_view text) {
   const bool whole = write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                      fsync(file) == 0;
   close(file);
-  if (!whole) return Failed(scratch, "write");
-  if (rename(scratch.c_str(), path.c_str()) != 0) return Failed(path, "rename");
-  return absl::OkStatus();
+  if (whole && rename(scratch.c_str(), path.c_str()) == 0) return absl::OkStatus();
+  absl::Status failed = whole ? Failed(path, "rename") : Failed(scratch, "write");
+  unlink(scratch.c_str());
+  return failed;
 }
 
 }  // namespace pintle::net

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <map>
@@ -20,6 +21,7 @@
 #include "server/keyring/member_addresses.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
+#include "server/storage/file_system.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -47,34 +49,30 @@ struct Arguments {
   std::vector<std::string> servers;
 };
 
-absl::Status CheckAbsent(const std::string& path) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, " already exists and may be in use; not overwriting it"));
-}
-
-absl::Status WriteNew(const std::string& path, std::string_view text) {
-  PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
-  PINTLE_RETURN_IF_ERROR(net::WritePrivately(path, text));
-  std::printf("%s\n", path.c_str());
-  return absl::OkStatus();
-}
-
-absl::Status MakeFolder(const std::string& folder) {
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (!error) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
-}
-
 // All or none: a key must not end up beside another keyring's certificate.
 absl::Status WriteAllNew(const std::string& directory,
                          const std::map<std::string, std::string>& files) {
-  PINTLE_RETURN_IF_ERROR(MakeFolder(directory));
-  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(CheckAbsent(path));
-  for (const auto& [path, text] : files) PINTLE_RETURN_IF_ERROR(WriteNew(path, text));
-  return absl::OkStatus();
+  const auto disk = storage::MakePosixFileSystem();
+  for (const auto& [path, text] : files) {
+    if (disk->Exists(path))
+      return absl::FailedPreconditionError(path +
+                                           " already exists and may be in use; not overwriting it");
+  }
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error) return absl::FailedPreconditionError(directory + ": " + error.message());
+  absl::Status done;
+  for (const auto& [path, text] : files) done.Update(net::WritePrivately(path + ".part", text));
+  for (const auto& [path, text] : files)
+    done = done.ok() ? disk->Rename(path + ".part", path) : done;
+  for (const auto& [path, text] : files) {
+    if (done.ok()) {
+      std::printf("%s\n", path.c_str());
+    } else {
+      for (const char* suffix : {"", ".part"}) disk->Remove(path + suffix).IgnoreError();
+    }
+  }
+  return done;
 }
 
 void InheritSharedHosts(const keyring::Members& before, keyring::Members& after) {
@@ -138,13 +136,12 @@ absl::Status MakeClientFiles(const Arguments& arguments) {
       const net::CertifiedKey made,
       keyring::MakeClientCertificate(keyring.newest().*authority, name, arguments.groups,
                                      absl::Hours(24 * arguments.days), absl::Now()));
-  PINTLE_RETURN_IF_ERROR(MakeFolder(arguments.folder));
   std::string file = name;  // "system:kube-scheduler" is a good name for a file, "a/b" is not
   for (char& c : file) c = c == '/' ? '_' : c;
   const std::string stem = absl::StrCat(arguments.folder, "/", file);
-  PINTLE_RETURN_IF_ERROR(WriteNew(stem + ".key", made.key));
-  PINTLE_RETURN_IF_ERROR(WriteNew(stem + ".crt", made.certificate));
-  return WriteNew(stem + "-ca.crt", keyring.Bundle(authority));
+  return WriteAllNew(arguments.folder, {{stem + ".key", made.key},
+                                        {stem + ".crt", made.certificate},
+                                        {stem + "-ca.crt", keyring.Bundle(authority)}});
 }
 
 void BeAdministratorByDefault(Arguments& arguments) {
@@ -272,8 +269,8 @@ absl::Status KubeconfigCommand(CLI::App& app, Context& context) {
     arguments.servers = {found.url};  // the others' ports are unknown
   BeAdministratorByDefault(arguments);
   PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(found.keyring, arguments));
-  std::fputs(text.c_str(), stdout);
-  return absl::OkStatus();
+  if (std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "cannot write the kubeconfig");
 }
 
 absl::Status WebUiCommand(CLI::App& app, Context& context) {
