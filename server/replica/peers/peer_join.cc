@@ -95,8 +95,8 @@ struct Conversation {
 absl::Status EtcdAnswersThere(const PeerAddress& address) {
   return absl::FailedPreconditionError(
       absl::StrCat("an etcd member is listening at ", address.text(),
-                   ": Pintle cannot join an etcd cluster; save a snapshot of it (etcdctl snapshot "
-                   "save) and restore that into a new cluster (pintle snapshot restore)"));
+                   ": Pintle cannot join an etcd cluster; move its members to Pintle with `pintle "
+                   "migrate` first"));
 }
 
 // Who does not answer our question may still answer this one.

@@ -259,7 +259,7 @@ class CommandLine(unittest.TestCase):
         last = self.log(member)[-1]
         self.assertEqual(last["level"], "fatal")
         self.assertIn(f"an etcd member is listening at 127.0.0.1:{etcd.peer_port}", last["error"])
-        self.assertIn("pintle snapshot restore", last["error"])
+        self.assertIn("pintle migrate", last["error"])
 
 
 if __name__ == "__main__":
