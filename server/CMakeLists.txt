@@ -12,6 +12,7 @@ pintle_library(pintle_member
 add_subdirectory(crypto)
 add_subdirectory(backup)
 add_subdirectory(conversion)
+add_subdirectory(offline)
 add_subdirectory(takeover)
 add_subdirectory(etcd)
 add_subdirectory(admin)

@@ -65,7 +65,7 @@ OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption>
                    std::shared_ptr<const archive::ArchiverThread> archiver)
     : directories_{config.data_dir, config.wal_dir},
       backup_note_(config.data_dir + storage::kLastBackupPath),
-      damage_note_(config.data_dir + health::kDamageNotePath),
+      damage_note_(config.data_dir + storage::kDamagePath),
       encryption_(std::move(encryption)),
       archiver_(std::move(archiver)),
       fixed_(DetailsOfConfig(config)),

@@ -12,11 +12,6 @@
 
 namespace pintle::server::backup {
 
-// In a data directory that Pintle created. It is moved and deleted together with the data.
-inline constexpr const char* kNativeGuard = storage::kEtcdSnapPath;
-// In a migrated one. etcd rejects this name with or without member/, which may be deleted.
-inline constexpr char kMigratedGuard[] = "/proxy";
-
 // Durable when it returns OK. Needs no data block, so it works on a full disk. Idempotent.
 absl::Status WriteGuardFile(storage::FileSystem& files, const std::string& path);
 // False for an unrelated file of that name.

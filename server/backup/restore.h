@@ -5,9 +5,8 @@
 // over: keys with their revisions and history, leases, users and roles, compactions. The old
 // cluster's members, alarms and versions are not.
 //
-// Everything is made in "<data-dir>.restoring", but for a log with a folder of its own, and renamed
-// at the end: a data-dir that is there is whole. An attempt that fails leaves that directory
-// empty, unless it rejects the snapshot as corrupt; one that was cut short also leaves that log.
+// The files are built by storage::NewMember. An attempt that fails leaves its staging directory
+// empty, so that a member without data does not start, unless it rejects the snapshot as corrupt.
 // One thread; memory: a batch. Errors are one line and say what to do.
 #pragma once
 
@@ -39,10 +38,6 @@ struct RestoreOptions {
   bool raise_revision = false;
 };
 
-// While either exists, a member without data does not start (server/takeover/layout.h).
-inline constexpr char kRestoringSuffix[] = ".restoring";
-inline constexpr char kInPlaceStaging[] = "restoring";
-
 struct Restored {
   int64_t revision = 1;
   int64_t records = 0;
@@ -52,19 +47,19 @@ struct Restored {
   std::vector<int64_t> empty_records;  // their revisions; they are left out
 };
 
-// The first check of Restore: the data directory is absent or empty.
+// The first check of Restore: the directories are absent or empty.
 absl::Status CheckRestoreTarget(storage::FileSystem& files, const RestoreOptions& options);
 absl::StatusOr<Restored> Restore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                  const RestoreOptions& options, const Progress& progress);
 
 // A restore into directories that stay, as mount points must, and may still hold a member's data.
 //
-// StageRestore builds everything in kInPlaceStaging inside each, and removes only what earlier
+// StageRestore builds everything in restoring/ inside each, and removes only what earlier
 // attempts have left. After a failure, the data directory's is empty, but stays: an earlier attempt
 // may have moved the data away.
 absl::StatusOr<Restored> StageRestore(storage::FileSystem& files, const EtcdSnapshot& snapshot,
                                       const RestoreOptions& options, const Progress& progress);
-// Once the previous member/ and WAL have been moved away. It only needs space for a short note.
+// Once the previous member/ and WAL have been moved away. It writes no data.
 absl::Status ActivateRestore(storage::FileSystem& files, const RestoreOptions& options);
 
 }  // namespace pintle::server::backup

@@ -91,7 +91,7 @@ pintle_sources(pintle_server
     salvage/salvage.cc
     salvage/salvage_command.cc
     salvage/sources.cc
-    salvage/stopped_member.cc
+    salvage/damaged_member.cc
     status/machine_findings.cc
     status/status_command.cc
     status/status_output.cc

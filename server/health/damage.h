@@ -10,12 +10,8 @@
 #include "server/health/finding.h"
 #include "server/health/survey.h"
 #include "server/replica/damage_report.h"
-#include "server/storage/layout.h"
 
 namespace pintle::server::health {
-
-// Below the member's own data directory.
-inline constexpr const char* kDamageNotePath = storage::kDamagePath;
 
 // Lines of printable ASCII. Empty: there is no damage.
 std::string DamageNote(const replica::DamageReport& report);

@@ -13,5 +13,4 @@ pintle_sources(pintle_server
     notify.cc
     reloader.cc
     start_progress.cc
-    stored_meta.cc
     tls_policies.cc)

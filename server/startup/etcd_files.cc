@@ -14,7 +14,6 @@
 #include "server/storage/layout.h"
 #include "server/takeover/live_files.h"
 #include "server/takeover/origin.h"
-#include "server/takeover/rollback.h"
 #include "server/takeover/take_over.h"
 
 namespace pintle::server {
@@ -83,14 +82,12 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
   takeover::Standby::Options options = StandbyOptionsOf(config, tls);
   options.wait = wait;
   const takeover::Place& etcd = options.etcd;
-  PINTLE_RETURN_IF_ERROR(takeover::CheckNoPendingRollback(*files, etcd.data_dir));
+  PINTLE_RETURN_IF_ERROR(storage::Locate(*files, etcd).finished);
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<takeover::Standby> standby,
                           takeover::Standby::Prepare(options));
   if (standby != nullptr)
     return OwnFiles{BesideEtcd(config), takeover::Guard(etcd, raft::Index()), std::move(standby)};
   const storage::Layout found = storage::Locate(*files, etcd);
-  if (found.kind != storage::DataKind::kEtcd)
-    PINTLE_RETURN_IF_ERROR(takeover::CheckNoUnfinishedRestore(*files, etcd.data_dir));
   // Look cannot see into a directory that belongs to another user, so test the directory itself.
   if (!files->Exists(takeover::Beside(etcd).data_dir) &&
       !files->Exists(etcd.data_dir + takeover::kDirectory))

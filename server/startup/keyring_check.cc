@@ -13,9 +13,9 @@
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/logging/logging.h"
+#include "server/offline/stopped_member.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/membership/member_list.h"
-#include "server/startup/stored_meta.h"
 #include "server/storage/peer_notes.h"
 #include "server/takeover/etcd_member.h"
 #include "server/takeover/layout.h"
@@ -42,19 +42,20 @@ std::optional<LoneMember> LoneEtcdMember(storage::FileSystem& files, const takeo
 }
 
 std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
-                                           const std::string& data_dir) {
-  const std::optional<storage::DataDirIdentity> identity = takeover::IdentityIn(files, data_dir);
-  if (!identity || identity->cluster_id != replica::ClusterIdOf({identity->member_id}))
-    return std::nullopt;
+                                           const storage::Place& place) {
+  const auto stopped = offline::StoppedMember::Open(place).value_or(nullptr);
+  if (stopped == nullptr) return std::nullopt;
+  const storage::DataDirIdentity& identity = stopped->identity();
+  if (identity.cluster_id != replica::ClusterIdOf({identity.member_id})) return std::nullopt;
   // After a crash this file is newer than the store.
-  const storage::PeerNotes peers(files, data_dir + storage::kPeersPath);
+  const storage::PeerNotes peers(files, stopped->layout().own.data_dir + storage::kPeersPath);
   if (peers.notes().size() > 1) return std::nullopt;
 
-  LoneMember member{.id = identity->member_id};
+  LoneMember member{.id = identity.member_id};
   replica::MemberList list;
-  auto meta = ReadStoredMeta(files, data_dir, {replica::kMembersMeta, replica::kRestoredMeta});
-  member.restored = meta.contains(replica::kRestoredMeta);
-  if (!replica::DecodeMemberList(meta[replica::kMembersMeta], list)) list = {};
+  member.restored = stopped->Meta(replica::kRestoredMeta).ok();
+  if (!replica::DecodeMemberList(stopped->Meta(replica::kMembersMeta).value_or(""), list))
+    list = {};
   member.shrunken = !list.removed.empty();
   if (list.members.size() > 1) return std::nullopt;
   if (!list.members.empty()) member.peer_urls = list.members.front().peer_urls;
@@ -103,10 +104,9 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place place{config.data_dir, config.wal_dir};
   const storage::Layout found = storage::Locate(*files, place);
-  const takeover::Place& own = found.own;
   const std::optional<LoneMember> lone = found.kind == storage::DataKind::kEtcd
                                              ? LoneEtcdMember(*files, place)
-                                             : LonePintleMember(*files, own.data_dir);
+                                             : LonePintleMember(*files, place);
   if (!lone) return absl::OkStatus();
 
   const bool same_token = lone->id == replica::MemberIdOf(lone->peer_urls, keys.cluster_token);

@@ -62,9 +62,8 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
   const bool existing = config.initial_cluster_state == "existing";
   const auto files = storage::MakePosixFileSystem();
   PINTLE_RETURN_IF_ERROR(takeover::CheckFormat(*files, config.data_dir));
-  const std::optional<storage::DataDirIdentity> identity =
-      takeover::IdentityIn(*files, config.data_dir);
-  if (!identity) {
+  const auto identity = storage::IdentityIn(*files, config.data_dir);
+  if (!identity.ok()) {
     PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
     PINTLE_RETURN_IF_ERROR(TryListening(config));
     return existing ? Join(config, tls, wait) : InitialMembership(config);

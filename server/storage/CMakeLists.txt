@@ -34,6 +34,7 @@ pintle_sources(pintle_member
     store/write_behind.cc
   COLD
     layout.cc
+    new_member.cc
     overlay_file_system.cc
     store/copies_file.cc
     store/segment_damage.cc

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -153,6 +154,34 @@ absl::StatusOr<uint64_t> ParsePointer(const std::string& text) {
   return number;
 }
 
+absl::StatusOr<DataDirIdentity> IdentityIn(FileSystem& files, const std::string& data_dir) {
+  absl::StatusOr<DataDirIdentity> found = absl::NotFoundError("the identity file is missing");
+  for (const char* name : kIdentityCopies) {
+    const absl::StatusOr<std::string> text = files.ReadWhole(data_dir + "/member" + name);
+    if (absl::IsNotFound(text.status()) || found.ok()) continue;
+    found = text.ok() ? ParseIdentity(*text) : text.status();
+  }
+  return found;
+}
+
+absl::StatusOr<Stores> StoresIn(FileSystem& files, const std::string& data_dir) {
+  const std::string pointer = data_dir + "/member/store";
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(ParentOf(pointer)));
+  std::set<uint64_t> numbers;
+  for (const std::string& name : names) numbers.insert(StoreNumber(name));
+  numbers.erase(0);
+  const absl::StatusOr<std::string> text = files.ReadWhole(pointer);
+  const absl::StatusOr<uint64_t> named = text.ok() ? ParsePointer(*text) : text.status();
+  const uint64_t active = named.value_or(numbers.empty() ? 1 : *numbers.begin());
+  Stores stores{absl::StrCat(pointer, "-", active), named.status(), {}};
+  if (!named.ok() || numbers.erase(active) == 0) return stores;
+  for (const uint64_t number : numbers) {
+    const std::string folder = absl::StrCat(pointer, "-", number);
+    if (number < active || !files.Exists(folder + kUsedMark)) stores.obsolete.push_back(folder);
+  }
+  return stores;
+}
+
 std::string DataDir::StoreFolder(uint64_t number) const {
   return absl::StrCat(member_, "/store-", number);
 }
@@ -198,16 +227,7 @@ absl::Status DataDir::Lock() {
 
 // NOT_FOUND: neither copy exists.
 absl::Status DataDir::ReadIdentity() {
-  absl::StatusOr<DataDirIdentity> found = absl::NotFoundError("the identity file is missing");
-  for (const char* name : kIdentityCopies) {
-    const absl::StatusOr<std::string> text = files_.ReadWhole(member_ + name);
-    if (absl::IsNotFound(text.status()) || found.ok()) continue;
-    if (text.ok()) {
-      found = ParseIdentity(*text);
-    } else {
-      found = text.status();
-    }
-  }
+  const absl::StatusOr<DataDirIdentity> found = IdentityIn(files_, path_);
   if (!found.ok()) {
     return absl::Status(
         found.status().code(),
@@ -215,7 +235,7 @@ absl::Status DataDir::ReadIdentity() {
                      ". Restore it, or remove this member and add it again as a new one"));
   }
   id_ = found->id;
-  identity_ = {found->cluster_id, found->member_id, id_.high};
+  identity_ = found->of_log();
   format_ = found->format;
   return absl::OkStatus();
 }
@@ -277,23 +297,14 @@ absl::Status DataDir::CheckLog() {
 // A pointer that is damaged or lost: the lowest store was complete once, of a higher one nothing is
 // known. If the log no longer reaches back to it, whoever opens both finds out.
 absl::Status DataDir::LoadPointer() {
-  absl::StatusOr<uint64_t> named = absl::NotFoundError("");
-  if (const absl::StatusOr<std::string> text = files_.ReadWhole(member_ + "/store"); text.ok())
-    named = ParsePointer(*text);
-  if (named.ok()) {
-    store_ = pointer_ = *named;
-    if (!files_.Exists(StoreFolder(store_))) return SetAsideOtherStores(files_, member_, store_);
-    MarkUsed(files_, StoreFolder(store_), store_);
+  PINTLE_ASSIGN_OR_RETURN(const Stores stores, StoresIn(files_, path_));
+  store_ = pointer_ = StoreNumber(stores.active.substr(member_.size() + 1));
+  if (stores.pointer.ok() && files_.Exists(stores.active)) {
+    MarkUsed(files_, stores.active, store_);
     return absl::OkStatus();
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
-  uint64_t lowest = 0;
-  for (const auto& name : names) {
-    const uint64_t number = StoreNumber(name);
-    if (number > 0 && (lowest == 0 || number < lowest)) lowest = number;
-  }
-  PINTLE_RETURN_IF_ERROR(SetAsideOtherStores(files_, member_, lowest));
-  return WritePointer(std::max<uint64_t>(lowest, 1));
+  PINTLE_RETURN_IF_ERROR(SetAsideOtherStores(files_, member_, store_));
+  return stores.pointer.ok() ? absl::OkStatus() : WritePointer(store_);
 }
 
 absl::Status DataDir::WritePointer(uint64_t number) {

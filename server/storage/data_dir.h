@@ -26,6 +26,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -138,9 +139,21 @@ struct DataDirIdentity {
   uint64_t member_id = 0;
   DataDirId id;
   DataDirFormat format = DataDirFormat::kSegments;
+
+  WalIdentity of_log() const { return {cluster_id, member_id, id.high}; }
 };
 absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text);
+// From either copy. NOT_FOUND: neither exists.
+absl::StatusOr<DataDirIdentity> IdentityIn(FileSystem& files, const std::string& data_dir);
 // The number in the pointer file; DATA_LOSS when it is not what was written.
 absl::StatusOr<uint64_t> ParsePointer(const std::string& text);
+
+// The directories of a member's stores.
+struct Stores {
+  std::string active;    // it need not exist
+  absl::Status pointer;  // after an error, the oldest is active: only it was certainly complete
+  std::vector<std::string> obsolete;  // replaced or unfinished
+};
+absl::StatusOr<Stores> StoresIn(FileSystem& files, const std::string& data_dir);
 
 }  // namespace pintle::server::storage

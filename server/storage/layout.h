@@ -5,7 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/status/statusor.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::storage {
@@ -14,6 +15,7 @@ namespace pintle::server::storage {
 inline constexpr char kMemberPath[] = "/member";
 inline constexpr char kLockPath[] = "/member/lock";
 inline constexpr char kLogPath[] = "/member/log";
+inline constexpr char kLogPlacePath[] = "/member/log.place";
 inline constexpr char kPeersPath[] = "/member/peers";
 inline constexpr char kReservePath[] = "/member/reserve";
 inline constexpr char kForcedPath[] = "/member/forced";
@@ -32,17 +34,23 @@ inline constexpr char kEtcdWalPath[] = "/member/wal";
 inline constexpr char kOutdatedTagPath[] = "/member/outdated";
 inline constexpr char kMigratedPath[] = "/pintle";
 inline constexpr char kMigratingPath[] = "/pintle.unfinished";
+inline constexpr char kFencePath[] = "/proxy";  // keeps etcd out, with or without member/
+inline constexpr char kRollingBackPath[] = "/rollback.unfinished";
+inline constexpr char kRollbackReadyPath[] = "/rollback.ready";
+inline constexpr char kRestoringPath[] = "/restoring";  // also below --wal-dir
+inline constexpr char kRestoringSuffix[] = ".restoring";
 
 struct Place {
   std::string data_dir;
   std::string wal_dir;  // empty: in the data directory
 };
 
-enum class DataKind : uint8_t { kEmpty, kNative, kEtcd, kMigrated };
+enum class DataKind : uint8_t { kEmpty, kNative, kEtcd, kMigrated, kInterrupted };
 
 struct Layout {
   DataKind kind = DataKind::kEmpty;
-  Place own;  // of Pintle's files
+  Place own;                // of Pintle's files
+  absl::Status finished{};  // if kInterrupted, an error that names the command to repeat
 
   bool has_etcd_files() const { return kind == DataKind::kEtcd || kind == DataKind::kMigrated; }
 };
@@ -51,9 +59,10 @@ Layout Locate(FileSystem& files, const Place& given);
 // Where a migration puts Pintle's files.
 Place Beside(const Place& etcd);
 
-// The directory of the store that the pointer file names.
-absl::StatusOr<std::string> ActiveStore(FileSystem& files, const std::string& own_dir);
-// Without a readable pointer, only the oldest store is known to have been complete.
-std::string ActiveOrOldestStore(FileSystem& files, const std::string& own_dir);
+// Whether that file of a WAL directory belongs to a WAL, Pintle's or etcd's.
+bool IsLogEntry(const std::string& name);
+// Or absent, or with only kRestoringPath and `ignored` entries. The error calls it `flag`.
+absl::Status CheckEmpty(FileSystem& files, const char* flag, const std::string& path,
+                        absl::FunctionRef<bool(const std::string&)> ignored);
 
 }  // namespace pintle::server::storage

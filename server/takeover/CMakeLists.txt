@@ -19,7 +19,6 @@ pintle_sources(pintle_etcd
     log_feeder.cc
     origin.cc
     rehearsal.cc
-    replayed_member.cc
     rollback.cc
     standby.cc
     standby_proofs.cc

@@ -1,9 +1,6 @@
 #include "server/takeover/export_member.h"
 
 #include <algorithm>
-#include <memory>
-#include <span>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -11,13 +8,13 @@
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
-#include "server/backup/etcd_export.h"
+#include "server/backup/backup_file.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/replica/member/member.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_writer.h"
 #include "server/takeover/guard.h"
-#include "server/takeover/replayed_member.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -91,39 +88,23 @@ absl::Status ReadMembers(const kv::Store& store, EtcdRaftState& state) {
   return absl::OkStatus();
 }
 
-absl::Status WriteDatabase(storage::FileSystem& files, const kv::Store& store,
-                           const std::string& path) {
-  backup::EtcdExport database(store.NewSnapshot());
-  for (bool more = true; more;) {
-    PINTLE_ASSIGN_OR_RETURN(more, database.Measure());
-  }
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.OpenForWrite(path));
-  for (uint64_t offset = 0;;) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, database.Next());
-    if (bytes.empty()) return file->Sync();
-    const std::string_view chunk = bytes;
-    PINTLE_RETURN_IF_ERROR(file->WriteAt(offset, std::span(&chunk, 1)));
-    offset += chunk.size();
-  }
-}
-
 }  // namespace
 
-absl::Status ExportMember(storage::FileSystem& files, const Place& own,
-                          const storage::WalIdentity& identity, const std::string& snap_dir,
-                          const std::string& wal_dir) {
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<ReplayedMember> replayed,
-                          ReplayedMember::Open(files, own, identity));
-  const kv::Store& store = replayed->member().store();
+absl::Status ExportMember(storage::FileSystem& files, offline::StoppedMember& stopped,
+                          const std::string& snap_dir, const std::string& wal_dir) {
+  PINTLE_ASSIGN_OR_RETURN(const replica::Member* member,
+                          stopped.Replay(offline::StoppedMember::Extent::kCommitted));
+  const kv::Store& store = member->store();
   EtcdRaftState state{
-      .cluster_id = identity.cluster_id,
-      .member_id = identity.member_id,
+      .cluster_id = stopped.identity().cluster_id,
+      .member_id = stopped.identity().member_id,
       .position = {raft::Term(store.term()), raft::Index(store.sequence().value())}};
-  PINTLE_RETURN_IF_ERROR(ReadLogTail(replayed->member(), state));
+  PINTLE_RETURN_IF_ERROR(ReadLogTail(*member, state));
   PINTLE_RETURN_IF_ERROR(ReadMembers(store, state));
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, snap_dir));
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, wal_dir));
-  PINTLE_RETURN_IF_ERROR(WriteDatabase(files, store, snap_dir + "/db"));
+  PINTLE_RETURN_IF_ERROR(
+      backup::WriteBackupFile(files, store.NewSnapshot(), std::nullopt, snap_dir + "/db"));
   PINTLE_RETURN_IF_ERROR(storage::WriteDurably(files, snap_dir + "/" + EtcdSnapName(state.position),
                                                EncodeEtcdSnap(state)));
   return storage::WriteDurably(files, wal_dir + "/" + kFirstEtcdWalName, EncodeEtcdWal(state));

@@ -10,15 +10,13 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/storage/data_dir.h"
+#include "server/offline/stopped_member.h"
 #include "server/storage/file_system.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::takeover {
 
 // Creates both directories. Their content is durable when it returns OK.
-absl::Status ExportMember(storage::FileSystem& files, const Place& own,
-                          const storage::WalIdentity& identity, const std::string& snap_dir,
-                          const std::string& wal_dir);
+absl::Status ExportMember(storage::FileSystem& files, offline::StoppedMember& stopped,
+                          const std::string& snap_dir, const std::string& wal_dir);
 
 }  // namespace pintle::server::takeover

@@ -50,14 +50,14 @@ absl::Status Guard::BeforeAppend(storage::FileSystem& files, raft::Index base,
                                std::ranges::none_of(entries, IsNewWrite);
   if (etcd_is_current) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(
-      files, place_.data_dir + (migrated_at_ ? backup::kMigratedGuard : backup::kNativeGuard)));
+      files, place_.data_dir + (migrated_at_ ? storage::kFencePath : storage::kEtcdSnapPath)));
   if (migrated_at_) PINTLE_RETURN_IF_ERROR(MarkOriginOutdated(files, place_));
   written_ = true;
   return absl::OkStatus();
 }
 
 absl::Status RemoveMigratedGuard(storage::FileSystem& files, const std::string& data_dir) {
-  const std::string path = data_dir + backup::kMigratedGuard;
+  const std::string path = data_dir + storage::kFencePath;
   if (!backup::IsGuardFile(files, path)) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(files.Remove(path));
   return files.SyncFolder(data_dir);

@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <string_view>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
-#include "server/backup/restore.h"
 #include "server/storage/set_aside.h"
 
 namespace pintle::server::takeover {
@@ -36,53 +33,20 @@ bool IsUnusedDatabase(storage::FileSystem& files, const std::string& path) {
   return snapshot.ok() && (*snapshot)->database().ForEach(backup::kKeyBucket, stop).ok();
 }
 
-std::vector<absl::StatusOr<storage::DataDirIdentity>> ReadableIdentities(
-    storage::FileSystem& files, const std::string& data_dir) {
-  std::vector<absl::StatusOr<storage::DataDirIdentity>> identities;
-  for (const char* name : storage::kIdentityCopies) {
-    const absl::StatusOr<std::string> text =
-        files.ReadWhole(data_dir + storage::kMemberPath + name);
-    if (text.ok()) identities.push_back(storage::ParseIdentity(*text));
-  }
-  return identities;
-}
-
 }  // namespace
 
 std::string EtcdWalFolder(const Place& etcd) {
   return etcd.wal_dir.empty() ? etcd.data_dir + storage::kEtcdWalPath : etcd.wal_dir;
 }
 
-std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
-                                                   const std::string& data_dir) {
-  for (const auto& identity : ReadableIdentities(files, data_dir)) {
-    if (identity.ok()) return *identity;
-  }
-  return std::nullopt;
-}
-
 absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir) {
-  for (const auto& identity : ReadableIdentities(files, data_dir)) {
-    const absl::Status& status = identity.status();
+  for (const char* name : storage::kIdentityCopies) {
+    const auto text = files.ReadWhole(data_dir + storage::kMemberPath + name);
+    const absl::Status status = storage::ParseIdentity(text.value_or("")).status();
     if (!absl::IsFailedPrecondition(status)) continue;
     return absl::FailedPreconditionError(
         absl::StrFormat("%s: %s/member. Run `pintle downgrade` of the release that wrote it",
                         status.message(), data_dir));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir) {
-  if (IdentityIn(files, data_dir) || IdentityIn(files, data_dir + storage::kMigratedPath))
-    return absl::OkStatus();
-  const std::string path = storage::AbsolutePath(data_dir);
-  for (const std::string& staging :
-       {absl::StrCat(path, "/", backup::kInPlaceStaging), path + backup::kRestoringSuffix}) {
-    if (!files.Exists(staging)) continue;
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "a restore into %s has not finished: run `pintle snapshot restore` again. To start "
-        "without data instead, delete %s",
-        data_dir, staging));
   }
   return absl::OkStatus();
 }

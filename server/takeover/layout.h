@@ -2,7 +2,6 @@
 // aside (docs/formats/data-dir.md). One thread at a time. Errors are one line and say what to do.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -17,14 +16,8 @@ using storage::Place;
 
 std::string EtcdWalFolder(const Place& etcd);
 
-// nullopt: <data_dir>/member has no readable Pintle identity.
-std::optional<storage::DataDirIdentity> IdentityIn(storage::FileSystem& files,
-                                                   const std::string& data_dir);
-// FAILED_PRECONDITION if that is because a later release wrote it: the data is not lost.
+// FAILED_PRECONDITION if a later release wrote the identity: the data is not lost.
 absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir);
-// FAILED_PRECONDITION if a restore has begun and there is no member's data: a start would found an
-// empty cluster.
-absl::Status CheckNoUnfinishedRestore(storage::FileSystem& files, const std::string& data_dir);
 
 // For a native or empty directory. Earlier releases let etcd start inside Pintle's own member/
 // directory, and a restore may be copied into it. FAILED_PRECONDITION, naming both choices, if such

@@ -26,7 +26,7 @@ bool IsMigrated(storage::FileSystem& files, const std::string& data_dir) {
 }
 
 bool IsFenced(storage::FileSystem& files, const std::string& data_dir) {
-  return backup::IsGuardFile(files, data_dir + backup::kMigratedGuard);
+  return backup::IsGuardFile(files, data_dir + storage::kFencePath);
 }
 
 std::optional<EtcdVersion> NotedVersion(storage::FileSystem& files, const std::string& data_dir) {

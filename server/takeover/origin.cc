@@ -24,7 +24,6 @@ namespace {
 constexpr char kOriginFile[] = "/etcd.origin";
 constexpr char kTransactionFile[] = "/etcd";  // the only record that release e2d60fe knows
 constexpr char kTaggedFile[] = "/etcd.outdated";
-// Relative to etcd's.
 
 struct Origin {
   uint64_t position = 0;
@@ -98,8 +97,8 @@ absl::StatusOr<raft::Index> AdoptOrigin(storage::FileSystem& files, const Place&
     return TwoStates(etcd);
   const absl::StatusOr<EtcdMember> member =
       OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, Unreported);
-  const std::optional<storage::DataDirIdentity> own = IdentityIn(files, own_dir);
-  if (member.ok() && own &&
+  const auto own = storage::IdentityIn(files, own_dir);
+  if (member.ok() && own.ok() &&
       (member->wal->cluster_id() != own->cluster_id ||
        member->wal->member_id() != own->member_id)) {
     return TwoStates(etcd);
@@ -125,7 +124,8 @@ absl::Status RecordOrigin(storage::FileSystem& files, const Place& etcd, const s
 absl::StatusOr<raft::Index> CheckOrigin(storage::FileSystem& files, const Place& etcd) {
   const std::string own_dir = Beside(etcd).data_dir;
   const std::string database = etcd.data_dir + storage::kEtcdDatabasePath;
-  if (IdentityIn(files, etcd.data_dir)) return TwoStates(etcd);  // from pintle snapshot restore
+  if (storage::IdentityIn(files, etcd.data_dir).ok())
+    return TwoStates(etcd);  // from pintle snapshot restore
   // A restore by root may be unreadable, and must not look like a deleted directory.
   const absl::Status readable = files.FileSize(database).status();
   if (absl::IsNotFound(readable)) return raft::Index();
@@ -165,7 +165,7 @@ absl::Status CheckNotOutdated(storage::FileSystem& files, const std::string& dat
   if (!path.ends_with(storage::kEtcdDatabasePath)) return absl::OkStatus();
   const std::string data_dir =
       path.substr(0, path.size() - std::size(storage::kEtcdDatabasePath) + 1);
-  if (!backup::IsGuardFile(files, data_dir + backup::kMigratedGuard)) return absl::OkStatus();
+  if (!backup::IsGuardFile(files, data_dir + storage::kFencePath)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrFormat(
       "%1$s is etcd's database from before the migration, and lacks every write since. To get a "
       "current one, run: pintle rollback --data-dir=%2$s",

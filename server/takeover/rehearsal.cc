@@ -5,10 +5,10 @@
 
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/offline/isolation.h"
 #include "server/replica/member/replica_node.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/store/segment_store.h"
-#include "server/takeover/isolation.h"
 #include "server/takeover/live_files.h"
 
 namespace pintle::server::takeover {
@@ -17,17 +17,18 @@ namespace {
 absl::Status Rehearse(storage::FileSystem& files, const Standby::Options& options) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Standby> standby, Standby::Prepare(options));
   const std::string own_dir = Beside(options.target).data_dir;
-  const std::optional<storage::DataDirIdentity> identity = IdentityIn(files, own_dir);
-  if (standby == nullptr || !identity) return absl::InternalError("the scratch files are gone");
+  const auto identity = storage::IdentityIn(files, own_dir);
+  if (standby == nullptr || !identity.ok())
+    return absl::InternalError("the scratch files are gone");
   replica::ReplicaOptions replica{
       .member = {.cluster_id = identity->cluster_id,
                  .member_id = identity->member_id,
                  .data_dir = own_dir,
                  .standby = true},
-      .host = std::make_shared<IsolatedHost>([&files](const std::string& folder) {
+      .host = std::make_shared<offline::IsolatedHost>([&files](const std::string& folder) {
         return storage::SegmentStore::Open({.directory = folder, .files = &files});
       }),
-      .make_transport = [](net::EventLoop&) { return std::make_unique<NoPeers>(); }};
+      .make_transport = [](net::EventLoop&) { return std::make_unique<offline::NoPeers>(); }};
   PINTLE_ASSIGN_OR_RETURN(const auto node, replica::ReplicaNode::Start(replica));
   return standby->TakeOver(node->member());
 }

@@ -1,7 +1,6 @@
 #include "server/takeover/rollback.h"
 
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -18,70 +17,77 @@
 namespace pintle::server::takeover {
 namespace {
 
-constexpr char kStaging[] = "/rollback.unfinished";
-constexpr char kReady[] = "/rollback.ready";
-// Inside either of them.
+// Inside storage::kRollingBackPath and kRollbackReadyPath.
 constexpr char kNewMember[] = "/new-member";
 constexpr char kNewWal[] = "/new-wal";
 constexpr char kWalDirFile[] = "/wal-dir";
+// In the WAL directory.
+constexpr char kWalCopy[] = "rollback.tmp";
 
 Place Absolute(const Place& place) {
   return {storage::AbsolutePath(place.data_dir),
           place.wal_dir.empty() ? "" : storage::AbsolutePath(place.wal_dir)};
 }
 
-absl::StatusOr<std::unique_ptr<storage::DataDir>> ClaimSource(storage::FileSystem& files,
-                                                              const Place& place) {
-  const bool migrated = storage::Locate(files, place).kind == storage::DataKind::kMigrated;
-  const Place own = storage::Locate(files, place).own;
-  const std::optional<storage::DataDirIdentity> identity = IdentityIn(files, own.data_dir);
-  if (!identity)
-    return absl::FailedPreconditionError(place.data_dir + " holds no readable Pintle data");
+// The WAL directory may be on another disk, which must take the new log before anything is moved.
+absl::Status CopySeparateWal(storage::FileSystem& files, const std::string& staged) {
+  if (!files.Exists(staged + kWalDirFile)) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const std::string wal_dir, files.ReadWhole(staged + kWalDirFile));
+  PINTLE_ASSIGN_OR_RETURN(const std::string log,
+                          files.ReadWhole(staged + kNewWal + "/" + kFirstEtcdWalName));
+  const std::string copy = wal_dir + "/" + kWalCopy;
+  if (files.ReadWhole(copy).value_or("") == log) return absl::OkStatus();
+  return storage::WriteDurably(files, copy, log);
+}
+
+// Builds etcd's files, and holds the member's lock while `use` runs.
+absl::Status WithStaged(storage::FileSystem& files, const Place& place,
+                        absl::FunctionRef<absl::Status(const std::string&)> use) {
+  PINTLE_ASSIGN_OR_RETURN(const auto source, offline::StoppedMember::Open(place));
+  const Place& own = source->layout().own;
   // Claim's advice would name the subdirectory of a migrated member, not the flag's value.
   const absl::StatusOr<std::string> log = storage::LogFolderOf(files, own.data_dir);
   if (own.wal_dir.empty() && log.ok() && *log != own.data_dir + storage::kLogPath)
     return absl::FailedPreconditionError("use the --wal-dir that the member was started with");
-  PINTLE_RETURN_IF_ERROR(migrated ? CheckOrigin(files, place).status()
-                                  : CheckNoEtcdData(files, place.data_dir));
-  return storage::DataDir::Claim(files, own.data_dir, {identity->cluster_id, identity->member_id},
-                                 {}, own.wal_dir);
-}
-
-absl::Status Stage(storage::FileSystem& files, const Place& place, const storage::DataDir& source) {
-  const std::string staging = place.data_dir + kStaging;
+  PINTLE_RETURN_IF_ERROR(source->layout().has_etcd_files()
+                             ? CheckOrigin(files, place).status()
+                             : CheckNoEtcdData(files, place.data_dir));
+  PINTLE_ASSIGN_OR_RETURN(
+      const auto claim,
+      storage::DataDir::Claim(files, own.data_dir, source->identity().of_log(), {}, own.wal_dir));
+  const std::string staging = place.data_dir + storage::kRollingBackPath;
   const std::string member = place.data_dir + storage::kMemberPath;
   const std::string wal_dir = place.wal_dir.empty() ? member + "/wal" : place.wal_dir;
   const bool inside = wal_dir.starts_with(member + "/");
   PINTLE_RETURN_IF_ERROR(files.RemoveFolder(staging));
-  absl::Status staged = ExportMember(
-      files, storage::Locate(files, place).own, source.identity(), staging + kNewMember + "/snap",
-      staging + (inside ? kNewMember + wal_dir.substr(member.size()) : kNewWal));
+  absl::Status staged =
+      ExportMember(files, *source, staging + kNewMember + "/snap",
+                   staging + (inside ? kNewMember + wal_dir.substr(member.size()) : kNewWal));
   if (staged.ok() && !inside) staged = storage::WriteDurably(files, staging + kWalDirFile, wal_dir);
-  if (!staged.ok()) files.RemoveFolder(staging).IgnoreError();
+  if (staged.ok()) staged = use(staging);
+  staged.Update(files.RemoveFolder(staging));
   return staged;
 }
 
-// The WAL directory may be on another disk, so the new log is copied and the old files stay there.
+// The old files stay on their disk.
 absl::Status ReplaceSeparateWal(storage::FileSystem& files, const std::string& ready) {
   if (!files.Exists(ready + kWalDirFile)) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const std::string wal_dir, files.ReadWhole(ready + kWalDirFile));
-  PINTLE_ASSIGN_OR_RETURN(const std::string log,
-                          files.ReadWhole(ready + kNewWal + "/" + kFirstEtcdWalName));
+  PINTLE_RETURN_IF_ERROR(CopySeparateWal(files, ready));  // again, after an interruption
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(wal_dir));
   const std::string previous = storage::UnusedPath(files, wal_dir + "/before-rollback");
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, previous));
   for (const std::string& name : names) {
-    if (!name.ends_with(".wal") && !name.ends_with(".tmp") && name != "pintle" && name != "lock")
-      continue;
+    if (name == kWalCopy || (!storage::IsLogEntry(name) && name != "pintle")) continue;
     PINTLE_RETURN_IF_ERROR(
         MoveIfPresent(files, absl::StrCat(wal_dir, "/", name), absl::StrCat(previous, "/", name)));
   }
-  return storage::WriteDurably(files, wal_dir + "/" + kFirstEtcdWalName, log);
+  return MoveIfPresent(files, wal_dir + "/" + kWalCopy, wal_dir + "/" + kFirstEtcdWalName);
 }
 
 // Every step can be repeated.
 absl::StatusOr<std::string> SwitchToEtcd(storage::FileSystem& files, const std::string& data_dir) {
-  const std::string ready = data_dir + kReady;
+  const std::string ready = data_dir + storage::kRollbackReadyPath;
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::FileLock> lock,
                           files.Lock(ready + "/lock"));
   if (files.Exists(ready + kNewMember)) {
@@ -102,34 +108,29 @@ absl::StatusOr<std::string> SwitchToEtcd(storage::FileSystem& files, const std::
 
 absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& given) {
   const Place place = Absolute(given);
-  if (files.Exists(place.data_dir + kReady)) return SwitchToEtcd(files, place.data_dir);
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> source,
-                          ClaimSource(files, place));
-  PINTLE_RETURN_IF_ERROR(Stage(files, place, *source));
-  // member/ is absent during the switch, and etcd would start a new cluster.
-  PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(files, place.data_dir + backup::kMigratedGuard));
-  PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, place.data_dir + kStaging, place.data_dir + kReady));
-  return SwitchToEtcd(files, place.data_dir);
+  const std::string ready = place.data_dir + storage::kRollbackReadyPath;
+  if (files.Exists(ready)) return SwitchToEtcd(files, place.data_dir);
+  std::string previous;
+  PINTLE_RETURN_IF_ERROR(WithStaged(files, place, [&](const std::string& staging) {
+    PINTLE_RETURN_IF_ERROR(CopySeparateWal(files, staging));
+    // member/ is absent during the switch, and etcd would start a new cluster.
+    PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(files, place.data_dir + storage::kFencePath));
+    PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, staging, ready));
+    PINTLE_ASSIGN_OR_RETURN(previous, SwitchToEtcd(files, place.data_dir));
+    return absl::OkStatus();
+  }));
+  return previous;
 }
 
 absl::Status CheckRollBack(storage::FileSystem& files, const Place& given,
                            const std::function<void(const std::string&)>& inspect) {
   const Place place = Absolute(given);
-  if (files.Exists(place.data_dir + kReady)) {
-    inspect(place.data_dir + kReady + kNewMember + "/snap/db");
+  const auto look = [&](const std::string& staged) {
+    inspect(staged + kNewMember + "/snap/db");
     return absl::OkStatus();
-  }
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> source,
-                          ClaimSource(files, place));
-  PINTLE_RETURN_IF_ERROR(Stage(files, place, *source));
-  inspect(place.data_dir + kStaging + kNewMember + "/snap/db");
-  return files.RemoveFolder(place.data_dir + kStaging);
-}
-
-absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir) {
-  if (!files.Exists(data_dir + kReady)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "a rollback to etcd was interrupted. Finish it: pintle rollback --data-dir=" + data_dir);
+  };
+  const std::string ready = place.data_dir + storage::kRollbackReadyPath;
+  return files.Exists(ready) ? look(ready) : WithStaged(files, place, look);
 }
 
 }  // namespace pintle::server::takeover

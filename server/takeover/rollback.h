@@ -25,7 +25,4 @@ absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& gi
 absl::Status CheckRollBack(storage::FileSystem& files, const Place& given,
                            const std::function<void(const std::string&)>& inspect);
 
-// FAILED_PRECONDITION: a rollback was interrupted past its commit point.
-absl::Status CheckNoPendingRollback(storage::FileSystem& files, const std::string& data_dir);
-
 }  // namespace pintle::server::takeover

@@ -1,7 +1,6 @@
 #include "server/takeover/take_over.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -10,9 +9,8 @@
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/backup/store_filler.h"
-#include "server/storage/log/wal.h"
+#include "server/storage/new_member.h"
 #include "server/storage/set_aside.h"
-#include "server/storage/store/segment_store.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/origin.h"
 
@@ -68,37 +66,6 @@ uint64_t BytesNeededFor(const EtcdMember& member) {
   return bytes;
 }
 
-// The log first: what cannot be taken over is found out before the long part.
-absl::StatusOr<backup::Restored> MakeDataDir(storage::FileSystem& files, const Place& place,
-                                             const EtcdMember& member, storage::DataDirId fresh,
-                                             const backup::StoppableProgress& progress) {
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::DataDir> dir,
-      storage::DataDir::Claim(files, place.data_dir,
-                              {member.wal->cluster_id(), member.wal->member_id()}, fresh,
-                              place.wal_dir));
-  storage::WalContents contents;
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::Wal> wal,
-      storage::Wal::Open(files, dir->log_folder(), dir->identity(),
-                         {.witness_path = dir->witness_path(), .prepare_inline = true}, contents));
-  PINTLE_RETURN_IF_ERROR(FillLog(*wal, member));
-  base::FaultPoint("takeover.log_made");
-  PINTLE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::SegmentStore> backend,
-      storage::SegmentStore::Open({.directory = dir->store_folder(), .files = &files}));
-  PINTLE_ASSIGN_OR_RETURN(backup::Restored restored,
-                          backup::FillStore(*backend, *member.database,
-                                            {.position = member.position,
-                                             .conf_state = member.conf_state,
-                                             .members = member.members,
-                                             .goes_on = true},
-                                            progress));
-  if (!member.settings.version)
-    PINTLE_RETURN_IF_ERROR(CheckReleaseDoesNotMatter(*backend, *member.wal, member.position.index));
-  return restored;
-}
-
 // Of an attempt that was cut short, or failed.
 absl::Status RemoveUnfinished(storage::FileSystem& files, const Place& unfinished) {
   const std::string& log = unfinished.wal_dir;
@@ -137,28 +104,40 @@ absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,
                                   absl::FunctionRef<absl::Status(const std::string&)> complete) {
   const Place unfinished{etcd.data_dir + storage::kMigratingPath, Beside(etcd).wal_dir};
   PINTLE_RETURN_IF_ERROR(RemoveUnfinished(files, unfinished));
-  absl::StatusOr<backup::Restored> made = MakeDataDir(files, unfinished, member, fresh, progress);
-  if (made.ok()) {
+  backup::Restored content;
+  // The log first: what cannot be taken over is found out before the long part.
+  const auto fill = [&](storage::Wal& wal, kv::Backend& store) {
+    PINTLE_RETURN_IF_ERROR(FillLog(wal, member));
+    base::FaultPoint("takeover.log_made");
+    const backup::StoreBeginning beginning{.position = member.position,
+                                           .conf_state = member.conf_state,
+                                           .members = member.members,
+                                           .goes_on = true};
+    PINTLE_ASSIGN_OR_RETURN(content,
+                            backup::FillStore(store, *member.database, beginning, progress));
+    if (!member.settings.version)
+      PINTLE_RETURN_IF_ERROR(CheckReleaseDoesNotMatter(store, *member.wal, member.position.index));
     base::FaultPoint("takeover.made");
-    absl::Status done = complete(unfinished.data_dir);
-    if (done.ok()) done = files.Rename(unfinished.data_dir, Beside(etcd).data_dir);
-    if (done.ok()) done = files.SyncFolder(etcd.data_dir);
-    if (!done.ok()) made = done;
-  }
+    return complete(unfinished.data_dir);
+  };
+  storage::NewMember converted(files, Beside(etcd), unfinished.data_dir);
+  absl::Status made =
+      converted.Build({member.wal->cluster_id(), member.wal->member_id()}, fresh, fill);
+  if (made.ok()) made = converted.Activate();
   if (!made.ok()) {
-    RemoveUnfinished(files, unfinished).IgnoreError();
-    if (!absl::IsResourceExhausted(made.status())) return made.status();
-    return absl::ResourceExhaustedError(
-        absl::StrCat(std::string(made.status().message()),
-                     ". Pintle's files are stored next to etcd's and need up to ",
-                     BytesNeededFor(member) >> 20, " MB"));
+    // After the rename, the WAL is the member's.
+    if (files.Exists(unfinished.data_dir)) RemoveUnfinished(files, unfinished).IgnoreError();
+    if (!absl::IsResourceExhausted(made)) return made;
+    return absl::ResourceExhaustedError(absl::StrCat(
+        std::string(made.message()), ". Pintle's files are stored next to etcd's and need up to ",
+        BytesNeededFor(member) >> 20, " MB"));
   }
   return TakenOver{.cluster_id = member.wal->cluster_id(),
                    .member_id = member.wal->member_id(),
                    .position = member.position,
                    .last = std::max(member.base.index, member.wal->last()),
                    .torn = member.wal->torn(),
-                   .content = *made};
+                   .content = std::move(content)};
 }
 
 }  // namespace pintle::server::takeover

@@ -24,9 +24,9 @@
 #include "server/backup/sha256.h"
 #include "server/backup/status_text.h"
 #include "server/replica/membership/member_list.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"
-#include "server/takeover/layout.h"
 #include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::backup {
@@ -313,7 +313,7 @@ TEST_F(RestoreTest, StartsAnewWhereAnEarlierAttemptWasCutShort) {
   ASSERT_TRUE(files_->MakeFolder(unfinished).ok());
   ASSERT_TRUE(files_->MakeFolder(unfinished + "/member").ok());
   ASSERT_TRUE(files_->OpenForWrite(unfinished + "/member/x").ok());
-  EXPECT_FALSE(takeover::CheckNoUnfinishedRestore(*files_, options.data_dir).ok());
+  EXPECT_FALSE(storage::Locate(*files_, {options.data_dir, ""}).finished.ok());
   ASSERT_TRUE(RestoreFile(source.File(), options).ok());
   EXPECT_FALSE(files_->Exists(unfinished));
   EXPECT_FALSE(files_->Exists(options.data_dir + "/member/x"));
@@ -329,7 +329,7 @@ TEST_F(RestoreTest, StagesBesideThePreviousDataAndKeepsAnEmptyDirectoryFromStart
     RestoreOptions options = Options();
     if (!wal.empty()) options.wal_dir = folder_ + wal;
     const auto start = [&]() -> absl::StatusOr<uint64_t> {
-      PINTLE_RETURN_IF_ERROR(takeover::CheckNoUnfinishedRestore(*files_, options.data_dir));
+      PINTLE_RETURN_IF_ERROR(storage::Locate(*files_, {options.data_dir, ""}).finished);
       PINTLE_ASSIGN_OR_RETURN(const auto dir, storage::DataDir::Claim(*files_, options.data_dir,
                                                                       {9, 1}, {}, options.wal_dir));
       return dir->id().high;
@@ -342,7 +342,7 @@ TEST_F(RestoreTest, StagesBesideThePreviousDataAndKeepsAnEmptyDirectoryFromStart
 
     std::filesystem::remove_all(options.data_dir + "/member");
     for (const std::string& name : files_->List(options.wal_dir).value_or(Names()))
-      if (name != kInPlaceStaging) std::filesystem::remove(options.wal_dir + "/" += name);
+      if (name != "restoring") std::filesystem::remove(options.wal_dir + "/" += name);
     EXPECT_THAT(std::string(start().status().message()), testing::HasSubstr("has not finished"));
 
     ASSERT_TRUE(StageRestore(*files_, *snapshot, options, kSilent).ok()) << "once more";
@@ -365,7 +365,7 @@ TEST_F(RestoreTest, FreesTheSpaceAndKeepsAnEmptyDirectoryFromStartingWhenStaging
   EXPECT_TRUE(absl::IsResourceExhausted(StageRestore(disk, *snapshot, options, kSilent).status()));
   EXPECT_EQ(*disk.List("/data/restoring"), Names());
   EXPECT_EQ(*disk.List("/wal"), Names());
-  EXPECT_FALSE(takeover::CheckNoUnfinishedRestore(disk, "/data").ok());
+  EXPECT_FALSE(storage::Locate(disk, {"/data", ""}).finished.ok());
 }
 
 TEST_F(RestoreTest, FindsEveryFlippedByteByTheHash) {

@@ -199,7 +199,7 @@ TEST_F(ConversionTest, SurvivesAKillOrAPowerFailureAtEveryOperation) {
 
 TEST_F(ConversionTest, SalvageLeavesOutResurrectedRecordsToo) {
   MakeOldDirectory(disk_, WithOneResurrected());
-  cli::StoppedMember member;
+  cli::DamagedMember member;
   member.store_folder = ActiveFolder(disk_);
   ASSERT_TRUE(member.files.MakeFolder(member.store_folder).ok());  // in memory
   for (const auto& [path, bytes] : FilesIn(disk_, member.store_folder))

@@ -53,10 +53,10 @@ absl::Status CheckListIsCurrent(const Installation& installation, const Connecto
 absl::Status CheckFreeSpace(const Installation& installation, storage::FileSystem& files,
                             const RestoreRequest& request) {
   std::string directory = storage::AbsolutePath(installation.config.data_dir);
-  const std::string staging = absl::StrCat(directory, "/", backup::kInPlaceStaging);
+  const std::string staging = directory + storage::kRestoringPath;
   // The space of an interrupted attempt is about to be reused.
   if (files.Exists(staging + storage::kMemberPath) ||
-      files.Exists(directory + backup::kRestoringSuffix + storage::kMemberPath))
+      files.Exists(directory + storage::kRestoringSuffix + storage::kMemberPath))
     return absl::OkStatus();
   while (!files.Exists(directory)) directory = storage::ParentOf(directory);
   PINTLE_ASSIGN_OR_RETURN(const uint64_t needed, files.FileSize(request.file));
@@ -197,10 +197,8 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   // Last, when the directories are known to be the member's.
   PINTLE_RETURN_IF_ERROR(CheckFreeSpace(installation, *files, request));
   plan.steps.push_back({"put the restored data in place", [&installation, files, options] {
-                          // Also before, so that the member can open it if this is killed.
                           PINTLE_RETURN_IF_ERROR(GiveToMember(installation));
-                          PINTLE_RETURN_IF_ERROR(backup::ActivateRestore(*files, options));
-                          return GiveToMember(installation);
+                          return backup::ActivateRestore(*files, options);
                         }});
   const std::string start =
       installation.supervisor == nullptr

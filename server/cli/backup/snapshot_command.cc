@@ -15,6 +15,7 @@
 #include "server/backup/status_text.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
 #include "server/cli/host/proc.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/past/export.h"
@@ -51,15 +52,14 @@ bool IsDefaultPortInUse() {
   return sockets.find(":094B 00000000") != std::string::npos;
 }
 
-absl::Status NotOneEndpoint(const std::vector<std::string>& endpoints) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("snapshot must be requested to one selected node, not multiple [",
-                   absl::StrJoin(endpoints, " "), "]"));
+absl::Status NotOneEndpoint(Context& context, const std::vector<std::string>& endpoints) {
+  return context.UsageError("snapshot must be requested to one selected node, not multiple [" +
+                            absl::StrJoin(endpoints, " ") + "]");
 }
 
 // nullopt: connect as etcdctl does, with the flags alone.
 absl::StatusOr<std::optional<Installation>> InstallationForSave(
-    const Context& context, const std::vector<std::string>& endpoints) {
+    Context& context, const std::vector<std::string>& endpoints) {
   if (context.member.names_one()) return FindInstallation(context.member);
   if (endpoints.size() == 1 || (endpoints.empty() && context.client.tls.any())) return std::nullopt;
   absl::StatusOr<Installation> local = FindInstallation(context.member);
@@ -69,7 +69,7 @@ absl::StatusOr<std::optional<Installation>> InstallationForSave(
     const auto is_listed = [&](const auto& url) { return std::ranges::count(endpoints, url) > 0; };
     if (local.ok() && std::ranges::none_of(local->config.advertise_client_urls, is_listed))
       local = FindInstallation({.any_of_cluster = false});
-    if (!local.ok()) return NotOneEndpoint(endpoints);
+    if (!local.ok()) return NotOneEndpoint(context, endpoints);
     return *std::move(local);
   }
   const bool at_default_endpoint =
@@ -93,17 +93,15 @@ absl::StatusOr<Config> ConfigOf(const RestoreArguments& arguments) {
                         "--initial-advertise-peer-urls=" + arguments.initial_advertise_peer_urls},
                        {}));
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(invocation.config));
+  invocation.config.wal_dir = arguments.wal_dir;
   return std::move(invocation.config);
 }
 
-absl::Status RestoreIntoDirectory(const RestoreArguments& arguments,
+absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Config& config,
                                   const RestoreRequest& request) {
-  PINTLE_ASSIGN_OR_RETURN(Config config, ConfigOf(arguments));
-  config.wal_dir = arguments.wal_dir;
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
   if (request.dry_run) {
-    PINTLE_RETURN_IF_ERROR(backup::CheckRestoreTarget(*files, RestoreOptionsFor(config, request)));
     Say("Dry run: would restore " + request.name + " into " + arguments.data_dir);
     return ReportOrigin(*snapshot);
   }
@@ -133,7 +131,7 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   const bool is_fixed =
       when.revision || (when.time && when.time == ParseWhen(options.at, absl::UnixEpoch())->time);
   if (is_unattended && !is_fixed && member && member->config.initial_cluster.size() > 1)
-    return absl::InvalidArgumentError(
+    return options.context.UsageError(
         "with --if-new, --at must be a revision or a time, the same for all members");
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past->Find(when));
@@ -152,7 +150,7 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
   if (arguments.file.empty() && arguments.past.at.empty())
     return context.UsageError("name a backup file or an archive, or use --at latest");
   if ((arguments.bump_revision > 0) != arguments.mark_compacted) {
-    return absl::InvalidArgumentError("--mark-compacted required if --bump-revision > 0");
+    return context.UsageError("--mark-compacted required if --bump-revision > 0");
   }
   RestoreRequest request{.file = arguments.file,
                          .name = arguments.file,
@@ -161,6 +159,15 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
                          .saves_backup = !arguments.no_backup,
                          .dry_run = context.run.dry_run,
                          .progress = TerminalProgress()};
+  const absl::StatusOr<Config> target = arguments.data_dir.empty() ? Config() : ConfigOf(arguments);
+  absl::Status usage = ParseWhen(arguments.past.at, absl::Now()).status();
+  usage.Update(target.status());
+  if (!usage.ok()) return context.UsageError(std::string(usage.message()));
+  if (!arguments.data_dir.empty()) {
+    PINTLE_RETURN_IF_ERROR(backup::CheckRestoreTarget(*storage::MakePosixFileSystem(),
+                                                      RestoreOptionsFor(*target, request)));
+    PINTLE_RETURN_IF_ERROR(CheckDirectories(*target));
+  }
   if (arguments.if_new) {
     PINTLE_ASSIGN_OR_RETURN(const Installation member, FindInstallation(context.member));
     PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
@@ -173,9 +180,9 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
   if (arguments.file.empty() || IsArchive(arguments.file)) {
     PINTLE_ASSIGN_OR_RETURN(exported, ExportForRestore(arguments.past, arguments.if_new, request));
   } else if (!arguments.past.at.empty() || !arguments.past.source.series.empty()) {
-    return absl::InvalidArgumentError("--at and --series need an archive, not a backup file");
+    return context.UsageError("--at and --series need an archive, not a backup file");
   }
-  if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, request);
+  if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, *target, request);
   request.raises_revision = !arguments.keep_revisions;
   return context.RunProcedure([&request](const auto& installation, const auto& connector) {
     return PlanRestore(installation, connector, request);
@@ -230,7 +237,7 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   const bool has_flag = !context.endpoint.empty();
   const std::vector<std::string> endpoints = absl::StrSplit(
       has_flag ? context.endpoint : VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
-  if (has_flag && endpoints.size() != 1) return NotOneEndpoint(endpoints);
+  if (has_flag && endpoints.size() != 1) return NotOneEndpoint(context, endpoints);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
                           InstallationForSave(context, endpoints));
   PINTLE_ASSIGN_OR_RETURN(
@@ -276,6 +283,7 @@ absl::Status SnapshotRestoreCommand(CLI::App& app, Context& context) {
   AddRestoreOptions(app, arguments);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   arguments.data_dir = std::exchange(context.member.data_dir, "");
+  context.member.by_data_dir = false;
   return RunRestore(context, arguments);
 }
 

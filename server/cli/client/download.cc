@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/backup/backup_file.h"
 #include "server/backup/sha256.h"
 #include "server/storage/file_system.h"
-#include "server/storage/log/log_place.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -49,7 +49,7 @@ class SnapshotWriter {
           absl::StrCat("the received snapshot (", written_,
                        " bytes) has a wrong or missing SHA-256 checksum: try again"));
     }
-    return file_.Sync();
+    return absl::OkStatus();
   }
 
  private:
@@ -61,13 +61,10 @@ class SnapshotWriter {
   uint64_t written_out_ = 0;
 };
 
-absl::Status SaveTo(storage::FileSystem& files, Client& client, const std::string& path,
-                    const backup::Progress& progress) {
+absl::Status SaveTo(storage::File& file, Client& client, const backup::Progress& progress) {
   // The member reads its whole store once before it sends the first byte.
   constexpr absl::Duration kPatience = absl::Minutes(10);
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.OpenForWrite(path));
-  PINTLE_RETURN_IF_ERROR(file->Truncate(0));
-  SnapshotWriter writer(*file, progress);
+  SnapshotWriter writer(file, progress);
   PINTLE_RETURN_IF_ERROR(
       client.Receive("Maintenance/Snapshot", etcdserverpb::SnapshotRequest().SerializeAsString(),
                      kPatience, [&](const std::string& message) { return writer.Take(message); }));
@@ -78,13 +75,9 @@ absl::Status SaveTo(storage::FileSystem& files, Client& client, const std::strin
 
 absl::Status DownloadSnapshot(Client& client, const std::string& path,
                               const backup::Progress& progress) {
-  const auto files = storage::MakePosixFileSystem();
-  const std::string part = path + ".part";
-  absl::Status saved = SaveTo(*files, client, part, progress);
-  if (saved.ok()) saved = files->Rename(part, path);
-  if (saved.ok()) return files->SyncFolder(storage::ParentOf(storage::AbsolutePath(path)));
-  files->Remove(part).IgnoreError();
-  return saved;
+  return backup::WriteWholeFile(*storage::MakePosixFileSystem(), path, [&](storage::File& file) {
+    return SaveTo(file, client, progress);
+  });
 }
 
 }  // namespace pintle::server::cli

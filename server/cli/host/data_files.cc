@@ -13,7 +13,6 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
-#include "server/backup/restore.h"
 #include "server/storage/peer_notes.h"
 #include "server/storage/set_aside.h"
 #include "server/takeover/layout.h"
@@ -60,10 +59,9 @@ bool IsMembersEntry(const Config& config, const std::string& directory, const st
   if (is_directory &&
       (name == "pintle" || name.starts_with("pintle.") || name.starts_with("before-rollback")))
     return true;
-  if (directory != storage::AbsolutePath(config.data_dir))
-    return name == "lock" || name.ends_with(".wal") || name.ends_with(".tmp");
+  if (directory != storage::AbsolutePath(config.data_dir)) return storage::IsLogEntry(name);
   const std::string& audit_log = config.api.audit_log_path;
-  return name == "member" || name == "proxy" ||
+  return name == "member" || name == "proxy" || "/" + name == storage::kRollingBackPath ||
          (!audit_log.empty() && storage::ParentOf(storage::AbsolutePath(audit_log)) == path);
 }
 
@@ -78,8 +76,9 @@ absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
   const std::string wal = config.wal_dir.empty() ? "" : storage::AbsolutePath(config.wal_dir) + "/";
   std::erase_if(*names, [&](const std::string& name) {
     const bool leads_to_wal = wal.starts_with(absl::StrCat(directory, "/", name, "/"));
-    return storage::IsIgnoredEntry(name) || name == "fixtures" || name == backup::kInPlaceStaging ||
-           (leads_to_wal && name != "member") || (is_fenced && name == "proxy");
+    return storage::IsIgnoredEntry(name) || name == "fixtures" ||
+           "/" + name == storage::kRestoringPath || (leads_to_wal && name != "member") ||
+           (is_fenced && name == "proxy");
   });
   for (const std::string& name : *names) {
     if (IsMembersEntry(config, directory, name)) continue;
@@ -107,6 +106,8 @@ absl::Status SetAsideEntries(const Config& config, const std::string& directory,
 }
 
 absl::Status CheckNotEtcd(const Config& config) {
+  if (storage::MakePosixFileSystem()->Exists(config.data_dir + storage::kRollbackReadyPath))
+    return LayoutOf(config).finished;
   if (LayoutOf(config).kind == storage::DataKind::kEtcd) {
     return Obstacle(config.data_dir + " holds etcd's data",
                     "Stop etcd and move its data away, or choose another data-dir.");
@@ -133,7 +134,12 @@ storage::Layout LayoutOf(const Config& config) {
 std::string OwnDataDir(const Config& config) { return LayoutOf(config).own.data_dir; }
 
 std::optional<storage::DataDirIdentity> IdentityOf(const Config& config) {
-  return takeover::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
+  const auto identity = storage::IdentityIn(*storage::MakePosixFileSystem(), OwnDataDir(config));
+  return identity.ok() ? std::optional(*identity) : std::nullopt;
+}
+
+absl::StatusOr<std::unique_ptr<offline::StoppedMember>> OpenStopped(const Config& config) {
+  return offline::StoppedMember::Open({config.data_dir, config.wal_dir});
 }
 
 std::optional<replica::Meeting> YieldedIn(const Config& config) {
@@ -208,12 +214,17 @@ std::string SetAsideName() {
          absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
 }
 
-absl::Status PlanStop(const Installation& installation, Plan& plan) {
-  const Config& config = installation.config;
+absl::Status CheckDirectories(const Config& config) {
   const std::vector<std::string> directories = DirectoriesOf(config);
   for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
   if (directories.size() > 1 && (directories[0] + "/").starts_with(directories[1] + "/"))
     return Obstacle("wal-dir is or contains data-dir", "Give the WAL a directory of its own.");
+  return absl::OkStatus();
+}
+
+absl::Status PlanStop(const Installation& installation, Plan& plan) {
+  const Config& config = installation.config;
+  PINTLE_RETURN_IF_ERROR(CheckDirectories(config));
   PINTLE_RETURN_IF_ERROR(CheckNotEtcd(config));
   if (installation.supervisor == nullptr) return CheckStopped(config);
   plan.steps.push_back(StopStep(installation));
@@ -261,10 +272,9 @@ absl::Status CreateDirectories(const Installation& installation) {
 absl::Status RemoveUnfinishedRestore(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   for (const std::string& directory : DirectoriesOf(config)) {
-    PINTLE_RETURN_IF_ERROR(
-        files->RemoveFolder(absl::StrCat(directory, "/", backup::kInPlaceStaging)));
+    PINTLE_RETURN_IF_ERROR(files->RemoveFolder(directory + storage::kRestoringPath));
   }
-  const std::string beside = storage::AbsolutePath(config.data_dir) + backup::kRestoringSuffix;
+  const std::string beside = storage::AbsolutePath(config.data_dir) + storage::kRestoringSuffix;
   return files->Exists(beside) ? files->RemoveFolder(beside) : absl::OkStatus();
 }
 

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
+#include "server/offline/stopped_member.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"
@@ -22,6 +23,7 @@ storage::Layout LayoutOf(const Config& config);
 std::string OwnDataDir(const Config& config);
 // nullopt: the member has no data.
 std::optional<storage::DataDirIdentity> IdentityOf(const Config& config);
+absl::StatusOr<std::unique_ptr<offline::StoppedMember>> OpenStopped(const Config& config);
 // The meeting of timelines that keeps the member from starting; nullopt: none.
 std::optional<replica::Meeting> YieldedIn(const Config& config);
 // Where the other members were when this one last ran.
@@ -39,6 +41,9 @@ Step StopStep(const Installation& installation);
 Step StartStep(const Installation& installation);
 // Or, if it does not exist yet, the directory above it.
 absl::Status CheckWritable(std::string path);
+
+// The directories are writable, and the WAL has one of its own.
+absl::Status CheckDirectories(const Config& config);
 
 // For what is set aside now.
 std::string SetAsideName();

@@ -139,9 +139,10 @@ absl::StatusOr<Installation> OneOf(const Installations& members, const MemberHin
   const auto name = [](std::string* out, const Installation& each) {
     *out += each.config.data_dir;
   };
-  return base::WithAdvice(absl::FailedPreconditionError("this machine has several members: " +
-                                                        absl::StrJoin(members, ", ", name)),
-                          "Choose one with --data-dir, --config-file or --unit.");
+  return base::WithAdvice(
+      absl::FailedPreconditionError("this machine has several members: " +
+                                    absl::StrJoin(members, ", ", name)),
+      hints.by_data_dir ? "Choose one with --data-dir, --config-file or --unit." : kHowToName);
 }
 
 absl::StatusOr<Installation> Discover(const MemberHints& hints) {

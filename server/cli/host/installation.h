@@ -28,6 +28,7 @@ struct MemberHints {
   // The command is about the cluster, so any of its members will do. ETCDCTL_ENDPOINTS chooses
   // among those that run.
   bool any_of_cluster = false;
+  bool by_data_dir = true;  // false: the command's --data-dir means something else
 
   bool names_one() const {
     return !member_flags.empty() || !(config_file + keyring + supervisor + data_dir).empty();

@@ -26,7 +26,7 @@ MachineReport ExamineMachine(const Installation& installation) {
   }
   report.certificates = ExamineCertificates(config, installation.keyring);
   report.damage_note = storage::MakePosixFileSystem()
-                           ->ReadWhole(OwnDataDir(config) + health::kDamageNotePath)
+                           ->ReadWhole(OwnDataDir(config) + storage::kDamagePath)
                            .value_or("");
   return report;
 }

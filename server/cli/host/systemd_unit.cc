@@ -108,8 +108,8 @@ class Systemd final : public Supervisor {
     PINTLE_ASSIGN_OR_RETURN(const std::string text, UnitText(etcd));
     PINTLE_RETURN_IF_ERROR(WriteUnitFile(kUnits + PintleUnit(), text));
     PINTLE_RETURN_IF_ERROR(WriteUnitFile(
-        kUnits + unit_ + kDropIn, absl::StrCat("[Unit]\nConditionPathExists=!", etcd.data_dir,
-                                               backup::kMigratedGuard, "\n")));
+        kUnits + unit_ + kDropIn,
+        absl::StrCat("[Unit]\nConditionPathExists=!", etcd.data_dir, storage::kFencePath, "\n")));
     // An automatic restart would also restart the units that require etcd.
     PINTLE_RETURN_IF_ERROR(WriteUnitFile(kUnitsUntilReboot + unit_ + kDropIn,
                                          "[Service]\nRestartPreventExitStatus=SIGKILL\n"));

@@ -22,13 +22,14 @@ absl::Status RunInspector(CLI::App& app, Context& context, decltype(inspect::Ins
     path = member.config.data_dir;
   }
   const auto files = storage::MakePosixFileSystem();
-  if (storage::Locate(*files, {path, ""}).kind == storage::DataKind::kEtcd) {
+  const storage::Layout layout = storage::Locate(*files, {path, ""});
+  if (layout.kind == storage::DataKind::kEtcd) {
     return Obstacle(path + " holds etcd's data",
                     "Run `pintle inspect snapshot " + path + storage::kEtcdDatabasePath + "`.");
   }
-  PINTLE_ASSIGN_OR_RETURN(const bool intact, inspector(*files, path, options, std::cout));
-  context.exit_status = intact ? 0 : 1;
-  return absl::OkStatus();
+  const absl::StatusOr<bool> intact = inspector(*files, path, options, std::cout);
+  context.exit_status = intact.value_or(false) ? 0 : 1;
+  return context.exit_status == 0 || layout.finished.ok() ? intact.status() : layout.finished;
 }
 
 void AddLimitOption(CLI::App& app, inspect::InspectOptions& options, const char* help) {

@@ -33,7 +33,9 @@ absl::StatusOr<std::string> FindStore(storage::FileSystem& files, const std::str
     intact = intact && identity.ok();
     out << "identity: " << (identity.ok() ? "intact" : identity.status().ToString()) << "\n";
   }
-  return storage::ActiveStore(files, own);
+  PINTLE_ASSIGN_OR_RETURN(const storage::Stores stores, storage::StoresIn(files, own));
+  PINTLE_RETURN_IF_ERROR(stores.pointer);
+  return stores.active;
 }
 
 // All records as they lie there, by the first byte of their keys (docs/formats/kv-records.md).

@@ -57,11 +57,10 @@ absl::StatusOr<std::string> BecomeOwner(const struct stat& owner, const std::str
   return access(data_dir.c_str(), X_OK) == 0 ? data_dir : ".";
 }
 
-absl::Status ConvertBack(const std::string& data_dir) {
-  storage::DiskReserve reserve(storage::MakePosixFileSystem(), data_dir + storage::kReservePath);
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataDir> dir,
-                          storage::DataDir::ClaimStores(reserve.files(), data_dir));
-  absl::Status converted = conversion::Downgrade(reserve.files(), *dir, DowngradeProgress());
+absl::Status ConvertBack(storage::FileSystem& files, const std::string& data_dir,
+                         const backup::StoppableProgress& progress) {
+  PINTLE_ASSIGN_OR_RETURN(const auto dir, storage::DataDir::ClaimStores(files, data_dir));
+  absl::Status converted = conversion::Downgrade(files, *dir, progress);
   if (!absl::IsDataLoss(converted)) return converted;
   return base::WithAdvice(
       converted,
@@ -81,6 +80,7 @@ bool IsUnusedDataDir(const std::string& directory) {
 absl::Status DowngradeCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const Config config, context.FindFiles());
+  PINTLE_RETURN_IF_ERROR(LayoutOf(config).finished);
   const std::string& given_dir = context.member.data_dir;
   // Without permission, a migrated member's directory would look like none.
   PINTLE_RETURN_IF_ERROR(StatIdentity(config.data_dir + storage::kMigratedPath).status());
@@ -96,12 +96,18 @@ absl::Status DowngradeCommand(CLI::App& app, Context& context) {
   }
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   if (context.run.dry_run) {
+    PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+    // The first report of progress follows the last check.
+    const auto stop = [](auto&&...) { return absl::CancelledError(); };
+    const absl::Status checked = ConvertBack(data->files(), own_dir, stop);
+    if (!absl::IsCancelled(checked)) PINTLE_RETURN_IF_ERROR(checked);
     Say("Dry run: would convert " + config.data_dir + " for release 1.0.0");
     return absl::OkStatus();
   }
   const bool is_migrated = OwnDataDir(config) != config.data_dir;
   PINTLE_ASSIGN_OR_RETURN(const std::string path, BecomeOwner(*identity, own_dir));
-  PINTLE_RETURN_IF_ERROR(ConvertBack(path));
+  storage::DiskReserve reserve(storage::MakePosixFileSystem(), path + storage::kReservePath);
+  PINTLE_RETURN_IF_ERROR(ConvertBack(reserve.files(), path, DowngradeProgress()));
   PINTLE_RETURN_IF_ERROR(RemoveFormatGuard(is_migrated ? path + "/.." : path));
   std::cout << "Release 1.0.0 can open " << config.data_dir << ".\n";
   return absl::OkStatus();

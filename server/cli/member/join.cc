@@ -18,7 +18,6 @@
 #include "server/cli/member/procedures.h"
 #include "server/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
-#include "server/startup/stored_meta.h"
 #include "server/storage/descriptor.h"
 #include "server/takeover/layout.h"
 
@@ -363,8 +362,8 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   if (lost || removed || (!identity && own->member.promotes_itself))
     config.initial_cluster_state = "existing";
   if (!lost && !removed) return config;
-  if (identity && lost &&
-      !ReadStoredMeta(*files, OwnDataDir(config), {replica::kRestoredMeta}).empty()) {
+  if (const auto data = OpenStopped(config);
+      lost && data.ok() && (*data)->Meta(replica::kRestoredMeta).ok()) {
     return Obstacle(
         "this member's data is restored from a backup, but the other members still run the "
         "previous cluster",

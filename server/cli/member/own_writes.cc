@@ -12,38 +12,22 @@
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/logging/logging.h"
-#include "server/startup/stored_meta.h"
-#include "server/takeover/replayed_member.h"
+#include "server/replica/member/member.h"
 
 namespace pintle::server::cli {
 namespace {
 
 using Lineage = std::vector<replica::Timeline::Ancestor>;
-using takeover::ReplayedMember;
 
 constexpr char kWithoutBackup[] =
     "Free space or enlarge the disk. With `pintle member add` or `snapshot restore`, you can add "
     "--no-backup instead; the data is then only moved aside.";
 
-absl::StatusOr<std::unique_ptr<ReplayedMember>> ReplayOwnData(storage::FileSystem& files,
-                                                              const Config& config) {
-  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
-  if (!identity) return absl::NotFoundError("the member has no data");
+// With a corrupt WAL, what is committed can still be read.
+absl::StatusOr<const replica::Member*> ReplayOwnData(offline::StoppedMember& data) {
   QuietenLog();  // the replay would log a recovery that does not happen
-  const storage::Place place = LayoutOf(config).own;
-  const storage::WalIdentity ids{identity->cluster_id, identity->member_id};
-  // The data may be from before wal-dir was set. With a corrupt WAL, what is committed can still be
-  // read.
-  absl::Status failure;
-  for (const auto extent :
-       {ReplayedMember::Extent::kWholeLog, ReplayedMember::Extent::kCommitted}) {
-    for (const std::string& wal_dir : {place.wal_dir, std::string()}) {
-      auto replayed = ReplayedMember::Open(files, {place.data_dir, wal_dir}, ids, extent);
-      if (replayed.ok()) return replayed;
-      failure.Update(replayed.status());
-    }
-  }
-  return failure;
+  const auto whole = data.Replay(offline::StoppedMember::Extent::kWholeLog);
+  return whole.ok() ? whole : data.Replay(offline::StoppedMember::Extent::kCommitted);
 }
 
 struct OwnHistory {
@@ -62,26 +46,25 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
     return OwnHistory();
   }
   const std::optional<replica::Timeline> stored = StoredTimeline(config);
-  const auto files = storage::MakePosixFileSystem();
-  const auto opened = ReplayOwnData(*files, config);
+  PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+  const auto opened = ReplayOwnData(*data);
   if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
-  const std::unique_ptr<ReplayedMember>& replayed = *opened;
-  const std::shared_ptr<const kv::ReadView> view = replayed->member().view();
+  const std::shared_ptr<const kv::ReadView> view = (*opened)->view();
   const bool is_empty =
       view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
-  return OwnHistory{.lineage = replayed->member().timelines().stored_lineage(),
+  return OwnHistory{.lineage = (*opened)->timelines().stored_lineage(),
                     .timeline = stored ? stored->id : 0,
                     .is_unused = is_empty || (stored && stored->is_pending())};
 }
 
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const auto replayed, ReplayOwnData(*files, config));
-  const replica::Member& member = replayed->member();
+  PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+  PINTLE_ASSIGN_OR_RETURN(const replica::Member* member, ReplayOwnData(*data));
   const absl::Status saved = backup::WriteBackupFile(
-      *files, member.store().NewSnapshot(),
-      {.time = absl::Now(), .cluster_id = member.identity().cluster_id, .member = config.name},
+      *storage::MakePosixFileSystem(), member->store().NewSnapshot(),
+      backup::BackupOrigin{
+          .time = absl::Now(), .cluster_id = data->identity().cluster_id, .member = config.name},
       path);
   return absl::IsDataLoss(saved) ? saved : base::WithAdvice(saved, kWithoutBackup);
 }
@@ -124,15 +107,11 @@ absl::Status SaveIfNeeded(const Config& config, const Connector& connector,
 }  // namespace
 
 std::optional<replica::Timeline> StoredTimeline(const Config& config) {
-  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
-  if (!identity) return std::nullopt;
-  auto meta = ReadStoredMeta(*storage::MakePosixFileSystem(), OwnDataDir(config),
-                             {replica::kMembersMeta, replica::kTimelineMeta});
-  replica::Timeline timeline = replica::FirstTimeline(identity->cluster_id);
-  if (!meta.contains(replica::kMembersMeta) ||
-      (meta.contains(replica::kTimelineMeta) &&
-       !DecodeTimeline(meta[replica::kTimelineMeta], timeline)))
-    return std::nullopt;
+  const auto data = OpenStopped(config).value_or(nullptr);
+  if (data == nullptr || !data->Meta(replica::kMembersMeta).ok()) return std::nullopt;
+  replica::Timeline timeline = replica::FirstTimeline(data->identity().cluster_id);
+  const absl::StatusOr<std::string> stored = data->Meta(replica::kTimelineMeta);
+  if (stored.ok() && !DecodeTimeline(*stored, timeline)) return std::nullopt;
   return timeline;
 }
 

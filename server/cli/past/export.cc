@@ -16,12 +16,11 @@ absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment&
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Backend> store,
                           scratch->OpenStore(scratch->PathOf("store")));
   PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, past.Fill(moment, *store));
-  PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(files, store->NewSnapshot(),
-                                                 {.time = state.time,
-                                                  .cluster_id = state.origin.cluster_id,
-                                                  .member = "archive",
-                                                  .had_leader = true},
-                                                 path));
+  const backup::BackupOrigin origin{.time = state.time,
+                                    .cluster_id = state.origin.cluster_id,
+                                    .member = "archive",
+                                    .had_leader = true};
+  PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(files, store->NewSnapshot(), origin, path));
   return DescribeState(moment.revision, state.time);
 }
 

@@ -29,7 +29,7 @@ std::string EncodeMissing(const MissingRecords::Record& record, std::string_view
 
 }  // namespace
 
-absl::StatusOr<MissingRecords> MissingRecords::Find(StoppedMember& member) {
+absl::StatusOr<MissingRecords> MissingRecords::Find(DamagedMember& member) {
   using conversion::ResurrectedRecords;
   ResurrectedRecords resurrected;
   if (conversion::LeveldbStore::IsIn(member.files, member.store_folder)) {

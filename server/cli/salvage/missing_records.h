@@ -19,8 +19,8 @@
 
 #include "absl/status/statusor.h"
 #include "kv/record/gap.h"
+#include "server/cli/salvage/damaged_member.h"
 #include "server/cli/salvage/losses.h"
-#include "server/cli/salvage/stopped_member.h"
 
 namespace pintle::server::cli {
 
@@ -45,7 +45,7 @@ class MissingRecords {
   };
 
   // Reads the whole store. `member` outlives the result.
-  static absl::StatusOr<MissingRecords> Find(StoppedMember& member);
+  static absl::StatusOr<MissingRecords> Find(DamagedMember& member);
 
   // For each record of a source, with each key's versions in order. `encoded` is empty if the
   // source has no values.
@@ -68,12 +68,12 @@ class MissingRecords {
  private:
   using Hashed = std::pair<kv::Revision, uint64_t>;
 
-  explicit MissingRecords(const StoppedMember& member) : member_(&member) {}
+  explicit MissingRecords(const DamagedMember& member) : member_(&member) {}
   bool IsUnknown(kv::Revision revision) const;
   void AcceptIfCountMatches(const storage::Segment& segment, Records& offered);
   size_t CountCopies() const;
 
-  const StoppedMember* member_;
+  const DamagedMember* member_;
   std::vector<Hashed> readable_;  // ascending
   Records records_;
   std::vector<kv::RevisionSpan> spans_;  // ascending

@@ -25,7 +25,7 @@ namespace pintle::server::cli {
 namespace {
 
 absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
-                                const StoppedMember& member) {
+                                const DamagedMember& member) {
   const auto resolved = [](const std::string& path) {
     std::error_code ignored;
     return std::filesystem::weakly_canonical(storage::AbsolutePath(path), ignored).string() + "/";
@@ -38,7 +38,7 @@ absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
   return member.disk->FreeBytes(storage::ParentOf(file)).status();
 }
 
-absl::StatusOr<MissingRecords> GatherRecords(StoppedMember& member, const SalvageRequest& request,
+absl::StatusOr<MissingRecords> GatherRecords(DamagedMember& member, const SalvageRequest& request,
                                              NewestSources& newest) {
   absl::StatusOr<MissingRecords> missing = MissingRecords::Find(member);
   if ((!missing.ok() || missing->any_lost() || member.has_diverged) && member.HasWholeLog()) {
@@ -60,7 +60,7 @@ absl::StatusOr<MissingRecords> GatherRecords(StoppedMember& member, const Salvag
 // Steps 2 to 4.
 class SalvagedStore {
  public:
-  SalvagedStore(const StoppedMember& member, kv::Backend& backend)
+  SalvagedStore(const DamagedMember& member, kv::Backend& backend)
       : member_(member), backend_(backend) {
     replica::SystemRandom random;
     placeholder_ = absl::StrCat("lost ", random.Next(), " ", random.Next());
@@ -202,7 +202,7 @@ class SalvagedStore {
     return backend_.Apply({.dead = std::move(dead)});
   }
 
-  const StoppedMember& member_;
+  const DamagedMember& member_;
   kv::Backend& backend_;
   std::string placeholder_;
   std::unique_ptr<kv::Store> store_;
@@ -215,7 +215,7 @@ class SalvagedStore {
 }  // namespace
 
 absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& request) {
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<StoppedMember> member, StoppedMember::Open(config));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<DamagedMember> member, DamagedMember::Open(config));
   PINTLE_RETURN_IF_ERROR(CheckSalvageTarget(request.file, config, *member));
   NewestSources newest;
   PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request, newest));
@@ -225,12 +225,12 @@ absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& reque
                           scratch->OpenStore(scratch->PathOf("store")));
   SalvagedStore store(*member, *backend);
   PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing, newest));
-  PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(*member->disk, backend->NewSnapshot(),
-                                                 {.time = absl::Now(),
-                                                  .cluster_id = member->origin.cluster_id,
-                                                  .member = config.name,
-                                                  .had_leader = store.IsOnlyVoter()},
-                                                 request.file));
+  const backup::BackupOrigin origin{.time = absl::Now(),
+                                    .cluster_id = member->origin.cluster_id,
+                                    .member = config.name,
+                                    .had_leader = store.IsOnlyVoter()};
+  PINTLE_RETURN_IF_ERROR(
+      backup::WriteBackupFile(*member->disk, backend->NewSnapshot(), origin, request.file));
   Say(absl::StrCat("Saved revision ", store.revision(), " as ", request.file, "."));
   if (!store.IsOnlyVoter()) Warn("other members may have later writes");
   return losses;

@@ -55,7 +55,7 @@ void CompareChange(const archive::Change& change, const MissingRecords& missing,
 
 // An error says why nothing is taken.
 absl::Status SearchGeneration(const std::string& name, const Past& past, archive::Moment moment,
-                              const StoppedMember& member, MissingRecords& missing,
+                              const DamagedMember& member, MissingRecords& missing,
                               NewestSources& newest) {
   PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
@@ -103,7 +103,7 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
   return absl::OkStatus();
 }
 
-absl::Status SearchSeries(const PastSource& source, const StoppedMember& member,
+absl::Status SearchSeries(const PastSource& source, const DamagedMember& member,
                           MissingRecords& missing, NewestSources& newest) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(source));
   std::vector<archive::Moment> generations = past->Generations();
@@ -123,7 +123,7 @@ absl::Status SearchSeries(const PastSource& source, const StoppedMember& member,
 
 }  // namespace
 
-void SearchIndexFile(StoppedMember& member, MissingRecords& missing) {
+void SearchIndexFile(DamagedMember& member, MissingRecords& missing) {
   const kv::ByteSource file = replica::IndexKeeper::FileIn(member.files, member.store_folder);
   if (!file || missing.unknown_spans().empty()) return;
   kv::IndexFileReader reader(file);
@@ -147,7 +147,7 @@ void SearchIndexFile(StoppedMember& member, MissingRecords& missing) {
   if (!offer.conflict) missing.Accept(std::move(offer), /*first=*/1, *revision);
 }
 
-absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
+absl::Status SearchPast(const PastSource& source, const DamagedMember& member,
                         MissingRecords& missing, NewestSources& newest) {
   if (!IsArchive(source.from)) return SearchSeries(source, member, missing, newest);
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(source));

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "server/cli/past/past.h"
+#include "server/cli/salvage/damaged_member.h"
 #include "server/cli/salvage/missing_records.h"
-#include "server/cli/salvage/stopped_member.h"
 
 namespace pintle::server::cli {
 
@@ -21,10 +21,10 @@ struct NewestSource {
 using NewestSources = std::map<uint64_t, NewestSource>;  // by timeline
 
 // It has no values, but names the keys of unknown spans.
-void SearchIndexFile(StoppedMember& member, MissingRecords& missing);
+void SearchIndexFile(DamagedMember& member, MissingRecords& missing);
 
 // A backup, or every series of an archive. Fails if it cannot be opened.
-absl::Status SearchPast(const PastSource& source, const StoppedMember& member,
+absl::Status SearchPast(const PastSource& source, const DamagedMember& member,
                         MissingRecords& missing, NewestSources& newest);
 
 }  // namespace pintle::server::cli

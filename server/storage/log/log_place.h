@@ -43,11 +43,11 @@ class LogPlace {
   // Of a data-dir that has one. `mark`: what its witness says.
   absl::Status Check(const WalIdentity& identity, const std::optional<WalMark>& mark);
   bool HasSegments() const { return HasSegments(folder_); }
+  bool HoldsLogOf(const WalIdentity& identity) const;
 
  private:
   bool elsewhere() const { return folder_ != home_; }
   bool HasSegments(const std::string& folder) const;
-  bool HoldsLogOf(const WalIdentity& identity) const;
   absl::Status CheckMoved(const WalIdentity& identity, const absl::StatusOr<std::string>& noted);
   absl::Status Take();
 

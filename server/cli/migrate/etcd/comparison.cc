@@ -116,9 +116,9 @@ absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby, bool with_aut
 }
 
 // They have no revision to compare them at, so only one that differs again and again counts.
-absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
+absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, bool with_auth,
+                                  OthersHaveSwitched switched) {
   constexpr int kAttempts = 25;
-  const bool with_auth = CanCompareAuth(standby);
   ComparedItems suspects;
   absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
@@ -184,8 +184,9 @@ bool CanCompareAuth(StandbyLink& standby) {
   return !absl::IsNotFound(LinesOfStandby(standby, "auth", takeover::kAuthFile).status());
 }
 
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
-  PINTLE_RETURN_IF_ERROR(CompareLeasesAndAuth(standby, etcd, switched));
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, bool with_auth,
+                             OthersHaveSwitched switched) {
+  PINTLE_RETURN_IF_ERROR(CompareLeasesAndAuth(standby, etcd, with_auth, switched));
   PINTLE_RETURN_IF_ERROR(CheckReachesRevision(standby, etcd, switched));
   return CompareHashes(standby, etcd);
 }

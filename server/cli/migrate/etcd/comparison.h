@@ -42,6 +42,7 @@ using OthersHaveSwitched = absl::FunctionRef<bool()>;
 // Keys with their history, leases, users and roles, as of now. DATA_LOSS: they differ.
 // Once the others have switched, etcd takes no writes, so the standby cannot learn of the last
 // commit: then only the hashes are compared.
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched);
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, bool with_auth,
+                             OthersHaveSwitched switched);
 
 }  // namespace pintle::server::cli

@@ -107,7 +107,8 @@ absl::Status Coordinator::Prove() {
     return absl::FailedPreconditionError(absl::StrCat(
         "Pintle was started with ", theirs, ", but etcd has ", ports, ": give it etcd's settings"));
   }
-  if (!CanCompareAuth(standby_))
+  compares_auth_ = CanCompareAuth(standby_);
+  if (!compares_auth_)
     Say("warning: users and roles are not compared: the running Pintle is older than this command");
   Say("comparing hashes");
   PINTLE_RETURN_IF_ERROR(Compare());
@@ -121,8 +122,8 @@ absl::Status Coordinator::Prove() {
 absl::Status Coordinator::Compare() {
   const absl::Time start = base::MonotonicNow();
   PINTLE_RETURN_IF_ERROR(v2_keys_.CheckNone());
-  PINTLE_RETURN_IF_ERROR(
-      CompareWithEtcd(standby_, *client_, [this] { return agreement_->SwitchHasBegun(); }));
+  PINTLE_RETURN_IF_ERROR(CompareWithEtcd(standby_, *client_, compares_auth_,
+                                         [this] { return agreement_->SwitchHasBegun(); }));
   next_comparison_ =
       base::MonotonicNow() + std::max(absl::Seconds(1), 10 * (base::MonotonicNow() - start));
   return absl::OkStatus();
@@ -179,8 +180,8 @@ absl::Status Coordinator::Switch() {
   const std::string& data_dir = place_.data_dir;
   const absl::Time kill_at = base::MonotonicNow() + kNoticePeriod;
   Say("switching");
-  PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(*files_, data_dir + backup::kMigratedGuard));
-  PINTLE_RETURN_IF_ERROR(standby_.GiveToStandby(backup::kMigratedGuard));
+  PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(*files_, data_dir + storage::kFencePath));
+  PINTLE_RETURN_IF_ERROR(standby_.GiveToStandby(storage::kFencePath));
   // Even without a standby: the others are switching, and Pintle converts etcd's files at its
   // start.
   const auto status = takeover::AskStandby(data_dir, {{"do", "status"}}, kNoticePeriod);
@@ -271,7 +272,7 @@ absl::Status Coordinator::Abort() {
   }
   PINTLE_RETURN_IF_ERROR(lock.status());
   if (takeover::IsMigrated(*files_, data_dir)) {
-    PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(*files_, data_dir + backup::kMigratedGuard));
+    PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(*files_, data_dir + storage::kFencePath));
     return too_late;
   }
   PINTLE_RETURN_IF_ERROR(takeover::RemoveConverted(*files_, place_));

@@ -85,10 +85,9 @@ absl::StatusOr<std::shared_ptr<Client>> ConnectToPintle(const Connector& connect
                                                         const std::vector<std::string>& urls,
                                                         const std::string& data_dir) {
   const auto files = storage::MakePosixFileSystem();
-  std::optional<storage::DataDirIdentity> identity =
-      takeover::IdentityIn(*files, takeover::Beside({data_dir, ""}).data_dir);
-  if (!identity) identity = takeover::IdentityIn(*files, data_dir);
-  if (!identity) return absl::UnavailableError("the data directory holds no data of Pintle's");
+  const auto identity =
+      storage::IdentityIn(*files, storage::Locate(*files, {data_dir, ""}).own.data_dir);
+  if (!identity.ok()) return absl::UnavailableError("the data directory holds no data of Pintle's");
   return FirstThatPasses(connector, urls, [&](Client& client) {
     PINTLE_RETURN_IF_ERROR(CheckIds(client, identity->cluster_id, identity->member_id));
     return client.IsPintle() ? absl::OkStatus() : absl::NotFoundError("etcd responds");

@@ -1,4 +1,4 @@
-#include "server/cli/salvage/stopped_member.h"
+#include "server/cli/salvage/damaged_member.h"
 
 #include <optional>
 #include <utility>
@@ -12,12 +12,11 @@
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/manifest.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {
 
-absl::Status OpenStoreOf(StoppedMember& member) {
+absl::Status OpenStoreOf(DamagedMember& member) {
   PINTLE_ASSIGN_OR_RETURN(member.store,
                           conversion::OpenAnyStore(member.files, member.store_folder));
   if (const auto manifest = storage::Manifest(member.files, member.store_folder, 0).Load();
@@ -42,7 +41,7 @@ absl::Status OpenStoreOf(StoppedMember& member) {
   return absl::OkStatus();
 }
 
-absl::Status ReadLogOf(StoppedMember& member, const takeover::Place& place,
+absl::Status ReadLogOf(DamagedMember& member, const storage::Place& place,
                        const storage::DataDirIdentity& identity) {
   member.log_folder = place.wal_dir;
   if (place.wal_dir.empty()) {
@@ -53,11 +52,9 @@ absl::Status ReadLogOf(StoppedMember& member, const takeover::Place& place,
       .prepare_inline = true};
   const raft::EntryId applied{raft::Term(member.state.term),
                               raft::Index(member.state.sequence.value())};
-  absl::Status read =
-      storage::Wal::Open(member.files, member.log_folder,
-                         {identity.cluster_id, identity.member_id, identity.id.high}, options,
-                         applied, member.log)
-          .status();
+  absl::Status read = storage::Wal::Open(member.files, member.log_folder, identity.of_log(),
+                                         options, applied, member.log)
+                          .status();
   if (read.ok() || absl::IsFailedPrecondition(read) || absl::IsPermissionDenied(read)) return read;
   member.log = {.findings = {std::string(read.message())}, .damaged = true};
   return absl::OkStatus();
@@ -65,25 +62,22 @@ absl::Status ReadLogOf(StoppedMember& member, const takeover::Place& place,
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(const Config& config) {
-  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
-  if (!identity) {
-    return Obstacle("found no member's data in " + config.data_dir,
-                    "Check the path, and run this command as root or as the member's user.");
-  }
+absl::StatusOr<std::unique_ptr<DamagedMember>> DamagedMember::Open(const Config& config) {
+  PINTLE_ASSIGN_OR_RETURN(const auto stopped, OpenStopped(config));
+  const storage::DataDirIdentity& identity = stopped->identity();
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  const storage::Place place = LayoutOf(config).own;
-  auto member = std::make_unique<StoppedMember>();
+  const storage::Place& place = stopped->layout().own;
+  auto member = std::make_unique<DamagedMember>();
   if (const std::string path = place.data_dir + storage::kLockPath; member->disk->Exists(path)) {
     PINTLE_ASSIGN_OR_RETURN(member->lock, member->disk->LockUnchanged(path));
   }
   member->origin = {
-      identity->cluster_id, replica::FirstTimeline(identity->cluster_id), {identity->id.low}};
-  member->store_folder = storage::ActiveOrOldestStore(member->files, place.data_dir);
+      identity.cluster_id, replica::FirstTimeline(identity.cluster_id), {identity.id.low}};
+  member->store_folder = stopped->store_folder();
   const absl::Status opened = OpenStoreOf(*member);
   if (absl::IsFailedPrecondition(opened) || absl::IsPermissionDenied(opened)) return opened;
   if (!opened.ok()) member->ForgetStore();
-  PINTLE_RETURN_IF_ERROR(ReadLogOf(*member, place, *identity));
+  PINTLE_RETURN_IF_ERROR(ReadLogOf(*member, place, identity));
   if (opened.ok() || member->HasWholeLog()) return member;
   return base::WithAdvice(
       absl::DataLossError(absl::StrCat("the store's manifest is lost (", opened.message(),
@@ -92,13 +86,13 @@ absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(const Config&
       "another member, or restore the archive or a backup with `pintle snapshot restore`.");
 }
 
-bool StoppedMember::HasWholeLog() const {
+bool DamagedMember::HasWholeLog() const {
   return log.base.index == raft::Index() && !log.entries.empty() &&
          log.entries.size() >= state.sequence.value() &&
          (!state.sequence || log.entries[state.sequence.value() - 1].id.term.value() == state.term);
 }
 
-void StoppedMember::ForgetStore() {
+void DamagedMember::ForgetStore() {
   store = std::make_unique<kv::MemoryBackend>();
   segments.clear();
   has_diverged = false;

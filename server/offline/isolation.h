@@ -11,7 +11,7 @@
 
 #include "server/replica/core/member_options.h"
 
-namespace pintle::server::takeover {
+namespace pintle::server::offline {
 
 class IsolatedHost final : public replica::MemberHost {
  public:
@@ -48,4 +48,4 @@ class NoPeers final : public replica::PeerTransport {
   Stats stats() const override { return {}; }
 };
 
-}  // namespace pintle::server::takeover
+}  // namespace pintle::server::offline

@@ -1,4 +1,4 @@
-// StoppedMember: the store and the WAL of a member, as far as they can be read. It holds the
+// DamagedMember: the store and the WAL of a member, as far as they can be read. It holds the
 // member's lock, and changes no file. One thread. Memory: the WAL.
 #pragma once
 
@@ -18,9 +18,9 @@
 
 namespace pintle::server::cli {
 
-struct StoppedMember {
+struct DamagedMember {
   // DATA_LOSS: the store's manifest is lost, and the WAL cannot replace the store.
-  static absl::StatusOr<std::unique_ptr<StoppedMember>> Open(const Config& config);
+  static absl::StatusOr<std::unique_ptr<DamagedMember>> Open(const Config& config);
 
   // The WAL has every entry that was ever applied.
   bool HasWholeLog() const;

@@ -1,0 +1,1 @@
+pintle_sources(pintle_etcd COLD stopped_member.cc)
