@@ -209,8 +209,9 @@ def zsh(pages: list[Help]) -> str:
         specs = []
         for flag in page.flags():
             action = f"({' '.join(flag.choices())})" if flag.choices() else "_files" if flag.is_path() else " "
-            takes = f"=:value:{action}" if flag.takes_value() else ""
-            specs.append(quoted(f"{flag.long()}{takes[:1]}[{text(flag.text)}]{takes[1:]}"))
+            for name in (flag.long(), *(name for name in flag.names if len(name) == 2)):
+                joined, value = ("=" if len(name) > 2 else "+", f":value:{action}") if flag.takes_value() else ("", "")
+                specs.append(quoted(f"*{name}{joined}[{text(flag.text)}]{value}"))
         if page.verbs:
             verbs = " ".join(f'{verb.words[-1]}\\:"{text(verb.summary)}"' for verb in page.verbs)
             specs.append(quoted(f"1:verb:(({verbs}))"))

@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import sys
 import unittest
 
@@ -15,6 +16,19 @@ COMP_WORDS=("$@")
 COMP_CWORD=$(($# - 1))
 _pintle
 printf '%s\\n' "${COMPREPLY[@]}"
+"""
+# Types each argument and a tab into an interactive shell, and prints the line that results.
+COMPLETE_IN_ZSH = r"""
+zmodload zsh/zpty
+zpty z zsh -f -i
+zpty -w z "fpath=($0 \$fpath); autoload -U compinit; compinit -u -D; bindkey -e; bindkey ^T show"
+zpty -w z 'show() { print -r -- $BUFFER >>lines; BUFFER=; print sho""wn }; zle -N show; PS1=rea""dy'
+zpty -r z out '*ready*'
+for line; do
+  zpty -n -w z "pintle $line"$'\t\C-t'
+  zpty -r z out '*shown*'
+done
+cat lines
 """
 
 
@@ -71,6 +85,16 @@ class ManualTest(unittest.TestCase):
         self.assertIn("--listen-peer-urls", self.complete("--listen"))
         self.assertEqual(self.complete("--proxy"), [])  # obsolete
         self.assertEqual(self.complete("snapshot", "status", "some-fi"), [])  # so that bash offers files
+
+    @unittest.skipUnless(shutil.which("zsh"), "needs zsh")
+    def test_zsh_completes(self) -> None:
+        rests = {"snaps": "hot", "member rec": "over", "migrate ch": "eck", "--listen-peer-u": "rls=",
+                 "snapshot status --write-out=t": "able", "snapshot status -w t": "able", "snapshot status bash/p": "intle",
+                 "status --config-file bash/p": "intle", "snapshot restore x --data-d": "ir=",
+                 "certs --group a --grou": "p=", "undo -n shop --dry": "-run", "migrate -y --dry": "-run"}
+        rests |= {" ".join([*page.words[1:], "--hel"]): "p" for page in manual.ask(BINARY, ["pintle"]).everything()[1:]}
+        lines = run("zsh", "-fc", COMPLETE_IN_ZSH, self.folder + "/zsh", *rests, cwd=self.folder).stdout.splitlines()
+        self.assertEqual([line.strip() for line in lines], [f"pintle {typed}{rest}" for typed, rest in rests.items()])
 
     def test_settings_that_are_shipped_are_flags(self) -> None:
         flags = re.findall(r"^  --([\w-]+)", self.help_of(), re.M)
