@@ -245,8 +245,9 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
       installation ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
   std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
   if (endpoints.size() == 1) url = endpoints.front();
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
-  return SaveBackup(*client, file, context.run.dry_run);
+  const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
+  if (absl::IsInvalidArgument(client.status())) context.exit_status = kExitUsage;
+  return client.ok() ? SaveBackup(**client, file, context.run.dry_run) : client.status();
 }
 
 absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
