@@ -20,7 +20,9 @@ struct Loop {
   net::Executor& executor;
   std::function<absl::Time()> now;  // for the timestamps of objects
   std::mt19937_64 random;
-  std::function<absl::Time()> monotonic_now = now;  // for intervals
+  std::function<absl::Time()> monotonic_clock{};  // for intervals; empty: `now`
+
+  absl::Time monotonic_now() const { return monotonic_clock ? monotonic_clock() : now(); }
 
   using Timer = std::unique_ptr<net::Executor::Timer>;
   [[nodiscard]] Timer After(absl::Duration delay, absl::AnyInvocable<void()> work) {

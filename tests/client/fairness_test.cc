@@ -57,7 +57,7 @@ class SlowController final : public Controller {
 
 TEST_F(FairnessTest, AKeyWithSlowSyncsRestsAndMissesNoChange) {
   absl::Duration spent;
-  v_.loop.now = [&] { return v_.executor.now() + spent; };
+  v_.loop.monotonic_clock = [&] { return v_.executor.now() + spent; };
   EndpointSet endpoints(1);
   KubeClient client(v_.loop, server_, endpoints, {.qps = 0});
   EventRecorder events(v_.loop, client, "test");

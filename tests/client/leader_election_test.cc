@@ -67,6 +67,7 @@ TEST(LeaderElection, StepsOfTheWallClockChangeNothing) {
   Candidate a(f.executor, f.cable_a, "a");
   f.executor.Advance(absl::Seconds(1));
   Candidate b(f.executor, f.cable_b, "b");
+  a.loop.monotonic_clock = b.loop.monotonic_clock = a.loop.now;
   int hours = 0;
   a.loop.now = b.loop.now = [&] { return f.executor.now() + absl::Hours(hours); };
   for (; hours < 100; ++hours) f.executor.Advance(absl::Milliseconds(300));
