@@ -1,14 +1,14 @@
 #include "server/replica/clock.h"
 
-#include <fstream>
 #include <string>
+
+#include "base/small_file.h"
 
 namespace pintle::server::replica {
 
 std::string SteadyClock::BootId() const {
-  std::string id;
-  std::ifstream("/proc/sys/kernel/random/boot_id") >> id;
-  return id;
+  const std::string text = base::ReadOrEmpty("/proc/sys/kernel/random/boot_id");
+  return text.substr(0, text.find('\n'));
 }
 
 }  // namespace pintle::server::replica

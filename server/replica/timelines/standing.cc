@@ -186,6 +186,11 @@ bool IsNewer(const Standing& a, const Standing& b) {
   return std::tie(a.age, a.timeline.id) < std::tie(b.age, b.timeline.id);
 }
 
+bool DefersTo(const Standing& own, const Standing& other) {
+  return other.checks_verdicts && AreSiblings(own, other) && own.timeline.id < other.timeline.id &&
+         absl::AbsDuration(own.age - other.age) < absl::Seconds(3);
+}
+
 Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known) {
   if (own.timeline.id == 0) return Verdict::kUndecided;
   if (own.timeline.id == other.timeline.id) return JudgeHistories(own, other, known);
@@ -197,10 +202,7 @@ Verdict Judge(const Standing& own, const Standing& other, const Circumstances& k
     return other.in_step ? Verdict::kOwnYields : Verdict::kUndecided;
   if (own.IsApartFrom(other) || other.IsApartFrom(own)) return Verdict::kApart;
   const Verdict verdict = JudgeTimelines(own, other, known);
-  // Siblings of nearly the same age can each take itself for the older, and both would yield.
-  const bool defers = known.other_has_dialed && other.checks_verdicts && AreSiblings(own, other) &&
-                      absl::AbsDuration(own.age - other.age) < known.grace &&
-                      own.timeline.id < other.timeline.id;
+  const bool defers = known.other_has_dialed && DefersTo(own, other);
   return defers && verdict != Verdict::kApart ? Verdict::kUndecided : verdict;
 }
 

@@ -63,6 +63,10 @@ bool AreRelated(const Standing& a, const Standing& b);
 // Of two different timelines, exactly one is the newer.
 bool IsNewer(const Standing& a, const Standing& b);
 
+// Timelines of nearly the same age can each take itself for the older, and both would yield. So
+// only one of them judges the connections that it accepts.
+bool DefersTo(const Standing& own, const Standing& other);
+
 // What the judging member knows besides the two standings.
 struct Circumstances {
   absl::Duration grace = absl::Seconds(3);  // enough to connect to the peers, or for an election

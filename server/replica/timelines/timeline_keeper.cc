@@ -38,7 +38,7 @@ HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& ot
   return {
       .text = both +
               " are on different timelines, and it is not decided yet which of them keeps serving",
-      .dials_back = other.is_complete && IsNewer(other, own)};
+      .dials_back = own.is_complete && other.is_complete && DefersTo(own, other)};
 }
 
 }  // namespace
