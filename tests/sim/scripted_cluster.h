@@ -57,6 +57,7 @@ class ScriptedCluster {
   VirtualNetwork network_;
   Outcome outcome_;
   std::vector<std::unique_ptr<SimMember>> machines_;
+  Place join_through_ = 0;
 
  private:
   SimMember::Hooks Hooks();

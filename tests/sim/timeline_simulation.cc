@@ -21,6 +21,9 @@ enum class Others : uint8_t { kServe, kRestartInTurn, kLosePower };
 constexpr std::array kCommandNames = {"recovery", "restore-alone", "restore-majority",
                                       "two-recoveries"};
 
+// Ages are measured by clocks that drift, and a power failure loses the last of them.
+constexpr absl::Duration kBeyondDrift = absl::Seconds(4);
+
 Settings TimelineSettings(uint64_t seed) {
   Settings settings = Draw(seed, seed / 4 % 3 == 0 ? 5 : 3);
   settings.change_value_every = absl::InfiniteDuration();
@@ -35,14 +38,146 @@ class TimelineSimulation final : public ScriptedCluster {
 
  private:
   absl::Status Play() override {
+    steps_clocks_ = random_.Below(2) == 0;
+    Boot(AllPlaces());
+    WriteLater();
+    PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
+    Pass(kBeyondDrift);
+    const uint64_t kind = random_.Below(6);
+    if (kind == 0) return PlayCopy();
+    return kind < 3 ? PlayRollback() : PlayCommand();
+  }
+
+  absl::Status PlayCopy() {
+    ++outcome_.faults["copy"];
+    const Places cluster = AllPlaces();
+    const SimMember::Image image = machines_[random_.Below(cluster.size())]->TakeImage();
+    if (random_.Below(2) == 0) {  // the copy is older than the cluster's last start
+      Kill(cluster, /*power=*/true);
+      Boot(cluster);
+      PINTLE_RETURN_IF_ERROR(AwaitWrite(cluster));
+      Pass(kBeyondDrift);
+    }
+    Places copy = {AddClone(image).place()};
+    if (random_.Below(2) == 0) copy.push_back(AddMachine(/*joins=*/true).place());
+    if (random_.Below(2) == 0) Isolate(copy);
+    PINTLE_RETURN_IF_ERROR(BeginTimeline({copy.front()}, nullptr));
+    if (copy.size() > 1) PINTLE_RETURN_IF_ERROR(Grow(*machines_[copy[0]], *machines_[copy[1]]));
+    network_.Heal();
+    PINTLE_RETURN_IF_ERROR(CheckApart(cluster, copy));
+    for (const Places& side : {cluster, copy}) {
+      Tell("one side loses power, and returns slowly");
+      Kill(side, /*power=*/true);
+      Boot({side.back()});
+      Pass(absl::Seconds(5));
+      Boot(side);
+      PINTLE_RETURN_IF_ERROR(CheckApart(cluster, copy));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Grow(SimMember& first, SimMember& second) {
+    using server::replica::MemberChange;
+    join_through_ = first.place();
+    return Await("the copy to grow", [&] {
+      if (second.up() || !first.up()) return second.up() && second.member().in_step();
+      const bool has_moved = first.member().members().front().peer_urls.front() == first.url();
+      const SimMember& changed = has_moved ? second : first;
+      first.member().ChangeMembers(
+          {.kind = has_moved ? MemberChange::Kind::kAdd : MemberChange::Kind::kUpdate,
+           .id = changed.id().value(),
+           .peer_urls = {changed.url()}},
+          [](const auto&) {});
+      first.Wake();
+      Pass(absl::Milliseconds(500));
+      second.Boot();
+      return false;
+    });
+  }
+
+  absl::Status CheckApart(const Places& one, const Places& other) {
+    const auto says_so = [this](Place place) {
+      const auto meeting = machines_[place]->member().timelines().open_meeting();
+      return meeting && meeting->is_apart();
+    };
+    PINTLE_RETURN_IF_ERROR(Await("both clusters to report the other", [&] {
+      return Running() != AllPlaces() ||
+             (std::ranges::any_of(one, says_so) && std::ranges::any_of(other, says_so));
+    }));
+    Pass(absl::Seconds(3));
+    if (Running() != AllPlaces()) return absl::InternalError("a copy or its cluster has stopped");
+    return AwaitWrite(AllPlaces());
+  }
+
+  // One member forms a quorum with those ahead, forgets that, and forms one with those behind.
+  absl::Status PlayRollback() {
+    ++outcome_.faults["rollback"];
+    Places first = AllPlaces();
+    Places second = Take(first, first.size() / 2);
+    Places ahead = first;
+    const Place rolled_back = Take(ahead, 1).front();
+    CutOffOrKill(second);
+    PINTLE_RETURN_IF_ERROR(AwaitWrite(first));
+    const SimMember::Image image = machines_[rolled_back]->TakeImage();
+    const uint64_t elections = random_.Below(3);  // the second quorum uses these terms again
+    for (uint64_t i = 0; i < elections; ++i) {
+      Kill(first, /*power=*/false);
+      Boot(first);
+      PINTLE_RETURN_IF_ERROR(AwaitWrite(first));
+    }
+    for (uint64_t i = random_.Between(3, 20); i > 0; --i) PINTLE_RETURN_IF_ERROR(AwaitWrite(ahead));
+    Tell("a disk is rolled back");
+    machines_[rolled_back]->LoadImage(image);
+    Isolate(ahead);
+    Pass(absl::Seconds(random_.Below(2) == 0 ? 0 : 3));
+    network_.Heal();
+    CutOffOrKill(ahead);
+    reuses_revisions_ = true;
+    second.push_back(rolled_back);
+    Pass(absl::Seconds(1));  // for the messages of its earlier process
+    Boot(second);
+    for (uint64_t i = random_.Between(1, 30); i > 0; --i)
+      PINTLE_RETURN_IF_ERROR(AwaitWrite(second));
+    Pass(absl::Seconds(3));
+    Tell("the histories meet");
+    network_.Heal();
+    Boot(ahead);
+    return CheckHistoryYields(ahead, second);
+  }
+
+  void CutOffOrKill(const Places& places) {
+    if (random_.Below(2) == 0) return Isolate(places);
+    Kill(places, /*power=*/true);
+  }
+
+  absl::Status CheckHistoryYields(const Places& losers, const Places& winners) {
+    PINTLE_RETURN_IF_ERROR(Await("a history to yield", [&] {
+      for (const Place place : losers) {
+        if (machines_[place]->up() && machines_[place]->member().in_step())
+          Fail("a member of the other history serves");
+      }
+      return Running().size() <= winners.size();
+    }));
+    PINTLE_RETURN_IF_ERROR(AwaitWrite(winners));
+    PINTLE_RETURN_IF_ERROR(CheckHas(winners.front(), acknowledged_by_[winners.front()]));
+    const Place loser = losers.front();
+    Isolate({loser});
+    PINTLE_RETURN_IF_ERROR(BeginTimeline({loser}, nullptr));  // to read its data
+    return CheckHas(loser, acknowledged_by_[loser]);
+  }
+
+  Places Running() const {
+    Places running = AllPlaces();
+    std::erase_if(running, [this](Place place) { return !machines_[place]->up(); });
+    return running;
+  }
+
+  absl::Status PlayCommand() {
     const auto command = static_cast<Command>(random_.Below(kCommandNames.size()));
     const auto others = command == Command::kRecoverTwice ? Others::kLosePower
                                                           : static_cast<Others>(random_.Below(3));
     ++outcome_.faults[kCommandNames[static_cast<size_t>(command)]];
     Places old = AllPlaces();
-    Boot(old);
-    WriteLater();
-    PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
     PINTLE_ASSIGN_OR_RETURN(const std::string backup, machines_[0]->Backup());
     Pass(absl::Milliseconds(random_.Below(2000)));
 
@@ -54,7 +189,7 @@ class TimelineSimulation final : public ScriptedCluster {
       old = Take(old, 1);
       Isolate(old);
       PINTLE_RETURN_IF_ERROR(BeginTimeline(old, nullptr));
-      Pass(absl::Seconds(1));
+      Pass(kBeyondDrift);
     }
     const bool restores = command == Command::kRestoreAlone || command == Command::kRestoreMajority;
     PINTLE_RETURN_IF_ERROR(BeginTimeline(fresh, restores ? &backup : nullptr));
@@ -132,6 +267,10 @@ class TimelineSimulation final : public ScriptedCluster {
     const uint64_t timeline = TimelineOf(witness);
     const std::vector<std::string> keys = acknowledged_[timeline];
     PINTLE_RETURN_IF_ERROR(AwaitWrite({witness}));
+    return CheckHas(witness, keys);
+  }
+
+  absl::Status CheckHas(Place witness, const std::vector<std::string>& keys) const {
     for (const std::string& key : keys) {
       PINTLE_ASSIGN_OR_RETURN(const kv::RangeResult found,
                               machines_[witness]->member().view()->Range({.range = {key, ""}}));
@@ -149,6 +288,10 @@ class TimelineSimulation final : public ScriptedCluster {
       WriteLater();
       const Place place = random_.Below(machines_.size());
       SimMember& machine = *machines_[place];
+      if (steps_clocks_ && random_.Below(10) == 0) {
+        machine.StepWallClock(absl::Hours(static_cast<int64_t>(random_.Below(2000)) - 1000));
+        reuses_revisions_ = true;  // a new timeline's revision follows the clock
+      }
       if (!machine.up() || !machine.member().Serves(server::replica::Access::kKeys)) return;
       etcdserverpb::PutRequest put;
       put.set_key(absl::StrCat("key", ++outcome_.calls));
@@ -160,8 +303,9 @@ class TimelineSimulation final : public ScriptedCluster {
             ++outcome_.answered;
             newest_acknowledged_[place] = std::max(newest_acknowledged_[place], call);
             acknowledged_[timeline].push_back(key);
+            acknowledged_by_[place].push_back(key);
             Mix(static_cast<uint64_t>(applied->revision));
-            if (!revisions_.insert(applied->revision).second)
+            if (!revisions_.insert(applied->revision).second && !reuses_revisions_)
               Fail(absl::StrCat("revision ", applied->revision, " names two writes"));
           });
       machine.Wake();
@@ -179,6 +323,9 @@ class TimelineSimulation final : public ScriptedCluster {
   std::map<uint64_t, std::vector<std::string>> acknowledged_;  // keys, by timeline
   std::map<Place, uint64_t> newest_acknowledged_;              // the number of the call
   std::set<int64_t> revisions_;
+  std::map<Place, std::vector<std::string>> acknowledged_by_;
+  bool steps_clocks_ = false;
+  bool reuses_revisions_ = false;
 };
 
 }  // namespace

@@ -131,7 +131,7 @@ class Operations(HostsTest):
             m1.pintle("member", "recover")
             m1.process.stop()
             if expired:
-                os.utime(m1.directory / "data/member/recover", (0, 0))
+                (m1.directory / "data/member/recover_time").write_text("an-earlier-boot 0")
                 m1.process.start()
                 wait_for("m1", lambda: m1.status()["members"])
             for host in (m2, m3):

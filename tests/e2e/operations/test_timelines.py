@@ -4,6 +4,7 @@ import json
 import os
 import pty
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -31,6 +32,13 @@ def on_own_machine(host, *arguments):
     return host.etcdctl(ROOT_USER, *arguments, address="127.0.0.1", wrapper=host.machine.inside())
 
 
+def copy_disks(source: Path, target: Path) -> None:
+    for name in ("data", "wal"):
+        shutil.rmtree(target / name, ignore_errors=True)
+        target.mkdir(exist_ok=True)
+        run("cp", "-a", str(source / name), str(target / name))
+
+
 class Timelines(HostsTest):
     def wait_until_stopped(self, *hosts):
         for host in hosts:
@@ -42,6 +50,7 @@ class Timelines(HostsTest):
                  lambda: "is not running" not in host.pintle("member", "recover", "--dry-run", status=None))
         wait_for("the loss of quorum", lambda: not host.status()["quorum"])
         host.pintle("member", "recover", *flags)
+        os.utime(host.directory / "data/member/recover", (0, 0))  # as after a step of the clock
         host.process.stop()
         host.process.start()
 
@@ -159,6 +168,67 @@ class Timelines(HostsTest):
         cut_off(m3, False)
         self.wait_until_stopped(m3)
         put(m2, "still")
+
+    def test_after_a_rolled_back_disk_one_history_serves_and_the_other_is_saved(self) -> None:
+        m1, m2, m3 = self.start_cluster()
+        for host in (m3, m2):
+            host.process.stop()
+        copy_disks(m2.directory, self.directory / "snapshot")
+        m2.process.start()
+        wait_for("a quorum", lambda: m2.status()["quorum"])
+        for i in range(3):
+            put(m1, f"forgotten{i}")
+        for host in (m1, m2):
+            host.process.stop(signal.SIGKILL)
+        copy_disks(self.directory / "snapshot", m2.directory)
+        for host in (m2, m3):
+            host.process.start()
+        wait_for("the other quorum", lambda: m2.status()["quorum"])
+        for _ in range(5):
+            put(m2, "instead")
+
+        m1.process.start()
+        self.wait_until_stopped(m1)
+        self.assertNotIn("member state: serving", m1.process.log().rpartition("recovered ")[2])
+        for text in (m1.process.log(), m1.pintle("status", status=1), m2.pintle("status", status=1)):
+            self.assertRegex(text, r"(?s)two histories met .* m1 has stopped.*`pintle member add`")
+        m1.process.start()
+        wait_for("m1 to refuse", lambda: m1.process.pid() is None)
+        m1.pintle("member", "resume", status=1)
+        backup = re.search(r"as the backup (\S+)\.\n", m1.pintle("member", "add", ROOT_USER))[1]
+        self.assertIn(b"forgotten2", Path(backup).read_bytes())
+        m1.process.start()
+        m2.wait_for_members("m1", "m2", "m3")
+        self.assertEqual(keys(m1), {"key", "instead"})
+        wait_for("health", lambda: "The cluster is healthy." in m2.pintle("status", ROOT_USER, status=None))
+
+    def test_a_grown_recovery_and_the_majority_go_on_apart_and_can_be_reunited(self) -> None:
+        m1, m2, m3 = self.start_cluster()
+        m3.value()
+        cut_off(m3)
+        self.recover(m3)
+        m3.wait_for_members("m3")
+        on_own_machine(m3, "put", "separate", "v")
+        on_own_machine(m3, "member", "add", "m4", "--learner", "--peer-urls=https://127.0.0.1:12380")
+        cut_off(m3, False)
+        for host in (m1, m2, m3):
+            wait_for(f"{host.name}'s warning", lambda host=host: "two timelines met, and both keep serving" in host.process.log())
+        for side in ((m1, m2), (m3,)):
+            for host in side:
+                host.process.stop(signal.SIGKILL)
+            for host in side:
+                host.process.start()
+            for host in (m1, m3):
+                wait_for("the finding", lambda host=host: "two timelines met, and both" in host.pintle("status", status=None))
+                wait_for("a quorum", lambda host=host: host.status()["quorum"])
+                put(host, host.name)
+
+        m3.process.stop()
+        backup = re.search(r"as the backup (\S+)\.\n", m3.pintle("member", "add", ROOT_USER))[1]
+        self.assertIn(b"separate", Path(backup).read_bytes())
+        m3.process.start()
+        m1.wait_for_members("m1", "m2", "m3")
+        self.assertEqual(keys(m3), {"key", "m1"})
 
 
 if __name__ == "__main__":
