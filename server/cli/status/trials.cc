@@ -66,13 +66,15 @@ Request OfEmptyRange() {
 Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::string& token,
                 TrialRoute& route) {
   const std::string& url = route.trial.url;
-  if (!url.starts_with("http")) return {Trial::Outcome::kNoOwnRoute, url, "not a TCP address"};
   absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
   if (!client.ok()) return {Trial::Outcome::kDenied, url, std::string(client.status().message())};
   route.client = *std::move(client);
   route.client->set_token(token);
   const auto status = route.client->Call<etcdserverpb::StatusResponse>(
       "Maintenance/Status", etcdserverpb::StatusRequest(), kTrialTimeout);
+  // A Unix socket may be on another machine, or in a container.
+  if (!url.starts_with("http") && (!status.ok() || status->header().cluster_id() != cluster_id))
+    return {Trial::Outcome::kNoOwnRoute, url, "the socket cannot be reached from here"};
   if (!status.ok()) return TrialOf(url, status.status());
   if (status->header().cluster_id() != cluster_id)
     return {Trial::Outcome::kFailed, url, "a member of another cluster listens there"};
