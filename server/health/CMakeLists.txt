@@ -6,8 +6,11 @@ pintle_sources(pintle_health
     damage.cc
     diagnosis.cc
     gathering.cc
+    join_rules.cc
     links.cc
     member_facts.cc
+    own_data.cc
+    quorum_rules.cc
     replica_facts.cc
     serving.cc
     survey.cc

@@ -7,6 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "base/advice.h"
+
 namespace pintle::server::health {
 
 struct Finding {
@@ -26,6 +29,11 @@ inline Finding Problem(std::string topic, std::string text, std::string advice) 
 
 inline Finding Warning(std::string topic, std::string text, std::string advice) {
   return {Finding::Level::kWarning, std::move(topic), std::move(text), std::move(advice)};
+}
+
+// FAILED_PRECONDITION, for a command's check that fails.
+inline absl::Status Obstacle(const std::string& what, const std::string& advice) {
+  return base::WithAdvice(absl::FailedPreconditionError(what), advice);
 }
 
 inline bool HasProblem(const std::vector<Finding>& findings) {

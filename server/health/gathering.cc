@@ -104,4 +104,8 @@ absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>&
   return survey;
 }
 
+Finding SurveyFailure(const absl::Status& error) {
+  return Problem("quorum", std::string(error.message()), base::AdviceOf(error));
+}
+
 }  // namespace pintle::server::health

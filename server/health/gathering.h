@@ -46,5 +46,6 @@ using AskUrls = absl::FunctionRef<void(const std::vector<std::string>&, PeerResp
 // other clusters are ignored. UNAVAILABLE: no member responds.
 absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>& peer_urls,
                                     uint64_t cluster_id);
+Finding SurveyFailure(const absl::Status& error);
 
 }  // namespace pintle::server::health

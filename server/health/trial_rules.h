@@ -15,6 +15,16 @@ inline constexpr absl::Duration kTrialTimeout = absl::Seconds(6);
 static_assert(kTrialTimeout > replica::WriteProgress::kLogStallsAfter);
 inline constexpr absl::Duration kTrialPause = absl::Milliseconds(50);  // between two requests
 
+// No key is in the range. Every release takes its deletion through the log, also under NOSPACE,
+// and gives it no revision.
+template <typename Request>
+Request OfEmptyRange() {
+  Request request;
+  request.set_key("pintle status");
+  request.set_range_end(request.key());
+  return request;
+}
+
 // False: the members say themselves that the cluster rejects all writes.
 bool IsWorthTrying(const Survey& survey);
 // Otherwise it has a finding already, and a request would only wait for its timeout.

@@ -29,11 +29,17 @@ struct StoppedMember::Replayed {
   std::unique_ptr<replica::Member> member;
 };
 
-StoppedMember::StoppedMember() = default;
+StoppedMember::StoppedMember(storage::FileSystem& disk) : files_(disk) {}
 StoppedMember::~StoppedMember() = default;
 
 absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(const storage::Place& given) {
-  std::unique_ptr<StoppedMember> member(new StoppedMember());
+  static storage::FileSystem& disk = *storage::MakePosixFileSystem().release();
+  return Open(disk, given);
+}
+
+absl::StatusOr<std::unique_ptr<StoppedMember>> StoppedMember::Open(storage::FileSystem& disk,
+                                                                   const storage::Place& given) {
+  std::unique_ptr<StoppedMember> member(new StoppedMember(disk));
   storage::FileSystem& files = member->files_;
   member->layout_ = storage::Locate(files, given);
   PINTLE_RETURN_IF_ERROR(member->layout_.finished);

@@ -21,6 +21,9 @@ class StoppedMember {
  public:
   // `given`: --data-dir and --wal-dir. FAILED_PRECONDITION, with the reason: it has no usable data.
   static absl::StatusOr<std::unique_ptr<StoppedMember>> Open(const storage::Place& given);
+  // `disk` outlives the result.
+  static absl::StatusOr<std::unique_ptr<StoppedMember>> Open(storage::FileSystem& disk,
+                                                             const storage::Place& given);
   ~StoppedMember();
 
   const storage::Layout& layout() const { return layout_; }
@@ -41,10 +44,9 @@ class StoppedMember {
  private:
   struct Replayed;
 
-  StoppedMember();
+  explicit StoppedMember(storage::FileSystem& disk);
 
-  const std::unique_ptr<storage::FileSystem> disk_ = storage::MakePosixFileSystem();
-  storage::OverlayFileSystem files_{*disk_};
+  storage::OverlayFileSystem files_;
   storage::Layout layout_;
   storage::DataDirIdentity identity_;
   std::string store_folder_;

@@ -46,7 +46,7 @@ MAY_INCLUDE = [
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
     ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h",
-                        "kv/mvcc/alarm_set.h", "server/archive/report.h"]),
+                        "kv/mvcc/alarm_set.h", "server/offline/stopped_member.h", "server/archive/report.h"]),
     ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/health/", "server/replica/", "server/page/",
                       "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.

@@ -8,10 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
-#include "server/cli/core/plan.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/cli/host/data_files.h"
 #include "server/health/gathering.h"
+#include "server/health/trial_rules.h"
 #include "server/replica/peers/peer_join.h"
 
 namespace pintle::server::cli {
@@ -137,19 +139,19 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
   return TakeSurvey(connector, urls, identity ? identity->cluster_id : 0);
 }
 
-absl::Status CheckQuorum(const Survey& survey) {
-  if (survey.Timelines().size() > 1) {
-    return Obstacle("the members are on different timelines",
-                    "`pintle status` shows them. Let them reach each other, or stop one side.");
+absl::Status RetryTrial(absl::FunctionRef<absl::Status(absl::Duration)> attempt) {
+  const absl::Time deadline = base::MonotonicNow() + health::kTrialTimeout;
+  while (true) {
+    absl::Status status = attempt(deadline - base::MonotonicNow());
+    if (!health::ShouldRetry(status, deadline - base::MonotonicNow())) return status;
+    absl::SleepFor(health::kTrialPause);
   }
-  if (survey.Commits()) return absl::OkStatus();
-  if (survey.HasQuorum()) {
-    return Obstacle("writes do not commit, so the members cannot be changed",
-                    "`pintle status` shows why.");
-  }
-  return Obstacle("the cluster has no quorum, so its members cannot be changed",
-                  "Start the members that are down. If they are lost, run `pintle member recover` "
-                  "on the survivor that `pintle status` names.");
+}
+
+absl::Status SendTrialWrite(Client& client, absl::Duration timeout) {
+  const auto request = health::OfEmptyRange<etcdserverpb::DeleteRangeRequest>();
+  return client.Call<etcdserverpb::DeleteRangeResponse>("KV/DeleteRange", request, timeout)
+      .status();
 }
 
 }  // namespace pintle::server::cli

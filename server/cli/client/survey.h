@@ -31,7 +31,8 @@ absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
 absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
                                         const Connector& connector);
 
-// An error, with advice, unless the cluster can change its members.
-absl::Status CheckQuorum(const Survey& survey);
+// A trial changes nothing, so it is repeated after an election. `attempt` gets the time left.
+absl::Status RetryTrial(absl::FunctionRef<absl::Status(absl::Duration)> attempt);
+absl::Status SendTrialWrite(Client& client, absl::Duration timeout);
 
 }  // namespace pintle::server::cli

@@ -37,8 +37,4 @@ absl::Status Execute(const Plan& plan, RunOptions options) {
 
 void PrintProgress(const std::string& text) { Say("      " + text); }
 
-absl::Status Obstacle(const std::string& what, const std::string& advice) {
-  return base::WithAdvice(absl::FailedPreconditionError(what), advice);
-}
-
 }  // namespace pintle::server::cli

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/health/finding.h"
 
 namespace pintle::server::cli {
 
@@ -32,7 +33,6 @@ absl::Status Execute(const Plan& plan, RunOptions options);
 // A line of progress within a step.
 void PrintProgress(const std::string& text);
 
-// FAILED_PRECONDITION, for a check that fails.
-absl::Status Obstacle(const std::string& what, const std::string& advice);
+using health::Obstacle;
 
 }  // namespace pintle::server::cli

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "base/advice.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
@@ -35,6 +36,15 @@ absl::Status ChangeMembership(Client& client, const std::string& method, const R
   }
 }
 
+// An idle member does not know that a disk hangs. Other errors, such as a CORRUPT alarm, do not
+// prevent a change of members.
+absl::Status CheckWritesCommit(Client& client) {
+  const absl::Status status =
+      RetryTrial([&](absl::Duration timeout) { return SendTrialWrite(client, timeout); });
+  if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("writes do not commit (", status.message(), ")"));
+}
+
 }  // namespace
 
 absl::Status CheckIsRoot(Client& client) {
@@ -57,12 +67,13 @@ absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Surv
     for (const std::string& url : report.member.client_urls) {
       absl::StatusOr<AdminClient> client = connector.Connect(url);
       absl::Status status = client.ok() ? CheckIsRoot(**client) : client.status();
+      if (status.ok()) status = CheckWritesCommit(**client);
       if (status.ok()) return client;
       if (absl::IsFailedPrecondition(status)) return status;
       error = absl::UnavailableError(absl::StrCat(url, ": ", status.message()));
     }
   }
-  return error;
+  return base::WithAdvice(error, "`pintle status` shows why.");
 }
 
 Step RemoveMemberStep(const AdminClient& client, const MemberReport& report) {

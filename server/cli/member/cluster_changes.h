@@ -19,7 +19,8 @@ using AdminClient = std::shared_ptr<Client>;
 // FAILED_PRECONDITION: authentication is enabled, and the client is not root.
 absl::Status CheckIsRoot(Client& client);
 
-// A client of a member other than `avoided`, which has checked that it acts as root.
+// A client of a member other than `avoided`, which has checked that it acts as root, and that
+// writes commit.
 absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Survey& survey,
                                           uint64_t avoided);
 

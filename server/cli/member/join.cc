@@ -16,6 +16,7 @@
 #include "server/cli/member/keyring_update.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
+#include "server/health/join_rules.h"
 #include "server/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/storage/descriptor.h"
@@ -108,23 +109,12 @@ std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<s
   return urls;
 }
 
-bool HoldsDataOf(const Identity& identity, const Survey& survey, const MemberReport* report) {
-  return identity && report != nullptr && survey.FindByData(*identity) == report;
-}
-
-// This machine's member has yielded, or has served apart from the surveyed cluster.
-bool HasPartedFrom(const Config& config, const Survey& survey) {
-  if (YieldedIn(config)) return true;
-  const std::optional<replica::Meeting> meeting =
-      replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config))
-          .value_or(std::nullopt);
-  const std::vector<replica::Standing> timelines = survey.Timelines();
-  return meeting && timelines.size() == 1 && meeting->own.IsApartFrom(timelines.front());
+health::OwnData OwnDataOf(const Config& config) {
+  return health::ReadOwnData(*storage::MakePosixFileSystem(), OwnDataDir(config));
 }
 
 // A restore lists the members that it has left out, under the same IDs.
-bool IsOfOtherTimeline(const Config& config, const Survey& survey) {
-  if (HasPartedFrom(config, survey)) return true;
+bool PrecedesRestore(const Config& config, const Survey& survey) {
   const std::vector<replica::Standing> timelines = survey.Timelines();
   if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
     return false;
@@ -132,31 +122,21 @@ bool IsOfOtherTimeline(const Config& config, const Survey& survey) {
   return own && !own->is_pending() && own->id != timelines.front().timeline.id;
 }
 
-// A member that has yielded to another timeline is still listed there, but cannot return.
-std::string ReplacedBy(const JoinRequest& request, const Installation& installation,
-                       const Survey& survey) {
-  const Identity identity = IdentityOf(installation.config);
-  if (!request.replaced.empty() || !identity || !HasPartedFrom(installation.config, survey))
-    return request.replaced;
-  const MemberReport* listed = survey.FindByData(*identity);
-  return listed != nullptr && listed->has_started() ? listed->label() : "";
+health::Joiner JoinerOf(const Config& config, const NewMember& self, const Survey& survey,
+                        const std::string& replaced) {
+  return {.name = self.config.name,
+          .urls = self.urls(),
+          .data = OwnDataOf(config),
+          .precedes_restore = PrecedesRestore(config, survey),
+          .replaced = replaced,
+          .named = replaced.empty() ? nullptr : FindByName(survey, replaced, config),
+          .replaced_is_configured =
+              std::ranges::count(config.initial_cluster, replaced, &InitialMember::name) > 0};
 }
 
 absl::Status PlanNewData(const Installation& installation, const Connector& connector,
                          const Survey& survey, const JoinRequest& request, Plan& plan) {
-  const Identity identity = IdentityOf(installation.config);
-  const std::vector<replica::Standing> timelines = survey.Timelines();
-  Successor cluster{.name = "the cluster"};
-  // Two histories of one timeline have the same revisions for different writes.
-  const std::optional<replica::Meeting> meeting = YieldedIn(installation.config);
-  if (identity && !timelines.empty() && !(meeting && meeting->is_fork())) {
-    // A cluster that was founded again with the same flags has the same IDs.
-    const bool was_founded_again =
-        timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&
-        survey.FindByData(*identity) == nullptr && !survey.list.WasRemoved(identity->member_id);
-    if (!was_founded_again) cluster.lineage = timelines.front().lineage();
-    cluster.is_running = !was_founded_again;
-  }
+  const Successor cluster = ClusterAsSuccessor(survey, OwnDataOf(installation.config));
   PINTLE_RETURN_IF_ERROR(
       PlanStopAndSave(installation, connector, cluster, request.saves_backup, plan).status());
   // With an empty data directory and "new", a start would found a cluster.
@@ -169,103 +149,14 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
   return absl::OkStatus();
 }
 
-// The member to remove; null: none.
-absl::StatusOr<const MemberReport*> FindReplaced(const Installation& installation,
-                                                 const Survey& survey, const NewMember& self,
-                                                 const std::string& name) {
-  if (name.empty()) return nullptr;
-  const MemberReport* own = survey.FindByUrls(self.urls());
-  const MemberReport* old = FindByName(survey, name, installation.config);
-  if (old == nullptr) {
-    // An earlier run or a recovery may have removed it. The cluster keeps only the IDs of removed
-    // members, but a name is mistyped if there are none, or if a member is down that is not just
-    // joining.
-    const auto& listed = installation.config.initial_cluster;
-    const bool was_replaced =
-        own != nullptr && !survey.list.removed.empty() &&
-        std::ranges::all_of(survey.members, [own](const MemberReport& each) {
-          return each.responds || (&each == own && (!own->has_started() || !own->votes()));
-        });
-    if (was_replaced || std::ranges::count(listed, name, &InitialMember::name) > 0) return nullptr;
-    return Obstacle(
-        absl::StrCat("the cluster has no member named ", name),
-        "`pintle status` lists the members. If it was removed already, use `pintle member add`.");
-  }
-  const bool holds_data = HoldsDataOf(IdentityOf(installation.config), survey, old);
-  const bool works = old->responds && !old->is_repairing();
-  if (old == own && (!old->has_started() || (holds_data && (works || old->member.promotes_itself))))
-    return nullptr;  // the replacement itself
-  if (old != own && HoldsDataOf(IdentityOf(installation.config), survey, own)) {
-    return Obstacle(
-        absl::StrCat("this machine is already the member ", own->label()),
-        absl::StrCat("Run this command on the machine that takes the place of ", name, "."));
-  }
-  if (old != own && works) {
-    return Obstacle(
-        absl::StrCat(old->label(), " is still running"),
-        "To retire a healthy member, use `pintle member add` and then `pintle member remove`.");
-  }
-  return old;
-}
-
-absl::Status CheckNoConflict(const Installation& installation, const Survey& survey,
-                             const NewMember& self, const MemberReport* old) {
-  const Identity identity = IdentityOf(installation.config);
-  const MemberReport* own = survey.FindByUrls(self.urls());
-  for (const MemberReport& report : survey.members) {
-    if (&report == old) continue;
-    const bool holds_data = HoldsDataOf(identity, survey, &report);
-    if (&report != own && holds_data) {
-      return Obstacle(absl::StrCat("this machine holds the data of member ", report.label()),
-                      "Run this command on the new member's machine.");
-    }
-    const bool same_name = report.member.name == self.config.name;
-    if (&report == own ? report.has_started() && !(holds_data && same_name) : same_name) {
-      return Obstacle(absl::StrCat("the cluster already has the member ", report.label(), " at ",
-                                   absl::StrJoin(report.member.peer_urls, ",")),
-                      absl::StrCat("Choose another name and address or, if that member is lost, "
-                                   "use `pintle member replace ",
-                                   report.label(), "`."));
-    }
-  }
-  return absl::OkStatus();
-}
-
-// Members that will promote themselves count as voters already.
-absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
-  size_t voters = 0;
-  size_t responding = 0;
-  for (const MemberReport& report : survey.members) {
-    if (&report == old || report.member.is_learner) continue;
-    ++voters;
-    responding += report.responds ? 1 : 0;
-  }
-  if (voters == 1 || 2 * responding > voters + 1) return absl::OkStatus();
-  return Obstacle(
-      absl::StrCat("only ", responding, " of ", voters, " members respond, too few to add another"),
-      "Start the others first, or drop lost ones with `pintle member remove`.");
-}
-
-std::optional<std::string> JoinProgress(const Survey& survey,
-                                        const std::vector<std::string>& urls) {
-  const MemberReport* own = survey.FindByUrls(urls);
-  if (own == nullptr) return "the member is not in the cluster's list";
-  if (!own->responds) return "the member is starting, or receiving a snapshot";
-  if (!own->has_started() || own->member.promotes_itself)
-    return absl::StrCat("applied ", own->applied, " of ", survey.Newest()->applied, " log entries");
-  return std::nullopt;
-}
-
 absl::Status PlanMembership(const Connector& connector, const Survey& survey, const NewMember& self,
-                            const MemberReport* old, Plan& plan) {
-  const MemberReport* own = survey.FindByUrls(self.urls());
-  const bool add = own == nullptr || own == old;
-  if (!add && old == nullptr) return absl::OkStatus();
-  if (add) PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, old));
+                            const health::JoinSteps& steps, Plan& plan) {
+  const MemberReport* old = steps.old;
+  if (!steps.adds() && old == nullptr) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const AdminClient client,
                           ConnectAsRoot(connector, survey, old == nullptr ? 0 : old->member.id));
   if (old != nullptr) plan.steps.push_back(RemoveMemberStep(client, *old));
-  if (add) plan.steps.push_back(AddMemberStep(client, self.config.name, self.urls()));
+  if (steps.adds()) plan.steps.push_back(AddMemberStep(client, self.config.name, self.urls()));
   return absl::OkStatus();
 }
 
@@ -301,20 +192,14 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
     return Obstacle("the other members cannot reach " + self.urls().front(),
                     "Use this machine's network address.");
   PINTLE_ASSIGN_OR_RETURN(const Survey survey, TakeSurvey(connector, others, 0));
-  PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
-  PINTLE_ASSIGN_OR_RETURN(
-      const MemberReport* old,
-      FindReplaced(installation, survey, self, ReplacedBy(request, installation, survey)));
-  PINTLE_RETURN_IF_ERROR(CheckNoConflict(installation, survey, self, old));
+  const health::Joiner joiner = JoinerOf(installation.config, self, survey, request.replaced);
+  PINTLE_ASSIGN_OR_RETURN(const health::JoinSteps steps, DecideJoin(survey, joiner));
+  const auto [own, old, has_data] = steps;
 
   Plan plan;
   const std::string& name = self.config.name;
-  const MemberReport* own = survey.FindByUrls(self.urls());
-  const bool has_data = own != old && !IsOfOtherTimeline(installation.config, survey) &&
-                        HoldsDataOf(IdentityOf(installation.config), survey, own);
   if (has_data && old == nullptr && !JoinProgress(survey, self.urls())) {
-    if (!request.replaced.empty() &&
-        FindByName(survey, request.replaced, installation.config) == nullptr)
+    if (!request.replaced.empty() && joiner.named == nullptr)
       plan.notes.push_back(absl::StrCat("The cluster has no member named ", request.replaced, "."));
     plan.notes.push_back(name + " is a running member; nothing to do.");
     if (request.replaced == name)
@@ -326,7 +211,7 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
   plan.is_dangerous = old != nullptr || (!has_data && IdentityOf(installation.config));
   PINTLE_RETURN_IF_ERROR(has_data ? PlanStartMode(installation, "existing", plan)
                                   : PlanNewData(installation, connector, survey, request, plan));
-  PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, old, plan));
+  PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, steps, plan));
   PINTLE_RETURN_IF_ERROR(PlanNewKeyring(installation, survey, self, old, plan));
   if (installation.supervisor == nullptr || installation.config_file.empty()) {
     const bool stays_learner =
@@ -357,7 +242,7 @@ absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& 
   if (!survey.ok() || config.force_new_cluster) return config;
   const MemberReport* own = survey->FindByUrls(urls);
   const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
-  const bool lost = same_id && own->has_started() && !HoldsDataOf(identity, *survey, own);
+  const bool lost = same_id && own->has_started() && !OwnDataOf(config).BelongsTo(*survey, own);
   const bool removed = identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr;
   if (lost || removed || (!identity && own->member.promotes_itself))
     config.initial_cluster_state = "existing";

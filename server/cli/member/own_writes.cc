@@ -17,7 +17,7 @@
 namespace pintle::server::cli {
 namespace {
 
-using Lineage = std::vector<replica::Timeline::Ancestor>;
+using health::OwnHistory;
 
 constexpr char kWithoutBackup[] =
     "Free space or enlarge the disk. With `pintle member add` or `snapshot restore`, you can add "
@@ -29,12 +29,6 @@ absl::StatusOr<const replica::Member*> ReplayOwnData(offline::StoppedMember& dat
   const auto whole = data.Replay(offline::StoppedMember::Extent::kWholeLog);
   return whole.ok() ? whole : data.Replay(offline::StoppedMember::Extent::kCommitted);
 }
-
-struct OwnHistory {
-  Lineage lineage;         // empty: unknown
-  uint64_t timeline = 0;   // 0: unknown, or it can still change
-  bool is_unused = false;  // no client has written to it
-};
 
 absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector& connector) {
   if (!CheckStopped(config).ok()) {
@@ -49,12 +43,7 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
   PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
   const auto opened = ReplayOwnData(*data);
   if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
-  const std::shared_ptr<const kv::ReadView> view = (*opened)->view();
-  const bool is_empty =
-      view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
-  return OwnHistory{.lineage = (*opened)->timelines().stored_lineage(),
-                    .timeline = stored ? stored->id : 0,
-                    .is_unused = is_empty || (stored && stored->is_pending())};
+  return health::HistoryOf(**opened, stored);
 }
 
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
@@ -67,13 +56,6 @@ absl::Status SaveOwnData(const Config& config, const std::string& path) {
           .time = absl::Now(), .cluster_id = data->identity().cluster_id, .member = config.name},
       path);
   return absl::IsDataLoss(saved) ? saved : base::WithAdvice(saved, kWithoutBackup);
-}
-
-// The count leaves out users, roles and leases, which take no revision.
-bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
-  const bool is_contained = successor.is_running && own.timeline == successor.lineage.front().id;
-  return WritesOnlyIn(own.lineage, successor.lineage).writes > 0 ||
-         !(own.is_unused || is_contained);
 }
 
 // Moving the data aside loses nothing, and a corrupt member must still be replaceable.
@@ -108,11 +90,7 @@ absl::Status SaveIfNeeded(const Config& config, const Connector& connector,
 
 std::optional<replica::Timeline> StoredTimeline(const Config& config) {
   const auto data = OpenStopped(config).value_or(nullptr);
-  if (data == nullptr || !data->Meta(replica::kMembersMeta).ok()) return std::nullopt;
-  replica::Timeline timeline = replica::FirstTimeline(data->identity().cluster_id);
-  const absl::StatusOr<std::string> stored = data->Meta(replica::kTimelineMeta);
-  if (stored.ok() && !DecodeTimeline(*stored, timeline)) return std::nullopt;
-  return timeline;
+  return data == nullptr ? std::nullopt : health::StoredTimeline(*data);
 }
 
 absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,

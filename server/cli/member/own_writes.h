@@ -10,15 +10,11 @@
 #include "server/cli/client/connector.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
+#include "server/health/own_data.h"
 
 namespace pintle::server::cli {
 
-// What takes the place of the data.
-struct Successor {
-  std::string name;                                  // "the cluster"
-  std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
-  bool is_running = false;  // with a quorum, so it has all that its timeline has acknowledged
-};
+using health::Successor;
 
 // As of the stopped member's store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(const Config& config);

@@ -15,6 +15,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
+#include "server/health/quorum_rules.h"
 #include "server/replica/clock.h"
 #include "server/storage/log/checked_text.h"
 
@@ -65,14 +66,6 @@ bool HasFreshRequest(const Config& config) {
          absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
 }
 
-// Counting `self`, whether it runs or not.
-bool MajorityRuns(const Survey& survey, uint64_t self) {
-  VoterCount voters = survey.CountVoters();
-  const MemberReport* own = survey.Find(self);
-  if (own != nullptr && own->votes() && !own->responds) ++voters.responding;
-  return voters.majority_responds();
-}
-
 absl::Status NotRunning(const Installation& installation) {
   return Obstacle(
       "this member is not running, so the state of the cluster is unknown",
@@ -100,32 +93,14 @@ absl::Status CheckMayRecover(const Installation& installation, const absl::Statu
   absl::Status if_stopped =
       HasFreshRequest(installation.config) ? absl::OkStatus() : NotRunning(installation);
   if (!survey.ok()) return if_stopped;
-  if (survey->HasQuorum())
-    return Obstacle("the cluster has a quorum, so it needs no recovery",
-                    "To replace a lost member, use `pintle member replace`.");
-  const MemberReport* own = survey->Find(self);
-  if (own == nullptr)
-    return Obstacle("this member was removed from the cluster",
-                    "Run this command on a current member.");
+  PINTLE_ASSIGN_OR_RETURN(const MemberReport* own, health::FindSurvivor(*survey, self));
   if (!own->responds) return if_stopped;
   if (RunsElsewhere(installation.config, *survey, *own)) {
     return Obstacle(
         absl::StrCat("this data directory is a copy: ", own->label(), " runs at ", own->url),
         "Run this command there.");
   }
-  if (MajorityRuns(*survey, self)) {
-    return Obstacle(
-        "a majority of the members is running, but has no leader",
-        "Wait for the election, and check the network between the members and their logs.");
-  }
-  if (own->awaits_restore() && std::ranges::any_of(survey->members, &MemberReport::is_displaced)) {
-    return Obstacle("this member was restored from a backup, and the others run without it",
-                    "`pintle status` says how to go on.");
-  }
-  const MemberReport* best = survey->BestSurvivor(own);
-  if (best == own) return absl::OkStatus();
-  return Obstacle(absl::StrCat(best->label(), " is ahead of this member, or in a better state"),
-                  absl::StrCat("Run this command on ", best->label(), "."));
+  return health::CheckSurvivor(*survey, *own);
 }
 
 // The other members may have the only copies of the damaged records.

@@ -5,6 +5,7 @@
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/keyring_update.h"
 #include "server/cli/member/procedures.h"
+#include "server/health/quorum_rules.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -4,6 +4,7 @@
 #include "server/cli/member/keyring_update.h"
 #include "server/health/damage.h"
 #include "server/health/diagnosis.h"
+#include "server/health/own_data.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -42,18 +43,8 @@ void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found
   }
 }
 
-void DiagnoseMembership(const Survey& survey, const MachineReport& machine, Findings& found) {
-  if (!survey.HasQuorum()) return;
-  if (machine.identity && survey.FindByData(*machine.identity) == nullptr) {
-    const MemberReport* listed = survey.Find(machine.identity->member_id);
-    if (listed != nullptr && listed->awaits_restore()) return;  // which has its own finding
-    found.push_back({Finding::Level::kProblem, "member",
-                     "this machine's data belongs to none of these members",
-                     "It was removed, or was started with a copy of a member's files. To join the "
-                     "cluster, run `pintle member add`."});
-    return;
-  }
-  if (!machine.keyring) return;
+void DiagnoseKeyring(const Survey& survey, const MachineReport& machine, Findings& found) {
+  if (!survey.HasQuorum() || !machine.keyring) return;
   const keyring::Members current = MembersFor(*machine.keyring, survey.list);
   if (!current.contains(machine.keyring->member)) {
     found.push_back({Finding::Level::kWarning, "member",
@@ -80,16 +71,8 @@ void AddDamagedKeys(const Survey& survey, const MemberReport& own, const std::st
 std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
                                          absl::Time now) {
   Findings found = health::Diagnose(survey);
-  if (machine.yielded) {
-    // The other findings would advise a start or a recovery, or say the same again.
-    std::erase_if(found, [](const Finding& each) {
-      return each.topic == "timeline" || each.topic == "quorum";
-    });
-    found.insert(found.begin(),
-                 health::Problem("timeline", machine.yielded->Text(), machine.yielded->Advice()));
-  } else {
-    DiagnoseMembership(survey, machine, found);
-  }
+  if (!health::DiagnoseOwnData(survey, {machine.identity, machine.yielded}, found))
+    DiagnoseKeyring(survey, machine, found);
   const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
   if (own != nullptr) AddDamagedKeys(survey, *own, machine.damage_note, found);
   const health::Details* details = own == nullptr ? nullptr : own->details();

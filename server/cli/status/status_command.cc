@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/status/status_output.h"
 #include "server/cli/status/trials.h"
+#include "server/health/gathering.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -32,11 +32,8 @@ absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
   StatusReport report{.survey = survey.value_or(Survey()), .machine = ExamineMachine(installation)};
   TryCluster(connector, report.survey);
   report.findings = DiagnoseWithMachine(report.survey, report.machine, absl::Now());
-  if (!survey.ok() && !report.machine.yielded) {
-    report.findings.insert(report.findings.begin(), {health::Finding::Level::kProblem, "quorum",
-                                                     std::string(survey.status().message()),
-                                                     base::AdviceOf(survey.status())});
-  }
+  if (!survey.ok() && !report.machine.yielded)
+    report.findings.insert(report.findings.begin(), health::SurveyFailure(survey.status()));
   return report;
 }
 

@@ -52,16 +52,6 @@ Trial TrialOf(const std::string& url, const absl::Status& status) {
           absl::IsDeadlineExceeded(status) ? "timed out" : std::string(status.message())};
 }
 
-// No key is in the range. Every release takes its deletion through the log, also under NOSPACE,
-// and gives it no revision.
-template <typename Request>
-Request OfEmptyRange() {
-  Request request;
-  request.set_key("pintle status");
-  request.set_range_end(request.key());
-  return request;
-}
-
 // Comes first, so that the write goes to no other cluster.
 Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::string& token,
                 TrialRoute& route) {
@@ -83,17 +73,6 @@ Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::stri
   return {.url = url};
 }
 
-// Both requests change nothing, so they can be repeated after an election.
-template <typename Attempt>
-absl::Status RetryTrial(const Attempt& attempt) {
-  const absl::Time deadline = base::MonotonicNow() + kTrialTimeout;
-  while (true) {
-    absl::Status status = attempt(deadline - base::MonotonicNow());
-    if (!health::ShouldRetry(status, deadline - base::MonotonicNow())) return status;
-    absl::SleepFor(health::kTrialPause);
-  }
-}
-
 // Through the leader if possible, so that one follower's trouble does not count as the cluster's.
 // Each retry takes the next route, because the former leader may have stopped.
 Trial TryWrite(const std::vector<TrialRoute>& routes) {
@@ -110,9 +89,7 @@ Trial TryWrite(const std::vector<TrialRoute>& routes) {
   size_t attempts = 0;
   const absl::Status status = RetryTrial([&](absl::Duration timeout) {
     chosen = usable[attempts++ % usable.size()];
-    const auto deleted = chosen->client->Call<etcdserverpb::DeleteRangeResponse>(
-        "KV/DeleteRange", OfEmptyRange<etcdserverpb::DeleteRangeRequest>(), timeout);
-    return deleted.status();
+    return SendTrialWrite(*chosen->client, timeout);
   });
   return TrialOf(chosen->trial.url, status);
 }
@@ -120,7 +97,7 @@ Trial TryWrite(const std::vector<TrialRoute>& routes) {
 // A linearizable read also shows that the member has applied the write.
 void TryRead(TrialRoute& route) {
   if (!route.trial.passed()) return;
-  auto request = OfEmptyRange<etcdserverpb::RangeRequest>();
+  auto request = health::OfEmptyRange<etcdserverpb::RangeRequest>();
   request.set_serializable(route.report->member.is_learner);
   const absl::Status status = RetryTrial([&](absl::Duration timeout) {
     return route.client->Call<etcdserverpb::RangeResponse>("KV/Range", request, timeout).status();

@@ -1,0 +1,122 @@
+#include "server/health/join_rules.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "server/health/quorum_rules.h"
+
+namespace pintle::server::health {
+namespace {
+
+// This machine's member has yielded, or has served apart from the surveyed cluster.
+bool HasPartedFrom(const OwnData& data, const Survey& survey) {
+  const std::vector<replica::Standing> timelines = survey.Timelines();
+  return data.has_yielded() || (data.meeting && timelines.size() == 1 &&
+                                data.meeting->own.IsApartFrom(timelines.front()));
+}
+
+// Such a member may still be listed, but cannot return.
+const MemberReport* PartedMember(const OwnData& data, const Survey& survey) {
+  if (!data.identity || !HasPartedFrom(data, survey)) return nullptr;
+  const MemberReport* listed = survey.FindByData(*data.identity);
+  return listed != nullptr && listed->has_started() ? listed : nullptr;
+}
+
+// The member to remove; null: none.
+absl::StatusOr<const MemberReport*> FindReplaced(const Survey& survey, const Joiner& self) {
+  const MemberReport* own = survey.FindByUrls(self.urls);
+  const MemberReport* old = self.replaced.empty() ? PartedMember(self.data, survey) : self.named;
+  if (old == nullptr && self.replaced.empty()) return nullptr;
+  if (old == nullptr) {
+    // An earlier run or a recovery may have removed it. The cluster keeps only the IDs of removed
+    // members, but a name is mistyped if there are none, or if a member is down that is not just
+    // joining.
+    const bool was_replaced =
+        own != nullptr && !survey.list.removed.empty() &&
+        std::ranges::all_of(survey.members, [own](const MemberReport& each) {
+          return each.responds || (&each == own && (!own->has_started() || !own->votes()));
+        });
+    if (was_replaced || self.replaced_is_configured) return nullptr;
+    return Obstacle(
+        absl::StrCat("the cluster has no member named ", self.replaced),
+        "`pintle status` lists the members. If it was removed already, use `pintle member add`.");
+  }
+  const bool holds_data = self.data.BelongsTo(survey, old);
+  const bool works = old->responds && !old->is_repairing();
+  if (old == own && (!old->has_started() || (holds_data && (works || old->member.promotes_itself))))
+    return nullptr;  // the replacement itself
+  if (old != own && self.data.BelongsTo(survey, own)) {
+    return Obstacle(absl::StrCat("this machine is already the member ", own->label()),
+                    absl::StrCat("Run this command on the machine that takes the place of ",
+                                 old->label(), "."));
+  }
+  if (old != own && works) {
+    return Obstacle(
+        absl::StrCat(old->label(), " is still running"),
+        "To retire a healthy member, use `pintle member add` and then `pintle member remove`.");
+  }
+  return old;
+}
+
+absl::Status CheckNoConflict(const Survey& survey, const Joiner& self, const MemberReport* old) {
+  const MemberReport* own = survey.FindByUrls(self.urls);
+  for (const MemberReport& report : survey.members) {
+    if (&report == old) continue;
+    const bool holds_data = self.data.BelongsTo(survey, &report);
+    if (&report != own && holds_data) {
+      return Obstacle(absl::StrCat("this machine holds the data of member ", report.label()),
+                      "Run this command on the new member's machine.");
+    }
+    const bool same_name = report.member.name == self.name;
+    if (&report == own ? report.has_started() && !(holds_data && same_name) : same_name) {
+      return Obstacle(absl::StrCat("the cluster already has the member ", report.label(), " at ",
+                                   absl::StrJoin(report.member.peer_urls, ",")),
+                      absl::StrCat("Choose another name and address or, if that member is lost, "
+                                   "use `pintle member replace ",
+                                   report.label(), "`."));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Members that will promote themselves count as voters already.
+absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
+  size_t voters = 0;
+  size_t responding = 0;
+  for (const MemberReport& report : survey.members) {
+    if (&report == old || report.member.is_learner) continue;
+    ++voters;
+    responding += report.responds ? 1 : 0;
+  }
+  if (voters == 1 || 2 * responding > voters + 1) return absl::OkStatus();
+  return Obstacle(
+      absl::StrCat("only ", responding, " of ", voters, " members respond, too few to add another"),
+      "Start the others first, or drop lost ones with `pintle member remove`.");
+}
+
+}  // namespace
+
+absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self) {
+  PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
+  JoinSteps steps{.own = survey.FindByUrls(self.urls)};
+  PINTLE_ASSIGN_OR_RETURN(steps.old, FindReplaced(survey, self));
+  PINTLE_RETURN_IF_ERROR(CheckNoConflict(survey, self, steps.old));
+  if (steps.adds()) PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, steps.old));
+  steps.keeps_data = steps.own != steps.old && self.data.BelongsTo(survey, steps.own) &&
+                     !self.precedes_restore && !HasPartedFrom(self.data, survey);
+  return steps;
+}
+
+std::optional<std::string> JoinProgress(const Survey& survey,
+                                        const std::vector<std::string>& urls) {
+  const MemberReport* own = survey.FindByUrls(urls);
+  if (own == nullptr) return "the member is not in the cluster's list";
+  if (!own->responds) return "the member is starting, or receiving a snapshot";
+  if (!own->has_started() || own->member.promotes_itself)
+    return absl::StrCat("applied ", own->applied, " of ", survey.Newest()->applied, " log entries");
+  return std::nullopt;
+}
+
+}  // namespace pintle::server::health
