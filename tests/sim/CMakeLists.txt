@@ -7,7 +7,8 @@ pintle_library(pintle_sim_cluster
     auditor.cc changed_values.cc clients.cc fault_atlas.cc freshness.cc lease_users.cc network.cc operator.cc
     peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc store_checks.cc
     timeline_simulation.cc watchers.cc
-  DEPS pintle_sim_disk pintle_history pintle_archive pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
+  COLD advised_operator.cc commands.cc diagnosis_simulation.cc site.cc
+  DEPS pintle_sim_disk pintle_history pintle_health pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
 
 pintle_program(pintle-sim
   COLD main.cc fault_kinds.cc

@@ -21,6 +21,7 @@
 #include "absl/strings/str_split.h"
 #include "tests/sim/archive_simulation.h"
 #include "tests/sim/damage_simulation.h"
+#include "tests/sim/diagnosis_simulation.h"
 #include "tests/sim/fault_kinds.h"
 #include "tests/sim/random.h"
 #include "tests/sim/simulation.h"
@@ -51,6 +52,7 @@ struct Arguments {
   bool timelines = false;
   bool archive = false;
   bool damage = false;
+  bool diagnosis = false;
   bool everything = false;
   std::vector<std::string> crash_at;  // NAME#N
   bool crash_at_every_operation = false;
@@ -304,6 +306,8 @@ void AddOptions(CLI::App& app, Arguments& arguments) {
                "only the archive's scenario, which follows another fourth");
   app.add_flag("--damage", arguments.damage,
                "only the scenario with unlimited disk damage, which follows another fourth");
+  app.add_flag("--diagnosis", arguments.diagnosis,
+               "only the scenario that judges pintle status, which follows the last fourth");
   app.add_option("--crash-at", arguments.crash_at,
                  "NAME#N: crash at the N-th passing of that point");
   app.add_flag("--everything", arguments.everything,
@@ -360,6 +364,9 @@ int main(int argc, char** argv) {
       ++totals.seeds;
     } else if (arguments.archive) {
       RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
+      ++totals.seeds;
+    } else if (arguments.diagnosis) {
+      RunScenario(pintle::sim::SimulateDiagnosis, "--diagnosis", arguments, seed, totals);
       ++totals.seeds;
     } else {
       RunOne(arguments, seed, totals);

@@ -72,7 +72,7 @@ SimMember::Hooks ScriptedCluster::Hooks() {
                 Tell(absl::StrCat("member ", member.place(), " stops"));
                 Refused(member, reason);
               },
-          .urls = [this] { return std::vector<std::string>{UrlOf(join_through_)}; }};
+          .urls = [this] { return JoinUrls(); }};
 }
 
 ScriptedCluster::Places ScriptedCluster::AllPlaces() const {

@@ -31,6 +31,8 @@ class ScriptedCluster {
   virtual void Turned(SimMember& /*machine*/) {}
   // The member has stopped by itself. By default, any reason but yielding fails the run.
   virtual void Refused(SimMember& machine, server::replica::Refusal reason);
+  // Where a new member asks for the member list.
+  virtual std::vector<std::string> JoinUrls() const { return {UrlOf(join_through_)}; }
 
   // At the next place; not started.
   SimMember& AddMachine(bool joins);

@@ -105,8 +105,8 @@ MemberOptions SimMember::Options() {
   for (size_t i = 0; i < settings_.members && !start_.joins; ++i) {
     options.members.push_back({.id = i + 1, .peer_urls = {UrlOf(i)}});
   }
-  options.peer_urls = {start_.url};
-  options.name = absl::StrCat("m", id_.value() - 1);
+  options.peer_urls = {advertised_url_.empty() ? start_.url : advertised_url_};
+  options.name = name_;
   // Some begin with an older version, and are updated when they start again.
   const bool older = !start_.joins && incarnation_ == 1 && (settings_.seed >> place_ & 1) == 1;
   options.feature_level = older ? 1 : server::replica::kFeatureLevel;
@@ -213,6 +213,7 @@ void SimMember::LoadImage(const Image& image) {
   if (member_ != nullptr) Kill(/*power=*/true);
   disk_.Load(image.disk);
   id_ = image.id;
+  name_ = image.name;
   start_.joins = image.joins;
   // The files may be newer than the old release that some first starts imitate.
   incarnation_ = std::max<uint64_t>(incarnation_, 1);
@@ -293,7 +294,7 @@ void SimMember::Boot() {
   turn_planned_ = due_planned_ = false;
   paused_until_ = stalled_until_ = absl::ZeroDuration();
   Run([this] {
-    transport_ = network_.MakeTransport(place_);
+    transport_ = network_.MakeTransport(place_, id_, {start_.url});
     auto member = Member::Open(Options(), {.files = disk_,
                                            .clock = clock_,
                                            .random = random_,

@@ -82,6 +82,7 @@ class SimMember final : private server::replica::MemberHost {
   struct Image {
     VirtualDisk::Copy disk;
     raft::MemberId id;
+    std::string name;
     bool joins = false;
   };
 
@@ -103,7 +104,7 @@ class SimMember final : private server::replica::MemberHost {
   // Lasts across restarts. The monotonic clock is unaffected.
   void StepWallClock(absl::Duration step) { clock_.StepWallTime(step); }
   // The process may be running.
-  Image TakeImage() const { return {disk_.TakeCopy(), id_, start_.joins}; }
+  Image TakeImage() const { return {disk_.TakeCopy(), id_, name_, start_.joins}; }
   // Ends the process. Its own image rolls the machine back; another's makes it a clone.
   void LoadImage(const Image& image);
   // To whoever is best, if this one leads.
@@ -118,6 +119,8 @@ class SimMember final : private server::replica::MemberHost {
   absl::Status Resume();
   // From the next start on it listens there.
   void MoveTo(std::string url) { start_.url = std::move(url); }
+  // In place of the URL where it listens, as a clone with an unchanged configuration does.
+  void Advertise(std::string url) { advertised_url_ = std::move(url); }
 
   bool up() const { return member_ != nullptr && !frozen_; }
   bool running() const { return member_ != nullptr; }  // or about to be gone
@@ -133,6 +136,7 @@ class SimMember final : private server::replica::MemberHost {
   const std::vector<server::replica::ClusterMember>& joined_with() const { return joined_with_; }
   Place place() const { return place_; }
   raft::MemberId id() const { return id_; }
+  const std::string& name() const { return name_; }
   // Counts boots: an answer of an earlier process means nothing.
   uint64_t incarnation() const { return incarnation_; }
   server::replica::Member& member() const { return *member_; }
@@ -207,11 +211,13 @@ class SimMember final : private server::replica::MemberHost {
 
   const Place place_;
   raft::MemberId id_{place_ + 1};
+  std::string name_ = std::string("m").append(std::to_string(place_));
   const Settings& settings_;
   EventQueue& events_;
   VirtualNetwork& network_;
   const Hooks hooks_;
   Start start_;
+  std::string advertised_url_;
   std::vector<server::replica::ClusterMember> joined_with_;
   SimRandom random_;
   VirtualDisk disk_;
