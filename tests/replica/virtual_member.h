@@ -56,6 +56,8 @@ class Outbox final : public PeerTransport {
   void SetPeers(PeerSet peers) override { peers_ = std::move(peers); }
   const PeerSet& peers() const { return peers_; }
   void Ask(raft::MemberId to, PeerQuestion question, absl::Duration, AskDone done) override {
+    // A snapshot waits for the exchange of standings, to which an earlier release responds so.
+    if (question.topic == PeerTopic::kReport && question.body.starts_with('s')) return done("");
     if (question.topic == PeerTopic::kReport) reports_.push_back({to, std::move(question.body)});
     done(absl::UnavailableError("no network"));
   }
