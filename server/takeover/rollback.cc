@@ -111,14 +111,15 @@ absl::StatusOr<std::string> RollBack(storage::FileSystem& files, const Place& gi
   const std::string ready = place.data_dir + storage::kRollbackReadyPath;
   if (files.Exists(ready)) return SwitchToEtcd(files, place.data_dir);
   std::string previous;
-  PINTLE_RETURN_IF_ERROR(WithStaged(files, place, [&](const std::string& staging) {
+  const auto commit = [&](const std::string& staging) {
     PINTLE_RETURN_IF_ERROR(CopySeparateWal(files, staging));
     // member/ is absent during the switch, and etcd would start a new cluster.
     PINTLE_RETURN_IF_ERROR(backup::WriteGuardFile(files, place.data_dir + storage::kFencePath));
     PINTLE_RETURN_IF_ERROR(MoveIfPresent(files, staging, ready));
     PINTLE_ASSIGN_OR_RETURN(previous, SwitchToEtcd(files, place.data_dir));
     return absl::OkStatus();
-  }));
+  };
+  PINTLE_RETURN_IF_ERROR(WithStaged(files, place, commit));
   return previous;
 }
 
