@@ -8,6 +8,17 @@
 #include "server/replica/peers/asio_peer_transport.h"
 
 namespace pintle::server::replica {
+namespace {
+
+std::vector<PeerAddress> DialedAddresses(std::vector<std::string> urls,
+                                         const std::vector<std::string>& told_urls) {
+  for (const std::string& url : told_urls) {
+    if (std::ranges::count(urls, url) == 0) urls.push_back(url);
+  }
+  return PeerAddressesOf(urls);
+}
+
+}  // namespace
 
 void AsioPeerTransport::SetPeers(PeerSet peers) {
   {
@@ -40,13 +51,18 @@ void AsioPeerTransport::FollowSet() {
   for (const Peer& peer : now->peers) {
     if (peer.id == options_.self) continue;
     const auto known = contacts_.find(peer.id);
-    if (known == contacts_.end() || known->second.urls != peer.urls) {
-      ForgetProcesses(peer.id);
-      Meet(peer.id, peer.urls,
-           known == contacts_.end() ? peer.urls : std::vector(known->second.told_urls));
-    } else {
-      known->second.farewell.reset();
+    if (known == contacts_.end()) {
+      Meet(peer.id, peer.urls, peer.urls);
+      continue;
     }
+    Contact& contact = known->second;
+    contact.farewell.reset();
+    if (contact.urls == peer.urls) continue;
+    contact.urls = peer.urls;
+    ForgetProcesses(peer.id);
+    // A new link would drop the response to the request that has changed these URLs.
+    if (!contact.link->Retarget(DialedAddresses(peer.urls, contact.told_urls)))
+      Meet(peer.id, peer.urls, std::vector(contact.told_urls));
   }
   std::vector<raft::MemberId> others;
   for (const auto& [peer, contact] : contacts_) {
@@ -143,16 +159,12 @@ void AsioPeerTransport::Meet(raft::MemberId peer, const std::vector<std::string>
     known->second.link->Stop();
     FailQuestions(peer);
   }
-  std::vector<std::string> dialed = urls;
-  for (const std::string& url : told_urls) {
-    if (std::ranges::count(dialed, url) == 0) dialed.push_back(url);
-  }
   Contact contact{.urls = urls,
                   .told_urls = told_urls,
                   .counters = known == contacts_.end() ? std::make_shared<PeerCounters>()
                                                        : known->second.counters};
   contact.link = std::make_shared<PeerLink>(
-      loop_, options_, PeerLink::Target{peer, PeerAddressesOf(dialed)}, HelloTo(peer),
+      loop_, options_, PeerLink::Target{peer, DialedAddresses(urls, told_urls)}, HelloTo(peer),
       contact.counters,
       PeerLink::Callbacks{
           .on_connected = [this, peer](ProcessId process) { OnConnected(peer, process); },

@@ -64,6 +64,8 @@ PeerLink::PeerLink(net::EventLoop& loop, const PeerOptions& options, Target targ
 void PeerLink::Start() {
   if (!addresses_.empty()) return Dial();
   base::LogError("peer {:x}: none of its peer URLs is valid", peer_.value());
+  const base::MutexLock lock(mutex_);
+  error_ = "none of its peer URLs is valid";
 }
 
 void PeerLink::Stop() {
@@ -77,7 +79,6 @@ void PeerLink::Stop() {
 }
 
 std::string PeerLink::error() const {
-  if (addresses_.empty()) return "none of its peer URLs is valid";
   const base::MutexLock lock(mutex_);
   return error_;
 }
@@ -88,6 +89,17 @@ void PeerLink::DialNow() {
   quick_dials_ = 0;
   backoff_ = options_.redial_min;
   Dial();
+}
+
+bool PeerLink::Retarget(std::vector<PeerAddress> addresses) {
+  if (!connected_) return false;
+  const auto in_use = std::ranges::find_if(addresses, [this](const PeerAddress& each) {
+    return each.text() == address().text() && each.tls == address().tls;
+  });
+  if (in_use == addresses.end()) return false;
+  dials_ = static_cast<size_t>(in_use - addresses.begin());
+  addresses_ = std::move(addresses);
+  return true;
 }
 
 void PeerLink::Dial() {

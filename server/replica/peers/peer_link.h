@@ -60,6 +60,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void Stop();
   // It is there, as it has just talked to us: where the next attempt waits, it begins now.
   void DialNow();
+  // Replaces the addresses and keeps the connection. False: it is connected at none of them.
+  bool Retarget(std::vector<PeerAddress> addresses);
 
   // False: dropped (no connection, queue full). Any thread.
   bool Enqueue(std::string_view frames);
@@ -106,7 +108,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   asio::io_context& io_;
   const PeerOptions& options_;
   const raft::MemberId peer_;
-  const std::vector<PeerAddress> addresses_;
+  std::vector<PeerAddress> addresses_;
   Hello hello_;
   const std::shared_ptr<PeerCounters> counters_;
   const Callbacks callbacks_;

@@ -27,6 +27,9 @@ class Clones(unittest.TestCase):
         self.addCleanup(member.stop, signal.SIGKILL)
         return member
 
+    def leader(self) -> Member:
+        return wait_for("a leader", lambda: [each for each in self.members if each.gateway.is_leader()])[0]
+
     def copy_of(self, original: Member, name: str = "copy") -> Member:
         copy = self.new_member(name)
         original.process.pause()
@@ -43,7 +46,7 @@ class Clones(unittest.TestCase):
         return json.loads(pintle("status", "--json", "--", *self.members[0].process.arguments[1:], check=False).stdout)
 
     def test_clones_of_the_leader_stop_and_are_reported_until_they_are_gone(self) -> None:
-        leader = wait_for("a leader", lambda: [each for each in self.members if each.gateway.is_leader()])[0]
+        leader = self.leader()
         same, changed = self.copy_of(leader, "same"), self.copy_of(leader, "changed")
         same.start(f"--initial-advertise-peer-urls={leader.peer_url}", f"--name={leader.name}",
                    initial_cluster=self.initial, wait=False)
@@ -70,7 +73,7 @@ class Clones(unittest.TestCase):
         self.assertEqual(original.gateway.get("key"), b"kept")
 
     def test_member_update_decides_which_process_continues(self) -> None:
-        original = self.members[2]
+        original = self.members[self.members.index(self.leader()) - 1]  # a follower, which forwards the update
         copy = self.copy_of(original)
         member_id = original.gateway.must("maintenance/status")["header"]["member_id"]
         original.gateway.must("cluster/member/update", {"ID": member_id, "peerURLs": [copy.peer_url]})
