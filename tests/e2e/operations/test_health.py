@@ -1,10 +1,15 @@
 """`pintle status` calls a cluster healthy only after a write and reads, and a member that cannot commit says so."""
 
+import contextlib
 import json
 import os
 import re
+import select
 import shutil
 import signal
+import socket
+import socketserver
+import threading
 import unittest
 from pathlib import Path
 from typing import Any
@@ -22,6 +27,11 @@ HEALTHY = "The cluster is healthy."
 
 def status_text(command: list[str], *flags: str) -> str:
     return pintle("status", *flags, "--", *command[1:], check=False).stdout
+
+
+def with_hanging_disk(switch: str) -> dict[str, str]:
+    return {**os.environ, "LD_PRELOAD": f"{BUILD}/libe2e_hanging_disk.so", "ASAN_OPTIONS": "verify_asan_link_order=0",
+            "PINTLE_DISK_HANGS": switch}
 
 
 class OneVoter(unittest.TestCase):
@@ -52,6 +62,25 @@ class OneVoter(unittest.TestCase):
         self.assertGreater(cost_of_status(), 0)
         self.assertEqual(gateway.get("pintle status"), b"kept")
 
+    def test_the_write_is_repeated_if_its_leader_goes_away(self) -> None:
+        port, dropped = int(self.member.client_url.rpartition(":")[2]), threading.Event()
+
+        class DropsFirstWrite(socketserver.BaseRequestHandler):
+            def handle(self) -> None:
+                with socket.create_connection(("127.0.0.1", port)) as member, contextlib.suppress(ConnectionError):
+                    other = {member: self.request, self.request: member}
+                    while data := (source := select.select(other, [], [])[0][0]).recv(65536):
+                        if b"pintle status" in data and not dropped.is_set():
+                            dropped.set()
+                            return
+                        other[source].sendall(data)
+        proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), DropsFirstWrite))
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        self.member.start(f"--advertise-client-urls=http://127.0.0.1:{proxy.server_address[1]}")
+        write = wait_for("a trial", lambda: (status := self.status()) and dropped.is_set() and status["write"])
+        self.assertEqual(write["result"], "passed", write)
+
     def test_a_login_is_needed_and_also_serves_for_a_learner(self) -> None:
         self.member.start("--bcrypt-cost=4")
         learner = Member(self.directory, "learner")
@@ -67,6 +96,17 @@ class OneVoter(unittest.TestCase):
             self.assertEqual((status["healthy"], status["write"]["result"]), (False, "not tried"))
             self.assertEqual({each["severity"] for each in status["findings"]}, {"warning"}, status["findings"])
         self.assertIn(HEALTHY, status_text(self.member.process.arguments, ROOT_USER))
+
+    def test_a_join_changes_nothing_if_the_idle_cluster_cannot_commit(self) -> None:
+        hangs, new = Path(self.directory, "hangs"), Member(self.directory, "new")
+        self.member.start(env=with_hanging_disk(str(hangs)))
+        wait_for("health", lambda: self.status()["healthy"])
+        hangs.touch()
+        self.addCleanup(hangs.unlink)
+        flags = new.command(initial_cluster=f"m={self.member.peer_url},new={new.peer_url}")[1:]
+        done = pintle("member", "add", "--", *flags, "--initial-cluster-state=existing", check=False)
+        self.assertIn("writes do not commit", done.stderr)
+        self.assertFalse(Path(new.data_dir).exists())
 
     def test_a_certificate_that_the_command_lacks_is_no_problem(self) -> None:
         servers, clients = pki.Authority(self.directory, "servers"), pki.Authority(self.directory, "clients")
@@ -118,8 +158,7 @@ class HangingDisks(ClusterTest):
         cluster = self.cluster
         for i, member in enumerate(cluster.members):
             member.stop()
-            member.start({**os.environ, "LD_PRELOAD": f"{BUILD}/libe2e_hanging_disk.so",
-                          "ASAN_OPTIONS": "verify_asan_link_order=0", "PINTLE_DISK_HANGS": f"{self.folder}/hangs-{i}"})
+            member.start(with_hanging_disk(f"{self.folder}/hangs-{i}"))
             cluster.wait_ready(i)
         leader = cluster.leader()
         command = cluster.members[leader].arguments
@@ -136,6 +175,8 @@ class HangingDisks(ClusterTest):
             self.assertEqual([http1.get(url + path).status for url in (cluster.client_url(i), cluster.api_url(i))
                               for path in ("/livez", "/readyz")], [200, 503, 200, 500])
         self.assertNotIn("cannot commit", http1.get(cluster.client_url(leader) + "/health").text)
+        self.assertIn("`pintle snapshot save", text)
+        pintle("snapshot", "save", f"{self.folder}/rescued.db", f"--endpoints={cluster.client_url(min(hanging))}")
         for path in hanging.values():
             path.unlink()
         wait_for("health", lambda: HEALTHY in status_text(command))
