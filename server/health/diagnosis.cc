@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
@@ -66,17 +67,24 @@ Finding Unresponsive(const Survey& survey, const MemberReport& report) {
   const std::string text = survey.observer.empty()
                                ? absl::StrCat(name, " does not respond (", report.error, ")")
                                : absl::StrCat(name, " is unreachable from ", survey.observer);
+  if (absl::StrContains(report.error, "certificate")) {
+    return Problem("member", text,
+                   "Check the certificates and the clocks of its machine and of this machine.");
+  }
   if (const MemberReport* peer = ConnectedPeer(survey, report)) {
     return Problem("member", text,
                    peer->label() +
                        " is still connected to it. Check the network from here, and whether it "
-                       "hangs or has another address.");
+                       "hangs or has another address. If it is down, a copy runs in its place: "
+                       "stop the copy.");
   }
   return Problem(
       "member", text,
       CanWrite(survey)
           ? absl::StrCat("Start it. If its data or machine is lost, run `pintle member replace ",
-                         name, "` on the machine that takes its place.")
+                         name,
+                         "` on the machine that takes its place. If it runs, check the network and "
+                         "its address.")
           : "Start it, or check the network.");
 }
 
@@ -227,9 +235,11 @@ void DiagnoseTimelines(const Survey& survey, Findings& found) {
       absl::StrAppend(out, each.member.name, " is on ", Describe(each.timeline), ", with ",
                       WritesOnlyIn(each.lineage(), other.lineage()).Text(), " that only it has");
     };
-    found.push_back(Problem(
-        "timeline", "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),
-        "Restore the network between them. One timeline then stops, and both keep their data."));
+    found.push_back(
+        Problem("timeline", "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),
+                "Restore the network between them. One timeline then stops, and both keep their "
+                "data. If both keep running, stop all members of one, and run `pintle member "
+                "replace` with its own name on each; that saves its writes as a backup first."));
   }
   std::set<std::string> seen;  // every member of the timeline has the same advice
   for (const MemberReport& report : survey.members) {

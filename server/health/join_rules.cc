@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "server/health/links.h"
 #include "server/health/quorum_rules.h"
 
 namespace pintle::server::health {
@@ -88,12 +89,30 @@ absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
   for (const MemberReport& report : survey.members) {
     if (&report == old || report.member.is_learner) continue;
     ++voters;
-    responding += report.responds ? 1 : 0;
+    // The leader counts those that it reaches.
+    const bool is_cut_off = report.facts && !report.facts->has_leader &&
+                            report.details() != nullptr && report.details()->standing.is_settled;
+    responding += report.responds && !is_cut_off ? 1 : 0;
   }
   if (voters == 1 || 2 * responding > voters + 1) return absl::OkStatus();
   return Obstacle(
       absl::StrCat("only ", responding, " of ", voters, " members respond, too few to add another"),
-      "Start the others first, or drop lost ones with `pintle member remove`.");
+      "Start the others first and check the network, or drop lost ones with `pintle member "
+      "remove`.");
+}
+
+// The new member gets its data from the leader.
+absl::Status CheckReachesLeader(const Survey& survey, const JoinSteps& steps) {
+  const auto leads = [](const MemberReport& each) { return each.facts && each.facts->is_leader; };
+  if (std::ranges::any_of(survey.members, leads)) return absl::OkStatus();
+  for (const MemberReport& report : survey.members) {
+    if (report.responds || &report == steps.old || ConnectedPeer(survey, report) == nullptr)
+      continue;
+    return Obstacle(absl::StrCat(report.label(), " may be the leader, but does not respond (",
+                                 report.error, ")"),
+                    "Check the network from here, and its address.");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -103,7 +122,10 @@ absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self) {
   JoinSteps steps{.own = survey.FindByUrls(self.urls)};
   PINTLE_ASSIGN_OR_RETURN(steps.old, FindReplaced(survey, self));
   PINTLE_RETURN_IF_ERROR(CheckNoConflict(survey, self, steps.old));
-  if (steps.adds()) PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, steps.old));
+  if (steps.adds()) {
+    PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, steps.old));
+    PINTLE_RETURN_IF_ERROR(CheckReachesLeader(survey, steps));
+  }
   steps.keeps_data = steps.own != steps.old && self.data.BelongsTo(survey, steps.own) &&
                      !self.precedes_restore && !HasPartedFrom(self.data, survey);
   return steps;

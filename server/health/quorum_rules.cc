@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "server/health/serving.h"
 
 namespace pintle::server::health {
 
@@ -41,13 +42,16 @@ absl::StatusOr<const MemberReport*> FindSurvivor(const Survey& survey, uint64_t 
 
 absl::Status CheckSurvivor(const Survey& survey, const MemberReport& own) {
   if (MajorityRuns(survey, own.member.id)) {
-    return Obstacle(
-        "a majority of the members is running, but has no leader",
-        "Wait for the election, and check the network between the members and their logs.");
+    return Obstacle("a majority of the members is running, but has no leader",
+                    "Wait for the election. If there is none, `pintle status` says what to do.");
   }
   if (own.awaits_restore() && std::ranges::any_of(survey.members, &MemberReport::is_displaced)) {
     return Obstacle("this member was restored from a backup, and the others run without it",
                     "`pintle status` says how to go on.");
+  }
+  if (own.progress() != nullptr && own.progress()->sync_stalls()) {
+    return Obstacle(absl::StrCat("the disk of ", own.label(), " hangs, so it could not restart"),
+                    HangingDiskAdvice(survey));
   }
   const MemberReport* best = survey.BestSurvivor(&own);
   if (best == &own) return absl::OkStatus();

@@ -18,14 +18,26 @@ std::string NoQuorumAdvice(const Survey& survey) {
   if (std::ranges::any_of(survey.members, &MemberReport::awaits_restore))
     return "Finish the restore, or undo it.";
   const MemberReport* survivor = survey.BestSurvivor();
-  if (survey.CountVoters().majority_responds() || survivor == nullptr) {
+  const bool majority_responds = survey.CountVoters().majority_responds();
+  // A member dials only listed URLs, and those of the peers that have reached it.
+  const auto moved = std::ranges::count_if(survey.members, &MemberReport::has_moved);
+  if (majority_responds && survivor != nullptr && moved > 1) {
+    return absl::StrCat(
+        "Members that have moved cannot find each other. Give them their listed addresses back. "
+        "Otherwise start the members that are down, and check the disks and the network. If that "
+        "does not help, stop all other members, and run `pintle member recover` on ",
+        survivor->label(), ".");
+  }
+  if (majority_responds || survivor == nullptr) {
     return "A majority is running. If this lasts, check the members' disks, the network between "
            "them and their logs.";
   }
   return absl::StrCat(
-      "Start the members that are down, and check that they are not just cut off from here. If "
-      "they are lost for good, run `pintle member recover` on ",
-      survivor->label(), ".");
+      "Start the members that are down, and check that they are not just cut off from here. ",
+      moved > 0 ? "If they have moved too, put their addresses into this machine's keyring or "
+                  "initial-cluster. "
+                : "",
+      "If they are lost for good, run `pintle member recover` on ", survivor->label(), ".");
 }
 
 void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector<Finding>& found) {
@@ -38,8 +50,7 @@ void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector
                      " hangs: ", progress->sync_stalls() ? "a WAL sync" : "a write of the store",
                      " has been pending for ",
                      AgeText(progress->sync_stalls() ? progress->sync_wait : progress->store_wait)),
-        "Check the disk; the member continues by itself. If the disk is lost, stop the member, and "
-        "run `pintle status` again."));
+        HangingDiskAdvice(survey)));
   } else if (progress->commit_stalls() && survey.Commits()) {
     found.push_back(Problem("member",
                             absl::StrCat(report.label(), " has not been able to commit for ",
@@ -49,6 +60,14 @@ void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector
 }
 
 }  // namespace
+
+// Without a quorum, the member may have the only copy of acknowledged writes.
+std::string HangingDiskAdvice(const Survey& survey) {
+  return absl::StrCat(
+      "Check the disk; the member continues by itself. If the disk is lost, ",
+      survey.Commits() ? "" : "try `pintle snapshot save` there, to another disk. Then ",
+      "stop the member, and run `pintle status` again.");
+}
 
 void DiagnoseWrites(const Survey& survey, std::vector<Finding>& found) {
   if (survey.members.empty()) return;

@@ -56,12 +56,15 @@ bool AdvisedOperator::Repair(Place here, const std::string& text, const std::str
           ? site_.RepairLinks({here}, named)
           : Says(advice, "network") && site_.RepairLinks(named, named.size() > 1 ? named : all))
     return true;
+  if (Says(advice, "certificate") && Says(advice, "this machine") && site_.RenewCertificate(here))
+    return true;
   if (Says(advice, "certificate") && each(named, &Site::RenewCertificate)) return true;
   if (Says(advice, "address") && site_.UpdateConfiguredUrls()) return true;
   if (Says(advice, "disk") && each(named, &Site::RepairDisk)) return true;
   if (Says(advice, "if the disk is lost") && GiveUpDisk(named.front(), advice)) return true;
   Places copies = site_.Clones();
   std::erase_if(copies, [&](Place place) {
+    if (Says(advice, "stop the copy")) return !Says(text, site_.machine(place).name());
     return !Says(text, site_.machine(place).url()) && !Says(text, VirtualNetwork::AddressOf(place));
   });
   return Says(advice, "stop") && each(copies, &Site::Stop);
@@ -104,9 +107,30 @@ bool AdvisedOperator::Recover(const StatusOutput& output, const std::string& adv
   return Ran(survivor, recovered);
 }
 
+// The largest one that serves.
+bool AdvisedOperator::KeepOneTimeline(const health::Survey& survey) {
+  if (survey.Timelines().size() < 2) return false;
+  const auto kept = std::ranges::max(survey.Timelines(), {}, [](const auto& each) {
+    return std::pair(each.in_step, each.voters.size());
+  });
+  std::vector<server::replica::Standing> standings = survey.unlisted;
+  for (const health::MemberReport& report : survey.members) {
+    if (report.details() != nullptr) standings.push_back(report.details()->standing);
+  }
+  std::string names;
+  for (const auto& each : standings) {
+    if (kept.in_step && each.timeline.id != kept.timeline.id) names += each.member.name;
+  }
+  const Places others = NamedIn(names);
+  for (const Place place : others) site_.Stop(place);
+  for (const Place place : others) Ran(place, commands_.Join(place, site_.machine(place).name()));
+  return !others.empty();
+}
+
 bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Finding& finding) {
   const std::string& advice = finding.advice;
   if (Says(advice, "`pintle member recover`")) return Recover(output, advice);
+  if (Says(advice, "stop all members of ")) return KeepOneTimeline(output.survey);
   if (uint64_t id = 0; absl::SimpleHexAtoi(WordAfter(advice, "`etcdctl member update "), &id)) {
     return !Says(advice, "once the cluster has a quorum") &&
            commands_.UpdateUrl(output.place, id, WordAfter(advice, "--peer-urls=")).ok();
@@ -119,10 +143,10 @@ bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Findi
   Places joining{output.place};
   if (Says(advice, "on each stopped member")) {
     joining = site_.Hosts();
-    std::erase_if(joining, [this](Place place) { return !site_.HasExited(place); });
-  } else if (Says(advice, "stop all members of the other")) {
-    joining = NamedIn(finding.text.substr(finding.text.find(" here, ")));
-    for (const Place place : joining) site_.Stop(place);
+    std::erase_if(joining, [&](Place place) {
+      return !site_.HasExited(place) &&
+             !(site_.IsLost(place) && Says(finding.text, site_.machine(place).name()));
+    });
   }
   return std::ranges::any_of(joining,
                              [&](Place place) { return Ran(place, commands_.Join(place, "")); });

@@ -12,6 +12,7 @@
 #include "server/health/gathering.h"
 #include "server/health/quorum_rules.h"
 #include "server/health/replica_facts.h"
+#include "server/health/serving.h"
 #include "server/health/trial_rules.h"
 #include "server/offline/stopped_member.h"
 #include "server/replica/errors.h"
@@ -46,11 +47,11 @@ std::vector<std::string> UrlsOfServingVoters(const Survey& survey, uint64_t exce
   return urls;
 }
 
-// The real command would hang in its first write.
-absl::Status CheckDiskWorks(const SimMember& machine) {
+// The real command would hang in its first write, which the operator takes for that finding.
+absl::Status CheckDiskWorks(const SimMember& machine, const Survey& survey) {
   if (!machine.disk_hangs()) return absl::OkStatus();
   return base::WithAdvice(absl::DeadlineExceededError("the command hangs on " + machine.name()),
-                          "Check the disk. If the disk is lost, try `pintle snapshot save`.");
+                          HangingDiskAdvice(survey));
 }
 
 }  // namespace
@@ -153,7 +154,7 @@ absl::Status Commands::Recover(Place place) {
   PINTLE_ASSIGN_OR_RETURN(const MemberReport* own, FindSurvivor(survey, machine.id().value()));
   if (own->url != machine.url()) return absl::FailedPreconditionError("it is not running");
   PINTLE_RETURN_IF_ERROR(CheckSurvivor(survey, *own));
-  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine));
+  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine, survey));
   Site::Places survivors;
   for (const MemberReport& report : survey.members) {
     if (report.responds) survivors.push_back((*site_.Connect(place, report.url))->place());
@@ -250,7 +251,7 @@ absl::Status Commands::Join(Place place, const std::string& replaced) {
   }
   survey.write = TryWrite(place, survey);
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
-  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine));
+  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine, survey));
   MustSucceed("join", RunJoin(place, survey, steps));
   return absl::OkStatus();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -304,7 +305,10 @@ class DiagnosisSimulation final : public Site {
         NoteOwedWrites();
         const bool has_acted = operator_.Follow(output);
         PINTLE_RETURN_IF_ERROR(outcome_.violation);
-        if (has_acted) break;
+        if (has_acted) {
+          healthy_since_ = absl::InfiniteDuration();
+          break;
+        }
         if (is_done) return absl::OkStatus();
       }
       Pass(kSettlesIn);
@@ -324,17 +328,20 @@ class DiagnosisSimulation final : public Site {
   }
 
   // A member cannot know that the end of its log was acknowledged. Raft keeps it all the same, but
-  // not if other disks go back; nor can it be saved from a dead disk.
+  // not if other disks go back; nor can it be saved from a dead disk. Nothing can once the process
+  // is gone.
   void NoteOwedWrites() {
     for (const Place place : Hosts()) {
+      if (!machine(place).up() && dead_disks_.contains(place)) owed_.erase(place);
       if (machine(place).up())
-        owed_.merge(WritesOf(machine(place), !was_rolled_back_ && !dead_disks_.contains(place)));
+        owed_[place].merge(
+            WritesOf(machine(place), !was_rolled_back_ && !dead_disks_.contains(place)));
     }
   }
 
   void Stopping(SimMember& stopped) override {
     if (faults_are_over_ && stopped.place() < settings_.members && stopped.running())
-      owed_.merge(WritesOf(stopped, /*with_log=*/false));
+      owed_[stopped.place()].merge(WritesOf(stopped, /*with_log=*/false));
   }
 
   absl::Status CheckOwedWrites() {
@@ -344,7 +351,9 @@ class DiagnosisSimulation final : public Site {
       Count("backup");
       FindWrites(backup, kept);
     }
-    for (const std::string& key : owed_) {
+    Writes owed;
+    for (auto& [place, writes] : owed_) owed.merge(writes);
+    for (const std::string& key : owed) {
       if (acknowledged_.contains(key) && !kept.contains(key))
         return absl::InternalError("neither the cluster nor a backup has the acknowledged " + key);
     }
@@ -384,7 +393,7 @@ class DiagnosisSimulation final : public Site {
   bool was_rolled_back_ = false;
   absl::Duration healthy_since_ = absl::InfiniteDuration();
   Writes acknowledged_;
-  Writes owed_;  // if they are acknowledged
+  std::map<Place, Writes> owed_;  // if they are acknowledged
 };
 
 }  // namespace
