@@ -20,11 +20,11 @@ class OneMember(unittest.TestCase):
 
     def test_commands_reach_unix_sockets(self) -> None:
         authority = Authority(self.directory, "ca")
-        certificate, key = authority.sign("m", "m", "DNS:localhost")
+        certificate, key = authority.sign("m", "m", "DNS:localhost", days=365)
         plain, secure = f"unix://{self.directory}/plain", f"unixs://{self.directory}/secure"
         self.member.peer_url = f"unix://{self.directory}/peer"
         self.member.start(f"--listen-client-urls={self.member.client_url},{plain},{secure}", f"--advertise-client-urls={plain}",
-                          f"--cert-file={certificate}", f"--key-file={key}")
+                          f"--cert-file={certificate}", f"--key-file={key}", "--archive=none")
         backup = self.directory + "/backup"
         for url in (plain, plain.replace("://", ":"), secure):
             pintle("snapshot", "save", backup, f"--endpoints={url}", f"--cacert={authority.ca}")
