@@ -21,7 +21,7 @@ class TestHost final : public MemberHost {
   std::optional<PeerPage> PeerPageAt(const LocalMember&, std::string_view) override {
     return std::nullopt;
   }
-  void MustStop(Refusal, const std::string&) override {}
+  void MustStop(Refusal, const std::string&) override { must_stop = true; }
   void AlarmChanged(const kv::AlarmRequest&) override {}
   void CompactionFinished(int64_t, absl::Duration) override {}
 
@@ -30,6 +30,7 @@ class TestHost final : public MemberHost {
     return std::make_unique<kv::MemoryBackend>();
   };
   absl::StatusOr<std::optional<MemberList>> members = std::optional<MemberList>();
+  bool must_stop = false;
 };
 
 }  // namespace pintle::server::replica

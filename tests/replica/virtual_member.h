@@ -174,6 +174,8 @@ class VirtualMember {
     return member_->UserOfToken(token);
   }
   bool usable() const { return member_->store_usable(); }
+  bool must_stop() const { return host_.must_stop; }
+  PeerHandler& peer_handler() { return member_->peer_handler(); }
   raft::Index applied_index() const { return raft::Index(member_->status().applied_index); }
 
  private:
