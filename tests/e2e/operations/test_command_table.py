@@ -6,14 +6,14 @@ import os
 import pathlib
 import shlex
 import subprocess
-import sys
 import unittest
 
 from deploy.install import manual
+from tests.e2e.operations.own_machine import contents, main_in_namespaces
 from tests.lib.cluster import Cluster
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member
-from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, main, pintle, run, temporary_directory
+from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, run, temporary_directory
 
 # The commands that find a member, with the arguments that they need.
 ARGUMENTS = {
@@ -30,11 +30,6 @@ CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "downgrade",
 # A command takes all of a group, or none.
 GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],
           ["--cacert=x", "--cert=x", "--key=x", "--insecure-skip-tls-verify"], ["--password=x", "--user=x"])
-
-
-def contents(*directories: str) -> dict[pathlib.Path, int]:
-    return {path: hash(path.read_bytes()) for directory in directories for path in pathlib.Path(directory).rglob("*")
-            if path.is_file() and path.name != "lock"}  # it names the last process that held it
 
 
 class CommandTableTest(unittest.TestCase):
@@ -88,6 +83,15 @@ class CommandTableTest(unittest.TestCase):
         for line in ("snapshot", "snapshot restore", "snapshot save", "snapshot status", "member remove", "member replace",
                      "undo", "history", "salvage", "rollback", "archive export", "inspect snapshot", "controllers"):
             self.assertEqual(self.pintle(*line.split(), check=False).returncode, 2, line)
+
+    def test_bad_flag_values_are_usage_errors(self) -> None:
+        for line in ("snapshot restore --at soon", "snapshot restore b --bump-revision 1", "snapshot restore /dev/null --at 5",
+                     "snapshot restore b --data-dir d --initial-cluster x", "snapshot restore b --data-dir d --name x",
+                     "snapshot save b --endpoints 127.0.0.1:3,127.0.0.1:4", "archive export b --at soon",
+                     "undo --etcd-key k --at soon", "history --etcd-key k --since soon", "member add x=", "certs x=",
+                     "snapshot save b --endpoint ftp://127.0.0.1:3"):
+            with self.subTest(line):
+                self.assertEqual(self.pintle(*line.split(), check=False).returncode, 2)
 
     def prepare(self, kind: str) -> tuple[Member, list[str]]:
         """A stopped member and its flags."""
@@ -162,6 +166,7 @@ class CommandTableTest(unittest.TestCase):
         self.pintle("snapshot", "save", "backup.db")
         self.member("two").start()
         self.assertIn("several members", self.pintle("status", check=False).stderr)
+        self.assertRegex(self.rehearse("snapshot restore").stderr, "several members.*\nName it with --config-file")
 
     def test_no_backup_of_another_member(self) -> None:
         self.member("stranger").start()
@@ -198,14 +203,4 @@ class CommandTableTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.getpid() != 1:
-        UNSHARE = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", *(["--map-root-user"] if os.geteuid() else [])]
-        if run(*UNSHARE, "true", check=False).returncode != 0:
-            sys.exit(77)
-        fetch_etcd("3.5")  # while there is a network
-        os.execvp("unshare", [*UNSHARE, sys.executable, *sys.argv])
-    run("ip", "link", "set", "lo", "up")
-    # Hides a member that is installed on this machine.
-    for installed in filter(os.path.isdir, ("/etc/pintle", "/etc/kubernetes", "/etc/systemd/system", "/run/systemd")):
-        run("mount", "-t", "tmpfs", "none", installed)
-    main()
+    main_in_namespaces()

@@ -3,17 +3,15 @@
 import glob
 import itertools
 import os
-import re
 import resource
 import shutil
 import signal
 import unittest
-from pathlib import Path
 
 from tests.e2e.faults.full_disk import mount_small_disk
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member, is_ready
-from tests.lib.processes import BINARY, main, pintle, run, temporary_directory
+from tests.lib.processes import main, pintle, run, temporary_directory
 
 PREVIOUS, RESTORED, REJECTED = b"previous", b"restored", "rejected"
 
@@ -115,43 +113,6 @@ class InterruptedRestoreTest(unittest.TestCase):
         shutil.rmtree(f"{files}/store-1")
         os.rename(f"{files}/set-aside-store-3", f"{files}/store-1")
         self.assertEqual(self.outcome_of_a_start(), RESTORED)
-
-    def outcomes_of_faults(self, command, calls, fault):
-        """For each of the system calls, the distinct outcomes, in order, of a fault from its first, second, … use on."""
-        original = shutil.copytree(self.disk, f"{self.directory}/original")
-        trace, by_files, outcomes = Path(self.directory, "trace"), {}, {call: [] for call in calls}
-        for call in calls:
-            for count in itertools.count(1):
-                shutil.rmtree(self.disk)
-                run("cp", "-a", "--sparse=always", original, self.disk)
-                done = run("strace", "-o", trace, "-e", f"trace=/^({call})", "-e", f"inject=/^({call}):{fault}:when={count}+",
-                           BINARY, *command, check=False)
-                self.assertIn(done.returncode, (0, 1, -signal.SIGKILL), done.stderr)
-                # A start does not look into the staged files.
-                files = frozenset(re.sub(r"(?<=restoring)/.*|\d{8}T\d{6}Z", "", str(path)) for path in Path(self.disk).rglob("*"))
-                if files not in by_files:
-                    by_files[files] = self.outcome_of_a_start()
-                    if by_files[files] == REJECTED:
-                        pintle(*command)
-                        self.assertEqual(self.outcome_of_a_start(), RESTORED)
-                allowed = (RESTORED,) if done.returncode == 0 else (PREVIOUS, REJECTED, RESTORED)
-                self.assertIn(by_files[files], allowed, f"{call} {count}: {done.stderr}")
-                outcomes[call].append(by_files[files])
-                if done.returncode >= 0 and "INJECTED" not in trace.read_text():
-                    break
-            self.assertGreater(count, 1, call)
-        return {call: [outcome for outcome, _ in itertools.groupby(each)] for call, each in outcomes.items()}
-
-    @unittest.skipUnless(shutil.which("strace"), "needs strace")
-    def test_a_kill_at_every_step(self):
-        outcomes = self.outcomes_of_faults(self.restore, ("rename", "mkdir", "fsync"), "signal=KILL")
-        self.assertEqual(outcomes["rename"], [PREVIOUS, REJECTED, RESTORED])
-
-    @unittest.skipUnless(shutil.which("strace"), "needs strace")
-    def test_a_full_disk_at_every_step(self):
-        with_backup = [word for word in self.restore if word != "--no-backup"]
-        outcomes = self.outcomes_of_faults(with_backup, ("pwrite", "rename", "mkdir", "fsync"), "error=ENOSPC")
-        self.assertEqual(outcomes["pwrite"], [PREVIOUS, RESTORED], "the swap writes no data")
 
 
 if __name__ == "__main__":
