@@ -188,7 +188,7 @@ class OneMember(ArchiveTest):
         cluster.stop()
         self.assertIn("is not new", self.pintle("snapshot", "restore", str(self.archive), "--if-new", cluster=cluster))
         self.assertIn("the same for all members", self.pintle("snapshot", "restore", str(self.archive), "--if-new",
-                                                              cluster=self.new_cluster(3), status=1))
+                                                              cluster=self.new_cluster(3), status=2))
 
 
 if __name__ == "__main__":
