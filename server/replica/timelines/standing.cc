@@ -83,8 +83,9 @@ Verdict JudgeTimelines(const Standing& own, const Standing& other, const Circums
     const bool is_separate = !is_newer && (known.other_is_copy || known.other_is_elsewhere);
     if (newer.is_alone && keeps_majority && !is_separate)
       return is_newer ? Verdict::kOwnYields : Verdict::kOtherYields;
-    // A member needs a moment to notice that a restore has taken its quorum.
-    return newer.age >= known.grace ? Verdict::kApart : Verdict::kUndecided;
+    // A follower can take five election timeouts to notice that a restore has taken its quorum.
+    return newer.age >= (keeps_majority ? 1 : 2) * known.grace ? Verdict::kApart
+                                                               : Verdict::kUndecided;
   }
   const bool may_go_on = never_stopped && (keeps_majority || !LacksQuorum(older, known.grace));
   if (may_go_on || !older.is_settled || !newer.in_step) return Verdict::kUndecided;
