@@ -59,6 +59,7 @@ TEST_F(PeerProcessesTest, RejectsAKnownCloneWhileTheMemberIsDownUntilItsUrlChang
   incumbent_.reset();
   CheckFinds(std::nullopt);
   for (int i = 0; i < 20; ++i) EXPECT_EQ(HelloFrom(kUnknownProcess), Refusal::kOther);
+  EXPECT_THAT(refused_->text, testing::HasSubstr("restart this one"));
   EXPECT_EQ(HelloFrom(kSecond), std::nullopt);
   processes_.Forget(kPeer);
   EXPECT_EQ(HelloFrom(kUnknownProcess), std::nullopt);

@@ -29,7 +29,8 @@ absl::StatusOr<SimMember*> Site::Connect(Place from, const std::string& url) con
       return absl::UnavailableError("timed out");
     if (!each->up()) break;
     if (expired_.contains(to)) return absl::UnavailableError("certificate has expired");
-    if (expired_.contains(from)) return absl::UnavailableError("sslv3 alert certificate expired");
+    if (expired_.contains(from))
+      return absl::UnavailableError("sslv3 alert certificate expired (SSL routines)");
     return each.get();
   }
   return absl::UnavailableError("Connection refused");

@@ -19,6 +19,15 @@ std::string CloneText(raft::MemberId member, const std::string& url, const std::
       url, member.value(), source);
 }
 
+// The rejecting member may have missed the update, and need the moved member to learn of it.
+std::string KnownCloneText(raft::MemberId member) {
+  return absl::StrFormat(
+      "the connecting process ran while another responded at the peer URL of member %x, and may "
+      "lack acknowledged writes. If `etcdctl member update` has moved the member to it, disable "
+      "the other process and restart this one; otherwise disable this one",
+      member.value());
+}
+
 }  // namespace
 
 std::optional<HelloRefused> PeerProcesses::Review(const Hello& hello, const std::string& source,
@@ -64,13 +73,12 @@ std::optional<HelloRefused> PeerProcesses::Decide(Claim& claim,
                         CloneText(claim.peer, claim.responder->url, claim.sources.front())};
   }
   // A known clone lacks what the member has acknowledged since, and must not stand in for it.
-  if (!claim.is_clone) {
-    if (!incumbent) return std::nullopt;
-    if (incumbent->received != claim.incumbent_received) claim.incumbent_heard = claim.last_hello;
-    claim.incumbent_received = incumbent->received;
-    if (claim.is_checked && claim.last_hello - claim.incumbent_heard >= kMaxSilence)
-      return std::nullopt;
-  }
+  if (claim.is_clone) return HelloRefused{.text = KnownCloneText(claim.peer)};
+  if (!incumbent) return std::nullopt;
+  if (incumbent->received != claim.incumbent_received) claim.incumbent_heard = claim.last_hello;
+  claim.incumbent_received = incumbent->received;
+  if (claim.is_checked && claim.last_hello - claim.incumbent_heard >= kMaxSilence)
+    return std::nullopt;
   return HelloRefused{
       .text = absl::StrFormat(
           "another process has connected as member %x; checking which one responds at its peer URL",

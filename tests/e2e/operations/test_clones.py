@@ -58,6 +58,18 @@ class Clones(unittest.TestCase):
         self.assert_stops(same)
         wait_for("health", lambda: self.status()["healthy"])
 
+    def test_a_clone_of_a_learner_stops(self) -> None:
+        learner = self.new_member("learner")
+        gateway = self.members[0].gateway
+
+        def is_added() -> bool:
+            gateway.request("cluster/member/add", {"peerURLs": [learner.peer_url], "isLearner": True})
+            return all(learner.peer_url in str(each.gateway.request("cluster/member/list")) for each in self.members)
+        wait_for("the learner to be listed", is_added)
+        learner.start("--initial-cluster-state=existing", initial_cluster=f"{self.initial},learner={learner.peer_url}")
+        self.assert_stops(self.copy_of(learner).start(wait=False))
+        learner.wait_ready()
+
     def test_a_copy_serves_until_the_listed_member_returns(self) -> None:
         original = self.members[2]
         copy = self.copy_of(original)
