@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/address.h"
+#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
 #include "object/kubeconfig.h"
@@ -39,6 +40,8 @@ absl::StatusOr<ClusterConfig> LoadKubeconfig(const std::vector<std::string>& fil
   std::vector<KubeconfigFile> texts;
   for (const std::string& file : files) {
     PINTLE_ASSIGN_OR_RETURN(std::string text, ReadConfigFile(file));
+    const bool is_utf8 = text.find('\0') == std::string::npos;  // PowerShell writes UTF-16
+    if (is_utf8) text = base::NormalizeLineEnds(text);
     std::error_code ignored;
     const auto directory = std::filesystem::absolute(file, ignored).parent_path();
     texts.push_back(
