@@ -56,6 +56,8 @@ void AskPeers(const Connector& connector, const std::vector<std::string>& urls,
 absl::StatusOr<health::MemberFacts> FetchMetrics(const Connector& connector,
                                                  const std::string& url) {
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
+  // On this machine, another member may have a socket of that name.
+  if (!client->endpoint().socket_path.empty()) return absl::UnavailableError("not a TCP address");
   PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response,
                           client->Send({.target = "/metrics"}));
   if (response.status != 200)

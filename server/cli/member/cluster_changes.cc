@@ -45,6 +45,15 @@ absl::Status CheckWritesCommit(Client& client) {
   return absl::UnavailableError(absl::StrCat("writes do not commit (", status.message(), ")"));
 }
 
+// Another machine's Unix socket or loopback URL leads to whatever listens there on this one.
+absl::Status CheckIsOfCluster(Client& client, uint64_t cluster_id) {
+  PINTLE_ASSIGN_OR_RETURN(const auto status,
+                          client.Call<etcdserverpb::StatusResponse>(
+                              "Maintenance/Status", etcdserverpb::StatusRequest(), kChangeTimeout));
+  if (status.header().cluster_id() == cluster_id) return absl::OkStatus();
+  return absl::UnavailableError("a member of another cluster listens there");
+}
+
 }  // namespace
 
 absl::Status CheckIsRoot(Client& client) {
@@ -67,6 +76,7 @@ absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Surv
     for (const std::string& url : report.member.client_urls) {
       absl::StatusOr<AdminClient> client = connector.Connect(url);
       absl::Status status = client.ok() ? CheckIsRoot(**client) : client.status();
+      if (status.ok()) status = CheckIsOfCluster(**client, survey.cluster_id);
       if (status.ok()) status = CheckWritesCommit(**client);
       if (status.ok()) return client;
       if (absl::IsFailedPrecondition(status)) return status;

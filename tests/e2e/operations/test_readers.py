@@ -32,6 +32,24 @@ class OneMember(unittest.TestCase):
         self.assertIn("certificate", pintle("snapshot", "save", backup, f"--endpoints={secure}", check=False).stderr)
         self.assertIn("is healthy", pintle("status", f"--data-dir={self.member.data_dir}").stdout)
 
+    def test_a_change_of_members_goes_to_no_other_cluster(self) -> None:
+        socket = f"unix://{self.directory}/socket"
+        other = Member(self.directory, "other")
+        self.addCleanup(other.stop)
+        other.start(f"--listen-client-urls={other.client_url},{socket}")
+        self.member.start(f"--advertise-client-urls={socket}")
+        added = self.member.gateway.must("cluster/member/add", {"peerURLs": [socket + "-learner"], "isLearner": True})
+        done = pintle("member", "remove", f"{int(added['member']['ID']):x}", "--yes", f"--data-dir={self.member.data_dir}",
+                      check=False)
+        self.assertIn("a member of another cluster listens there", done.stdout + done.stderr)
+
+    def test_a_clients_kubeconfig_may_have_any_line_ends(self) -> None:
+        path = Path(self.directory, "kubeconfig")
+        lines = ["current-context: a", "contexts:", "- name: a", "  context:", "    cluster: last", ""]
+        for end, encoding in (("\r", "utf-8"), ("\r\n", "utf-8-sig"), ("\r\n", "utf-16")):
+            path.write_bytes(end.join(lines).encode(encoding))
+            self.assertIn("has no cluster 'last'", pintle("controllers", f"--kubeconfig={path}", check=False).stderr)
+
     def test_a_directory_as_a_file_starts_with_a_warning(self) -> None:
         flags = [f"--api-{name}-file={self.directory}" for name in ("token-auth", "service-account-signing-key")]
         self.member.start(*flags)
