@@ -227,6 +227,38 @@ void DiagnoseBackups(const Survey& survey, Findings& found) {
                           "If they are meant to be rarer, raise backup-max-age."));
 }
 
+// A member stops only for a side that has a quorum, and that it finds at a listed URL.
+void DiagnoseHistories(const Survey& survey, const MemberReport& report, Findings& found) {
+  if (report.details() == nullptr || report.details()->standing.in_step) return;
+  const replica::Standing& own = report.details()->standing;
+  const auto rival = std::ranges::find_if(survey.members, [&](const MemberReport& each) {
+    if (each.details() == nullptr) return false;
+    const replica::Standing& other = each.details()->standing;
+    return (other.in_step || !survey.HasQuorum()) && other.is_complete &&
+           other.timeline.id == own.timeline.id && other.history.ConflictsWith(own.history);
+  });
+  const MemberReport* survivor = survey.BestSurvivor();
+  if (rival == survey.members.end() || (!survey.HasQuorum() && &report != survivor)) return;
+  const std::string name = report.label();
+  found.push_back(Problem(
+      "timeline", absl::StrCat(name, " has committed other writes than ", rival->label()),
+      survey.HasQuorum()
+          ? absl::StrCat("Stop it, and run `pintle member replace ", name,
+                         "` on its machine; that saves its writes as a backup first.")
+          : absl::StrCat("Start the members that are down. If that gives no quorum, stop all other "
+                         "members, and run `pintle member recover` on ",
+                         name, ". Their writes are saved as backups when you add them again.")));
+}
+
+// As after its disk was rolled back to before the meeting.
+bool ServesAgain(const Survey& survey, uint64_t member, const replica::Standing& beside) {
+  const MemberReport* report = survey.Find(member);
+  const Details* details = report == nullptr ? nullptr : report->details();
+  return details != nullptr && details->standing.in_step &&
+         details->standing.timeline.id == beside.timeline.id &&
+         !details->standing.history.ConflictsWith(beside.history);
+}
+
 void DiagnoseTimelines(const Survey& survey, Findings& found) {
   const std::vector<replica::Standing> timelines = survey.Timelines();
   if (timelines.size() > 1) {
@@ -244,7 +276,9 @@ void DiagnoseTimelines(const Survey& survey, Findings& found) {
   std::set<std::string> seen;  // every member of the timeline has the same advice
   for (const MemberReport& report : survey.members) {
     const Details* details = report.details();
-    if (details != nullptr && details->meeting && seen.insert(details->meeting->advice).second)
+    if (details != nullptr && details->meeting &&
+        !ServesAgain(survey, details->stopped_member, details->standing) &&
+        seen.insert(details->meeting->advice).second)
       found.push_back(*details->meeting);
   }
 }
@@ -274,6 +308,7 @@ std::vector<Finding> Diagnose(const Survey& survey) {
       found.push_back(*std::move(damage));
     if (report.has_moved()) found.push_back(Moved(survey, report));
     DiagnoseCopies(survey, report, found);
+    DiagnoseHistories(survey, report, found);
     DiagnoseDisk(report, found);
   }
   DiagnoseLinks(survey, found);

@@ -22,9 +22,10 @@ absl::Status NoResponse(const PeerResponses& responses, uint64_t cluster_id) {
   std::string text = "no member responds";
   for (const auto& [url, response] : responses)
     absl::StrAppend(&text, "\n  ", url, ": ", response.WhyNotOf(cluster_id));
-  return base::WithAdvice(absl::UnavailableError(text),
-                          "Start the members. If they run, check the addresses, and that this "
-                          "machine has their keyring or certificates.");
+  return base::WithAdvice(
+      absl::UnavailableError(text),
+      "Start the members. If they run, check the network and the addresses, and that this "
+      "machine has their keyring or certificates.");
 }
 
 // A member is known by its ID and its data. Only one that does not tell them is known by its URL.

@@ -19,6 +19,11 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
       return each.topic == "timeline" || each.topic == "quorum";
     });
     found.insert(found.begin(), Problem("timeline", data.meeting->Text(), data.meeting->Advice()));
+    if (survey.members.empty() && !data.meeting->CanResume()) {
+      found.front().advice +=
+          " If all members that kept serving are lost, make that backup with `pintle salvage "
+          "FILE`.";
+    }
     return true;
   }
   if (!survey.HasQuorum() || !data.identity || survey.FindByData(*data.identity) != nullptr)
@@ -43,6 +48,7 @@ Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data) {
         timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&
         survey.FindByData(*identity) == nullptr && !survey.list.WasRemoved(identity->member_id);
     if (!was_founded_again) cluster.lineage = timelines.front().lineage();
+    cluster.history = timelines.front().history;
     cluster.is_running = !was_founded_again;
   }
   return cluster;
@@ -63,12 +69,14 @@ OwnHistory HistoryOf(const replica::Member& replayed,
       view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
   return OwnHistory{.lineage = replayed.timelines().stored_lineage(),
                     .timeline = stored ? stored->id : 0,
-                    .is_unused = is_empty || (stored && stored->is_pending())};
+                    .is_unused = is_empty || (stored && stored->is_pending()),
+                    .history = replayed.timelines().standing().history};
 }
 
 // The count leaves out users, roles and leases, which take no revision.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
-  const bool is_contained = successor.is_running && own.timeline == successor.lineage.front().id;
+  const bool is_contained = successor.is_running && own.timeline == successor.lineage.front().id &&
+                            !own.history.ConflictsWith(successor.history);
   return WritesOnlyIn(own.lineage, successor.lineage).writes > 0 ||
          !(own.is_unused || is_contained);
 }

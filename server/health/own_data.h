@@ -34,6 +34,7 @@ struct Successor {
   std::string name;                                  // "the cluster"
   std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
   bool is_running = false;  // with a quorum, so it has all that its timeline has acknowledged
+  replica::History history{};
 };
 Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data);
 
@@ -41,6 +42,7 @@ struct OwnHistory {
   std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
   uint64_t timeline = 0;                             // 0: unknown, or it can still change
   bool is_unused = false;                            // no client has written to it
+  replica::History history{};
 };
 // As of the store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(offline::StoppedMember& data);

@@ -84,7 +84,15 @@ bool AdvisedOperator::Ran(Place here, const absl::Status& status) {
   const std::string text(status.message());
   site_.Tell(absl::StrCat("  refused: ", text, " => ", base::AdviceOf(status)));
   if (!absl::IsAlreadyExists(status)) site_.Count("refusal");
-  return Repair(here, text, base::AdviceOf(status));
+  return Repair(here, text, base::AdviceOf(status)) || Replace(base::AdviceOf(status));
+}
+
+bool AdvisedOperator::Replace(const std::string& advice) {
+  const std::string name = WordAfter(advice, "`pintle member replace ");
+  const Places named = NamedIn(name);
+  if (named.empty() || (Says(advice, "is lost") && !site_.IsLost(named.front()))) return false;
+  if (Says(advice, "stop it")) site_.Stop(named.front());
+  return Ran(named.front(), commands_.Join(named.front(), name));
 }
 
 bool AdvisedOperator::Recover(const StatusOutput& output, const std::string& advice) {
@@ -135,10 +143,7 @@ bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Findi
     return !Says(advice, "once the cluster has a quorum") &&
            commands_.UpdateUrl(output.place, id, WordAfter(advice, "--peer-urls=")).ok();
   }
-  const std::string replaced = WordAfter(advice, "`pintle member replace ");
-  for (const Place place : NamedIn(replaced)) {
-    if (site_.IsLost(place)) return Ran(place, commands_.Join(place, replaced));
-  }
+  if (Replace(advice)) return true;
   if (!Says(advice, "`pintle member add`")) return false;
   Places joining{output.place};
   if (Says(advice, "on each stopped member")) {
@@ -148,8 +153,15 @@ bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Findi
              !(site_.IsLost(place) && Says(finding.text, site_.machine(place).name()));
     });
   }
-  return std::ranges::any_of(joining,
-                             [&](Place place) { return Ran(place, commands_.Join(place, "")); });
+  for (const Place place : joining) {
+    if (Ran(place, commands_.Join(place, ""))) return true;
+  }
+  // The advice's other way out, if no member is left to join.
+  if (!output.survey.members.empty()) return false;
+  if (Says(advice, "`pintle salvage")) return Ran(output.place, commands_.Salvage(output.place));
+  if (!Says(advice, "`pintle member resume`")) return false;
+  std::erase_if(joining, [this](Place place) { return !site_.Resume(place); });
+  return !joining.empty();
 }
 
 }  // namespace pintle::sim

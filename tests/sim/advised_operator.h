@@ -25,6 +25,7 @@ class AdvisedOperator {
   bool GiveUpDisk(Place place, const std::string& advice);
   bool RunCommand(const StatusOutput& output, const health::Finding& finding);
   bool Recover(const StatusOutput& output, const std::string& advice);
+  bool Replace(const std::string& advice);
   bool KeepOneTimeline(const health::Survey& survey);
   // Follows the advice of a refusal too.
   bool Ran(Place here, const absl::Status& status);

@@ -210,6 +210,23 @@ absl::Status Commands::SaveOwnWrites(Place place, const health::Successor& succe
   return absl::OkStatus();
 }
 
+absl::Status Commands::Salvage(Place place) {
+  site_.Tell(absl::StrCat("pintle salvage on m", place, ", and pintle snapshot restore"));
+  PINTLE_RETURN_IF_ERROR(SaveOwnWrites(place, {}));
+  const std::string backup = site_.backups().back();
+  Site::Places hosts = site_.Hosts();
+  std::ranges::sort(hosts);
+  for (const Place host : hosts) {
+    site_.Stop(host);
+    absl::Status restored = SaveOwnWrites(host, {});
+    site_.Reinstall(host, raft::MemberId(host + 1));
+    restored.Update(site_.machine(host).Restore(backup, hosts));
+    MustSucceed("restore", restored);
+  }
+  for (const Place host : hosts) site_.Start(host);
+  return absl::OkStatus();
+}
+
 absl::Status Commands::RunJoin(Place place, const Survey& survey, const health::JoinSteps& steps) {
   const std::vector<std::string> urls{site_.machine(place).url()};
   const uint64_t id = steps.adds() ? ++next_id_ : steps.own->member.id;

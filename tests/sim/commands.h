@@ -36,6 +36,8 @@ class Commands {
   absl::Status Recover(Place place);
   // `pintle member replace`, or `add` if `replaced` is empty.
   absl::Status Join(Place place, const std::string& replaced);
+  // A backup of the stopped member, which is then restored on every machine.
+  absl::Status Salvage(Place place);
   // `etcdctl member update`, which checks nothing beforehand.
   absl::Status UpdateUrl(Place place, uint64_t id, const std::string& url);
 

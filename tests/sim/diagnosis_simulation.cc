@@ -73,6 +73,8 @@ class DiagnosisSimulation final : public Site {
     Pass(absl::Milliseconds(500));
     for (uint64_t faults = random_.Between(1, 2); faults > 0; --faults) InjectFault();
     faults_are_over_ = true;
+    // A member that has stopped by itself counts as running.
+    std::erase_if(owed_, [this](const auto& each) { return !HasExited(each.first); });
     Pass(kSettlesIn);
     NoteOwedWrites();
     if (random_.Below(3) == 0) RunUnadvisedCommand();
@@ -89,12 +91,13 @@ class DiagnosisSimulation final : public Site {
     };
     using Self = DiagnosisSimulation;
     constexpr std::array kFaults = {
-        Fault{"hung-disk", &Self::HangDisks},      Fault{"broken-link", &Self::BreakLinks},
-        Fault{"rollback", &Self::RollBack},        Fault{"clone", &Self::StartClone},
+        Fault{"rollback", &Self::RollBack},        Fault{"hung-disk", &Self::HangDisks},
+        Fault{"broken-link", &Self::BreakLinks},   Fault{"clone", &Self::StartClone},
         Fault{"new-address", &Self::Move},         Fault{"expired-certificate", &Self::Expire},
         Fault{"stepped-clock", &Self::StepClocks}, Fault{"lost-member", &Self::LoseMembers},
         Fault{"stopped-member", &Self::PowerOff}};
-    const Fault& fault = kFaults[random_.Below(kFaults.size())];
+    // Rollbacks have the most outcomes.
+    const Fault& fault = kFaults[random_.Below(6) == 0 ? 0 : random_.Below(kFaults.size())];
     Places victims = RemainingHosts();
     victims.resize(random_.Below(3) == 0 ? 1 : random_.Between(1, victims.size()));
     Tell(absl::StrCat("fault: ", fault.name, " of ", absl::StrJoin(victims, ",")));
@@ -128,7 +131,9 @@ class DiagnosisSimulation final : public Site {
     Kill(victims, /*power=*/true);
     Isolate(victims);
     Pass(absl::Milliseconds(500));  // TCP would deliver nothing of the earlier processes
-    for (const Place place : victims) machine(place).LoadImage(images_[place]);
+    for (const Place place : victims) LoadImage(place, images_[place]);
+    for (const Place place : victims) owed_.erase(place);
+    if (random_.Below(3) == 0) Kill(Hosts(), /*power=*/true);
     for (const Place place : victims) Start(place);
     if (random_.Below(2) == 0) {
       Pass(absl::Seconds(4));
@@ -340,14 +345,14 @@ class DiagnosisSimulation final : public Site {
   }
 
   void Stopping(SimMember& stopped) override {
-    if (faults_are_over_ && stopped.place() < settings_.members && stopped.running())
+    if (stopped.place() < settings_.members && stopped.running())
       owed_[stopped.place()].merge(WritesOf(stopped, /*with_log=*/false));
   }
 
   absl::Status CheckOwedWrites() {
     Pass(absl::Seconds(1));
     Writes kept = WritesOf(machine(spared_), /*with_log=*/false);
-    for (const std::string& backup : backups_) {
+    for (const std::string& backup : backups()) {
       Count("backup");
       FindWrites(backup, kept);
     }

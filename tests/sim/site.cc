@@ -62,6 +62,12 @@ bool Site::Stop(Place place) {
   return true;
 }
 
+bool Site::Resume(Place place) {
+  if (!machine(place).Resume().ok()) return false;
+  exited_.erase(place);
+  return Start(place);
+}
+
 void Site::BreakLink(Place from, Place to) {
   Tell(absl::StrCat("the link from ", from, " to ", to, " breaks"));
   broken_links_.insert({from, to});
@@ -118,8 +124,13 @@ void Site::Provide(Place place) {
 }
 
 void Site::Reinstall(Place place, raft::MemberId id) {
-  machine(place).LoadImage(
+  LoadImage(
+      place,
       {.disk = {.folders = {"", "/disk"}}, .id = id, .name = machine(place).name(), .joins = true});
+}
+
+void Site::LoadImage(Place place, const SimMember::Image& image) {
+  machine(place).LoadImage(image);
   lost_.erase(place);
   exited_.erase(place);
 }

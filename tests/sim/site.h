@@ -41,6 +41,7 @@ class Site : public ScriptedCluster {
   // The operator's actions. False: there was nothing to do, or it cannot be done.
   bool Start(Place place);
   bool Stop(Place place);
+  bool Resume(Place place);
   bool RepairLinks(const Places& between, const Places& and_these);
   bool UpdateConfiguredUrls();
   bool RenewCertificate(Place place);
@@ -51,19 +52,20 @@ class Site : public ScriptedCluster {
   // Empties the disk, and configures a new member.
   void Reinstall(Place place, raft::MemberId id);
   void KeepBackup(std::string file) { backups_.push_back(std::move(file)); }
+  const std::vector<std::string>& backups() const { return backups_; }
   // A recovery on `place` has passed its checks, among these responding survivors.
   virtual void WillRecover(Place place, const Places& survivors) = 0;
 
  protected:
   using ScriptedCluster::ScriptedCluster;
 
+  void LoadImage(Place place, const SimMember::Image& image);
   void BreakLink(Place from, Place to);
   // Ends all other cuts.
   void RestoreBrokenLinks();
   void ExpireCertificate(Place place);
 
   std::set<Place> dead_disks_;  // they hang for good
-  std::vector<std::string> backups_;
 
  private:
   void Refused(SimMember& stopped, server::replica::Refusal /*reason*/) override {
@@ -75,6 +77,7 @@ class Site : public ScriptedCluster {
   std::set<Place> expired_;
   std::set<Place> lost_;
   std::set<Place> exited_;
+  std::vector<std::string> backups_;
   bool urls_are_updated_ = false;
 };
 
