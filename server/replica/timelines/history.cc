@@ -33,7 +33,7 @@ raft::Index FirstOfTerm(const raft::RawNode& node, raft::EntryId last) {
 
 std::optional<uint32_t> MarkOfTerm(const raft::RawNode& node, raft::IndexRange term) {
   std::vector<raft::Entry> entries;
-  node.ReadLog({term.first, std::min(term.last, term.first + kMaxEntriesBeforeMark)}, entries);
+  node.ReadLog({term.first + 1, std::min(term.last, term.first + kMaxEntriesBeforeMark)}, entries);
   for (const raft::Entry& entry : entries) {
     if (const uint64_t request = RequestIdOf(entry); request != 0)
       return base::Crc32c(absl::StrCat(entry.id.index.value(), " ", request));
@@ -87,7 +87,8 @@ void History::Extend(const raft::RawNode& node) {
   for (raft::EntryId end = node.last_entry(); end.term >= known;) {
     const raft::Index first = FirstOfTerm(node, end);
     Add(end.term, {first, std::min(end.index, node.commit_index())});
-    if (first < node.first_index()) break;
+    // A term's first entry is no request, so it may be the log's base, if it is known as the first.
+    if (first < node.first_index() && !Excludes({end.term, first - 1})) break;
     if (const std::optional<uint32_t> mark = MarkOfTerm(node, {first, end.index})) {
       marks[end.term] = *mark;
     } else {
