@@ -4,6 +4,7 @@ set(pintle_test_seconds
   sim_seeds_from_1=80 e2e_take_over=70 kv_test=60 e2e_etcd_guard=35 e2e_kubectl_files=30 e2e_deployment=30 e2e_kubectl=25
   e2e_encryption=20 e2e_undo_deletion=20 e2e_envtest=20 e2e_tls=20 raft_test=20 storage_test=20 watch_test=20
   # .ci/run
+  e2e_replacing_data=150
   clang_tidy_of_new_files=500 e2e_disk_space=150 e2e_live_migration=140 kube_test=130 replica_test=120 upgrade_data=110
   e2e_archive_series=105 e2e_isolation=100 e2e_etcdctl_commands=95 oracle_quick=95 e2e_archive=85 e2e_faults_storage=85
   e2e_faults_snapshots=75 e2e_migration_proofs=60 e2e_plaintext_removal=60 e2e_archive_s3=55 e2e_timelines=55

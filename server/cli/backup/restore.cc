@@ -21,6 +21,7 @@
 #include "server/cli/client/survey.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/host/directory_lock.h"
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
@@ -63,7 +64,6 @@ absl::Status CheckFreeSpace(const Installation& installation, storage::FileSyste
   PINTLE_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(directory));
   if (free >= needed) return absl::OkStatus();
   if (!request.dry_run && !IdentityOf(installation.config)) {
-    PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
     PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, staging));
   }
   return Obstacle(absl::StrCat("the backup has ", backup::HumanBytes(needed), ", but ", directory,
@@ -180,6 +180,8 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                           OpenBackup(*files, request));
   PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector));
 
+  const auto lock = std::make_shared<DirectoryLock>();
+  PINTLE_RETURN_IF_ERROR(lock->Take(config.data_dir));
   Plan plan{.is_dangerous = true};
   PINTLE_RETURN_IF_ERROR(ReportOrigin(*snapshot));
   PINTLE_RETURN_IF_ERROR(PlanReplacedData(installation, connector, *snapshot, request, plan));
@@ -189,7 +191,9 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
   const backup::RestoreOptions options = RestoreOptionsFor(config, request);
   plan.steps.push_back(
       {absl::StrCat("restore ", request.name, " as member ", config.name, " of ", names),
-       [&installation, files, snapshot, options, progress = request.progress] {
+       [&installation, files, snapshot, options, lock, progress = request.progress] {
+         PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
+         PINTLE_RETURN_IF_ERROR(lock->Take(options.data_dir));  // if it was missing
          return BuildRestoredData(installation, *files, *snapshot, options, progress);
        }});
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));

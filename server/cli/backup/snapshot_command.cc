@@ -1,7 +1,9 @@
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -16,6 +18,7 @@
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/host/directory_lock.h"
 #include "server/cli/host/proc.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/past/export.h"
@@ -93,8 +96,41 @@ absl::StatusOr<Config> ConfigOf(const RestoreArguments& arguments) {
                         "--initial-advertise-peer-urls=" + arguments.initial_advertise_peer_urls},
                        {}));
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(invocation.config));
-  invocation.config.wal_dir = arguments.wal_dir;
+  if (!arguments.wal_dir.empty())
+    invocation.config.wal_dir = storage::AbsolutePath(arguments.wal_dir);
+  // A restore shortens "link/.." as text, but the member follows the link.
+  std::string& data_dir = invocation.config.data_dir;
+  const auto resolved = [](const std::string& path) {
+    std::error_code error;
+    const std::string found = std::filesystem::weakly_canonical(path, error);
+    return storage::AbsolutePath(error ? path : found);
+  };
+  if (resolved(data_dir) != resolved(storage::AbsolutePath(data_dir)))
+    data_dir = resolved(data_dir);
   return std::move(invocation.config);
+}
+
+absl::StatusOr<backup::Restored> RestoreAlone(storage::FileSystem& files,
+                                              const backup::EtcdSnapshot& snapshot,
+                                              const Config& config, const RestoreRequest& request) {
+  struct stat info {};
+  const bool exists = stat(config.data_dir.c_str(), &info) == 0;
+  const std::string directory =
+      storage::AbsolutePath(config.data_dir) + (exists ? "" : storage::kRestoringSuffix);
+  const bool is_new = !files.Exists(directory);
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(files, directory));
+  DirectoryLock lock;
+  PINTLE_RETURN_IF_ERROR(lock.Take(directory));
+  absl::StatusOr<backup::Restored> restored =
+      backup::Restore(files, snapshot, RestoreOptionsFor(config, request), request.progress);
+  if (is_new && absl::IsDataLoss(restored.status())) files.RemoveFolder(directory).IgnoreError();
+  if (!restored.ok() || !exists || info.st_uid == 0) return restored;
+  // systemd corrects the files' owner only if that of the directory itself is wrong.
+  Installation member;
+  member.config = config;
+  if (const absl::Status given = GiveToMember(member); !given.ok())
+    Warn(std::string(given.message()));
+  return restored;
 }
 
 absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Config& config,
@@ -105,9 +141,8 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
     Say("Dry run: would restore " + request.name + " into " + arguments.data_dir);
     return ReportOrigin(*snapshot);
   }
-  PINTLE_ASSIGN_OR_RETURN(
-      const backup::Restored restored,
-      backup::Restore(*files, *snapshot, RestoreOptionsFor(config, request), request.progress));
+  PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
+                          RestoreAlone(*files, *snapshot, config, request));
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
       "Restore every member %s, then start this one with --name=%s --data-dir=%s%s "

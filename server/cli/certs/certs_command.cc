@@ -65,6 +65,7 @@ absl::Status WriteAllNew(const std::string& directory,
   for (const auto& [path, text] : files) done.Update(net::WritePrivately(path + ".part", text));
   for (const auto& [path, text] : files)
     done = done.ok() ? disk->Rename(path + ".part", path) : done;
+  disk->SyncFolder(directory).IgnoreError();  // it need not be readable
   for (const auto& [path, text] : files) {
     if (done.ok()) {
       std::printf("%s\n", path.c_str());

@@ -125,6 +125,33 @@ absl::Status AsRunningMember(const absl::Status& locked, const std::string& dire
   return Obstacle("a member is running in " + directory, "Stop it first.");
 }
 
+// Commands delete `staging`, so it must hold only what a restore has built for `directory`.
+absl::Status CheckIsLeftover(const Config& config, const std::string& directory,
+                             const std::string& staging) {
+  const auto files = storage::MakePosixFileSystem();
+  const storage::LogPlace log(*files, directory + storage::kMemberPath, config.wal_dir);
+  const auto is_staged = [&](const std::string& name) {
+    if (directory != storage::AbsolutePath(config.data_dir)) return storage::IsLogEntry(name);
+    return name == "member" || log.IsWithin(absl::StrCat(directory, "/", name));
+  };
+  const bool has_served = files->Exists(staging + storage::kReservePath) ||
+                          files->Exists(staging + storage::kPeersPath) ||
+                          files->Exists(staging + storage::kEtcdDatabasePath);
+  std::error_code ignored;
+  const auto type = std::filesystem::symlink_status(staging, ignored);
+  if (!std::filesystem::exists(type)) return absl::OkStatus();
+  if (!std::filesystem::is_directory(type) || has_served ||
+      !std::ranges::all_of(files->List(staging).value_or(std::vector<std::string>()), is_staged)) {
+    return Obstacle(staging + " is reserved for restores, but holds other data",
+                    "Move it elsewhere.");
+  }
+  for (const char* lock : {storage::kLockPath, "/lock"}) {
+    if (absl::IsFailedPrecondition(files->LockUnchanged(staging + lock).status()))
+      return Obstacle("another command is working in " + staging, "Wait until it has ended.");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 storage::Layout LayoutOf(const Config& config) {
@@ -219,7 +246,9 @@ absl::Status CheckDirectories(const Config& config) {
   for (const std::string& directory : directories) PINTLE_RETURN_IF_ERROR(CheckWritable(directory));
   if (directories.size() > 1 && (directories[0] + "/").starts_with(directories[1] + "/"))
     return Obstacle("wal-dir is or contains data-dir", "Give the WAL a directory of its own.");
-  return absl::OkStatus();
+  for (const std::string& directory : directories)
+    PINTLE_RETURN_IF_ERROR(CheckIsLeftover(config, directory, directory + storage::kRestoringPath));
+  return CheckIsLeftover(config, directories[0], directories[0] + storage::kRestoringSuffix);
 }
 
 absl::Status PlanStop(const Installation& installation, Plan& plan) {

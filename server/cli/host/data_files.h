@@ -42,7 +42,7 @@ Step StartStep(const Installation& installation);
 // Or, if it does not exist yet, the directory above it.
 absl::Status CheckWritable(std::string path);
 
-// The directories are writable, and the WAL has one of its own.
+// The directories are writable, the WAL has one of its own, and what is staged may be deleted.
 absl::Status CheckDirectories(const Config& config);
 
 // For what is set aside now.

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/host/directory_lock.h"
 #include "server/cli/host/settings_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/keyring_update.h"
@@ -136,13 +138,15 @@ health::Joiner JoinerOf(const Config& config, const NewMember& self, const Surve
 
 absl::Status PlanNewData(const Installation& installation, const Connector& connector,
                          const Survey& survey, const JoinRequest& request, Plan& plan) {
+  const auto lock = std::make_shared<DirectoryLock>();  // held as long as the plan exists
+  PINTLE_RETURN_IF_ERROR(lock->Take(installation.config.data_dir));
   const Successor cluster = ClusterAsSuccessor(survey, OwnDataOf(installation.config));
   PINTLE_RETURN_IF_ERROR(
       PlanStopAndSave(installation, connector, cluster, request.saves_backup, plan).status());
   // With an empty data directory and "new", a start would found a cluster.
   PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, "existing", plan));
   PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));
-  plan.steps.push_back({"prepare the member's empty directories", [&installation] {
+  plan.steps.push_back({"prepare the member's empty directories", [&installation, lock] {
                           PINTLE_RETURN_IF_ERROR(RemoveUnfinishedRestore(installation.config));
                           return CreateDirectories(installation);
                         }});

@@ -4,6 +4,7 @@ That leaves the old state, the new one, or a member that does not start; and the
 A command that cannot succeed changes nothing."""
 
 import dataclasses
+import fcntl
 import hashlib
 import itertools
 import os
@@ -68,6 +69,9 @@ REFUSALS = [
     ("backup", "snapshot restore backup.db {target}", 'data-dir ".*" not empty'),
     ("backup", "snapshot restore backup.db --data-dir=disk/new --wal-dir=disk/wal", 'wal-dir ".*" not empty'),
     ("backup", "snapshot restore backup.db --data-dir=disk/new/data --wal-dir=disk/new", "wal-dir is or contains"),
+    *(("backup " + before, "snapshot restore backup.db " + flags, "reserved for restores")
+      for before in ("no_data staged_file", "no_data staged_link", "staged_member") for flags in ("{target}", "{config}")),
+    *(("backup empty lock", "snapshot restore backup.db " + flags, "another command") for flags in ("{target}", "{config}")),
     ("backup restore", "downgrade {config}", "has not raised the revision"),
     ("keyring certificate", "certs --out=disk --keyring=a.keyring --user=jane", "already exists"),
     *(("backup half_rollback", command + " {config}", "a rollback to etcd was interrupted")
@@ -163,6 +167,22 @@ class Machine(unittest.TestCase):
 
     def given_half_restore(self) -> None:
         os.makedirs("disk/data/restoring")
+
+    def given_staged_file(self) -> None:
+        self.given_half_restore()
+        shutil.copy("backup.db", "disk/data/restoring")
+
+    def given_staged_link(self) -> None:
+        os.makedirs("disk/elsewhere/member")
+        os.symlink("elsewhere", "disk/data.restoring")
+
+    def given_staged_member(self) -> None:
+        os.rename("disk/data", "disk/data.restoring")
+
+    def given_lock(self, directory: str = "disk/data") -> None:
+        held = os.open(directory, os.O_RDONLY)
+        self.addCleanup(os.close, held)
+        fcntl.flock(held, fcntl.LOCK_EX)
 
     def given_half_rollback(self) -> None:
         os.renames("disk/data/member", "disk/data/rollback.ready/member")
@@ -338,6 +358,27 @@ class CommandTest(Machine):
         os.mkdir("disk/data/lost+found")
         pintle(*self.words("snapshot restore backup.db {target}"))
         self.assertEqual(self.served(), NEW)
+
+    def test_a_restore_keeps_the_owner_of_an_empty_directory(self) -> None:
+        self.prepare("backup empty")
+        if run("chown", "1234:1234", "disk/data", check=False).returncode != 0:
+            self.skipTest("needs root")
+        pintle(*self.words("snapshot restore backup.db {target}"))
+        self.assertEqual({path.stat().st_uid for path in Path("disk").glob("*/**/*")}, {1234})
+
+    def test_a_restore_follows_a_link_to_its_parent(self) -> None:
+        self.prepare("backup")
+        os.symlink("disk/data", "link")
+        pintle("snapshot", "restore", "backup.db", "--data-dir=link/../new")
+        self.assertTrue(os.path.exists("disk/new/member"))
+
+    def test_no_command_runs_beside_a_restore(self) -> None:
+        self.prepare("backup cluster")
+        os.mkdir("new.restoring")
+        for directory, command in (("new.restoring", "snapshot restore backup.db --data-dir=new"),
+                                   ("disk/data", "member add {config}")):
+            self.given_lock(directory)
+            self.assertIn("another command", pintle(*self.words(command), check=False).stderr)
 
     def test_a_kubeconfig_on_a_full_disk_is_a_failure(self) -> None:
         self.prepare("keyring")
