@@ -138,6 +138,7 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
   if (request.dry_run) {
+    PINTLE_RETURN_IF_ERROR(DirectoryLock().Take(config.data_dir));
     Say("Dry run: would restore " + request.name + " into " + arguments.data_dir);
     return ReportOrigin(*snapshot);
   }
