@@ -34,7 +34,11 @@ bool Follower::InLease(const Core& core) const {
 }
 
 void Follower::Follow(Core&, MemberId leader) {
-  PINTLE_CHECK(leader_ == kNoMember || leader_ == leader, "two leaders in one term");
+  if (leader_ != kNoMember && leader_ != leader) {
+    // Members whose disks were rolled back can use a term again. Continue as after a restart.
+    PINTLE_CHECK(leader_gone_, "two leaders in one term");
+    agreed_index_ = Index{};
+  }
   leader_ = leader;
   leader_gone_ = false;
   elapsed_ticks_ = 0;

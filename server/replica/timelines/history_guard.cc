@@ -19,6 +19,17 @@ constexpr char kStandingTag = 's';
 constexpr absl::Duration kExchangeInterval = absl::Seconds(1);
 constexpr absl::Duration kForeignFor = absl::Seconds(5);
 
+// Members whose disks were rolled back can elect one. Raft would abort.
+bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node) {
+  const bool is_from_leader = std::holds_alternative<raft::AppendEntries>(message.body) ||
+                              std::holds_alternative<raft::Heartbeat>(message.body) ||
+                              std::holds_alternative<raft::InstallSnapshot>(message.body) ||
+                              std::holds_alternative<raft::TimeoutNow>(message.body);
+  if (!is_from_leader || message.term != node.term()) return false;
+  const raft::MemberId leader = node.soft_state().leader;
+  return leader != raft::kNoMember && leader != message.from;
+}
+
 }  // namespace
 
 void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logged) {
@@ -53,7 +64,7 @@ void HistoryGuard::Tick(const raft::RawNode& node) {
 }
 
 bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& node) {
-  if (foreign_.contains(message.from)) return false;
+  if (foreign_.contains(message.from) || IsFromSecondLeader(message, node)) return false;
   if (message.term < node.term()) return true;  // a deposed leader may lack committed entries
   if (rival_ && rival_->id == message.from && rival_->term == message.term) {
     // Without a quorum of its own, it would have stepped down by now.
