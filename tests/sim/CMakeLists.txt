@@ -36,6 +36,7 @@ pintle_process_test(sim_ambiguous_copy LABELS e2e NEEDS pintle-sim COMMAND pintl
 # A snapshot arrives while a former leader's archiver waits for a quorum.
 pintle_process_test(sim_archive_after_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 3000762)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
+pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 
 # Fresh seeds, and the command that runs them on a program that breaks in every way.
 pintle_process_test(sim_soak LABELS soak NEEDS pintle-sim TIMEOUT 3600 ALONE COMMAND ${here}/../soak --no-build 30)

@@ -39,6 +39,7 @@ constexpr uint64_t kTwiceOneIn = 20;
 constexpr uint64_t kTimelinesOneIn = 4;
 constexpr uint64_t kArchiveOneIn = 4;
 constexpr uint64_t kDamageOneIn = 4;
+constexpr uint64_t kDiagnosisOneIn = 4;
 
 struct Arguments {
   uint64_t seeds = 100;
@@ -183,6 +184,8 @@ void RunScenariosAfter(const Arguments& arguments, uint64_t seed, Totals& totals
     RunScenario(pintle::sim::SimulateDamage, "--damage", arguments, seed, totals);
   if (seed % kArchiveOneIn == 2)
     RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);
+  if (seed % kDiagnosisOneIn == 3)
+    RunScenario(pintle::sim::SimulateDiagnosis, "--diagnosis", arguments, seed, totals);
 }
 
 void RunOne(const Arguments& arguments, uint64_t seed, Totals& totals) {
