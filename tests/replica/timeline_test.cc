@@ -126,6 +126,20 @@ TEST(Judge, TimelinesStayApartAfterARestart) {
   EXPECT_EQ(Judge(RecoveredAlone(), restarted, {}), Verdict::kApart);
 }
 
+TEST(Judge, ACopyDoesNotStopALaterRecoveryOfItsCluster) {
+  Standing copy = RecoveredAlone();
+  copy.apart = {7};
+  Standing survivor = RecoveredAlone();
+  survivor.member.id = 2;
+  survivor.voters = {2};
+  survivor.timeline.id = 11;
+  survivor.age = absl::Seconds(10);
+  EXPECT_EQ(Judge(survivor, copy, {}), Verdict::kApart);
+  EXPECT_EQ(Judge(copy, survivor, {}), Verdict::kApart);
+  survivor.timeline.ancestors = {{.id = 9}, {.id = 7}};  // a member of the copy itself
+  EXPECT_EQ(Judge(survivor, copy, {}), Verdict::kOwnYields);
+}
+
 TEST(Judge, AHistoryYieldsOnlyToAQuorumAndNotDuringAnElection) {
   Standing own = Original();
   EXPECT_EQ(Judge(own, Original(), {}), Verdict::kUndecided);

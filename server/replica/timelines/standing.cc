@@ -52,6 +52,12 @@ bool KeepsMajority(const Standing& older, const Standing& newer, const Circumsta
   return 2 * static_cast<size_t>(left) > older.voters.size();
 }
 
+// As a test copy is to the later recovery of the cluster that it came from.
+bool WasApartFromParent(const Standing& older, const Standing& newer) {
+  const std::vector<Timeline::Ancestor>& ancestors = newer.timeline.ancestors;
+  return !ancestors.empty() && std::ranges::count(older.apart, ancestors.front().id) > 0;
+}
+
 // For longer than a restart or an election explains.
 bool LacksQuorum(const Standing& side, absl::Duration grace) {
   return side.is_settled && !side.in_step && (!side.run || side.run->pause >= grace);
@@ -80,7 +86,8 @@ Verdict JudgeTimelines(const Standing& own, const Standing& other, const Circums
   const bool never_stopped = older.run && older.run->length >= newer.age;
   const bool keeps_majority = KeepsMajority(older, newer, known);
   if (older.in_step && (never_stopped || known.other_is_copy)) {
-    const bool is_separate = !is_newer && (known.other_is_copy || known.other_is_elsewhere);
+    const bool is_separate = WasApartFromParent(older, newer) ||
+                             (!is_newer && (known.other_is_copy || known.other_is_elsewhere));
     if (newer.is_alone && keeps_majority && !is_separate)
       return is_newer ? Verdict::kOwnYields : Verdict::kOtherYields;
     // A follower can take five election timeouts to notice that a restore has taken its quorum.
