@@ -5,10 +5,13 @@
 
 #include <array>
 #include <random>
+#include <variant>
 
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/replica/timelines/standing.h"
+#include "server/replica/timelines/standing_file.h"
+#include "tests/storage/memory_file_system.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -234,6 +237,36 @@ TEST(AreRelated, ARestoreWithAnotherTokenIsAClusterOfItsOwn) {
   EXPECT_TRUE(AreRelated(restored, Original()) && AreRelated(Original(), restored));
   restored.member.id = 11;
   EXPECT_FALSE(AreRelated(restored, Original()) || AreRelated(Original(), restored));
+}
+
+TEST(StandingFile, SavesTheLastCommitButNotEachOneOfALightLoad) {
+  struct SteppedClock final : Clock {
+    absl::Time Now() const override { return now; }
+    absl::Time now = kToday;
+  } clock;
+  storage::MemoryFileSystem disk;
+  for (const char* folder : {"/data", "/data/member"}) ASSERT_TRUE(disk.MakeFolder(folder).ok());
+  SnapshotMailbox mailbox;
+  StandingFile file(disk, "/data", clock, mailbox);
+  Standing standing = Original();
+  int saves = 0;
+  const auto commit_and_wait = [&](int seconds) {
+    standing.history.Add(raft::Term(1), {raft::Index(1), standing.history.last().index + 1});
+    for (int tick = 0; tick < 10 * seconds; ++tick) {
+      clock.now += absl::Milliseconds(100);
+      file.Update(standing);
+      for (const SnapshotMailbox::Event& event : mailbox.queue().TakeAll()) {
+        std::get<SnapshotMailbox::Task>(event)();
+        ++saves;
+      }
+    }
+  };
+  for (int i = 0; i < 5; ++i) commit_and_wait(1);
+  EXPECT_EQ(saves, 5);
+  for (int i = 0; i < 300; ++i) commit_and_wait(1);
+  EXPECT_LE(saves, 40);
+  commit_and_wait(11);
+  EXPECT_EQ(file.Load().history.last(), standing.history.last());
 }
 
 TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {

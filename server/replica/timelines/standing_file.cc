@@ -18,6 +18,9 @@ namespace {
 
 constexpr absl::Duration kQuietAfter = absl::Milliseconds(500);
 constexpr absl::Duration kBusySaveInterval = absl::Seconds(10);
+// Under a light load every commit is the last for a while, and would cost two more syncs. So each
+// save moves `saved_at_` on by an interval, and saves wait while it is this far ahead of the clock.
+constexpr absl::Duration kMaxSavesAhead = absl::Seconds(80);
 
 }  // namespace
 
@@ -47,6 +50,7 @@ bool StandingFile::IsDue(const Standing& standing) const {
     return true;
   // The WAL records a commit only with the next entry, and so never the last one.
   return committed_ != saved_.history.last() &&
+         saved_at_ + kBusySaveInterval <= now + kMaxSavesAhead &&
          (now - committed_at_ >= kQuietAfter || now - saved_at_ >= kBusySaveInterval);
 }
 
@@ -57,7 +61,7 @@ void StandingFile::Update(const Standing& standing) {
   if (is_writing_ || !IsDue(standing)) return;
   is_writing_ = true;
   saved_ = standing;
-  saved_at_ = now;
+  saved_at_ = std::clamp(saved_at_ + kBusySaveInterval, now, now + kMaxSavesAhead);
   mailbox_.Post([this, line = StandingLine(standing), now] {
     const std::string text =
         absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n");
