@@ -195,6 +195,8 @@ class Timelines(HostsTest):
         m1.process.start()
         wait_for("m1 to refuse", lambda: m1.process.pid() is None)
         m1.pintle("member", "resume", status=1)
+        m1.pintle("salvage", str(self.directory / "salvaged.db"))
+        self.assertIn(b"forgotten2", (self.directory / "salvaged.db").read_bytes())
         backup = re.search(r"as the backup (\S+)\.\n", m1.pintle("member", "add", ROOT_USER))[1]
         self.assertIn(b"forgotten2", Path(backup).read_bytes())
         m1.process.start()
