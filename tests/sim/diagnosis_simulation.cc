@@ -179,7 +179,17 @@ class DiagnosisSimulation final : public Site {
 
   // Right after an acknowledgement, so that one survivor lacks the write, and the others may not
   // know that it is committed.
-  void LoseMembers(const Places& victims) {
+  void LoseMembers(const Places& drawn) {
+    Places victims = RemainingHosts();
+    std::erase(victims, spared_);
+    std::stable_partition(victims.begin(), victims.end(), [this](Place place) {
+      return machine(place).up() && machine(place).member().status().is_leader;
+    });
+    if (victims.size() > 2 && random_.Below(2) == 0) {
+      victims.pop_back();  // two followers survive
+    } else {
+      victims = drawn;
+    }
     Isolate({spared_});
     const std::string key = Write(victims.front());
     for (int step = 0; step < 2000 && !acknowledged_.contains(key); ++step)
