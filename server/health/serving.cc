@@ -63,11 +63,10 @@ void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector
 
 // Without a quorum, the member may have the only copy of acknowledged writes.
 std::string HangingDiskAdvice(const Survey& survey) {
-  return absl::StrCat("Check the disk; the member continues by itself. If the disk is lost, ",
-                      survey.Commits() ? ""
-                                       : "try `pintle snapshot save` there, to another disk; if "
-                                         "that hangs, copy its data directory. Then ",
-                      "stop the member, and run `pintle status` again.");
+  return absl::StrCat(
+      "Check the disk; the member continues by itself. If the disk is lost, ",
+      survey.Commits() ? "" : "try `pintle snapshot save` there, to another disk. Then ",
+      "stop the member, and run `pintle status` again.");
 }
 
 void DiagnoseWrites(const Survey& survey, std::vector<Finding>& found) {

@@ -6,7 +6,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include "server/replica/core/batch_queue.h"
 
@@ -14,9 +16,13 @@ namespace pintle::server::replica {
 
 class StoreMailbox {
  public:
-  struct WakeUp {};
+  struct WakeUp {
+    std::function<void()> write;  // may be empty
+  };
 
   void Wake() { queue_.Push({}); }
+  // For a small file outside the store. A caller has one write queued at most.
+  void Post(std::function<void()> write) { queue_.Push({std::move(write)}); }
   // There is work that can wait for the next WakeIfDirty, so that a lone put wakes no thread.
   void MarkDirty() { dirty_ = true; }
   void WakeIfDirty() {

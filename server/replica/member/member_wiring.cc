@@ -50,7 +50,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                   .cluster = cluster_,
                   .lifecycle = lifecycle_,
                   .proposer = proposer_,
-                  .snapshot_mailbox = snapshot_mailbox_},
+                  .store_mailbox = store_mailbox_},
                  recovered.recovered_as),
       history_guard_({.options = *options_,
                       .clock = environment.clock,

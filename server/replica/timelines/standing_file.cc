@@ -25,7 +25,7 @@ constexpr absl::Duration kMaxSavesAhead = absl::Seconds(80);
 }  // namespace
 
 StandingFile::StandingFile(storage::FileSystem& files, const std::string& data_dir,
-                           const Clock& clock, SnapshotMailbox& mailbox)
+                           const Clock& clock, StoreMailbox& mailbox)
     : files_(files), path_(data_dir + storage::kStandingPath), clock_(clock), mailbox_(mailbox) {}
 
 Standing StandingFile::Load() {

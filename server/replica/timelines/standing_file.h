@@ -1,7 +1,8 @@
 // StandingFile: keeps a member's history, its timeline's age and the timelines that it is apart
 // from across restarts (docs/formats/data-dir.md). A member also works without the file.
 //
-// Thread: the main loop, and the snapshot thread for the writes.
+// Thread: the main loop, and the store thread for the writes. On the snapshot thread, a hanging
+// sync would keep the member from being backed up.
 #pragma once
 
 #include <atomic>
@@ -9,7 +10,7 @@
 
 #include "absl/time/time.h"
 #include "server/replica/clock.h"
-#include "server/replica/core/snapshot_mailbox.h"
+#include "server/replica/core/store_mailbox.h"
 #include "server/replica/timelines/standing.h"
 #include "server/storage/file_system.h"
 
@@ -18,7 +19,7 @@ namespace pintle::server::replica {
 class StandingFile {
  public:
   StandingFile(storage::FileSystem& files, const std::string& data_dir, const Clock& clock,
-               SnapshotMailbox& mailbox);
+               StoreMailbox& mailbox);
 
   // Empty if the file is missing or corrupt. The age includes the time since the file was written,
   // unless the machine has rebooted.
@@ -32,7 +33,7 @@ class StandingFile {
   storage::FileSystem& files_;
   const std::string path_;
   const Clock& clock_;
-  SnapshotMailbox& mailbox_;
+  StoreMailbox& mailbox_;
 
   Standing saved_;
   absl::Time saved_at_ = absl::InfinitePast();

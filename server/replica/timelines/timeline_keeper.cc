@@ -46,7 +46,7 @@ HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& ot
 TimelineKeeper::TimelineKeeper(const Dependencies& dependencies, uint64_t recovered_as)
     : deps_(dependencies),
       file_(deps_.environment.files, deps_.data_dir.path(), deps_.environment.clock,
-            deps_.snapshot_mailbox),
+            deps_.store_mailbox),
       id_(recovered_as),
       id_known_at_(Now()) {}
 

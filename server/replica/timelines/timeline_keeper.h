@@ -35,7 +35,7 @@ class TimelineKeeper {
     const Cluster& cluster;
     const Lifecycle& lifecycle;
     Proposer& proposer;
-    SnapshotMailbox& snapshot_mailbox;
+    StoreMailbox& store_mailbox;
   };
   // `recovered_as`: the timeline of this member's own recovery, if its store has yet to apply it.
   TimelineKeeper(const Dependencies& dependencies, uint64_t recovered_as);

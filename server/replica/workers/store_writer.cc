@@ -54,6 +54,12 @@ void StoreWriter::NoteRoom(bool room) {
 
 // False: nothing waits, or nothing can be written now.
 bool StoreWriter::WriteNext() {
+  for (const StoreMailbox::WakeUp& wake_up : queue().TakeAll()) {
+    if (!wake_up.write) continue;
+    deps_.store_mailbox.BeginWrite();
+    wake_up.write();
+    deps_.store_mailbox.EndWrite();
+  }
   absl::StatusOr<bool> written = false;
   std::weak_ptr<storage::WriteBehind> of;
   {
@@ -72,7 +78,6 @@ bool StoreWriter::WriteNext() {
 
 void StoreWriter::Step() {
   const ThreadRole::Scope role(kStoreThread);
-  queue().TakeAll();
   while (WriteNext()) deps_.apply_worker.GoOn();
   if (!waits_for_room()) deps_.apply_worker.GoOn();  // a flush also writes what waits
 }

@@ -176,6 +176,7 @@ class HangingDisks(ClusterTest):
                               for path in ("/livez", "/readyz")], [200, 503, 200, 500])
         self.assertNotIn("cannot commit", http1.get(cluster.client_url(leader) + "/health").text)
         self.assertIn("`pintle snapshot save", text)
+        pintle("snapshot", "save", f"{self.folder}/rescued.db", f"--endpoints={cluster.client_url(min(hanging))}")
         for path in hanging.values():
             path.unlink()
         wait_for("health", lambda: HEALTHY in status_text(command))
