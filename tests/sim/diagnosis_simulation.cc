@@ -150,6 +150,7 @@ class DiagnosisSimulation final : public Site {
     SimMember& clone =
         AddClone(random_.Below(2) == 0 ? images_[place] : machine(place).TakeImage());
     if (random_.Below(2) == 0) clone.Advertise(UrlOf(place));
+    if (random_.Below(2) == 0) supervised_.insert(clone.place());
     clone.Boot();
   }
 
@@ -266,8 +267,10 @@ class DiagnosisSimulation final : public Site {
         return "a link is broken";
       // The clone of a sole member contacts nobody.
       for (const Place clone : Clones()) {
-        if (machine(clone).up() && machine(clone).id() == machine(place).id() &&
-            !std::ranges::none_of(RunningVoters(clone), [&](Place other) {
+        if (machine(clone).id() != machine(place).id()) continue;
+        if (supervised_.contains(clone) && HasExited(clone) && voters.size() > 1)
+          return "a clone keeps restarting";
+        if (std::ranges::any_of(RunningVoters(clone), [&](Place other) {
               return other != place && std::ranges::count(voters, other) > 0;
             }))
           return "a clone runs";
@@ -313,19 +316,20 @@ class DiagnosisSimulation final : public Site {
   absl::Status Operate() {
     StatusOutput output;
     for (int runs = 0; runs < kMaxStatusRuns;) {
+      bool all_are_done = true;
       for (const Place place : RemainingHosts()) {
         ++runs;
         output = commands_.Status(place);
         PINTLE_ASSIGN_OR_RETURN(const bool is_done, Judge(output));
         NoteOwedWrites();
+        all_are_done = all_are_done && is_done;
+        // Acting on a false finding could end it before Judge rejects it.
+        if (healthy_since_ != absl::InfiniteDuration()) continue;
         const bool has_acted = operator_.Follow(output);
         PINTLE_RETURN_IF_ERROR(outcome_.violation);
-        if (has_acted) {
-          healthy_since_ = absl::InfiniteDuration();
-          break;
-        }
-        if (is_done) return absl::OkStatus();
+        if (has_acted) break;
       }
+      if (all_are_done) return absl::OkStatus();
       Pass(kSettlesIn);
     }
     return absl::InternalError("the advice leads to no healthy cluster: " + Summary(output));

@@ -56,10 +56,23 @@ bool Site::Start(Place place) {
 }
 
 bool Site::Stop(Place place) {
-  if (!machine(place).running()) return false;
+  const bool was_supervised = supervised_.erase(place) > 0;
+  if (!machine(place).running()) return was_supervised;
   Tell(absl::StrCat("machine ", place, " is stopped"));
   machine(place).Kill(/*power=*/false);
   return true;
+}
+
+void Site::Refused(SimMember& stopped, server::replica::Refusal reason) {
+  const Place place = stopped.place();
+  exited_.insert(place);
+  if (reason != server::replica::Refusal::kClone) supervised_.erase(place);
+  if (!supervised_.contains(place)) return;
+  events_.After(absl::Seconds(2), [this, place] {
+    if (!supervised_.contains(place)) return;
+    exited_.erase(place);
+    Start(place);
+  });
 }
 
 bool Site::Resume(Place place) {

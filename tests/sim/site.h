@@ -66,11 +66,10 @@ class Site : public ScriptedCluster {
   void ExpireCertificate(Place place);
 
   std::set<Place> dead_disks_;  // they hang for good
+  std::set<Place> supervised_;  // clones that restart after each rejection, until they are stopped
 
  private:
-  void Refused(SimMember& stopped, server::replica::Refusal /*reason*/) override {
-    exited_.insert(stopped.place());
-  }
+  void Refused(SimMember& stopped, server::replica::Refusal reason) override;
   std::vector<std::string> JoinUrls() const override { return CurrentUrls(); }
 
   std::set<std::pair<Place, Place>> broken_links_;
