@@ -323,11 +323,16 @@ class DiagnosisSimulation final : public Site {
         PINTLE_ASSIGN_OR_RETURN(const bool is_done, Judge(output));
         NoteOwedWrites();
         all_are_done = all_are_done && is_done;
-        // Acting on a false finding could end it before Judge rejects it.
-        if (healthy_since_ != absl::InfiniteDuration()) continue;
+        // Acting on a false finding could end it before Judge rejects it. But a member that has
+        // yielded is reported until it rejoins, even if its machine is lost.
+        if (healthy_since_ != absl::InfiniteDuration() &&
+            std::ranges::count(output.findings, "timeline", &health::Finding::topic) == 0)
+          continue;
         const bool has_acted = operator_.Follow(output);
         PINTLE_RETURN_IF_ERROR(outcome_.violation);
-        if (has_acted) break;
+        if (!has_acted) continue;
+        healthy_since_ = absl::InfiniteDuration();
+        break;
       }
       if (all_are_done) return absl::OkStatus();
       Pass(kSettlesIn);
