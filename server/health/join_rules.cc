@@ -89,8 +89,8 @@ absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
   for (const MemberReport& report : survey.members) {
     if (&report == old || report.member.is_learner) continue;
     ++voters;
-    // The leader counts those that it reaches.
-    const bool is_cut_off = report.facts && !report.facts->has_leader &&
+    // The leader counts those that it reaches. A full disk also makes a member report no leader.
+    const bool is_cut_off = report.facts && !report.facts->has_leader && !report.facts->disk_full &&
                             report.details() != nullptr && report.details()->standing.is_settled;
     responding += report.responds && !is_cut_off ? 1 : 0;
   }

@@ -11,6 +11,7 @@ from tests.e2e.faults.full_disk import NO_SPACE, FullDisk
 from tests.lib import http1
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
+from tests.lib.member import Member
 from tests.lib.processes import main, pintle
 
 MIB = 1 << 20
@@ -196,6 +197,10 @@ class ThreeMembersTest(SpaceTest):
         self.assertIn("bad leader transferee", self.cluster.etcdctl(*move, check=False).stderr)
         self.assertEqual(self.cluster.metrics(0)["pintle_disk_full"], 1)
         self.assertNotIn("alarm raised", self.log(1))
+        new = Member(os.path.dirname(folder), "new")
+        flags = new.command(initial_cluster=f"m2={self.cluster.peer_url(1)},new={new.peer_url}")[1:]
+        wait_for("a plan to add its successor", lambda: "add new" in pintle(
+            "member", "add", "--dry-run", "--", *flags, "--initial-cluster-state=existing", check=False).stdout)
         os.remove(ballast)
         wait_for("it to catch up", lambda: self.kept(0) == "48")
 
