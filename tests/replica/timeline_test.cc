@@ -246,7 +246,7 @@ TEST(StandingFile, SavesTheLastCommitButNotEachOneOfALightLoad) {
   } clock;
   storage::MemoryFileSystem disk;
   for (const char* folder : {"/data", "/data/member"}) ASSERT_TRUE(disk.MakeFolder(folder).ok());
-  SnapshotMailbox mailbox;
+  StoreMailbox mailbox;
   StandingFile file(disk, "/data", clock, mailbox);
   Standing standing = Original();
   int saves = 0;
@@ -255,8 +255,8 @@ TEST(StandingFile, SavesTheLastCommitButNotEachOneOfALightLoad) {
     for (int tick = 0; tick < 10 * seconds; ++tick) {
       clock.now += absl::Milliseconds(100);
       file.Update(standing);
-      for (const SnapshotMailbox::Event& event : mailbox.queue().TakeAll()) {
-        std::get<SnapshotMailbox::Task>(event)();
+      for (const StoreMailbox::WakeUp& wake_up : mailbox.queue().TakeAll()) {
+        wake_up.write();
         ++saves;
       }
     }
