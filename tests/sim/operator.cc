@@ -399,7 +399,9 @@ void Operator::Greeted(const SimMember& from, const SimMember& to) {
 
 SimMember* Operator::Somebody() {
   SimMember* const member = members_[random_.Below(members_.size())];
-  return member->up() && !member->wiped() ? member : nullptr;
+  if (!member->up() || member->wiped()) return nullptr;
+  // Timeouts at a removed member could otherwise use up the time to settle (seed 9000723).
+  return settling_ && member->member().status().leader_id == 0 ? nullptr : member;
 }
 
 SimMember* Operator::Find(uint64_t id) const {
