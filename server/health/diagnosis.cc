@@ -300,7 +300,8 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   for (const MemberReport& report : survey.members) {
     if (HasYielded(survey, report)) {
       found.push_back(Problem("member", report.label() + " has stopped, because timelines met",
-                              "It cannot start until you choose one of the two timelines."));
+                              "It cannot start until you choose one of the two timelines. If only "
+                              "a copy of it has stopped, start the original."));
     } else if (std::optional<Finding> state = StateOfMember(survey, report)) {
       found.push_back(*std::move(state));
     }

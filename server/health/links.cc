@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -23,6 +24,12 @@ const std::string* LinkError(const MemberReport& from, const MemberReport& to) {
 bool IsLinkBroken(const MemberReport& from, const MemberReport& to) {
   const std::string* error = LinkError(from, to);
   return error != nullptr && !error->empty();
+}
+
+std::string LinkAdvice(const MemberReport& from, const MemberReport& to) {
+  if (absl::StrContains(*LinkError(from, to), "the cluster uses feature level"))
+    return absl::StrCat("Upgrade ", from.label(), " to the release of the other members.");
+  return "Check the network between them, their certificates and clocks.";
 }
 
 // A leader needs both directions to a majority, because no member relays for another.
@@ -90,7 +97,7 @@ void DiagnoseLinks(const Survey& survey, std::vector<Finding>& found) {
       found.push_back(Warning("link",
                               absl::StrCat(from->label(), " cannot connect to ", to->label(), " (",
                                            *LinkError(*from, *to), ")"),
-                              "Check the network between them, their certificates and clocks."));
+                              LinkAdvice(*from, *to)));
     }
   }
   const std::vector<std::string> names = IndispensableMembers(survey, running);
