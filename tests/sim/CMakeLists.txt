@@ -35,6 +35,14 @@ pintle_process_test(sim_uncovered_manifest LABELS e2e NEEDS pintle-sim COMMAND p
 pintle_process_test(sim_ambiguous_copy LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --damage --seeds 1 --from 7001669)
 # A snapshot arrives while a former leader's archiver waits for a quorum.
 pintle_process_test(sim_archive_after_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 3000762)
+# A clone yields while its original is down.
+pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
+# One member of the timeline to give up cannot be reached.
+pintle_process_test(sim_unreachable_rival LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000683)
+# A leadership transfer fails right after the trial's write.
+pintle_process_test(sim_election_after_trial LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000691)
+# A clone with a newer release raises the feature level above its original's.
+pintle_process_test(sim_upgraded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002074)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 

@@ -52,6 +52,9 @@ bool AdvisedOperator::Repair(Place here, const std::string& text, const std::str
   };
   if ((Says(advice, "start it") || Says(advice, "start the ")) && each(named, &Site::Start))
     return true;
+  // Only a first start imitates an old release.
+  if (const Places old = NamedIn(WordAfter(advice, "Upgrade ")); each(old, &Site::Stop))
+    return each(old, &Site::Start);
   if (Says(advice, "from here")
           ? site_.RepairLinks({here}, named)
           : Says(advice, "network") && site_.RepairLinks(named, named.size() > 1 ? named : all))
@@ -127,7 +130,14 @@ bool AdvisedOperator::KeepOneTimeline(const health::Survey& survey) {
   }
   std::string names;
   for (const auto& each : standings) {
-    if (kept.in_step && each.timeline.id != kept.timeline.id) names += each.member.name;
+    if (!kept.in_step || each.timeline.id == kept.timeline.id) continue;
+    names += each.member.name;
+    // "All members" includes those that cannot be reached from here.
+    for (const uint64_t id : each.voters) {
+      const health::MemberReport* listed = survey.Find(id);
+      if (listed != nullptr && !listed->responds && std::ranges::count(kept.voters, id) == 0)
+        names += listed->member.name;
+    }
   }
   const Places others = NamedIn(names);
   for (const Place place : others) site_.Stop(place);

@@ -13,6 +13,7 @@
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/health/diagnosis.h"
+#include "server/health/trial_rules.h"
 #include "tests/sim/advised_operator.h"
 #include "tests/sim/commands.h"
 #include "tests/sim/site.h"
@@ -253,6 +254,14 @@ class DiagnosisSimulation final : public Site {
     return serving;
   }
 
+  // An election may begin right after the trial's write, so the oracle gets as long as the trial.
+  bool CommitsBy(absl::Duration deadline) {
+    while (now() < deadline) {
+      if (!ProbeWrites().empty()) return true;
+    }
+    return false;
+  }
+
   // Of the cluster that `here` belongs to, right after ProbeWrites. Empty: it is healthy.
   std::string WhyUnhealthy(Place here, const Places& serving) const {
     const Places voters = RunningVoters(here);
@@ -283,6 +292,7 @@ class DiagnosisSimulation final : public Site {
 
   // True: the cluster is healthy, says so, and has all remaining machines.
   absl::StatusOr<bool> Judge(const StatusOutput& output) {
+    const absl::Duration deadline = now() + health::kTrialTimeout;
     const Places serving = ProbeWrites();
     const std::string fault = WhyUnhealthy(output.place, serving);
     const bool says_healthy = IsHealthy(output.survey, output.findings);
@@ -292,7 +302,7 @@ class DiagnosisSimulation final : public Site {
     if (says_healthy && !fault.empty())
       return absl::InternalError("the diagnosis is healthy, but " + fault);
     if (serving.empty() && output.survey.Commits() && output.survey.write &&
-        output.survey.write->outcome != health::Trial::Outcome::kNoOwnRoute)
+        output.survey.write->outcome != health::Trial::Outcome::kNoOwnRoute && !CommitsBy(deadline))
       return absl::InternalError("the diagnosis sees a quorum, but no write commits");
     // A machine that a recovery has left behind is rightly reported, if it can be reached.
     if (!fault.empty() || RunningVoters(output.place).size() != RemainingHosts().size()) {
