@@ -30,6 +30,17 @@ bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node)
   return leader != raft::kNoMember && leader != message.from;
 }
 
+// A snapshot leaves a gap in the history, which could hide a conflict. Two members that have
+// committed entries of one term agree on all earlier entries. False: nothing was added.
+bool FillGaps(History& own, const History& peer) {
+  const raft::EntryId last = own.last();
+  if (!peer.committed.contains(last.term) || own.ConflictsWith(peer)) return false;
+  const std::string before = EncodeHistory(own);
+  for (const auto& [term, range] : peer.committed)
+    own.Add(term, {range.first, std::min(range.last, last.index)});
+  return EncodeHistory(own) != before;
+}
+
 }  // namespace
 
 void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logged) {
@@ -46,7 +57,9 @@ void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logge
 }
 
 void HistoryGuard::Tick(const raft::RawNode& node) {
+  const raft::Index known = history_.last().index;
   history_.Extend(node);
+  const bool has_new_gap = known < std::min(node.first_index() - 1, history_.last().index);
   deps_.timelines.SetHistory(history_);
   const absl::Time now = deps_.clock.Now();
   const raft::MemberId leader = node.soft_state().leader;
@@ -55,7 +68,7 @@ void HistoryGuard::Tick(const raft::RawNode& node) {
   std::erase_if(foreign_, [now](const auto& peer) { return now - peer.second > kForeignFor; });
   in_dispute_ =
       rival_ || (leader == raft::kNoMember ? !foreign_.empty() : foreign_.contains(leader));
-  if (now < next_exchange_) return;
+  if (now < next_exchange_ && !has_new_gap) return;
   next_exchange_ = now + kExchangeInterval;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   for (const ClusterMember& member : list->members) {
@@ -137,7 +150,13 @@ std::optional<std::string> HistoryGuard::Respond(std::string_view question) {
 // On the transport's thread.
 void HistoryGuard::Compare(std::string_view encoded) {
   Standing other;
-  if (!DecodeStanding(encoded, other) || deps_.timelines.SharesHistory(other)) return;
+  if (!DecodeStanding(encoded, other)) return;
+  if (deps_.timelines.SharesHistory(other)) {
+    Standing own = deps_.timelines.standing();
+    if (own.timeline.id == other.timeline.id && FillGaps(own.history, other.history))
+      deps_.loop_mailbox.Post([this, peer = other.history](Replica&) { FillGaps(history_, peer); });
+    return;
+  }
   deps_.loop_mailbox.Post([this, peer = raft::MemberId(other.member.id)](Replica&) {
     foreign_[peer] = deps_.clock.Now();
   });
