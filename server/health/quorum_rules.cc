@@ -51,7 +51,7 @@ absl::Status CheckSurvivor(const Survey& survey, const MemberReport& own) {
   }
   if (own.progress() != nullptr && own.progress()->sync_stalls()) {
     return Obstacle(absl::StrCat("the disk of ", own.label(), " hangs, so it could not restart"),
-                    HangingDiskAdvice(survey));
+                    kHangingDiskAdvice);
   }
   const MemberReport* best = survey.BestSurvivor(&own);
   if (best == &own) return absl::OkStatus();

@@ -50,7 +50,7 @@ void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector
                      " hangs: ", progress->sync_stalls() ? "a WAL sync" : "a write of the store",
                      " has been pending for ",
                      AgeText(progress->sync_stalls() ? progress->sync_wait : progress->store_wait)),
-        HangingDiskAdvice(survey)));
+        kHangingDiskAdvice));
   } else if (progress->commit_stalls() && survey.Commits()) {
     found.push_back(Problem("member",
                             absl::StrCat(report.label(), " has not been able to commit for ",
@@ -60,14 +60,6 @@ void DiagnoseStall(const Survey& survey, const MemberReport& report, std::vector
 }
 
 }  // namespace
-
-// Without a quorum, the member may have the only copy of acknowledged writes.
-std::string HangingDiskAdvice(const Survey& survey) {
-  return absl::StrCat(
-      "Check the disk; the member continues by itself. If the disk is lost, ",
-      survey.Commits() ? "" : "try `pintle snapshot save` there, to another disk. Then ",
-      "stop the member, and run `pintle status` again.");
-}
 
 void DiagnoseWrites(const Survey& survey, std::vector<Finding>& found) {
   if (survey.members.empty()) return;

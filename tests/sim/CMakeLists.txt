@@ -45,6 +45,8 @@ pintle_process_test(sim_election_after_trial LABELS e2e NEEDS pintle-sim COMMAND
 pintle_process_test(sim_upgraded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002074)
 # A snapshot covers the point where two histories part, and its receiver then leads.
 pintle_process_test(sim_fork_behind_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002849)
+# The last member of a history has a hanging disk.
+pintle_process_test(sim_hanging_history LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9100527)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 

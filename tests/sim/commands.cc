@@ -48,10 +48,10 @@ std::vector<std::string> UrlsOfServingVoters(const Survey& survey, uint64_t exce
 }
 
 // The real command would hang in its first write, which the operator takes for that finding.
-absl::Status CheckDiskWorks(const SimMember& machine, const Survey& survey) {
+absl::Status CheckDiskWorks(const SimMember& machine) {
   if (!machine.disk_hangs()) return absl::OkStatus();
   return base::WithAdvice(absl::DeadlineExceededError("the command hangs on " + machine.name()),
-                          HangingDiskAdvice(survey));
+                          server::health::kHangingDiskAdvice);
 }
 
 }  // namespace
@@ -154,7 +154,7 @@ absl::Status Commands::Recover(Place place) {
   PINTLE_ASSIGN_OR_RETURN(const MemberReport* own, FindSurvivor(survey, machine.id().value()));
   if (own->url != machine.url()) return absl::FailedPreconditionError("it is not running");
   PINTLE_RETURN_IF_ERROR(CheckSurvivor(survey, *own));
-  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine, survey));
+  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine));
   Site::Places survivors;
   for (const MemberReport& report : survey.members) {
     if (report.responds) survivors.push_back((*site_.Connect(place, report.url))->place());
@@ -268,7 +268,7 @@ absl::Status Commands::Join(Place place, const std::string& replaced) {
   }
   survey.write = TryWrite(place, survey);
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
-  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine, survey));
+  PINTLE_RETURN_IF_ERROR(CheckDiskWorks(machine));
   MustSucceed("join", RunJoin(place, survey, steps));
   return absl::OkStatus();
 }
