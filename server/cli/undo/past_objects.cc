@@ -270,4 +270,20 @@ absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Mom
   }
 }
 
+absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& request,
+                                            const ObjectDecoder& decoder, LiveApi& api) {
+  const auto live_revision = [&] { return api.Revision(request.target.ScopeNamespace()); };
+  PINTLE_ASSIGN_OR_RETURN(UndoMoment found, FindUndoMoment(past, request, decoder, live_revision));
+  PINTLE_ASSIGN_OR_RETURN(PastObjects objects,
+                          ReadPastObjects(past, found.moment, request.target, decoder));
+  const absl::StatusOr<nlohmann::json> system = api.Get({"v1", "Namespace", "", "kube-system"});
+  if (!system.ok() || Str(*system, "metadata.uid") != objects.cluster_uid)
+    found.doubt = "the objects come from another cluster than the one that is reached";
+  Plan checked{.warnings = objects.warnings};
+  PINTLE_RETURN_IF_ERROR(CheckDoubt(found.doubt, request, "--kubeconfig", checked));
+  objects.warnings = checked.warnings;
+  objects.heading = found.Describe(request.target, objects.time);
+  return objects;
+}
+
 }  // namespace pintle::server::cli

@@ -11,12 +11,23 @@
 #include "server/cli/past/object_decoder.h"
 #include "server/cli/past/past.h"
 #include "server/cli/past/target.h"
+#include "server/cli/undo/deletion.h"
+#include "server/cli/undo/live_api.h"
 
 namespace pintle::server::cli {
 
 struct PastObjects {
-  // The target first. Then a namespace's or a CRD's objects, and the dependents of all these.
+  std::string heading;  // the plan's first line
+  // The versions to restore, one for a name. Some may exist still, or again.
   std::vector<nlohmann::json> objects;
+  // By UID: the last version of one of them, if that is a later one.
+  std::map<std::string, nlohmann::json> last_versions;
+  // These are only named in the plan.
+  struct Named {
+    nlohmann::json object;
+    std::string note;
+  };
+  std::vector<Named> left_alone;
   // What those may need, by name: the CRDs of their kinds, and the volumes of their claims.
   std::map<std::string, nlohmann::json> definitions;
   std::map<std::string, nlohmann::json> volumes;
@@ -34,5 +45,9 @@ struct PastObjects {
 // Fails if one of them cannot be decrypted.
 absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
                                             const Target& target, const ObjectDecoder& decoder);
+
+// Also checks that they belong to the cluster of `api`.
+absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& request,
+                                            const ObjectDecoder& decoder, LiveApi& api);
 
 }  // namespace pintle::server::cli
