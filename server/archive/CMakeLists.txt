@@ -1,8 +1,10 @@
 pintle_sources(pintle_archive
   SOURCES
     format/contents.cc
+    reader/change_source.cc
     reader/fold.cc
     reader/replay.cc
+    reader/replayed_changes.cc
     writer/slices.cc
   COLD
     bucket/curl_client.cc

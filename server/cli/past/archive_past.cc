@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/fold.h"
+#include "server/archive/reader/replayed_changes.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/past.h"
 
@@ -31,6 +32,22 @@ class ArchivePast final : public Past {
     absl::StatusOr<archive::Moment> moment = catalog_.Find(when);
     if (moment.ok() && !moment->warning.empty()) Warn(moment->warning);
     return moment;
+  }
+
+  const archive::ChangeSource& changes() const override { return changes_; }
+
+  absl::StatusOr<archive::Values> ValuesAt(const archive::Moment& moment,
+                                           const archive::KeyFilter& keys) const override {
+    return changes_.ValuesAt(moment.revision, keys);
+  }
+
+  std::vector<DroppedWrites> Dropped() const override { return {}; }
+
+  absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
+    const std::vector<archive::Moment> all = Generations();
+    if (!when.time) return std::min(when.revision.value_or(INT64_MAX), all.back().revision);
+    if (*when.time < all.front().base.time) return 0;
+    return catalog_.Find(when).value_or(all.back()).revision;
   }
 
   std::vector<archive::Moment> Generations() const override { return catalog_.Generations(); }
@@ -78,6 +95,19 @@ class ArchivePast final : public Past {
  private:
   const std::unique_ptr<archive::ArchiveFiles> files_;
   archive::Catalog catalog_;
+  const archive::ReplayedChanges changes_{[this](int64_t through, const archive::VisitChange& visit)
+                                              -> absl::StatusOr<archive::Extent> {
+    archive::Extent extent;
+    for (archive::Moment each : Generations()) {
+      each.revision = std::min(each.revision, through);
+      const auto if_new = [&](const archive::Change& change) {
+        return change.id.revision.main > extent.last_revision ? visit(change) : absl::OkStatus();
+      };
+      PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, Replay(each, false, if_new));
+      extent = {.last_revision = each.revision, .last_time = state.time};
+    }
+    return extent;
+  }};
 };
 
 }  // namespace

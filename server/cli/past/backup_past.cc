@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/replayed_changes.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
@@ -52,6 +53,20 @@ class BackupPast final : public Past {
     return absl::OutOfRangeError(absl::StrCat(path_, " is a backup of the revisions ",
                                               state_.first_readable, " to ", revision_,
                                               ", without their times"));
+  }
+
+  const archive::ChangeSource& changes() const override { return changes_; }
+
+  absl::StatusOr<archive::Values> ValuesAt(const archive::Moment& moment,
+                                           const archive::KeyFilter& keys) const override {
+    return changes_.ValuesAt(moment.revision, keys);
+  }
+
+  std::vector<DroppedWrites> Dropped() const override { return {}; }
+
+  absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
+    if (when.time) return *when.time < state_.time ? 0 : revision_;
+    return std::min(when.revision.value_or(revision_), revision_);
   }
 
   std::vector<archive::Moment> Generations() const override { return {{.revision = revision_}}; }
@@ -98,6 +113,11 @@ class BackupPast final : public Past {
   std::unique_ptr<backup::EtcdSnapshot> snapshot_;
   archive::Replayed state_;
   int64_t revision_ = 1;
+  const archive::ReplayedChanges changes_{[this](int64_t through, const archive::VisitChange& visit)
+                                              -> absl::StatusOr<archive::Extent> {
+    PINTLE_RETURN_IF_ERROR(Replay({.revision = through}, false, visit).status());
+    return archive::Extent{.last_revision = std::min(through, revision_), .last_time = state_.time};
+  }};
 };
 
 }  // namespace

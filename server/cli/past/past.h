@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "kv/backend.h"
+#include "server/archive/reader/change_source.h"
 #include "server/archive/reader/replay.h"
 
 namespace pintle::server::cli {
@@ -30,6 +31,14 @@ absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const Pa
 // "latest", a revision, an RFC 3339 time, or a duration before `now`, such as "40m".
 absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now);
 
+// Writes that a restore or a recovery has left behind. --series reads them.
+struct DroppedWrites {
+  std::string series;
+  int64_t after = 0;
+  int64_t through = 0;
+  absl::Time last_time;
+};
+
 class Past {
  public:
   static absl::StatusOr<std::unique_ptr<Past>> Open(const PastSource& source);
@@ -38,6 +47,15 @@ class Past {
   virtual bool is_backup() const = 0;
   // Prints the moment's warning, if it has one. A Moment of a backup has only its revision.
   virtual absl::StatusOr<archive::Moment> Find(const archive::When& when) const = 0;
+  // Its reads fail after a signal (Interrupted). Valid until AwaitRevision.
+  virtual const archive::ChangeSource& changes() const = 0;
+  // For a bound of a ChangeQuery: the last revision at `when`, which need not be restorable. It is
+  // 0 before the beginning, and the newest after the end.
+  virtual absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const = 0;
+  // Unlike changes(), also for a moment among dropped writes.
+  virtual absl::StatusOr<archive::Values> ValuesAt(const archive::Moment& moment,
+                                                   const archive::KeyFilter& keys) const = 0;
+  virtual std::vector<DroppedWrites> Dropped() const = 0;
   // As archive::Catalog has them.
   virtual std::vector<archive::Moment> Generations() const = 0;
   // Fails after a signal (Interrupted). A backup's changes have an infinite time if it has no date.
