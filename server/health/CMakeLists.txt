@@ -12,6 +12,7 @@ pintle_sources(pintle_health
     own_data.cc
     quorum_rules.cc
     replica_facts.cc
+    restores.cc
     serving.cc
     survey.cc
     trial_rules.cc)

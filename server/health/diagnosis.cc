@@ -12,6 +12,7 @@
 #include "server/health/archive_findings.h"
 #include "server/health/damage.h"
 #include "server/health/links.h"
+#include "server/health/restores.h"
 #include "server/health/serving.h"
 
 namespace pintle::server::health {
@@ -28,23 +29,6 @@ constexpr char kAfterQuorum[] = "This can be fixed only once the cluster has a q
 // steps down.
 bool CanWrite(const Survey& survey) {
   return survey.Commits() && (survey.observer.empty() || survey.CountVoters().majority_responds());
-}
-
-Finding AwaitingRestore(const Survey& survey, const MemberReport& report) {
-  // Its list has no names yet, and the others may know it by another ID.
-  const std::string& name = report.details()->standing.member.name;
-  const bool others_run =
-      survey.HasQuorum() || std::ranges::any_of(survey.members, &MemberReport::is_displaced);
-  return Problem(
-      "timeline",
-      name + " was restored from a backup, and waits for a majority that was restored too",
-      others_run
-          ? absl::StrCat(
-                "The others run without it. To rejoin them, stop it and run `pintle member "
-                "replace ",
-                name,
-                "` on its machine. To go back to the backup, restore the same file on all members.")
-          : "Restore the same file on the other members, and start them.");
 }
 
 Finding Unresponsive(const Survey& survey, const MemberReport& report) {
@@ -92,7 +76,7 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
   const std::string name = report.label();
   if (!report.responds) return Unresponsive(survey, report);
   if (report.is_awaited) return std::nullopt;
-  if (report.awaits_restore()) return AwaitingRestore(survey, report);
+  if (report.awaits_restore()) return DiagnoseRestore(survey, report);
   if (report.member.promotes_itself) {
     return Warning("member", name + " is joining, and has no vote yet",
                    "Do not stop another member until it has caught up.");

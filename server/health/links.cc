@@ -7,16 +7,17 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "server/health/restores.h"
 
 namespace pintle::server::health {
 namespace {
 
 using Reports = std::vector<const MemberReport*>;
 
-// Null: `from` does not say.
+// Null: `from` does not say, or another finding explains it.
 const std::string* LinkError(const MemberReport& from, const MemberReport& to) {
   const Details* details = from.details();
-  if (details == nullptr) return nullptr;
+  if (details == nullptr || RestoresDiffer(from, to)) return nullptr;
   const auto link = details->links.find(to.member.id);
   return link == details->links.end() ? nullptr : &link->second;
 }

@@ -37,7 +37,8 @@ std::string OtherBeginningText(const Hello& hello, const RestoreOrigin& ours) {
       BeginningText(hello.from, hello.self.restored), ", ", BeginningText(hello.to, ours),
       ": all members of a new cluster must be restored from the same snapshot. Stop the member "
       "that differs, delete its data directory, and restore it from the same file as the others "
-      "(pintle snapshot restore <file> --data-dir=<data-dir>, with the same flags)");
+      "(pintle snapshot restore <file> --data-dir=<data-dir>, with the same flags). From an "
+      "archive, give every member the same revision as --at");
 }
 
 // Who knows nothing of its beginning yet is told by the leader.
