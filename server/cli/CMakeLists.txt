@@ -77,6 +77,7 @@ pintle_sources(pintle_server
     past/history.cc
     past/history_command.cc
     past/object_decoder.cc
+    past/object_keys.cc
     past/past.cc
     past/past_options.cc
     past/read_only_member.cc

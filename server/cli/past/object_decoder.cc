@@ -13,17 +13,20 @@
 
 namespace pintle::server::cli {
 
-absl::StatusOr<ObjectDecoder> ObjectDecoder::Open(const std::string& encryption_file) {
+absl::StatusOr<ObjectDecoder> ObjectDecoder::Open(const std::string& encryption_file,
+                                                  const ObjectKeys& keys) {
   ObjectDecoder decoder;
+  decoder.keys_ = keys;
   PINTLE_ASSIGN_OR_RETURN(decoder.encryption_, EncryptionFile::Open(encryption_file));
   return decoder;
 }
 
-absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& key,
-                                                             std::string value) const {
+absl::StatusOr<std::string> ObjectDecoder::Plaintext(const std::string& key,
+                                                     std::string value) const {
   if (kube::IsSealed(value)) {
     const auto rules = encryption_ == nullptr ? nullptr : encryption_->encryption()->rules();
-    const kube::ValueKeys* const keys = rules == nullptr ? nullptr : rules->For(key);
+    const kube::ValueKeys* const keys =
+        rules == nullptr ? nullptr : rules->For(keys_.UnderDefaultPrefix(key));
     absl::StatusOr<kube::ValueKeys::Opened> opened = absl::NotFoundError("no key is given for it");
     if (keys != nullptr) opened = rules->OpenBlocking(*keys, value, key);
     if (!opened.ok()) {
@@ -36,7 +39,13 @@ absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& 
     }
     value = std::move(opened->value);
   }
-  const absl::StatusOr<kube::DecodedValue> decoded = kube::DecodeValue(value);
+  return value;
+}
+
+absl::StatusOr<ObjectDecoder::Decoded> ObjectDecoder::Decode(const std::string& key,
+                                                             std::string value) const {
+  PINTLE_ASSIGN_OR_RETURN(const std::string plaintext, Plaintext(key, std::move(value)));
+  const absl::StatusOr<kube::DecodedValue> decoded = kube::DecodeValue(plaintext);
   if (!decoded.ok())
     return absl::DataLossError(
         absl::StrCat(key, " cannot be decoded: ", decoded.status().message()));

@@ -8,6 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
@@ -60,13 +62,36 @@ void AddEncryptionOption(CLI::App& app, PastOptions& past) {
 }
 
 void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
-  AddOption(app, "object OBJECT", past.object, about_object);
-  AddOption(app, "-n,--namespace NAME", past.name_space, "The object's namespace")->needs("object");
+  AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
+  AddOption(app, "-n,--namespace NAME", past.name_space, "Only this namespace")->check(NotEmpty());
   AddOption(app, "--etcd-key KEY", past.key, "An etcd key instead of an object")
       ->check(NotEmpty())
-      ->excludes("object");
+      ->excludes("object", "--namespace");
   AddOption(app, "--prefix PREFIX", past.prefix, "All etcd keys with this prefix")
-      ->excludes("object", "--etcd-key");
+      ->excludes("object", "--namespace", "--etcd-key");
+}
+
+void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
+  AddOption(app, "--etcd-prefix PREFIX", past.etcd_prefix, "kube-apiserver's --etcd-prefix")
+      ->check(NotEmpty())
+      ->capture_default_str();
+}
+
+void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
+  AddTargetOptions(app, past, about_object);
+  AddOption(app, "--kind TYPE", past.kinds, "Only these kinds, as for kubectl: deploy,secrets")
+      ->allow_extra_args(false)
+      ->check(NotEmpty())
+      ->excludes("object", "--etcd-key", "--prefix");
+  AddOption(app, "--by USER", past.authors,
+            "Only this user's changes and their consequences; repeatable")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  AddOption(app, "--since WHEN", past.since,
+            "A time, an age (2h) or a revision; older files are not read");
+  AddOption(app, "--until WHEN", past.until, "A time, an age or a revision (default: latest)")
+      ->check(NotEmpty());
+  AddEtcdPrefixOption(app, past);
 }
 
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
@@ -102,7 +127,39 @@ absl::StatusOr<Target> TargetOf(const PastOptions& past) {
     return Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key);
   if (past.object.empty())
     return absl::InvalidArgumentError("name an object, --etcd-key or --prefix");
-  return Target::OfObjects(past.object, past.name_space);
+  return Target::OfObjects(past.object, past.name_space, ObjectKeys(past.etcd_prefix));
+}
+
+absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {
+  Selection selection{
+      .keys = ObjectKeys(past.etcd_prefix), .name_space = past.name_space, .authors = past.authors};
+  PINTLE_ASSIGN_OR_RETURN(selection.until, ParseWhen(past.until, now));
+  if (!past.since.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::When since, ParseWhen(past.since, now));
+    const archive::When& until = selection.until;
+    if (!since.time && !since.revision)
+      return absl::InvalidArgumentError("--since needs a time, an age or a revision");
+    if ((until.time && since.time > until.time) ||
+        (until.revision && since.revision > until.revision))
+      return absl::InvalidArgumentError("--since is later than --until");
+    selection.since = since;
+  }
+  if (past.key || past.prefix)
+    selection.targets = {Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key)};
+  const std::string types = past.kinds.empty() ? past.object : absl::StrJoin(past.kinds, ",");
+  if (types.empty()) return selection;
+  std::vector<std::string> texts = {types};
+  if (types.find('/') == std::string::npos) {
+    texts = absl::StrSplit(types, ',');
+  } else if (!past.kinds.empty()) {
+    return absl::InvalidArgumentError("--kind takes types without names");
+  }
+  for (const std::string& text : texts) {
+    PINTLE_ASSIGN_OR_RETURN(Target target,
+                            Target::OfObjects(text, past.name_space, selection.keys));
+    selection.targets.push_back(std::move(target));
+  }
+  return selection;
 }
 
 absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(

@@ -5,10 +5,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/cli/command/context.h"
 #include "server/cli/past/past.h"
+#include "server/cli/past/selection.h"
 #include "server/cli/past/target.h"
 
 namespace pintle::server::cli {
@@ -18,11 +20,16 @@ struct PastOptions {
   PastSource source;
   std::string at;
   std::string encryption_file;
-  // The target.
+  std::string etcd_prefix = "/registry";
+  // The selection.
   std::string object;
   std::string name_space;
   std::optional<std::string> key;
   std::optional<std::string> prefix;
+  std::string since;
+  std::string until;
+  std::vector<std::string> kinds;
+  std::vector<std::string> authors;
 };
 
 // --series and the flags for keys and credentials.
@@ -32,10 +39,15 @@ void AddSourceOptions(CLI::App& app, PastOptions& past);
 void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default);
 void AddEncryptionOption(CLI::App& app, PastOptions& past);
 void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
+void AddEtcdPrefixOption(CLI::App& app, PastOptions& past);
+// OBJECT, -n, --etcd-key, --prefix, --kind, --by, --since, --until and --etcd-prefix.
+void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
 
 // Fills in what the member's settings say, and returns the member; nullopt if none is found.
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past);
 absl::StatusOr<Target> TargetOf(const PastOptions& past);
+// It may be empty, and then selects everything.
+absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now);
 // Null: neither a flag nor a member says where it is.
 absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
     const PastOptions& past, const std::optional<Installation>& member);

@@ -1,6 +1,7 @@
 #include "server/cli/past/target.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,7 +30,8 @@ const kube::Resource* FindBuiltInType(const std::string& type, const std::string
 
 }  // namespace
 
-absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::string& name_space) {
+absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::string& name_space,
+                                         const ObjectKeys& keys) {
   const std::vector<std::string> parts = absl::StrSplit(text, '/');
   if (parts.size() > 2 || parts.front().empty() || parts.back().empty()) {
     return base::WithAdvice(
@@ -40,12 +42,14 @@ absl::StatusOr<Target> Target::OfObjects(const std::string& text, const std::str
   const std::pair<std::string, std::string> type =
       absl::StrSplit(absl::AsciiStrToLower(parts.front()), absl::MaxSplits('.', 1));
   if (type.first.empty()) return absl::InvalidArgumentError(text + " names no type");
+  target.keys_ = keys;
   target.type_ = type.first;
   target.group_ = type.second;
   if (parts.size() == 2) target.name_ = parts.back();
   target.name_space_ = name_space.empty() && !target.name_.empty() ? "default" : name_space;
   const kube::Resource* const built_in = FindBuiltInType(target.type_, target.group_);
-  if (built_in != nullptr) target.key_ = built_in->storage_prefix + "/";
+  if (built_in != nullptr)
+    target.key_ = keys.KeyOf({built_in->storage_prefix.substr(kObjectsPrefix.size())});
   const bool is_namespaced = built_in != nullptr ? built_in->namespaced : !name_space.empty();
   target.may_be_cluster_scoped_ = !is_namespaced;
   target.text_ = text;
@@ -65,27 +69,19 @@ Target Target::OfKey(std::string key, bool is_prefix) {
 
 bool Target::Matches(std::string_view key) const {
   if (!is_objects()) return is_prefix_ ? key.starts_with(key_) : key == key_;
-  if (!key_.empty()) return key.starts_with(key_) && MatchesName(key.substr(key_.size()));
-  if (!key.starts_with(kObjectsPrefix)) return false;
-  key.remove_prefix(kObjectsPrefix.size());
-  const size_t first = key.find('/');
-  const size_t second = key.find('/', first + 1);
-  return second != std::string_view::npos &&
-         MatchesCustomType(key.substr(0, first), key.substr(first + 1, second - first - 1)) &&
-         MatchesName(key.substr(second + 1));
-}
-
-// `rest`: "NAME" or "NAMESPACE/NAME".
-bool Target::MatchesName(std::string_view rest) const {
-  if (const size_t slash = rest.find('/'); slash != std::string_view::npos) {
-    if (!name_space_.empty() && rest.substr(0, slash) != name_space_) return false;
-    rest.remove_prefix(slash + 1);
-  }
-  return name_.empty() || rest == name_;
+  if (!key.starts_with(key_) || !key.ends_with(name_)) return false;
+  const std::optional<ObjectKey> object = keys_.Parse(key);
+  return object && (!key_.empty() || MatchesCustomType(object->resource)) &&
+         (name_.empty() || object->name == name_) &&
+         (name_space_.empty() || object->name_space.empty() || object->name_space == name_space_);
 }
 
 // The CRD may be gone, and may come later in the archive than its objects.
-bool Target::MatchesCustomType(std::string_view group, std::string_view plural) const {
+bool Target::MatchesCustomType(std::string_view resource) const {
+  const size_t slash = resource.find('/');
+  if (slash == std::string_view::npos) return group_.empty() && resource == type_;
+  const std::string_view group = resource.substr(0, slash);
+  const std::string_view plural = resource.substr(slash + 1);
   if (group.find('.') == std::string_view::npos || (!group_.empty() && group != group_))
     return false;
   return plural == type_ || plural == type_ + "s" || plural == type_ + "es" ||

@@ -4,16 +4,16 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "server/cli/past/object_keys.h"
 
 namespace pintle::server::cli {
-
-inline constexpr std::string_view kObjectsPrefix = "/registry/";
 
 class Target {
  public:
   // `text`: TYPE or TYPE/NAME, as for kubectl. A custom resource's type is its plural or singular,
   // with or without the group. Without a namespace, a name is in "default", and a type in all.
-  static absl::StatusOr<Target> OfObjects(const std::string& text, const std::string& name_space);
+  static absl::StatusOr<Target> OfObjects(const std::string& text, const std::string& name_space,
+                                          const ObjectKeys& keys = {});
   static Target OfKey(std::string key, bool is_prefix);
 
   bool Matches(std::string_view key) const;
@@ -22,7 +22,7 @@ class Target {
   bool is_single() const { return is_objects() ? !name_.empty() : !is_prefix_; }
   const std::string& name() const { return name_; }
   bool may_be_cluster_scoped() const { return may_be_cluster_scoped_; }
-  bool is_namespace() const { return is_objects() && key_ == "/registry/namespaces/"; }
+  bool is_namespace() const { return is_objects() && key_ == keys_.KeyOf({kNamespaceResource}); }
   // The namespace that it is, or is in.
   const std::string& ScopeNamespace() const { return is_namespace() ? name_ : name_space_; }
   // The key or prefix of OfKey, or the prefix of a built-in type.
@@ -30,9 +30,9 @@ class Target {
   const std::string& text() const { return text_; }
 
  private:
-  bool MatchesName(std::string_view rest) const;
-  bool MatchesCustomType(std::string_view group, std::string_view plural) const;
+  bool MatchesCustomType(std::string_view resource) const;
 
+  ObjectKeys keys_;
   std::string text_;
   std::string key_;
   bool is_prefix_ = false;

@@ -1,0 +1,89 @@
+// The changes of objects and plain keys in a window, each with what it did and what caused it.
+// Blocks. Memory is bounded, so the visitor copies what it needs.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "server/cli/past/object_decoder.h"
+#include "server/cli/past/past.h"
+#include "server/cli/past/selection.h"
+
+namespace pintle::server::cli {
+
+enum class ChangeKind : uint8_t {
+  kCreated,
+  kEdited,
+  kDeleted,  // a deletion begins: the write sets deletionTimestamp, or removes the key at once
+  kRemoved,  // the key goes, after a kDeleted that may precede the window
+};
+
+struct ChangeHeader {
+  int64_t id = 0;  // increases within one read; a revision may have several changes
+  int64_t revision = 0;
+  absl::Time time;
+  bool is_time_known = false;  // otherwise it happened before `time`
+  ChangeKind kind = ChangeKind::kEdited;
+  std::string key;     // as stored; ObjectKeys::Parse tells whether it is an object's
+  std::string author;  // empty: unknown. Never a field manager, or an API server's etcd user.
+};
+
+struct ObjectChange : ChangeHeader {
+  // As stored, for ObjectDecoder. For kDeleted, `before` is the last version before the deletion.
+  std::optional<std::string> before;  // nullopt: created, or the past does not have it
+  std::optional<std::string> after;   // nullopt: the key is gone
+  int64_t lease = 0;                  // of `after`
+  std::string uid;                    // empty: a plain key, or not decoded
+  absl::Status problem;  // a version cannot be decoded, so `kind` follows from the key alone
+  bool is_noise = false;
+  bool is_terminating = false;  // `after` has a deletionTimestamp
+
+  // The first change of the chain that led to this one. Null: it is no consequence.
+  std::shared_ptr<const ChangeHeader> cause;
+  // Instead of `cause`, for a deletion by another person: its owner, namespace or CRD was being
+  // deleted, so it would have gone anyway.
+  std::shared_ptr<const ChangeHeader> doomed_by;
+
+  // Its chain began by `until`, and its key or an earlier one in the chain matches the selection.
+  bool is_in_scope = false;
+  // Also, its author or that of its cause matches.
+  bool is_selected = false;
+};
+
+struct ChangeReading {
+  // Heartbeats, Events and writes of status alone. Naming Leases or Events as a kind has them too.
+  bool includes_noise = false;
+  // Goes on to the end of the past, for late consequences and for what others have changed since.
+  bool reads_past_until = false;
+  // False: only the selection's own keys are read, and no change has a cause.
+  bool finds_causes = true;
+};
+
+struct ChangesRead {
+  bool has_gap = false;            // changes of the window may be missing
+  std::vector<std::string> notes;  // sentences: gaps, and where the past ends
+  // Each --etcd-prefix with objects that were seen, other than the selection's.
+  std::set<std::string> other_prefixes;
+};
+
+// Visits in the order of revisions, also changes that are not selected. With a namespace in the
+// selection, those in other namespaces may be left out.
+using VisitObjectChange = std::function<absl::Status(const ObjectChange&)>;
+absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection& selection,
+                                              const ObjectDecoder& decoder,
+                                              const ChangeReading& reading,
+                                              const VisitObjectChange& visit);
+
+// For a search that found nothing: a sentence that names the prefixes of the other clusters in the
+// store, or empty. It reads the last few minutes.
+std::string OtherPrefixesAdvice(const Past& past, const ObjectKeys& keys);
+
+}  // namespace pintle::server::cli

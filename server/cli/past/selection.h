@@ -1,0 +1,43 @@
+// Selection: the changes that `pintle history` shows and `pintle undo` reverses. A plain value.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/archive/reader/catalog.h"
+#include "server/cli/past/object_keys.h"
+#include "server/cli/past/target.h"
+
+namespace pintle::server::cli {
+
+// What is empty selects everything.
+struct Selection {
+  ObjectKeys keys{};
+  std::optional<archive::When> since{};  // both ends are included
+  archive::When until{};
+  std::string name_space{};       // its objects, and the Namespace itself
+  std::vector<Target> targets{};  // one object, key or prefix; or any of several kinds
+  std::vector<std::string> authors{};
+
+  bool IsInNamespace(const ObjectKey& object) const {
+    return name_space.empty() ||
+           name_space == (object.resource == kNamespaceResource ? object.name : object.name_space);
+  }
+  bool MatchesKey(std::string_view key) const {
+    // A target has the namespace too, and like kubectl ignores it for a cluster-scoped kind.
+    if (!targets.empty())
+      return std::ranges::any_of(targets, [key](const Target& each) { return each.Matches(key); });
+    const std::optional<ObjectKey> object = keys.Parse(key);
+    if (object) return IsInNamespace(*object);
+    return name_space.empty() && (keys.is_default() || key.starts_with(keys.prefix()));
+  }
+  // An unknown author matches no name.
+  bool MatchesAuthor(std::string_view author) const {
+    return authors.empty() || (!author.empty() && std::ranges::count(authors, author) > 0);
+  }
+};
+
+}  // namespace pintle::server::cli
