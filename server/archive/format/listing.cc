@@ -1,6 +1,7 @@
 #include "server/archive/format/listing.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -63,11 +64,45 @@ absl::StatusOr<ListedFiles> ListBases(Bucket& bucket, const std::string& series)
 absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
                                                           const std::string& series) {
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> hours, ListHours(bucket, series));
+  std::erase_if(hours, [](const std::string& name) { return !IsHour(name); });
   for (; !hours.empty(); hours.pop_back()) {
     PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series, hours.back()));
     if (!listed.files.empty()) return listed.files.back();
   }
   return std::nullopt;
+}
+
+absl::Status VisitNewestHours(std::vector<std::string> hours, const std::vector<FileName>& bases,
+                              absl::Time now, ListHour list_hour) {
+  std::erase_if(hours, [](const std::string& name) { return !IsHour(name); });
+  std::map<std::string, bool> has_segments;
+  FileName newest;
+  const auto visit_first_with_segments = [&](auto hour, auto end) -> absl::Status {
+    for (; hour != end; ++hour) {
+      if (!has_segments.contains(*hour)) {
+        PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> last, list_hour(*hour));
+        has_segments[*hour] = last.has_value();
+        newest = std::max(newest, last.value_or(newest), EndsBefore);
+      }
+      if (has_segments[*hour]) break;
+    }
+    return absl::OkStatus();
+  };
+  const auto after = [&](absl::Time time) { return std::ranges::upper_bound(hours, HourOf(time)); };
+  PINTLE_RETURN_IF_ERROR(visit_first_with_segments(hours.rbegin(), hours.rend()));
+  PINTLE_RETURN_IF_ERROR(
+      visit_first_with_segments(std::make_reverse_iterator(after(now)), hours.rend()));
+  // Of two bases with one revision, either may be the later one.
+  for (size_t i = bases.size() - std::min<size_t>(bases.size(), 2); i < bases.size(); ++i) {
+    if (bases[i].last < bases.back().last) continue;
+    PINTLE_RETURN_IF_ERROR(
+        visit_first_with_segments(after(bases[i].time - absl::Hours(1)), hours.end()));
+  }
+  for (FileName followed; EndsBefore(followed, newest);) {
+    followed = newest;
+    PINTLE_RETURN_IF_ERROR(visit_first_with_segments(after(followed.time), hours.end()));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::archive

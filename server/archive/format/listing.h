@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/archive/bucket/bucket.h"
 #include "server/archive/format/names.h"
@@ -28,5 +29,13 @@ absl::StatusOr<ListedFiles> ListBases(Bucket& bucket, const std::string& series)
 // The last segment of the last hour that has any.
 absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
                                                           const std::string& series);
+
+// Lists one hour, and returns its last segment by EndsBefore.
+using ListHour = absl::FunctionRef<absl::StatusOr<std::optional<FileName>>(const std::string&)>;
+// Lists, once each, the few of the sorted `hours` in which the log may end. After a wrong clock,
+// that is not the last hour, but a newest base points to it. The end is missed if the clock went
+// back and no base followed, so only a listing of all hours is a proof.
+absl::Status VisitNewestHours(std::vector<std::string> hours, const std::vector<FileName>& bases,
+                              absl::Time now, ListHour list_hour);
 
 }  // namespace pintle::server::archive

@@ -74,6 +74,11 @@ std::string PiecePath(const std::string& series, const FileName& base, uint64_t 
   return absl::StrFormat("%s/%06d", PiecesDirectory(series, base), number);
 }
 
+bool IsHour(const std::string& name) {
+  absl::Time time;
+  return ParseTimeInName(name + "0000.000Z", time) && HourOf(time) == name;
+}
+
 std::optional<FileName> ParseFileName(const std::string& name) {
   const std::vector<std::string> parts = absl::StrSplit(name, '-');
   FileName file;

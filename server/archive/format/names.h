@@ -35,6 +35,7 @@ std::string PiecesDirectory(const std::string& series, const FileName& base);
 std::string PiecePath(const std::string& series, const FileName& base, uint64_t number);
 
 // These accept only what the functions above make.
+bool IsHour(const std::string& name);
 std::optional<FileName> ParseFileName(const std::string& name);
 std::optional<FileName> ParsePiecesDirectory(const std::string& name);
 
