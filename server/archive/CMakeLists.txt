@@ -22,9 +22,11 @@ pintle_sources(pintle_archive
     reader/read_ahead.cc
     writer/archiver.cc
     writer/archiver_thread.cc
+    writer/base_check.cc
     writer/base_writer.cc
     writer/capture.cc
     writer/retention.cc
+    writer/running_time.cc
     writer/segment_writer.cc
     writer/series_finder.cc
     writer/series_index.cc)

@@ -18,21 +18,26 @@ namespace {
 
 absl::Time Day(double day) { return absl::FromUnixSeconds(1'800'000'000) + absl::Hours(24 * day); }
 
-int64_t KeptRevision(int bases, double now) {
-  std::vector<FileName> names;
-  for (int day = 0; day < bases; ++day) names.push_back({0, day + 1, Day(day)});
-  const FileName* kept = OldestKeptBase(names, absl::Hours(7 * 24), absl::Hours(24), Day(now));
+// A base each day, and a segment each hour up to the day `written`.
+int64_t KeptRevision(double written, double now) {
+  SeriesIndex index("1-00000001", absl::Hours(1));
+  for (int hour = 0; hour <= 24 * written; ++hour) {
+    const int64_t revision = hour / 24 + 1;
+    if (hour % 24 == 0) index.Add({0, revision, Day(0) + absl::Hours(hour)});
+    index.Add({revision, revision, Day(0) + absl::Hours(hour)});
+  }
+  const FileName* kept = OldestKeptBase(index, absl::Hours(7 * 24), Day(now));
   return kept == nullptr ? 0 : kept->last;
 }
 
 TEST(Retention, KeepsTheBaseThatTheOldestKeptTimeNeeds) {
-  EXPECT_EQ(KeptRevision(7, 6.5), 0);
-  EXPECT_EQ(KeptRevision(10, 9.5), 3);
-  EXPECT_EQ(KeptRevision(10, 9.01), 2);  // a restore of day 2.0 may still be running
+  EXPECT_EQ(KeptRevision(6.5, 6.5), 0);
+  EXPECT_EQ(KeptRevision(9.5, 9.5), 3);
+  EXPECT_EQ(KeptRevision(9.01, 9.01), 2);  // a restore of day 2.0 may still be running
 }
 
 TEST(Retention, AClockThatJumpsAheadDoesNotEmptyTheArchive) {
-  EXPECT_EQ(KeptRevision(10, 1000), 3);
+  EXPECT_EQ(KeptRevision(9.5, 1000), 3);
 }
 
 class RetentionOfFiles : public testing::Test {
@@ -49,7 +54,7 @@ class RetentionOfFiles : public testing::Test {
   }
 
   absl::Status Prune(const std::vector<SeriesFinder::Other>& others) {
-    PINTLE_RETURN_IF_ERROR(index_.Refresh(files_.bucket(), Day(9)));
+    PINTLE_RETURN_IF_ERROR(index_.Refresh(files_.bucket(), Day(9), SeriesIndex::Depth::kNewest));
     Retention retention(files_);
     retention.PlanBefore(index_.bases().back(), index_, others);
     while (retention.has_work()) PINTLE_RETURN_IF_ERROR(retention.Step());
@@ -63,7 +68,7 @@ class RetentionOfFiles : public testing::Test {
 
   MemoryBucket::Files stored_;
   ArchiveFiles files_{std::make_shared<MemoryBucket>(stored_), {}};
-  SeriesIndex index_{"1-00000001"};
+  SeriesIndex index_{"1-00000001", absl::Minutes(2)};
 };
 
 TEST_F(RetentionOfFiles, RemovesSupersededSeriesButNoOtherCluster) {

@@ -4,17 +4,14 @@
 #include <utility>
 #include <vector>
 
-#include "base/hash64.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/record/gap.h"
-#include "server/archive/format/envelope.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
 namespace {
 
-constexpr absl::Duration kBaseCheckInterval = absl::Hours(1);
 constexpr absl::Duration kOthersCountFor = absl::Hours(1);
 
 Keys ReadingAnyFile(Keys keys) {
@@ -22,22 +19,37 @@ Keys ReadingAnyFile(Keys keys) {
   return keys;
 }
 
+ArchiverOptions FittedToRetention(ArchiverOptions options) {
+  if (options.retention <= absl::ZeroDuration()) return options;
+  options.base_interval = std::min(options.base_interval, options.retention);
+  options.look_interval =
+      std::min(options.look_interval, std::max(options.retention, options.segment_interval));
+  return options;
+}
+
+// The longest time between two segments of a running cluster, with some for the upload.
+absl::Duration MaxStepOf(const ArchiverOptions& options) {
+  return 1.5 * options.look_interval + 2 * options.segment_interval;
+}
+
+absl::Duration LongPauseOf(const ArchiverOptions& options) {
+  return std::min(10 * options.look_interval, options.base_interval);
+}
+
 }  // namespace
 
 Archiver::Archiver(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
                    std::shared_ptr<replica::ArchiveFeed> feed, const replica::Clock& clock)
-    : options_(std::move(options)),
+    : options_(FittedToRetention(std::move(options))),
       feed_(std::move(feed)),
       clock_(clock),
       files_(std::move(bucket), ReadingAnyFile(std::move(keys))),
+      finder_(files_, clock, MaxStepOf(options_)),
       segments_(files_, *feed_, options_.file_bytes),
       draft_{.location = options_.location, .is_encrypted = !files_.keys().all.empty()},
-      report_(draft_) {
-  if (options_.retention <= absl::ZeroDuration()) return;
-  options_.base_interval = std::min(options_.base_interval, options_.retention);
-  options_.look_interval =
-      std::min(options_.look_interval, std::max(options_.retention, options_.segment_interval));
-}
+      report_(draft_) {}
+
+bool Archiver::IsStarting() const { return clock_.Now() < started_ + LongPauseOf(options_); }
 
 bool Archiver::IsLookDue(bool is_leader) const {
   const absl::Time now = clock_.Now();
@@ -82,8 +94,12 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
   const bool writes = capture.status.is_leader || stands_in_;
   const bool may_begin =
       has_chosen_ && writes && capture.is_current && !capture.origin.data_dirs.empty();
-  if (finder_.own() == nullptr && may_begin) PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
-  if (may_begin && NeedsBase(capture)) BeginBase(capture);
+  if (may_begin && finder_.own() == nullptr && MayBeginSeries(capture))
+    PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
+  if (may_begin && finder_.own() != nullptr) {
+    DateCurrentBase(capture.time);
+    if (NeedsBase(capture)) BeginBase(capture);
+  }
   const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
   if (end) feed_->Release(end->last);
   const bool continues = end && MayContinue(*end);
@@ -94,7 +110,9 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
     return absl::OkStatus();
   }
   if (continues) {
-    const std::vector<Interval> intervals = finder_.own()->Intervals();
+    // The segments up to a base come before it, or the archive would seem to have a gap.
+    const std::vector<Interval> intervals =
+        finder_.own()->Intervals(base_ ? &base_->name() : nullptr);
     const bool fills_gap = !intervals.empty() && end->last < intervals.back().base.last;
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
@@ -106,7 +124,8 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
 absl::Status Archiver::Look(const Capture& capture) {
   const bool is_leader = capture.status.is_leader;
   has_chosen_ = false;
-  PINTLE_RETURN_IF_ERROR(finder_.Look(capture, /*with_others=*/is_leader || stands_in_));
+  PINTLE_RETURN_IF_ERROR(
+      finder_.Look(capture, {.writes = is_leader || stands_in_, .is_starting = IsStarting()}));
   looked_ = clock_.Now();
   // A follower needs two looks to know whether the leader writes here.
   next_look_ = looked_ + (revision_at_last_look_
@@ -128,12 +147,11 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   const bool writes = capture.status.is_leader || stands_in_;
   if (!writes) failures_in_a_row_ = 0;
   if (!writes || index == nullptr) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture));
+  PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture, /*max_files=*/IsStarting() ? 2 : 8));
   wants_base_ = finder_.TakeCorruption() || wants_base_;
-  PINTLE_RETURN_IF_ERROR(CheckNewestBase());
+  PINTLE_RETURN_IF_ERROR(CheckCurrentBase(capture.time));
   if (clock_.Now() < next_retention_) return absl::OkStatus();
-  if (const FileName* kept =
-          OldestKeptBase(index->bases(), options_.retention, options_.base_interval, capture.time))
+  if (const FileName* kept = OldestKeptBase(*index, options_.retention, capture.time))
     retention_.PlanBefore(*kept, *index, finder_.others());
   // The base that verifies a series may get the name of an earlier attempt.
   if (!finder_.unverified_head())
@@ -163,36 +181,44 @@ bool Archiver::MustStandIn(const Capture& capture) const {
   });
 }
 
-absl::Status Archiver::CheckNewestBase() {
+absl::Status Archiver::CheckCurrentBase(absl::Time now) {
   SeriesIndex& index = *finder_.own();
   if (index.bases().empty()) return absl::OkStatus();
-  const FileName newest = index.bases().back();
-  const std::string path = PathOf(index.series(), newest);
-  if (path == checked_base_ && clock_.Now() < next_base_check_) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const Listing pieces,
-                          files_.bucket().List(PiecesDirectory(index.series(), newest)));
-  absl::StatusOr<Contents> contents = files_.Read(path);
-  if (contents.ok() && pieces.files.size() < contents->pieces)
-    contents = CorruptFile(path, "lacks some of its pieces");
-  if (absl::IsUnavailable(contents.status())) return contents.status();
-  if (!contents.ok())
-    base::LogWarning("the archive needs a new base: {}", std::string(contents.status().message()));
-  if (absl::IsDataLoss(contents.status())) index.Ignore(newest);
-  if (!contents.ok() || contents->key_id != files_.keys().writing_id()) wants_base_ = true;
-  checked_base_ = path;
-  next_base_check_ = clock_.Now() + kBaseCheckInterval;
-  return absl::OkStatus();
+  const FileName current = index.CurrentBase(now);
+  absl::Status checked =
+      base_check_.Step(index.series(), current, clock_.Now(), /*reads_on=*/!IsStarting());
+  if (checked.ok() || absl::IsUnavailable(checked)) return checked;
+  base::LogWarning("the archive needs a new base: {}", std::string(checked.message()));
+  wants_base_ = true;
+  return absl::IsDataLoss(checked) ? index.Ignore(files_.bucket(), current) : absl::OkStatus();
+}
+
+// The wall clock counts only when a base is first seen.
+void Archiver::DateCurrentBase(absl::Time now) {
+  const SeriesIndex& index = *finder_.own();
+  if (index.bases().empty()) return;
+  const FileName& current = index.CurrentBase(now);
+  std::string path = PathOf(index.series(), current);
+  if (path == dated_base_) return;
+  dated_base_ = std::move(path);
+  base_written_ = clock_.Now() - absl::AbsDuration(now - current.time);
+}
+
+// Its name comes from the members' data directories, which a new cluster learns in its first
+// moments.
+bool Archiver::MayBeginSeries(const Capture& capture) {
+  series_wanted_ = std::min(series_wanted_, clock_.Now());
+  return capture.has_all_data_dirs || clock_.Now() >= series_wanted_ + options_.segment_interval;
 }
 
 // An empty segment first, so that the other members recognize the series while its base is written.
 absl::Status Archiver::BeginSeries(const Capture& capture) {
-  const uint64_t suffix =
-      base::Hash64(TimeText(capture.time), capture.status.member_id ^ capture.origin.data_dirs[0]);
-  const std::string series = SeriesName(capture.origin.timeline.id, static_cast<uint32_t>(suffix));
+  const std::string series = finder_.NameOfNewSeries(capture.origin);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> first,
                           segments_.WriteAfter(series, {.last = capture.store.revision}, capture,
                                                /*is_wanted=*/true));
   finder_.Adopt(series, *first);
+  next_idle_segment_ = clock_.Now() + options_.look_interval;
   base::LogInfo("began the series {} in the archive {}", series, options_.location);
   return absl::OkStatus();
 }
@@ -212,15 +238,23 @@ bool Archiver::MayContinue(const FileName& end) const {
   return !head || end.last > head->last;
 }
 
+// The log then continues in an earlier hour, where others find it only if a base points to it.
+bool Archiver::HasClockGoneBack(absl::Time now) const {
+  const FileName head = *finder_.own()->Head();
+  const FileName& current = finder_.own()->CurrentBase(now);
+  const absl::Time limit = now + MaxStepOf(options_);
+  return HourOf(head.time) > HourOf(limit) && (current.last < head.last || current.time > limit);
+}
+
 bool Archiver::NeedsBase(const Capture& capture) const {
   // One that segments no longer continue is finished too, or a slow bucket would never get any.
   if (base_) return false;
   if (!EndToContinue(capture) || finder_.unverified_head()) return true;
   const SeriesIndex& index = *finder_.own();
-  const absl::Duration age = absl::AbsDuration(capture.time - index.bases().back().time);
+  const absl::Duration age = clock_.Now() - base_written_;
   const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
                                               std::max<int64_t>(capture.status.db_size_bytes, 0));
-  return wants_base_ || age >= options_.base_interval ||
+  return wants_base_ || HasClockGoneBack(capture.time) || age >= options_.base_interval ||
          (age >= options_.min_base_interval && index.BytesSinceBase() > allowed);
 }
 
@@ -274,11 +308,18 @@ absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end)
   if (base_ && end.last == capture.store.revision && capture.time < end.time)
     return absl::OkStatus();
   next_segment_ = clock_.Now() + options_.segment_interval;
+  const bool is_wanted = clock_.Now() >= next_idle_segment_;
+  // A file from the future stays the end while the cluster is idle. Each segment after a file other
+  // than the member's last repeats the users, and so would be written at once.
+  const bool follows_own = !is_wanted && end.time > capture.time &&
+                           end.last == capture.store.revision && end.last == last_segment_.last &&
+                           index.IsLastAdded(last_segment_);
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<FileName> written,
-      segments_.WriteAfter(index.series(), end, capture,
-                           /*is_wanted=*/capture.time - end.time >= options_.look_interval));
+      segments_.WriteAfter(index.series(), follows_own ? last_segment_ : end, capture, is_wanted));
   if (!written) return absl::OkStatus();
+  last_segment_ = *written;
+  next_idle_segment_ = next_segment_ - options_.segment_interval + options_.look_interval;
   index.Add(*written);
   feed_->Release(written->last);
   has_backlog_ = written->last < capture.store.revision;
@@ -292,7 +333,34 @@ void Archiver::ContinueRetention() {
   draft_.retention_error = std::string(done.message());
   if (done.ok()) return;
   base::LogWarning("cannot remove old files from the archive: {}", draft_.retention_error);
-  next_retention_ = clock_.Now() + std::min(10 * options_.look_interval, options_.base_interval);
+  next_retention_ = clock_.Now() + LongPauseOf(options_);
+}
+
+void Archiver::DraftRestorable(const Capture& capture) {
+  const std::vector<Interval> intervals =
+      finder_.own() == nullptr ? std::vector<Interval>() : finder_.own()->Intervals();
+  std::vector<Gap> gaps = GapsBetween(intervals);
+  // The next steps close these.
+  std::erase_if(gaps, [&](const Gap& gap) {
+    return draft_.error.empty() && segments_.CanContinue(capture, gap.from.revision) &&
+           MayContinue({.last = gap.from.revision});
+  });
+  draft_.oldest = draft_.newest = std::nullopt;
+  if (!intervals.empty()) {
+    draft_.oldest = PointOf(intervals.front().base);
+    draft_.newest = PointOf(intervals.back().end);
+    if (lost_since_) gaps.insert(gaps.begin(), {*lost_since_, *draft_.oldest});
+    if (clock_.Now() - lost_ > options_.base_interval) lost_since_.reset();
+  } else {
+    lost_ = clock_.Now();
+  }
+  if (gaps.size() > Report::kMaxListed) gaps.erase(gaps.begin(), gaps.end() - Report::kMaxListed);
+  if (!gaps.empty() &&
+      (draft_.gaps.empty() || gaps.back().to.revision > draft_.gaps.back().to.revision)) {
+    base::LogWarning("the archive has a gap: nothing between {} and {} can be restored",
+                     TimeText(gaps.back().from.time), TimeText(gaps.back().to.time));
+  }
+  draft_.gaps = std::move(gaps);
 }
 
 void Archiver::Publish(const Capture& capture, const absl::Status& result) {
@@ -305,25 +373,10 @@ void Archiver::Publish(const Capture& capture, const absl::Status& result) {
     base::LogInfo("the archive works again");
   }
   const SeriesIndex* const index = finder_.own();
-  const std::vector<Interval> intervals =
-      index == nullptr ? std::vector<Interval>() : index->Intervals();
-  std::vector<Gap> gaps = GapsBetween(intervals);
-  draft_.oldest = draft_.newest = std::nullopt;
-  if (!intervals.empty()) {
-    draft_.oldest = PointOf(intervals.front().base);
-    draft_.newest = PointOf(intervals.back().end);
-    if (lost_since_) gaps.insert(gaps.begin(), {*lost_since_, *draft_.oldest});
-    if (capture.time - draft_.oldest->time > options_.base_interval) lost_since_.reset();
-  }
-  if (gaps.size() > Report::kMaxListed) gaps.erase(gaps.begin(), gaps.end() - Report::kMaxListed);
-  if (!gaps.empty() && (draft_.gaps.empty() || gaps.back().to.time > draft_.gaps.back().to.time)) {
-    base::LogWarning("the archive has a gap: nothing between {} and {} can be restored",
-                     TimeText(gaps.back().from.time), TimeText(gaps.back().to.time));
-  }
-  draft_.gaps = std::move(gaps);
+  DraftRestorable(capture);
   draft_.others.clear();
   for (const SeriesFinder::Other& other : finder_.others()) {
-    if (!other.is_superseded && capture.time - other.written < kOthersCountFor &&
+    if (!other.is_superseded && absl::AbsDuration(capture.time - other.written) < kOthersCountFor &&
         draft_.others.size() < Report::kMaxListed)
       draft_.others.push_back(other.series);
   }

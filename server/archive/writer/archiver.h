@@ -3,6 +3,9 @@
 // The leader writes a segment every few seconds. The others list the archive once a minute, and
 // write only what the leader has left undone. Files may overlap, so there is no lock.
 //
+// For its first ten minutes, it makes only the requests that it needs to continue the archive.
+// Intervals use the monotonic clock; the wall clock only dates the files.
+//
 // It has no thread: whoever runs it takes a new Capture for each Step, as long as one IsDue. A step
 // blocks on the bucket. One thread, except for report().
 #pragma once
@@ -17,6 +20,7 @@
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "server/archive/report.h"
+#include "server/archive/writer/base_check.h"
 #include "server/archive/writer/base_writer.h"
 #include "server/archive/writer/retention.h"
 #include "server/archive/writer/segment_writer.h"
@@ -53,37 +57,47 @@ class Archiver {
 
  private:
   absl::Status TakeStep(const Capture& capture);
+  bool IsStarting() const;
   bool IsLookDue(bool is_leader) const;
   absl::Status Look(const Capture& capture);
   absl::Status ChooseSeries(const Capture& capture);
   bool IsBaseOutdated(absl::Time now) const;
   bool MustStandIn(const Capture& capture) const;
-  absl::Status CheckNewestBase();
+  absl::Status CheckCurrentBase(absl::Time now);
+  void DateCurrentBase(absl::Time now);
+  bool MayBeginSeries(const Capture& capture);
   absl::Status BeginSeries(const Capture& capture);
   std::optional<FileName> EndToContinue(const Capture& capture) const;
   bool MayContinue(const FileName& end) const;
+  bool HasClockGoneBack(absl::Time now) const;
   bool NeedsBase(const Capture& capture) const;
   void BeginBase(Capture capture);
   absl::Status ContinueBase(const Capture& capture);
   absl::Status WriteSegment(const Capture& capture, const FileName& end);
   void ContinueRetention();
+  void DraftRestorable(const Capture& capture);
   void Publish(const Capture& capture, const absl::Status& result);
 
-  ArchiverOptions options_;
+  const ArchiverOptions options_;
   const std::shared_ptr<replica::ArchiveFeed> feed_;
   const replica::Clock& clock_;
   ArchiveFiles files_;
-  SeriesFinder finder_{files_};
+  SeriesFinder finder_;
+  BaseCheck base_check_{files_};
   SegmentWriter segments_;
   Retention retention_{files_};
   std::optional<BaseWriter> base_;
 
   // By the steady clock.
+  const absl::Time started_ = clock_.Now();
   absl::Time looked_ = absl::InfinitePast();
   absl::Time next_look_ = absl::InfinitePast();
   absl::Time next_segment_ = absl::InfinitePast();
   absl::Time paused_until_ = absl::InfinitePast();
-  absl::Time next_base_check_ = absl::InfinitePast();
+  absl::Time next_idle_segment_ = absl::InfinitePast();
+  absl::Time base_written_ = absl::InfinitePast();  // of dated_base_
+  absl::Time series_wanted_ = absl::InfiniteFuture();
+  absl::Time lost_ = absl::InfinitePast();  // when last nothing could be restored
   absl::Time next_retention_ = absl::InfinitePast();
 
   bool has_chosen_ = false;  // since the last look
@@ -92,7 +106,8 @@ class Archiver {
   bool has_backlog_ = false;
   bool wants_base_ = false;  // the newest is corrupt, or has another key
   std::optional<int64_t> revision_at_last_look_;
-  std::string checked_base_;
+  std::string dated_base_;
+  FileName last_segment_;            // that this member has written
   std::string damaged_piece_;        // where the last base failed
   std::optional<Point> lost_since_;  // the location has lost this cluster's files
   int failures_in_a_row_ = 0;

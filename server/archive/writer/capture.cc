@@ -18,7 +18,7 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
                   .status = member.status()};
   std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
   for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
-  data_dirs.erase(0);
+  capture.has_all_data_dirs = data_dirs.erase(0) == 0;
   capture.origin.data_dirs.assign(data_dirs.begin(), data_dirs.end());
   return capture;
 }

@@ -16,6 +16,7 @@ struct Capture {
   replica::MemberStatus status;
   absl::Time time;
   bool is_current = false;  // a quorum has confirmed that `store` has every write up to `time`
+  bool has_all_data_dirs = true;  // `origin` names that of every member
 };
 
 // nullopt: the store is under repair, or has yet to reach the member's timeline. `done` runs on a

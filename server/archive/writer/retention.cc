@@ -9,20 +9,19 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::archive {
 
-const FileName* OldestKeptBase(const std::vector<FileName>& bases, absl::Duration retention,
-                               absl::Duration base_interval, absl::Time now) {
-  if (retention <= absl::ZeroDuration()) return nullptr;
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now) {
+  if (retention <= absl::ZeroDuration() || !index.is_complete()) return nullptr;
   // The margin lets a restore of the oldest kept time finish.
-  const absl::Time limit = now - retention - std::min(retention, absl::Hours(1));
-  // Neither a clock that jumps ahead nor a long shutdown may empty the archive.
-  const int64_t newer_bases = absl::Ceil(retention, base_interval) / base_interval;
-  for (int64_t i = std::ssize(bases) - 1 - newer_bases; i >= 0; --i) {
-    if (bases[i].time <= limit) return &bases[i];
+  const absl::Duration age = retention + std::min(retention, absl::Hours(1));
+  const std::vector<FileName>& bases = index.bases();
+  for (int64_t i = std::ssize(bases) - 2; i >= 0; --i) {  // two bases always stay
+    if (now - bases[i].time >= age && index.ProvenAge(bases[i]) >= age) return &bases[i];
   }
   return nullptr;
 }
@@ -30,7 +29,13 @@ const FileName* OldestKeptBase(const std::vector<FileName>& bases, absl::Duratio
 void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
                            const std::vector<SeriesFinder::Other>& others) {
   const std::string& series = index.series();
-  if (has_work() || done_for_ == PathOf(series, kept)) return;
+  std::vector<std::string> ended;
+  for (const SeriesFinder::Other& other : others) {
+    if (other.is_removable && other.written < kept.time && other.revision <= kept.last)
+      ended.push_back(other.series);
+  }
+  const std::string plan = absl::StrCat(PathOf(series, kept), " ", absl::StrJoin(ended, " "));
+  if (has_work() || done_for_ == plan) return;
   std::set<FileName, decltype(&EndsBefore)> bases(EndsBefore);
   bases.insert(index.bases().begin(), index.bases().end());
   bases.insert(index.bases_with_pieces().begin(), index.bases_with_pieces().end());
@@ -41,14 +46,12 @@ void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
   for (const std::string& hour : index.HoursBefore(kept))
     tasks_.emplace_back(
         [this, series, hour, kept] { return RemoveSegmentsBefore(series, hour, kept); });
-  for (const SeriesFinder::Other& other : others) {
-    if (other.is_removable && other.written < kept.time)
-      tasks_.emplace_back([this, name = other.series] { return RemoveSeries(name); });
-  }
+  for (const std::string& name : ended)
+    tasks_.emplace_back([this, name] { return RemoveSeries(name); });
   if (!has_work()) return;
   tasks_.emplace_front([this, series, kept] { return ReadBack(series, kept); });
-  tasks_.emplace_back([this, path = PathOf(series, kept)] {
-    done_for_ = path;
+  tasks_.emplace_back([this, plan] {
+    done_for_ = plan;
     return absl::OkStatus();
   });
 }
@@ -57,7 +60,7 @@ void Retention::PlanUnfinishedBases(uint64_t writer, const FileName* under_way,
                                     const SeriesIndex& index) {
   if (has_work()) return;
   for (const FileName& base : index.bases_with_pieces()) {
-    if (under_way != nullptr && under_way->time == base.time) continue;
+    if ((under_way != nullptr && under_way->time == base.time) || index.IsIgnored(base)) continue;
     if (base.writer == writer && !std::ranges::binary_search(index.bases(), base, EndsBefore))
       tasks_.emplace_back(
           [this, series = index.series(), base] { return RemoveBase(series, base); });

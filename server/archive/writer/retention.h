@@ -18,8 +18,8 @@
 namespace pintle::server::archive {
 
 // The newest base that is old enough for `retention`, which is 0 for ever; null: there is none.
-const FileName* OldestKeptBase(const std::vector<FileName>& bases, absl::Duration retention,
-                               absl::Duration base_interval, absl::Time now);
+// Both the clock and the segments after the base must show its age.
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now);
 
 class Retention {
  public:
@@ -48,7 +48,7 @@ class Retention {
 
   const ArchiveFiles& files_;
   std::deque<Task> tasks_;
-  std::string done_for_;  // the path of the kept base
+  std::string done_for_;  // the path of the kept base, and the removed series
 };
 
 }  // namespace pintle::server::archive

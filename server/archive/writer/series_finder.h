@@ -19,6 +19,7 @@
 #include "server/archive/format/archive_files.h"
 #include "server/archive/writer/capture.h"
 #include "server/archive/writer/series_index.h"
+#include "server/replica/clock.h"
 
 namespace pintle::server::archive {
 
@@ -29,14 +30,23 @@ class SeriesFinder {
     absl::Time written;
     bool is_superseded = false;
     bool is_removable = false;  // it is this very cluster's past
+    int64_t revision = 0;       // its newest, if it has this timeline
+  };
+  struct LookOptions {
+    bool writes = false;       // otherwise, the series of other timelines are left out
+    bool is_starting = false;  // requests that can wait are left out
   };
 
-  explicit SeriesFinder(const ArchiveFiles& files) : files_(files) {}
+  // `max_step`: see running_time.h.
+  SeriesFinder(const ArchiveFiles& files, const replica::Clock& clock, absl::Duration max_step)
+      : files_(files), clock_(clock), max_step_(max_step) {}
 
-  // Lists the location. `with_others`: also the series of other timelines.
-  absl::Status Look(const Capture& capture, bool with_others);
+  // Lists the location.
+  absl::Status Look(const Capture& capture, LookOptions options);
   // With a capture from after the Look. False: it cannot tell without a quorum.
   absl::StatusOr<bool> Choose(const Capture& capture, const replica::ArchiveFeed& feed);
+  // The same for all members and attempts, so that no slow or failing upload splits the archive.
+  std::string NameOfNewSeries(const Origin& origin) const;
   // Makes a new series this member's, once its first file is written.
   void Adopt(const std::string& series, const FileName& first_file);
 
@@ -51,36 +61,47 @@ class SeriesFinder {
   // This member has written a base.
   void MarkVerified() { own_->is_verified = true; }
   // Reads some of the files that others have added to that series: a copy of this cluster may have.
-  absl::Status CheckOthersFiles(const Capture& capture);
+  absl::Status CheckOthersFiles(const Capture& capture, size_t max_files);
   // True once after a file was found that a restore could not pass.
-  bool TakeCorruption() { return std::exchange(found_corruption_, false); }
+  bool TakeCorruption() { return std::exchange(own_->is_corrupt, false); }
 
  private:
   struct Candidate {
-    explicit Candidate(const std::string& series) : index(series) {}
+    Candidate(const std::string& series, absl::Duration max_step) : index(series, max_step) {}
 
     SeriesIndex index;
     std::optional<FileName> head;
+    std::string read_path;  // of the head that ReadHead has examined
     Origin origin;
     uint64_t witness = 0;
     bool is_verified = false;
+    bool is_corrupt = false;
     bool is_foreign = false;  // for good: the evidence may be compacted later
   };
+  struct OtherTimeline {
+    std::optional<FileName> newest;
+    Origin origin;
+    absl::Time changed;  // monotonic
+    bool has_ended = false;
+  };
 
-  absl::Status AddOtherTimeline(const std::string& series, const Origin& own,
-                                std::vector<Other>& others);
-  absl::Status ReadHead(Candidate& candidate, absl::Time now);
+  absl::Status LookAtCandidate(const std::string& series, const Capture& capture,
+                               LookOptions options);
+  absl::Status LookAtOtherTimeline(const std::string& series);
+  absl::Status ReadHead(Candidate& candidate);
+  void ListOthers(const Origin& own);
   absl::Status Compare(Candidate& candidate, const Capture& capture,
                        const replica::ArchiveFeed& feed);
 
   const ArchiveFiles& files_;
+  const replica::Clock& clock_;
+  const absl::Duration max_step_;
   std::map<std::string, std::shared_ptr<Candidate>> candidates_;  // of this timeline
-  std::vector<Other> other_timelines_;
+  std::map<std::string, OtherTimeline> other_timelines_;
   std::shared_ptr<Candidate> own_;
   std::vector<Other> others_;
-  std::map<std::string, uint64_t> cluster_ids_;  // of other_timelines_
+  int64_t revision_at_last_choice_ = 0;
   std::optional<absl::Time> conflict_;  // of the newest file in own_ that has another history
-  bool found_corruption_ = false;
 };
 
 }  // namespace pintle::server::archive
