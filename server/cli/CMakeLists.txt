@@ -71,12 +71,18 @@ pintle_sources(pintle_server
     past/archive_command.cc
     past/archive_listing.cc
     past/archive_past.cc
+    past/author_roles.cc
     past/backup_past.cc
+    past/cause_finder.cc
     past/differences.cc
     past/export.cc
     past/history.cc
     past/history_command.cc
+    past/history_output.cc
+    past/history_rows.cc
+    past/object_changes.cc
     past/object_decoder.cc
+    past/object_facts.cc
     past/object_keys.cc
     past/past.cc
     past/past_options.cc
@@ -84,6 +90,7 @@ pintle_sources(pintle_server
     past/scratch.cc
     past/serve.cc
     past/target.cc
+    past/tenant_store.cc
     past/verify.cc
     run.cc
     salvage/log_replay.cc

@@ -87,10 +87,12 @@ constexpr Command kCommands[] = {
      "Write a past state as a backup that etcd reads too", "--at 40m before.db"},
     {"archive serve", ArchiveServeCommand, kFindsMember,
      "Serve a past state or a backup to kubectl and etcdctl, read-only on loopback", "--at 2h"},
-    {"history", HistoryCommand, kFindsMember, "Show the past versions of an object or a key",
-     "deployment/web -n shop\n--prefix /config/ --since 2h",
-     "It shows times, authors and differences, also of what was deleted. For a type or a prefix,\n"
-     "it shows the last change of each.",
+    {"history", HistoryCommand, kFindsMember, "Show what changed, and who changed it",
+     "--since 1h\n--since 1h -n shop --by alice -o json\ndeployment/web -n shop\n--prefix /config/ "
+     "--since 2h",
+     "What controllers did in consequence is folded under its cause. For one object or key, it\n"
+     "shows every version. For a prefix, or a type without --since, it shows the last change of "
+     "each.",
      "0 success, 1 nothing found or failure, 2 usage error"},
     {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges,
      "Bring back a deleted namespace, object or key prefix",

@@ -77,10 +77,12 @@ absl::Status ArchiveServeCommand(CLI::App& app, Context& context) {
   AddOption(app, "--api-port PORT", options.api_port, "Port of the Kubernetes API (default: any)");
   AddOption(app, "--etcd-port PORT", options.etcd_port, "Port of etcd's API (default: any)");
   AddEncryptionOption(app, past);
+  AddEtcdPrefixOption(app, past);
   PINTLE_ASSIGN_OR_RETURN(const archive::When when, ParseWithMoment(app, past));
   PINTLE_ASSIGN_OR_RETURN(const auto source, Past::Open(past.source));
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, source->Find(when));
   options.encryption_file = past.encryption_file;
+  options.keys = ObjectKeys(past.etcd_prefix);
   return ServePast(*source, moment, options);
 }
 

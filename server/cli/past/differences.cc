@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "object/dotted_path.h"
 
@@ -30,20 +29,22 @@ void AddLeaves(const nlohmann::json& value, const std::string& path, Leaves& lea
 
 }  // namespace
 
-std::vector<std::string> ObjectDifferences(const nlohmann::json& before,
-                                           const nlohmann::json& after, bool shows_all) {
+std::vector<FieldDifference> ObjectDifferences(const nlohmann::json& before,
+                                               const nlohmann::json& after, bool shows_all) {
   constexpr size_t kMaxShownBytes = 100;
   Leaves old_leaves;
   Leaves new_leaves;
   AddLeaves(before, "", old_leaves);
   AddLeaves(after, "", new_leaves);
   const bool is_secret = Str(after, "kind") == "Secret" && Str(after, "apiVersion") == "v1";
-  const auto shown = [&](const Leaves& leaves, const std::string& path) -> std::string {
+  const auto shown = [&](const Leaves& leaves,
+                         const std::string& path) -> std::optional<std::string> {
     const auto leaf = leaves.find(path);
-    if (leaf == leaves.end()) return "(none)";
+    if (leaf == leaves.end()) return std::nullopt;
     if (shows_all) return leaf->second;
     // kubectl apply copies the values into an annotation.
-    if (is_secret && (path.starts_with("data.") || path.starts_with("metadata.annotations.")))
+    if (is_secret && (path.starts_with("data.") || path.starts_with("stringData.") ||
+                      path.starts_with("metadata.annotations.")))
       return "(hidden)";
     return leaf->second.size() > kMaxShownBytes ? leaf->second.substr(0, kMaxShownBytes) + "..."
                                                 : leaf->second;
@@ -51,16 +52,10 @@ std::vector<std::string> ObjectDifferences(const nlohmann::json& before,
   Leaves changed;
   std::ranges::set_symmetric_difference(old_leaves, new_leaves,
                                         std::inserter(changed, changed.end()));
-  std::vector<std::string> lines;
-  // Controllers change it all the time, which would bury what people did.
-  const auto is_status = [](const auto& leaf) { return leaf.first.starts_with("status."); };
-  if (const size_t count = shows_all ? 0 : std::erase_if(changed, is_status); count > 0)
-    lines.push_back(absl::StrCat("status: ", count, count == 1 ? " field" : " fields"));
-  for (const auto& [path, value] : changed) {
-    lines.push_back(absl::StrCat(absl::Utf8SafeCEscape(path), ": ", shown(old_leaves, path), " -> ",
-                                 shown(new_leaves, path)));
-  }
-  return lines;
+  std::vector<FieldDifference> fields;
+  for (const auto& [path, value] : changed)
+    fields.push_back({path, shown(old_leaves, path), shown(new_leaves, path)});
+  return fields;
 }
 
 std::string ManagerOfChange(const nlohmann::json& before, const nlohmann::json& after) {

@@ -1,16 +1,23 @@
-// The differences between two versions of an object, one field a line. Pure.
+// The differences between two versions of an object, field by field. Pure.
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace pintle::server::cli {
 
-// Without resourceVersion and managedFields. `shows_all`: also the status, long values and a
-// Secret's.
-std::vector<std::string> ObjectDifferences(const nlohmann::json& before,
-                                           const nlohmann::json& after, bool shows_all);
+struct FieldDifference {
+  std::string path;
+  // JSON text in ASCII, which may be cut, or "(hidden)". nullopt: the field is absent.
+  std::optional<std::string> before;
+  std::optional<std::string> after;
+};
+
+// Without resourceVersion and managedFields. `shows_all`: also long values, and a Secret's.
+std::vector<FieldDifference> ObjectDifferences(const nlohmann::json& before,
+                                               const nlohmann::json& after, bool shows_all);
 
 // The field manager whose entry has changed; empty if none or several have.
 std::string ManagerOfChange(const nlohmann::json& before, const nlohmann::json& after);

@@ -2,228 +2,132 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
-#include "object/dotted_path.h"
-#include "server/cli/core/terminal.h"
-#include "server/cli/inspect/printable.h"
-#include "server/cli/past/differences.h"
+#include "object/text.h"
+#include "server/cli/past/history_rows.h"
 
 namespace pintle::server::cli {
 namespace {
 
-struct PastVersion {
-  explicit PastVersion(const archive::Change& change)
-      : revision(change.id.revision.main),
-        number(change.id.tombstone ? 0 : change.pair.version),
-        time(change.time),
-        is_time_known(change.is_time_known),
-        author(change.author) {}
-
-  std::string TimeCell() const {
-    if (time == absl::InfiniteFuture()) return "-";
-    return (is_time_known ? "" : "before ") + archive::TimeText(time);
-  }
-  std::string ChangeCell() const {
-    return number == 0 ? "deleted" : number == 1 ? "created" : "changed";
-  }
-  std::string AuthorCell() const { return author.empty() ? "-" : inspect::Printable(author); }
-
-  int64_t revision;
-  int64_t number;  // 0: a deletion
-  absl::Time time;
-  bool is_time_known;
-  std::string author;
-  std::string value;
-};
-
-struct KeyHistory {
-  std::deque<PastVersion> versions;
-  int64_t dropped = 0;  // the first of `versions` is then kept only for the differences
-};
-
-struct Histories {
-  std::map<std::string, KeyHistory> keys;
-  std::vector<std::string> notes;
-};
-
-void AddVersion(const archive::Change& change, size_t limit, bool keeps_value,
-                KeyHistory& history) {
-  history.versions.emplace_back(change);
-  if (keeps_value) history.versions.back().value = change.pair.value;
-  if (history.versions.size() <= limit + 1) return;
-  history.versions.pop_front();
-  ++history.dropped;
+History::Form HistoryFormOf(const Selection& selection) {
+  if (selection.targets.empty()) return History::Form::kChanges;
+  if (selection.targets.front().is_single()) return History::Form::kVersions;
+  const bool asks_for_changes =
+      !selection.authors.empty() || (selection.since && !selection.names_keys());
+  return asks_for_changes ? History::Form::kChanges : History::Form::kLastChanges;
 }
 
-// Its base no longer has the keys that were deleted during a gap.
-void AddDeletionsInGap(const std::set<std::string>& in_base, const archive::FileName& base,
-                       size_t limit, Histories& found) {
-  for (auto& [key, history] : found.keys) {
-    if (history.versions.back().number > 0 && !in_base.contains(key))
-      AddVersion({.id = {{base.last, 0}, /*tombstone=*/true}, .time = base.time}, limit, false,
-                 history);
-  }
+// Moves `since` up to the oldest version that is shown, and one more to notice a cut. So a busy key
+// does not cost the whole archive. Returns the notes on what was passed.
+absl::StatusOr<std::vector<std::string>> SkipToNewestVersions(const Past& past, size_t limit,
+                                                              Selection& selection) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
+  PINTLE_ASSIGN_OR_RETURN(int64_t first, past.RevisionAt(selection.until));
+  size_t count = 0;
+  const auto visit = [&](const archive::Change& change) -> absl::StatusOr<bool> {
+    first = change.is_time_known ? change.id.revision.main : 0;  // else it may be of a base
+    if (selection.MatchesAuthor(change.author)) ++count;
+    return count <= limit;
+  };
+  PINTLE_ASSIGN_OR_RETURN(const archive::Extent extent,
+                          past.changes().ReadBackward(query, /*only_deletions=*/false, visit));
+  if (first > query.after) selection.since = archive::When{.revision = first};
+  return NotesOnMissingChanges(extent);
 }
 
-absl::StatusOr<Histories> ReadHistories(const Past& past, const Target& target,
-                                        const HistoryOptions& options) {
-  std::vector<archive::Moment> generations = past.Generations();
-  while (generations.size() > 1 && generations[1].base.time <= options.since)
-    generations.erase(generations.begin());
-  Histories found;
-  const archive::Moment* previous = nullptr;
-  for (const archive::Moment& generation : generations) {
-    const int64_t known = previous == nullptr ? 0 : previous->revision;
-    const bool is_same_series = previous != nullptr && previous->series == generation.series;
-    const bool continues = is_same_series && known == generation.base.last;
-    if (is_same_series && !continues) {
-      found.notes.push_back(absl::StrCat("The archive has a gap: changes between revisions ", known,
-                                         " and ", generation.base.last, " may be missing."));
-    }
-    const size_t limit = target.is_single() ? options.limit : 0;
-    std::optional<std::set<std::string>> in_base;
-    if (is_same_series && !continues) in_base.emplace();
-    const auto end_base = [&] {
-      if (in_base)
-        AddDeletionsInGap(*std::exchange(in_base, std::nullopt), generation.base, limit, found);
-    };
-    const auto visit = [&](const archive::Change& change) {
-      if (change.id.revision.main > generation.base.last) end_base();
-      if (!target.Matches(change.pair.key)) return absl::OkStatus();
-      const std::string key(change.pair.key);
-      if (in_base) in_base->insert(key);
-      if (change.id.revision.main > known)
-        AddVersion(change, limit, target.is_single(), found.keys[key]);
-      return absl::OkStatus();
-    };
-    PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state,
-                            past.Replay(generation, continues, visit));
-    end_base();
-    if (&generation == &generations.back()) {
-      // A note, not an error: the versions before a missing file are still of use.
-      if (const absl::Status rest = past.CheckNothingFollows(generation); !rest.ok())
-        found.notes.push_back(absl::StrCat("Later changes are not shown: ", rest.message(), "."));
-      found.notes.push_back(absl::StrCat("The ", past.is_backup() ? "backup" : "archive",
-                                         " ends with ",
-                                         DescribeState(generation.revision, state.time), "."));
-    }
-    previous = &generation;
+// The version that lasted through the window. Its time and author are in older files.
+absl::Status AddUnchangedVersion(const Past& past, const Selection& selection, HistoryRows& rows) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
+  PINTLE_ASSIGN_OR_RETURN(const int64_t last, past.RevisionAt(selection.until));
+  if (query.after == 0 || last == 0) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const archive::Values values, past.changes().ValuesAt(last, query.keys));
+  ObjectChange change;
+  change.time = selection.since.value_or(archive::When()).time.value_or(absl::InfiniteFuture());
+  for (const auto& [key, pair] : values) {
+    ++change.id;
+    change.revision = pair.mod_revision;
+    change.kind = pair.version == 1 ? ChangeKind::kCreated : ChangeKind::kEdited;
+    change.key = key;
+    change.after = pair.value;
+    rows.Add(change);
   }
-  return found;
+  return absl::OkStatus();
 }
 
-// The row of one version, and the lines below it.
-struct ShownVersion {
-  std::vector<std::string> row;
-  std::vector<std::string> details{};
-};
-
-ShownVersion ShowKeyVersion(const std::string& key, const PastVersion& version, bool shows_all) {
-  ShownVersion shown{{absl::StrCat(version.revision), version.TimeCell(), version.ChangeCell(),
-                      version.AuthorCell()}};
-  if (version.number > 0 && (shows_all || !key.starts_with("/registry/secrets/")))
-    shown.details = {shows_all ? absl::CHexEscape(version.value)
-                               : inspect::Printable(version.value)};
-  return shown;
-}
-
-// `previous` is null if it is unknown, and becomes this version's object.
-ShownVersion ShowObjectVersion(const std::string& key, const PastVersion& version,
-                               const ObjectDecoder& decoder, bool shows_all,
-                               nlohmann::json& previous) {
-  ShownVersion shown{ShowKeyVersion(key, version, false).row};
-  const nlohmann::json before = std::exchange(previous, nullptr);
-  if (version.number == 0) return shown;
-  absl::StatusOr<ObjectDecoder::Decoded> decoded = decoder.Decode(key, version.value);
-  if (!decoded.ok()) {
-    shown.details = {std::string(decoded.status().message())};
-    return shown;
+// For a history without rows: tells an uneventful window from a mistyped name.
+absl::Status CheckTargetsExist(const Past& past, const Selection& selection) {
+  std::vector<std::string> names;
+  bool exists = selection.targets.empty();
+  for (const Target& target : selection.targets) {
+    exists |=
+        selection.since && target.is_objects() && !target.is_single() && !target.key().empty();
+    names.push_back(target.text());
   }
-  previous = std::move(decoded->object);
-  const bool has_before = version.number > 1 && !before.is_null();
-  if (has_before || shows_all)
-    shown.details = ObjectDifferences(has_before ? before : nlohmann::json(), previous, shows_all);
-  if (!At(previous, "metadata.deletionTimestamp").is_null()) shown.row[2] = "deleting";
-  if (version.author.empty() && (has_before || version.number == 1)) {
-    const std::string manager = ManagerOfChange(has_before ? before : nlohmann::json(), previous);
-    if (!manager.empty()) shown.row[3] = "field manager " + inspect::Printable(manager);
+  if (!exists && selection.since) {
+    PINTLE_RETURN_IF_ERROR(VisitRecentKeys(
+        past, [&](std::string_view key) { exists = exists || selection.MatchesKey(key); }));
   }
-  return shown;
-}
-
-std::string VersionsText(const std::string& key, const KeyHistory& history, bool is_object,
-                         const ObjectDecoder& decoder, const HistoryOptions& options) {
-  std::vector<ShownVersion> shown = {{{"REVISION", "TIME", "CHANGE", "BY"}}};
-  const size_t hidden = history.versions.size() > options.limit ? 1 : 0;
-  nlohmann::json previous;
-  for (size_t i = 0; i < history.versions.size(); ++i) {
-    const PastVersion& version = history.versions[i];
-    ShownVersion each = is_object
-                            ? ShowObjectVersion(key, version, decoder, options.shows_all, previous)
-                            : ShowKeyVersion(key, version, options.shows_all);
-    const bool is_last = i + 1 == history.versions.size();
-    if (i >= hidden && (version.time >= options.since || is_last)) shown.push_back(std::move(each));
-  }
-  TableRows rows;
-  for (const ShownVersion& each : shown) rows.push_back(each.row);
-  const std::vector<std::string> lines = absl::StrSplit(Aligned(rows), '\n');
-  std::string text = inspect::Printable(key) + "\n";
-  for (size_t i = 0; i < shown.size(); ++i) {
-    absl::StrAppend(&text, lines[i], "\n");
-    for (const std::string& detail : shown[i].details) absl::StrAppend(&text, "    ", detail, "\n");
-  }
-  if (hidden > 0)
-    absl::StrAppend(&text, history.dropped + 1, " earlier versions need a higher --limit.\n");
-  return text;
-}
-
-std::string LastChangesText(const Histories& found, const HistoryOptions& options) {
-  std::multimap<int64_t, std::vector<std::string>> by_revision;
-  for (const auto& [key, history] : found.keys) {
-    const PastVersion& last = history.versions.back();
-    if (last.time < options.since) continue;
-    by_revision.emplace(last.revision,
-                        std::vector{absl::StrCat(last.revision), last.TimeCell(), last.ChangeCell(),
-                                    last.AuthorCell(), inspect::Printable(key)});
-  }
-  const size_t hidden = by_revision.size() - std::min(by_revision.size(), options.limit);
-  by_revision.erase(by_revision.begin(),
-                    std::next(by_revision.begin(), static_cast<int64_t>(hidden)));
-  TableRows rows = {{"REVISION", "TIME", "LAST CHANGE", "BY", "KEY"}};
-  for (const auto& [revision, row] : by_revision) rows.push_back(row);
-  return Aligned(rows) +
-         (hidden == 0 ? "" : absl::StrCat(hidden, " earlier rows need a higher --limit.\n"));
+  if (exists) return absl::OkStatus();
+  return absl::NotFoundError(StrCat("found no version of ", Join(names, " or "),
+                                    selection.since ? " in this window" : ""));
 }
 
 }  // namespace
 
-absl::StatusOr<std::string> HistoryText(const Past& past, const Target& target,
-                                        const ObjectDecoder& decoder,
-                                        const HistoryOptions& options) {
-  PINTLE_ASSIGN_OR_RETURN(const Histories found, ReadHistories(past, target, options));
-  const std::string notes = absl::StrJoin(found.notes, "\n");
-  if (found.keys.empty())
-    return base::WithAdvice(absl::NotFoundError("found no version of " + target.text()), notes);
-  if (!target.is_single()) return absl::StrCat(LastChangesText(found, options), notes, "\n");
-  std::string text;
-  for (const auto& [key, history] : found.keys)
-    text += VersionsText(key, history, target.is_objects(), decoder, options);
-  return absl::StrCat(text, notes, "\n");
+absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection,
+                                    const ObjectDecoder& decoder, const HistoryOptions& options) {
+  const History::Form form = HistoryFormOf(selection);
+  const bool of_versions = form == History::Form::kVersions;
+  Selection narrowed = selection;
+  std::vector<std::string> missing;
+  if (of_versions) {
+    PINTLE_ASSIGN_OR_RETURN(missing, SkipToNewestVersions(past, options.limit, narrowed));
+  }
+  HistoryRows rows(form, selection, decoder, options);
+  bool has_matched = false;
+  int64_t without_author = 0;
+  const auto visit = [&](const ObjectChange& change) {
+    has_matched |= change.is_in_scope;
+    if (change.is_selected) {
+      rows.Add(change);
+    } else if (change.is_in_scope && change.author.empty() && change.cause == nullptr) {
+      ++without_author;
+    }
+    return absl::OkStatus();
+  };
+  const ChangeReading reading{.includes_noise = options.includes_noise || of_versions,
+                              .finds_causes = form == History::Form::kChanges,
+                              .needs_before = !selection.names_keys()};
+  PINTLE_ASSIGN_OR_RETURN(const ChangesRead read,
+                          ReadObjectChanges(past, narrowed, decoder, reading, visit));
+  if (of_versions && rows.empty() && selection.authors.empty())
+    PINTLE_RETURN_IF_ERROR(AddUnchangedVersion(past, selection, rows));
+
+  History history = rows.Take();
+  history.has_gap = read.has_gap || !missing.empty();
+  const auto note = [&history](const std::string& text) {
+    if (!text.empty() && std::ranges::count(history.notes, text) == 0)
+      history.notes.push_back(text);
+  };
+  if (without_author > 0)
+    note(StrCat("Changes whose author is unknown: ", without_author,
+                ". They are listed without --by."));
+  has_matched |= !history.rows.empty();
+  note(has_matched || selection.names_keys() ? OtherPrefixesAdvice(read.other_prefixes)
+                                             : OtherPrefixesAdvice(past, selection.keys));
+  std::ranges::for_each(missing, note);
+  std::ranges::for_each(read.notes, note);
+  const absl::Status exists = has_matched ? absl::OkStatus() : CheckTargetsExist(past, selection);
+  if (!exists.ok()) return base::WithAdvice(exists, Join(history.notes, "\n"));
+  return history;
 }
 
 }  // namespace pintle::server::cli

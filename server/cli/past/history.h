@@ -1,25 +1,55 @@
-// `pintle history`: the versions of one object or key, or the last change of each of several.
+// `pintle history`: the changes of a selection, as rows. Blocks.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
-#include "server/cli/past/object_decoder.h"
-#include "server/cli/past/past.h"
-#include "server/cli/past/target.h"
+#include "server/cli/past/differences.h"
+#include "server/cli/past/object_changes.h"
 
 namespace pintle::server::cli {
 
 struct HistoryOptions {
-  absl::Time since = absl::InfinitePast();
-  size_t limit = 100;  // the newest versions, or rows
-  bool shows_all = false;
+  size_t limit = 100;  // in rows
+  bool shows_values = false;
+  bool includes_noise = false;
+  bool unfolds = false;
 };
 
-// NOT_FOUND: nothing matches.
-absl::StatusOr<std::string> HistoryText(const Past& past, const Target& target,
-                                        const ObjectDecoder& decoder,
-                                        const HistoryOptions& options);
+struct HistoryRow {
+  ChangeHeader change;
+  bool is_terminating = false;
+  std::shared_ptr<const ChangeHeader> cause;
+  std::string field_manager;  // only if the author is unknown
+  std::string problem;
+  std::optional<std::string> value;  // of a plain key
+  std::vector<FieldDifference> differences;
+  // By kind of change and type. The list has only the first of them.
+  std::map<std::pair<ChangeKind, std::string>, int64_t> consequence_counts;
+  std::vector<ChangeHeader> consequences;
+};
+
+struct History {
+  enum class Form : uint8_t {
+    kVersions,     // of one object or key
+    kLastChanges,  // of each key with a prefix, or of each object of a kind without a window
+    kChanges,
+  };
+  Form form = Form::kChanges;
+  std::vector<HistoryRow> rows;  // oldest first
+  bool is_cut = false;
+  bool has_gap = false;
+  std::vector<std::string> notes;
+};
+
+// NOT_FOUND: the selection names what the past does not have. An uneventful window is no error.
+absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection,
+                                    const ObjectDecoder& decoder, const HistoryOptions& options);
 
 }  // namespace pintle::server::cli

@@ -1,5 +1,6 @@
 // The changes of objects and plain keys in a window, each with what it did and what caused it.
-// Blocks. Memory is bounded, so the visitor copies what it needs.
+// Blocks. It keeps one value for each changed key, and no changes: the visitor copies what it
+// needs.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -65,6 +67,8 @@ struct ChangeReading {
   bool reads_past_until = false;
   // False: only the selection's own keys are read, and no change has a cause.
   bool finds_causes = true;
+  // False saves looking up `before`, which only plain keys can do without.
+  bool needs_before = true;
 };
 
 struct ChangesRead {
@@ -82,8 +86,15 @@ absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection&
                                               const ChangeReading& reading,
                                               const VisitObjectChange& visit);
 
+// The selection's own keys and window. It refers to `selection`.
+absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& selection);
+std::vector<std::string> NotesOnMissingChanges(const archive::Extent& extent);
+// The keys of the newest state and some deleted ones, in any order and repeatedly.
+absl::Status VisitRecentKeys(const Past& past, const std::function<void(std::string_view)>& visit);
+
 // For a search that found nothing: a sentence that names the prefixes of the other clusters in the
-// store, or empty. It reads the last few minutes.
+// store, or empty.
 std::string OtherPrefixesAdvice(const Past& past, const ObjectKeys& keys);
+std::string OtherPrefixesAdvice(const std::set<std::string>& prefixes);
 
 }  // namespace pintle::server::cli

@@ -22,6 +22,8 @@ struct Selection {
   std::vector<Target> targets{};  // one object, key or prefix; or any of several kinds
   std::vector<std::string> authors{};
 
+  // With --etcd-key or --prefix, even an object counts as a plain key.
+  bool names_keys() const { return !targets.empty() && !targets.front().is_objects(); }
   bool IsInNamespace(const ObjectKey& object) const {
     return name_space.empty() ||
            name_space == (object.resource == kNamespaceResource ? object.name : object.name_space);

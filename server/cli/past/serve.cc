@@ -17,6 +17,7 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/read_only_member.h"
 #include "server/cli/past/scratch.h"
+#include "server/cli/past/tenant_store.h"
 #include "server/etcd/etcd_face.h"
 #include "server/keyring/kubeconfig.h"
 #include "server/kube/kube_face.h"
@@ -87,19 +88,21 @@ absl::Status SwitchAuthenticationOff(kv::Backend& backend) {
   return backend.Apply(batch);
 }
 
-absl::Status ServeStore(const kv::Store& store, const archive::Replayed& state,
-                        const Scratch& scratch, const ServeOptions& options,
-                        kube::KubeOptions kube_options) {
+absl::Status ServeStore(const kv::Store& store, const kv::Store& objects,
+                        const archive::Replayed& state, const Scratch& scratch,
+                        const ServeOptions& options, kube::KubeOptions kube_options) {
   PINTLE_ASSIGN_OR_RETURN(const PastCredentials credentials, MakePastCredentials(scratch));
   net::IoThreads io(1);
   net::IoThreads background(1);
   const std::unique_ptr<replica::LocalMember> member =
       MakeReadOnlyMember(store, state.origin.cluster_id, background.executor(0));
+  const std::unique_ptr<replica::LocalMember> api_member =
+      MakeReadOnlyMember(objects, state.origin.cluster_id, background.executor(0));
   etcd::EtcdFace etcd_face(*member, {.name = "past"});
   net::GrpcRouter router;
   etcd_face.Register(router);
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kube::KubeFace> kube_face,
-                          kube::KubeFace::Create(*member, std::move(kube_options)));
+                          kube::KubeFace::Create(*api_member, std::move(kube_options)));
   const auto tasks =
       std::make_shared<net::BackgroundExecutor>(io.executor(0), "an API server task");
   kube_face->KeepUp(*tasks);
@@ -141,7 +144,17 @@ absl::Status ServePast(const Past& past, const archive::Moment& moment,
   PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, past.Fill(moment, *backend));
   PINTLE_RETURN_IF_ERROR(SwitchAuthenticationOff(*backend));
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Store> store, kv::Store::Open(*backend, {}));
-  return ServeStore(*store, state, *scratch, options,
+  PINTLE_RETURN_IF_ERROR(CheckEtcdPrefix(*backend->NewSnapshot(), options.keys));
+  if (!options.keys.is_default()) {
+    PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
+                            ObjectDecoder::Open(options.encryption_file, options.keys));
+    PINTLE_ASSIGN_OR_RETURN(
+        const TenantStore tenant,
+        CopyTenant(*backend->NewSnapshot(), store->view()->revision(), options.keys, decoder));
+    return ServeStore(*store, *tenant.store, state, *scratch, options,
+                      {.secure = true, .is_read_only = true});
+  }
+  return ServeStore(*store, *store, state, *scratch, options,
                     {.secure = true,
                      .is_read_only = true,
                      .encryption = encryption == nullptr ? nullptr : encryption->encryption()});

@@ -1,0 +1,208 @@
+#include "server/cli/past/history_output.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/time/time.h"
+#include "object/text.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/inspect/printable.h"
+
+namespace pintle::server::cli {
+namespace {
+
+std::string WordForChange(ChangeKind kind) {
+  if (kind == ChangeKind::kCreated) return "created";
+  if (kind == ChangeKind::kEdited) return "changed";
+  return kind == ChangeKind::kDeleted ? "deleted" : "removed";
+}
+
+// An object as `pintle undo` takes it, so its name is not cut.
+std::string SubjectOfChange(const ChangeHeader& change, const ObjectKeys& keys) {
+  const std::optional<ObjectKey> object = keys.Parse(change.key);
+  return object ? absl::CHexEscape(StrCat(object->Type(), "/", object->name))
+                : "key " + inspect::Printable(change.key);
+}
+
+class HistoryTable {
+ public:
+  HistoryTable(History::Form form, const ObjectKeys& keys, bool shows_values)
+      : form_(form), keys_(keys), shows_values_(shows_values) {}
+
+  std::string Text(const std::vector<const HistoryRow*>& rows) const {
+    TableRows cells = {{"REVISION", "TIME", "CHANGE", "BY"}};
+    if (form_ == History::Form::kLastChanges)
+      cells[0] = {"REVISION", "TIME", "LAST CHANGE", "BY", "KEY"};
+    if (form_ == History::Form::kChanges) cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
+    for (const HistoryRow* const row : rows) cells.push_back(Cells(*row));
+    const std::string aligned = Aligned(cells);
+    const std::vector<std::string_view> lines = Split(aligned, '\n');
+    std::string text = StrCat(lines[0], "\n");
+    for (size_t i = 0; i < rows.size(); ++i) {
+      StrAppend(&text, lines[i + 1], "\n");
+      for (const std::string& detail : Details(*rows[i])) StrAppend(&text, "    ", detail, "\n");
+    }
+    return text;
+  }
+
+ private:
+  std::string AuthorCell(const HistoryRow& row) const {
+    if (!row.change.author.empty()) return inspect::Printable(row.change.author);
+    if (form_ == History::Form::kChanges) return "unknown";
+    return row.field_manager.empty() ? "-"
+                                     : "field manager " + inspect::Printable(row.field_manager);
+  }
+
+  std::string ChangeCell(const HistoryRow& row) const {
+    if (form_ == History::Form::kVersions && row.is_terminating) return "deleting";
+    if (form_ != History::Form::kChanges && row.change.kind == ChangeKind::kRemoved)
+      return "deleted";
+    return WordForChange(row.change.kind);
+  }
+
+  std::vector<std::string> Cells(const HistoryRow& row) const {
+    const ChangeHeader& change = row.change;
+    std::vector<std::string> cells = {StrCat(change.revision), "-", ChangeCell(row),
+                                      AuthorCell(row)};
+    if (change.time != absl::InfiniteFuture())
+      cells[1] = (change.is_time_known ? "" : "before ") + archive::TimeText(change.time);
+    if (form_ == History::Form::kLastChanges) cells.push_back(inspect::Printable(change.key));
+    if (form_ != History::Form::kChanges) return cells;
+    const std::string_view name_space = keys_.Parse(change.key).value_or(ObjectKey()).name_space;
+    cells.push_back(name_space.empty() ? "-" : inspect::Printable(name_space));
+    cells.push_back(SubjectOfChange(change, keys_));
+    return cells;
+  }
+
+  std::vector<std::string> FieldLines(const HistoryRow& row) const {
+    constexpr size_t kMaxBriefLines = 5;
+    const bool is_brief = form_ == History::Form::kChanges && !shows_values_;
+    std::vector<std::string> lines;
+    size_t of_status = 0;
+    for (const FieldDifference& field : row.differences) {
+      const bool repeats_others = field.path == "metadata.generation" ||
+                                  field.path.ends_with("/last-applied-configuration");
+      // Controllers change the status all the time, which would bury what people did.
+      if (!shows_values_ && field.path.starts_with("status.")) {
+        ++of_status;
+      } else if (!is_brief || !repeats_others) {
+        lines.push_back(StrCat(absl::CHexEscape(field.path), ": ", field.before.value_or("(none)"),
+                               " -> ", field.after.value_or("(none)")));
+      }
+    }
+    if (is_brief && lines.size() > kMaxBriefLines + 1) {
+      lines[kMaxBriefLines] = StrCat("and ", lines.size() - kMaxBriefLines, " more fields");
+      lines.resize(kMaxBriefLines + 1);
+    }
+    if (of_status > 0)
+      lines.insert(lines.begin(),
+                   StrCat("status: ", of_status, of_status == 1 ? " field" : " fields"));
+    return lines;
+  }
+
+  std::vector<std::string> Details(const HistoryRow& row) const {
+    std::vector<std::string> lines = FieldLines(row);
+    if (row.value)
+      lines.push_back(shows_values_ ? absl::CHexEscape(*row.value)
+                                    : inspect::Printable(*row.value));
+    if (!row.problem.empty()) lines.push_back(absl::CHexEscape(row.problem));
+    if (form_ == History::Form::kChanges && !row.field_manager.empty() &&
+        row.change.kind == ChangeKind::kEdited)
+      lines.push_back("field manager: " + inspect::Printable(row.field_manager));
+    if (const auto& cause = row.cause) {
+      lines.push_back(
+          StrCat("because ", SubjectOfChange(*cause, keys_), " was ", WordForChange(cause->kind),
+                 cause->author.empty() ? "" : " by " + inspect::Printable(cause->author),
+                 " in revision ", cause->revision));
+    }
+    std::map<ChangeKind, std::vector<std::string>> counts;
+    for (const auto& [what, count] : row.consequence_counts)
+      counts[what.first].push_back(StrCat(inspect::Printable(what.second), " (", count, ")"));
+    for (const auto& [kind, types] : counts)
+      lines.push_back(StrCat("then ", WordForChange(kind), ": ", Join(types, ", ")));
+    return lines;
+  }
+
+  const History::Form form_;
+  const ObjectKeys& keys_;
+  const bool shows_values_;
+};
+
+// A JSON string cannot hold arbitrary bytes.
+void SetBytesField(nlohmann::json& json, const std::string& field, const std::string& bytes) {
+  json[field] = bytes;
+  if (!std::ranges::all_of(bytes, absl::ascii_isascii))
+    json[field + "Base64"] = absl::Base64Escape(bytes);
+}
+
+nlohmann::json JsonOfChange(const ChangeHeader& change, const ObjectKeys& keys) {
+  nlohmann::json json = {{"revision", change.revision},
+                         {"change", WordForChange(change.kind)},
+                         {"time", nullptr},
+                         {"by", nullptr}};
+  if (change.time != absl::InfiniteFuture())
+    json[change.is_time_known ? "time" : "notAfter"] = archive::TimeText(change.time);
+  if (!change.author.empty()) json["by"] = change.author;
+  SetBytesField(json, "key", change.key);
+  if (const std::optional<ObjectKey> object = keys.Parse(change.key)) {
+    json["kind"] = object->Type();
+    json["name"] = object->name;
+    if (!object->name_space.empty()) json["namespace"] = object->name_space;
+  }
+  return json;
+}
+
+nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
+  nlohmann::json json = JsonOfChange(row.change, keys);
+  if (row.value) SetBytesField(json, "value", *row.value);
+  if (!row.field_manager.empty()) json["fieldManager"] = row.field_manager;
+  if (!row.problem.empty()) json["error"] = row.problem;
+  if (row.cause != nullptr) json["cause"] = JsonOfChange(*row.cause, keys);
+  for (const FieldDifference& each : row.differences) {
+    nlohmann::json& field = json["fields"].emplace_back();
+    field["path"] = each.path;
+    if (each.before) field["before"] = *each.before;
+    if (each.after) field["after"] = *each.after;
+  }
+  for (const ChangeHeader& each : row.consequences)
+    json["consequences"].push_back(JsonOfChange(each, keys));
+  int64_t total = 0;
+  for (const auto& [what, count] : row.consequence_counts) total += count;
+  if (total > 0) json["consequenceCount"] = total;
+  return json;
+}
+
+}  // namespace
+
+std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values) {
+  // Custom resources of several groups may match one name.
+  std::map<std::string, std::vector<const HistoryRow*>> by_heading;
+  for (const HistoryRow& row : history.rows)
+    by_heading[history.form == History::Form::kVersions ? inspect::Printable(row.change.key) + "\n"
+                                                        : ""]
+        .push_back(&row);
+  std::string text = history.rows.empty() ? "No changes match.\n" : "";
+  for (const auto& [heading, rows] : by_heading)
+    StrAppend(&text, heading, HistoryTable(history.form, keys, shows_values).Text(rows));
+  for (const std::string& note : history.notes) StrAppend(&text, note, "\n");
+  return text;
+}
+
+std::string HistoryJson(const History& history, const ObjectKeys& keys) {
+  nlohmann::json json = {{"changes", nlohmann::json::array()},
+                         {"truncated", history.is_cut},
+                         {"gap", history.has_gap},
+                         {"notes", history.notes}};
+  for (const HistoryRow& row : history.rows) json["changes"].push_back(JsonOfHistoryRow(row, keys));
+  return json.dump(2, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace pintle::server::cli

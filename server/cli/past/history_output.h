@@ -1,0 +1,15 @@
+// The output of `pintle history`. Names, keys and values are escaped: any client may have chosen
+// them. Pure.
+#pragma once
+
+#include <string>
+
+#include "server/cli/past/history.h"
+
+namespace pintle::server::cli {
+
+std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values);
+// docs/undo.md describes its fields.
+std::string HistoryJson(const History& history, const ObjectKeys& keys);
+
+}  // namespace pintle::server::cli

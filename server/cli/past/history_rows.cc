@@ -1,0 +1,117 @@
+#include "server/cli/past/history_rows.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "object/text.h"
+#include "server/cli/past/author_roles.h"
+
+namespace pintle::server::cli {
+namespace {
+
+// Of any cluster in the store. Pintle's own records hold signing keys and sessions.
+bool IsConfidentialPair(const std::string& key, const std::string& value, const ObjectKeys& keys) {
+  return key.starts_with("/registry/secrets/") || key.starts_with("/registry/pintle/") ||
+         key.starts_with(keys.KeyOf({"secrets"})) ||
+         (Contains(key, "/secrets/") &&
+          (value.starts_with("k8s") || Contains(value, "\"Secret\"")));
+}
+
+}  // namespace
+
+void HistoryRows::Add(const ObjectChange& change) {
+  const bool ends_deletion = change.kind == ChangeKind::kRemoved ||
+                             (change.kind == ChangeKind::kEdited && change.is_terminating);
+  if (form_ == History::Form::kLastChanges) {
+    const auto [last, is_new] = row_of_key_.try_emplace(change.key, change.id);
+    if (!is_new) {
+      // The row keeps naming the user who began the deletion.
+      if (ends_deletion && rows_.at(last->second).change.kind == ChangeKind::kDeleted) return;
+      rows_.erase(std::exchange(last->second, change.id));
+    }
+  } else if (change.cause != nullptr && !options_.unfolds &&
+             selection_.MatchesAuthor(change.cause->author)) {
+    if (ends_deletion || FoldIntoCause(change)) return;
+  }
+  HistoryRow& row = rows_[change.id];
+  row.change = static_cast<const ChangeHeader&>(change);
+  row.is_terminating = change.is_terminating;
+  row.cause = change.cause;
+  if (form_ != History::Form::kLastChanges) AddDetails(change, row);
+  if (form_ == History::Form::kChanges && IsComponentUser(change.author))
+    rows_of_components_.push_back(change.id);
+  if (rows_.size() > options_.limit) DropOne();
+}
+
+// False: the selection leaves out the cause.
+bool HistoryRows::FoldIntoCause(const ObjectChange& change) {
+  constexpr size_t kMaxListedConsequences = 1000;
+  const auto found = rows_.find(change.cause->id);
+  if (found == rows_.end()) return selection_.MatchesKey(change.cause->key);  // then it was cut
+  HistoryRow& row = found->second;
+  ++row.consequence_counts[{change.kind,
+                            selection_.keys.Parse(change.key).value_or(ObjectKey()).Type()}];
+  if (row.consequences.size() < kMaxListedConsequences) row.consequences.push_back(change);
+  return true;
+}
+
+void HistoryRows::DropOne() {
+  if (rows_of_components_.empty()) {
+    row_of_key_.erase(rows_.begin()->second.change.key);
+    rows_.erase(rows_.begin());
+    ++cut_of_others_;
+    return;
+  }
+  rows_.erase(rows_of_components_.front());
+  rows_of_components_.pop_front();
+  ++cut_of_components_;
+}
+
+void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const {
+  if (!change.after) return;
+  const bool of_versions = form_ == History::Form::kVersions;
+  if (selection_.names_keys() || !selection_.keys.Parse(change.key)) {
+    if (options_.shows_values ||
+        (of_versions && !IsConfidentialPair(change.key, *change.after, selection_.keys)))
+      row.value = change.after;
+    return;
+  }
+  const auto decode = [&](const std::optional<std::string>& stored) {
+    if (!stored) return nlohmann::json();
+    auto decoded = decoder_.Decode(change.key, *stored);
+    if (decoded.ok()) return std::move(decoded->object);
+    row.problem = StrCat(&stored == &change.before ? "the version before: " : "",
+                         std::string(decoded.status().message()));
+    return nlohmann::json();
+  };
+  const bool shows_fields =
+      options_.shows_values ||
+      (of_versions ? change.before.has_value() : change.kind == ChangeKind::kEdited);
+  if (!shows_fields && !change.author.empty() && change.problem.ok()) return;
+  const nlohmann::json before = decode(change.before);
+  const nlohmann::json after = decode(change.after);
+  if (after.is_null()) return;
+  if (options_.shows_values || (shows_fields && !before.is_null()))
+    row.differences = ObjectDifferences(before, after, options_.shows_values);
+  if (change.author.empty() && (!before.is_null() || change.kind == ChangeKind::kCreated))
+    row.field_manager = ManagerOfChange(before, after);
+}
+
+History HistoryRows::Take() {
+  History history{.form = form_, .is_cut = cut_of_components_ + cut_of_others_ > 0};
+  for (auto& [id, row] : rows_) history.rows.push_back(std::move(row));
+  if (cut_of_others_ > 0) {
+    history.notes.push_back(
+        form_ == History::Form::kVersions
+            ? "The earlier versions need a higher --limit."
+            : StrCat(form_ == History::Form::kChanges ? StrCat(cut_of_others_) : "The",
+                     " earlier rows need a higher --limit."));
+  }
+  if (cut_of_components_ > 0)
+    history.notes.push_back(
+        StrCat(cut_of_components_, " changes by controllers and nodes need a higher --limit."));
+  return history;
+}
+
+}  // namespace pintle::server::cli

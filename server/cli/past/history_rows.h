@@ -1,0 +1,42 @@
+// HistoryRows: keeps the newest rows of `pintle history`, and folds consequences into them.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+#include "server/cli/past/history.h"
+
+namespace pintle::server::cli {
+
+class HistoryRows {
+ public:
+  HistoryRows(History::Form form, const Selection& selection, const ObjectDecoder& decoder,
+              const HistoryOptions& options)
+      : form_(form), selection_(selection), decoder_(decoder), options_(options) {}
+
+  // In order.
+  void Add(const ObjectChange& change);
+  bool empty() const { return rows_.empty(); }
+  // With a note if rows were cut.
+  History Take();
+
+ private:
+  bool FoldIntoCause(const ObjectChange& change);
+  void DropOne();
+  void AddDetails(const ObjectChange& change, HistoryRow& row) const;
+
+  const History::Form form_;
+  const Selection& selection_;
+  const ObjectDecoder& decoder_;
+  const HistoryOptions& options_;
+  std::map<int64_t, HistoryRow> rows_;         // by the change's ID
+  std::map<std::string, int64_t> row_of_key_;  // for kLastChanges
+  // They are cut first, or a CronJob would push out what people did.
+  std::deque<int64_t> rows_of_components_;
+  int64_t cut_of_components_ = 0;
+  int64_t cut_of_others_ = 0;
+};
+
+}  // namespace pintle::server::cli

@@ -1,0 +1,34 @@
+// ObjectFacts: the little of a version that tells what a change did, and what caused it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/cli/past/object_decoder.h"
+#include "server/cli/past/object_keys.h"
+
+namespace pintle::server::cli {
+
+struct ObjectFacts {
+  std::string uid;
+  std::vector<std::string> owners;  // UIDs
+  uint64_t content_hash = 0;        // without the status, and what else only reports a state
+  uint64_t status_hash = 0;         // not of pods and Nodes
+  int64_t replicas = 0;
+  bool is_terminating = false;
+  bool orphans_dependents = false;
+  bool has_node = false;
+  bool lists_endpoints = false;  // Endpoints or an EndpointSlice that a controller maintains
+  bool is_from_kube_apiserver = false;
+};
+
+// Errors: those of `decoder`.
+absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const std::string& key,
+                                            const ObjectKey& object, const std::string& stored);
+
+// Events, Leases and the like, which need not be decoded.
+bool IsNoiseByKey(const ObjectKey& object);
+
+}  // namespace pintle::server::cli

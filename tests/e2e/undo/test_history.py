@@ -1,0 +1,178 @@
+"""`pintle history` for a window: what it lists, folds, leaves out and hides."""
+
+import json
+from collections import Counter
+from typing import Any
+
+from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put, run_pintle
+from tests.e2e.undo.undo_cluster import POD, UndoTest, item, path_of
+from tests.lib.processes import main
+
+Json = dict[str, Any]
+COLLECTOR = "system:serviceaccount:kube-system:generic-garbage-collector"
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
+
+
+def folded(row: Json) -> Counter[str]:
+    return Counter(f"{each['change']} {each['kind']}" for each in row.get("consequences", []))
+
+
+def briefly(rows: list[Json]) -> list[str]:
+    return [f"{row['by']} {row['change']} {row.get('name', row['key'])}" for row in rows]
+
+
+class HistoryTest(UndoTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.begin()
+
+    def begin(self) -> None:
+        self.since = put(self.cluster, "tick") + 1
+
+    def write(self, user: str, method: str, path: str, body: Json | None = None) -> Json:
+        return self.api.must(method, path, body, {"Impersonate-User": user, "Impersonate-Group": "system:masters"})
+
+    def history(self, *arguments: str) -> str:
+        self.wait_archived(self.archive_now())
+        return self.pintle("history", f"--since={self.since}", *arguments)
+
+    def rows(self, *arguments: str) -> list[Json]:
+        return json.loads(self.history("-o", "json", *arguments))["changes"]
+
+
+class WithControllers(HistoryTest):
+    def wait_pods(self, image: str, without: str = "") -> list[Json]:
+        return self.api.wait_for(path_of("shop", "Pod"), lambda pods: len(pods["items"]) == 2 and all(
+            pod["spec"]["containers"][0]["image"] == image and pod["status"]["phase"] == "Running"
+            and pod["metadata"]["name"] != without for pod in pods["items"]))["items"]
+
+    def test_the_life_of_an_application_is_one_row_for_each_request(self) -> None:
+        self.write("alice", "POST", path_of(None, "Namespace"), item("Namespace", "shop"))
+        self.api.wait_for(path_of("shop", "ServiceAccount/default"))
+        labels = {"app": "web"}
+        self.write("alice", "POST", path_of("shop", "Service"),
+                   item("Service", "front", spec={"selector": labels, "ports": [{"port": 80}]}))
+        self.write("alice", "POST", path_of("shop", "Deployment"), item("Deployment", "web", spec={
+            "replicas": 2, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": POD}}))
+        self.wait_pods("nginx")
+        self.write("bob", "PATCH", path_of("shop", "Deployment/web"),
+                   {"spec": {"template": {"spec": {"containers": [{"name": "main", "image": "web:2"}]}}}})
+        pod = self.wait_pods("web:2")[0]["metadata"]["name"]
+        self.write("carol", "DELETE", path_of("shop", f"Pod/{pod}"))
+        self.wait_pods("web:2", without=pod)
+        self.write("dave", "DELETE", path_of(None, "Namespace/shop"))
+        self.api.wait_gone(path_of(None, "Namespace/shop"))
+
+        rows = self.rows("-n", "shop")
+        self.assertEqual(briefly(rows), ["alice created shop", "alice created front", "alice created web", "bob changed web",
+                                         f"carol deleted {pod}", "dave deleted shop"])
+        self.assertEqual([(folded(row)["created Pod"], folded(row)["deleted Pod"]) for row in rows[2:]],
+                         [(2, 0), (2, 2), (1, 0), (0, 2)])
+        self.assertRegex(self.history("deployments"), r'(?s)bob +shop +Deployment/web\n[^\n]*"nginx" -> "web:2"\n +then created'
+                                                      r".*because Namespace/shop was deleted by dave")
+        self.assertEqual(briefly(self.rows("--by=bob", "--by=dave")), ["bob changed web", "dave deleted shop"])
+        self.assertEqual(briefly(self.rows("--kind=ns,svc", "-n", "shop", f"--until={rows[1]['revision']}")), briefly(rows[:2]))
+        self.assertIn("Pod/", self.history("--by=bob", "--unfold"))
+        self.assertIn("status: ", self.history("deployments", "--all", "--limit=1000"))
+
+    def test_each_way_to_delete_an_owner_is_folded(self) -> None:
+        for policy, consequence in (("Background", "deleted"), ("Foreground", "deleted"), ("Orphan", "changed")):
+            with self.subTest(policy):
+                name = policy.lower()
+                self.create("default", item("Secret", name, self.create("default", item("ConfigMap", name))))
+                self.begin()
+                self.write("alice", "DELETE", path_of("default", f"ConfigMap/{name}"), {"propagationPolicy": policy})
+                self.api.wait_gone(path_of("default", f"ConfigMap/{name}"))
+                if policy != "Orphan":
+                    self.api.wait_gone(path_of("default", f"Secret/{name}"))
+                row, = self.rows("--by=alice")
+                self.assertEqual(folded(row), {f"{consequence} Secret": 1})
+
+
+class WithoutControllers(HistoryTest):
+    controllers = False
+
+    def test_another_persons_changes_keep_their_rows(self) -> None:
+        held = item("ConfigMap", "held")
+        held["metadata"]["finalizers"] = ["example.com/hold"]
+        owner = self.create("default", held)
+        for name in "abc":
+            self.create("default", item("Secret", name, owner))
+        self.api.create(LEASES, {"metadata": {"name": "leader"}})
+        self.begin()
+        self.write("alice", "DELETE", path_of("default", "ConfigMap/held"))
+        for user, name in ((COLLECTOR, "a"), ("bob", "b"), ("robot", "c")):
+            self.write(user, "DELETE", path_of("default", f"Secret/{name}"))
+        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"holderIdentity": "robot"}})
+        self.write("bob", "PATCH", path_of("default", "ConfigMap/held"), {"metadata": {"finalizers": None}})
+        rows = self.rows("-n", "default")
+        self.assertEqual(briefly(rows), ["alice deleted held", "bob deleted b", "bob removed held"])
+        self.assertEqual([each["name"] for each in rows[0]["consequences"]], ["a", "c"])
+        self.assertNotIn("Lease/leader", self.history())
+        self.assertIn("Lease/leader", self.history("leases"))
+
+    def test_a_crd_takes_its_objects_along(self) -> None:
+        crd = path_of(None, "CustomResourceDefinition/" + self.define("Site"))
+        self.create("default", item("Site", "blog"))
+        self.begin()
+        self.write("alice", "DELETE", crd)
+        self.api.wait_gone(crd)
+        row, = self.rows("--by=alice")
+        self.assertEqual(folded(row), {"deleted sites.example.com": 1})
+        self.assertEqual([each["cause"]["by"] for each in self.rows("-n", "default", "--by=alice")], ["alice"])
+
+    def test_secrets_are_hidden_and_need_no_key_to_be_listed(self) -> None:
+        self.create("default", item("Secret", "db", data={"a": "b2xk"}))
+        self.write("bob", "PATCH", path_of("default", "Secret/db"), {"data": {"a": "bmV3"}})
+        for form in ((), ("--all",), ("secret/db",), ("--etcd-key=/registry/secrets/default/db",)):
+            for output in ("table", "json"):
+                self.assertNotRegex(self.history(*form, "-o", output), "b2xk|bmV3|k8s:enc")
+        self.assertIn('"b2xk" -> "bmV3"', self.history("--full"))
+        self.assertRegex(run_pintle("history", f"--since={self.since}", "--", f"--archive={self.folder}/archive"),
+                         r"changed +bob +default +Secret/db\n.*is encrypted")
+
+    def test_controllers_are_cut_before_people(self) -> None:
+        for i, user in enumerate(("alice", COLLECTOR, COLLECTOR, COLLECTOR)):
+            self.write(user, "POST", path_of("default", "ConfigMap"), item("ConfigMap", f"cut{i}"))
+        self.assertRegex(self.history("cm", "-n", "default", "--limit=2"), r"cut0\n.*cut3\n2 changes by controllers")
+
+
+class PlainKeys(ArchiveTest):
+    def put_archived(self, key: str, value: str = "v") -> int:
+        revision = put(self.cluster, key, value)
+        compact(self.cluster, revision)
+        self.wait_archived(revision)
+        return revision
+
+    def test_keys_are_listed_as_text_and_cuts_are_named(self) -> None:
+        self.start()
+        hostile = "a\x1b[2J\nb\u202e"
+        for key, value in (("k", "1"), ("k", "2"), ("k", "3"), ("/registry/configmaps/default/" + hostile, hostile)):
+            put(self.cluster, key, value)
+        last = self.put_archived(hostile)
+        for output in ("table", "json"):
+            self.assertNotRegex(self.pintle("history", "--since=1h", "--full", "-o", output), "[\x1b\u202e]|\nb")
+        for form in (["--since=1h"], ["--prefix", ""], ["--etcd-key=k"]):
+            found = json.loads(self.pintle("history", *form, "--limit=2", "--json"))
+            self.assertEqual((len(found["changes"]), found["truncated"], found["gap"]), (2, True, False), form)
+        self.assertEqual([row["value"] for row in found["changes"]], ["2", "3"])
+        self.assertRegex(self.pintle("history", "--since=1h", "--by=unknown"), "No changes match.\n.*author is unknown")
+        self.assertIn("\n    3\n", self.pintle("history", "--etcd-key=k", f"--since={last}"))
+        self.assertIn("found no version", self.pintle("history", "deplyments", "--since=1h", status=1))
+        for wrong in ("--by=alice", "--since=1h --until=2h", "--since=latest", "--since=1h --kind=a/b", "--since=1h -o yaml"):
+            self.pintle("history", *wrong.split(), status=2)
+
+    def test_it_says_where_dropped_writes_are(self) -> None:
+        self.start()
+        kept = put(self.cluster, "a")
+        self.put_archived("order", "paid")
+        series, = self.archive.iterdir()
+        self.cluster.stop()
+        self.cluster = self.restored(f"--at={kept}", extra=[f"--archive={self.archive}"])
+        self.wait_archived(put(self.cluster, "a", "2"))
+        self.assertIn(f"--series {series.name}", self.pintle("history", "--etcd-key=order", status=1))
+        self.assertIn("key order", self.pintle("history", "--since=1h", "--series", series.name))
+
+
+if __name__ == "__main__":
+    main()
