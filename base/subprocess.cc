@@ -149,8 +149,9 @@ class Subprocess {
     if (!program_.is_interactive) {
       setsid();
       dup2(errors_.writer(), STDERR_FILENO);
-      dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     }
+    if (!program_.is_interactive || !program_.reads_input)
+      dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     dup3(start_error_.writer(), kReport, O_CLOEXEC);
     closefrom(kReport + 1);
     // The C library's wrappers would change the parent's threads too.

@@ -22,6 +22,7 @@ struct Program {
   // True: it shares this process's terminal, input and standard error. False: it has no input, the
   // end of its standard error is quoted if it fails, and its children are killed with it.
   bool is_interactive = false;
+  bool reads_input = true;      // false: it has no input even if it is interactive
   std::optional<uid_t> user{};  // needs root
   const std::atomic<bool>* is_cancelled = nullptr;
 };

@@ -10,6 +10,7 @@ pintle_library(pintle_client
     controllers/framework/run_controllers.cc
     dial_limiter.cc
     event_recorder.cc
+    exec_plugin.cc
     informer.cc
     json.cc
     kube_client.cc

@@ -10,6 +10,7 @@
 #include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
+#include "client/exec_plugin.h"
 #include "object/kubeconfig.h"
 
 namespace pintle::client {
@@ -33,10 +34,23 @@ std::string EnvironmentVariable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-}  // namespace
+// Empty: the pod's configuration applies.
+absl::StatusOr<std::vector<std::string>> DefaultKubeconfigs() {
+  if (const std::string list = EnvironmentVariable("KUBECONFIG"); !list.empty()) {
+    std::vector<std::string> files = absl::StrSplit(list, ':', absl::SkipEmpty());
+    std::erase_if(files, [](const std::string& file) {  // kubectl skips these, too
+      std::error_code error;
+      return !std::filesystem::exists(file, error) && !error;
+    });
+    if (!files.empty()) return files;
+    return absl::FailedPreconditionError(absl::StrCat("KUBECONFIG: no such file: ", list));
+  }
+  if (!EnvironmentVariable("KUBERNETES_SERVICE_HOST").empty()) return std::vector<std::string>();
+  return std::vector{EnvironmentVariable("HOME") + "/.kube/config"};
+}
 
-absl::StatusOr<ClusterConfig> LoadKubeconfig(const std::vector<std::string>& files,
-                                             const std::string& context) {
+absl::StatusOr<Kubeconfig> ReadKubeconfigs(const std::vector<std::string>& files,
+                                           const std::string& context) {
   std::vector<KubeconfigFile> texts;
   for (const std::string& file : files) {
     PINTLE_ASSIGN_OR_RETURN(std::string text, ReadConfigFile(file));
@@ -47,7 +61,10 @@ absl::StatusOr<ClusterConfig> LoadKubeconfig(const std::vector<std::string>& fil
     texts.push_back(
         {file, std::move(text), [directory](const auto& name) { return directory / name; }});
   }
-  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig read, ParseKubeconfig(texts, context));
+  return ParseKubeconfig(texts, context);
+}
+
+absl::StatusOr<ClusterConfig> ClusterConfigOf(const Kubeconfig& read) {
   // Ignoring one could send requests elsewhere, or as another user.
   if (!read.problems.empty()) return read.problems.front().status;
   PINTLE_ASSIGN_OR_RETURN(const std::string server, ServerUrlOf(read.server));
@@ -61,6 +78,14 @@ absl::StatusOr<ClusterConfig> LoadKubeconfig(const std::vector<std::string>& fil
       .client_key = {read.client_key.data, read.client_key.file},
       .token = read.token,
       .token_file = read.token_file};
+}
+
+}  // namespace
+
+absl::StatusOr<ClusterConfig> LoadKubeconfig(const std::vector<std::string>& files,
+                                             const std::string& context) {
+  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig read, ReadKubeconfigs(files, context));
+  return ClusterConfigOf(read);
 }
 
 absl::StatusOr<ClusterConfig> LoadInClusterConfig(const std::string& directory) {
@@ -80,17 +105,27 @@ absl::StatusOr<ClusterConfig> LoadInClusterConfig(const std::string& directory) 
 }
 
 absl::StatusOr<ClusterConfig> LoadDefaultConfig() {
-  if (const std::string list = EnvironmentVariable("KUBECONFIG"); !list.empty()) {
-    std::vector<std::string> files = absl::StrSplit(list, ':', absl::SkipEmpty());
-    std::erase_if(files, [](const std::string& file) {  // kubectl skips these, too
-      std::error_code error;
-      return !std::filesystem::exists(file, error) && !error;
-    });
-    if (!files.empty()) return LoadKubeconfig(files);
-    return absl::FailedPreconditionError(absl::StrCat("KUBECONFIG: no such file: ", list));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> files, DefaultKubeconfigs());
+  return files.empty() ? LoadInClusterConfig() : LoadKubeconfig(files);
+}
+
+absl::StatusOr<ConfigWithPlugin> LoadConfigWithPlugin(std::vector<std::string> files) {
+  if (files.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(files, DefaultKubeconfigs());
   }
-  if (!EnvironmentVariable("KUBERNETES_SERVICE_HOST").empty()) return LoadInClusterConfig();
-  return LoadKubeconfig({EnvironmentVariable("HOME") + "/.kube/config"});
+  ConfigWithPlugin config;
+  if (files.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(config.cluster, LoadInClusterConfig());
+    return config;
+  }
+  PINTLE_ASSIGN_OR_RETURN(Kubeconfig read, ReadKubeconfigs(files, ""));
+  std::erase_if(read.problems, [](const auto& problem) { return problem.field == "exec"; });
+  PINTLE_ASSIGN_OR_RETURN(config.cluster, ClusterConfigOf(read));
+  const bool has_credential = !read.token.empty() || !read.token_file.empty() ||
+                              !read.client_key.data.empty() || !read.client_key.file.empty();
+  if (!has_credential && read.server.starts_with("https://")) config.plugin = read.exec;
+  config.server_as_written = read.server;
+  return config;
 }
 
 }  // namespace pintle::client

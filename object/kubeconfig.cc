@@ -2,6 +2,8 @@
 
 #include <yaml-cpp/yaml.h>
 
+#include <nlohmann/json.hpp>
+
 #include "absl/strings/escaping.h"
 #include "object/text.h"
 
@@ -25,6 +27,16 @@ struct Section {
   }
   Section Child(const std::string& key) const {
     return {Has(key) ? node[key] : YAML::Node(), file, problems};
+  }
+  std::vector<Section> Items(const std::string& key) const {
+    std::vector<Section> items;
+    if (!Has(key)) return items;
+    if (!node[key].IsSequence()) {
+      Note(key, " is not a list");
+      return items;
+    }
+    for (const YAML::Node& item : node[key]) items.push_back({item, file, problems});
+    return items;
   }
   void Note(const std::string& key, const char* why, const std::string& field = {}) const {
     problems.push_back({ErrorAt(file, node[key].Mark(), key + why), field});
@@ -76,7 +88,69 @@ Section FindSection(const std::vector<Section>& roots, const std::string& kind,
   return {YAML::Node(), first.file, first.problems};
 }
 
+// Aliases can make a document endless, so each node takes one from `budget`.
+nlohmann::json JsonOfNode(const YAML::Node& node, int& budget) {
+  if (--budget < 0 || node.IsNull()) return nullptr;
+  if (node.IsScalar()) {
+    if (node.Tag() != "?") return node.Scalar();
+    if (bool flag = false; YAML::convert<bool>::decode(node, flag)) return flag;
+    if (int64_t integer = 0; ParseInteger(node.Scalar(), integer)) return integer;
+    if (double number = 0; YAML::convert<double>::decode(node, number)) return number;
+    return node.Scalar();
+  }
+  nlohmann::json value = node.IsMap() ? nlohmann::json::object() : nlohmann::json::array();
+  for (const auto& item : node) {
+    if (budget < 0) break;
+    if (node.IsMap()) {
+      value[item.first.Scalar()] = JsonOfNode(item.second, budget);
+    } else {
+      value.push_back(JsonOfNode(item, budget));
+    }
+  }
+  return value;
+}
+
+std::string JsonTextOfNode(const YAML::Node& node) {
+  constexpr int kMaxNodes = 1000;
+  int budget = kMaxNodes;
+  const nlohmann::json value = JsonOfNode(node, budget);
+  return budget < 0 ? "" : value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+Kubeconfig::Exec ReadExec(const Section& section, const Section& cluster) {
+  Kubeconfig::Exec exec;
+  exec.api_version = section.Get("apiVersion");
+  exec.command = section.Get("command");
+  // A bare name is looked up in PATH.
+  if (Contains(exec.command, "/")) exec.command = section.Path("command");
+  exec.install_hint = section.Get("installHint");
+  exec.interactive_mode = section.Get("interactiveMode");
+  exec.provides_cluster_info = section.Get<bool>("provideClusterInfo");
+  for (const Section& argument : section.Items("args")) {
+    if (!argument.node.IsScalar()) section.Note("args", " has the wrong type");
+    exec.arguments.push_back(argument.node.Scalar());
+  }
+  for (const Section& variable : section.Items("env")) {
+    if (!variable.Has("name")) section.Note("env", " has a variable without a name");
+    exec.environment.push_back(StrCat(variable.Get("name"), "=", variable.Get("value")));
+  }
+  for (const Section& extension : cluster.Items("extensions")) {
+    if (extension.Get("name") != "client.authentication.k8s.io/exec") continue;
+    exec.cluster_extension = JsonTextOfNode(extension.Child("extension").node);
+    if (exec.cluster_extension.empty()) extension.Note("extension", " is too large");
+  }
+  return exec;
+}
+
 }  // namespace
+
+std::string PluginOutputAsJson(const std::string& yaml) {
+  try {
+    return JsonTextOfNode(YAML::Load(yaml));
+  } catch (const YAML::Exception&) {
+    return "";
+  }
+}
 
 absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& files,
                                            std::string context) {
@@ -107,6 +181,8 @@ absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& fi
                           "as-groups", "as-user-extra"}) {
     if (user.Has(key)) user.NoteUnsupported(key);
   }
+  if (user.Has("exec") && !user.file.is_for_webhook)
+    config.exec = ReadExec(user.Child("exec"), cluster);
   config.token = user.Get("token");
   config.token_file = user.Path("tokenFile");
   config.client_certificate = user.Pem("client-certificate");

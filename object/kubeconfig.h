@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,10 +26,19 @@ struct Kubeconfig {
     absl::Status status;
     std::string field;  // if it is not supported (UNIMPLEMENTED), or not base64
   };
+  // A credential plugin, as written: client/exec_plugin.h checks it.
+  struct Exec {
+    std::string api_version, command, install_hint, interactive_mode;
+    std::vector<std::string> arguments;
+    std::vector<std::string> environment;  // "NAME=value"
+    bool provides_cluster_info = false;
+    std::string cluster_extension;  // JSON; may be empty
+  };
 
   std::string name_space, server, tls_server_name, token, token_file;
   bool insecure_skip_tls_verify = false;
   Pem certificate_authority, client_certificate, client_key;
+  std::optional<Exec> exec;  // never for a webhook. It is among the problems too.
   std::vector<Problem> problems;
 };
 
@@ -36,5 +46,8 @@ struct Kubeconfig {
 // bad YAML, or if no context is selected.
 absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& files,
                                            std::string context = {});
+
+// A plugin may print YAML. Empty: it is invalid or too large.
+std::string PluginOutputAsJson(const std::string& yaml);
 
 }  // namespace pintle::inline object

@@ -59,7 +59,7 @@ MAY_INCLUDE = [
                          "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/offline/",
                          "server/storage/", "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h"]),
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
-    ("server/cli/undo/undo_command.cc", ["base/", "object/", "net/", "server/", "client/"]),
+    ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
                              "client/controllers/controller_choice.h", "server/serve.h", "server/kube/kube_face.h",
                              "server/logging/"]),

@@ -38,17 +38,20 @@ class Awaited {
 
 }  // namespace
 
-Client::Client(net::Endpoint endpoint, std::optional<Credentials> credentials, MemoryFiles files)
+Client::Client(net::Endpoint endpoint, std::optional<Credentials> credentials, MemoryFiles files,
+               const std::string& server_name)
     : endpoint_(std::move(endpoint)),
       credentials_(std::move(credentials)),
       files_(std::move(files)) {
-  OnThread([this] {
+  OnThread([&] {
     net::Executor& executor = thread_.executor(0);
     grpc_ = std::make_unique<net::GrpcChannel>(executor, endpoint_.host, endpoint_.port,
                                                endpoint_.tls, endpoint_.socket_path);
     http_ = std::make_unique<net::HttpClient>(
         executor, endpoint_.host, endpoint_.port,
-        net::HttpClientOptions{.tls = endpoint_.tls, .socket_path = endpoint_.socket_path});
+        net::HttpClientOptions{.tls = endpoint_.tls,
+                               .server_name = server_name,
+                               .socket_path = endpoint_.socket_path});
   });
 }
 

@@ -27,9 +27,10 @@ bool NeedsLogin(const absl::Status& status);
 
 class Client {
  public:
-  // `files`: those that the endpoint's TLS policy reads.
+  // `files`: those that the endpoint's TLS policy reads. `server_name`: the one that HTTP
+  // requests expect in the certificate; empty: the host.
   explicit Client(net::Endpoint endpoint, std::optional<Credentials> credentials = std::nullopt,
-                  MemoryFiles files = {});
+                  MemoryFiles files = {}, const std::string& server_name = {});
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;

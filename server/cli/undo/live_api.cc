@@ -7,10 +7,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
 #include "base/bounded_json.h"
 #include "base/percent.h"
 #include "base/status_macros.h"
+#include "client/connection.h"
+#include "client/exec_plugin.h"
 #include "object/dotted_path.h"
+#include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/undo/object_rules.h"
 
@@ -23,7 +27,8 @@ absl::Status ErrorOfResponse(int status, const nlohmann::json& body) {
   if (status == 404) return absl::NotFoundError(message);
   if (Str(body, "reason") == "AlreadyExists") return absl::AlreadyExistsError(message);
   if (status == 409 || status == 429 || status >= 500) return absl::UnavailableError(message);
-  if (status == 401 || status == 403) return absl::PermissionDeniedError(message);
+  if (Contains(message, "status unknown for quota")) return absl::UnavailableError(message);
+  if (status == 403) return absl::PermissionDeniedError(message);
   return absl::InvalidArgumentError(message);
 }
 
@@ -45,21 +50,58 @@ ObjectReference ReferenceTo(const nlohmann::json& object) {
           std::string(Str(object, "metadata.name"))};
 }
 
+absl::StatusOr<LiveApi> LiveApi::OfKubeconfig(const std::string& file) {
+  PINTLE_ASSIGN_OR_RETURN(
+      const client::ConfigWithPlugin config,
+      client::LoadConfigWithPlugin(file.empty() ? std::vector<std::string>() : std::vector{file}));
+  LiveApi api(nullptr, "");
+  api.kubeconfig_ = file;
+  api.log_in_ = [config]() -> absl::StatusOr<Session> {
+    PINTLE_ASSIGN_OR_RETURN(const client::ExpiringConfig current, client::RunExecPlugin(config));
+    PINTLE_ASSIGN_OR_RETURN(const client::Connection connection, client::Connect(current.cluster));
+    return Session{std::make_shared<Client>(connection.endpoints.front(), std::nullopt,
+                                            connection.inline_pems, connection.tls_server_name),
+                   connection.token, current.expiry};
+  };
+  PINTLE_ASSIGN_OR_RETURN(api.session_, api.log_in_());
+  return api;
+}
+
+absl::StatusOr<net::HttpClientResponse> LiveApi::SendAsUser(const net::HttpClientRequest& request) {
+  PINTLE_RETURN_IF_ERROR(login_failure_);
+  for (bool renews = absl::Now() > session_.expiry;; renews = true) {
+    if (renews) {
+      absl::StatusOr<Session> renewed = log_in_();
+      if (!renewed.ok())
+        return login_failure_ = absl::UnauthenticatedError(renewed.status().message());
+      session_ = *std::move(renewed);
+    }
+    net::HttpClientRequest attempt = request;
+    if (!session_.token.empty() && session_.client->endpoint().tls != nullptr)
+      attempt.headers.Add("authorization", "Bearer " + session_.token);
+    // Longer than a webhook may take.
+    auto response = session_.client->Send(std::move(attempt), absl::Seconds(40));
+    if (!response.ok()) return absl::UnavailableError(response.status().message());
+    // A webhook may deny an object with this status too.
+    if (response->status != 401 || Contains(response->body, "denied")) return response;
+    if (renews || !log_in_)
+      return login_failure_ =
+                 absl::UnauthenticatedError("Unauthorized: the cluster rejects the credentials");
+  }
+}
+
 absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::string& target,
                                              const nlohmann::json& body) {
   net::HttpClientRequest request{.method = method, .target = target};
   request.headers.Add("accept", "application/json");
   request.headers.Add("user-agent", "pintle-undo");
-  if (!token_.empty() && client_->endpoint().tls != nullptr)
-    request.headers.Add("authorization", "Bearer " + token_);
   if (!body.is_null()) {
     request.headers.Add("content-type", request.method == "PATCH" ? "application/merge-patch+json"
                                                                   : "application/json");
     request.body = body.dump();
   }
-  // Longer than a webhook may take.
-  const auto response = client_->Send(std::move(request), absl::Seconds(40));
-  if (!response.ok()) return absl::UnavailableError(response.status().message());
+  const auto response = SendAsUser(request);
+  PINTLE_RETURN_IF_ERROR(response.status());
   nlohmann::json document = base::ParseJson(response->body);
   if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
   if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
@@ -95,6 +137,32 @@ absl::StatusOr<nlohmann::json> LiveApi::Get(const ObjectReference& reference) {
           ? Send("GET", absl::StrCat(*path, "/", base::PercentEncode(reference.name)), nullptr)
           : path.status();
   return absl::IsNotFound(object.status()) ? nlohmann::json() : object;
+}
+
+absl::StatusOr<std::vector<nlohmann::json>> LiveApi::List(const ObjectReference& collection) {
+  std::vector<nlohmann::json> items;
+  const absl::StatusOr<std::string> path = CollectionPath(collection);
+  if (absl::IsNotFound(path.status())) return items;
+  PINTLE_RETURN_IF_ERROR(path.status());
+  for (std::string next;;) {
+    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json page,
+                            Read(absl::StrCat(*path, "?limit=500", next)));
+    for (nlohmann::json item : Array(page, "items")) {
+      if (!item.is_object()) continue;
+      item["apiVersion"] = collection.api_version;
+      item["kind"] = collection.kind;
+      items.push_back(std::move(item));
+    }
+    if (Str(page, "metadata.continue").empty()) return items;
+    next = "&continue=" + base::PercentEncode(Str(page, "metadata.continue"));
+  }
+}
+
+absl::Status LiveApi::PatchStatus(const ObjectReference& reference, const nlohmann::json& status) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string path, CollectionPath(reference));
+  return Send("PATCH", absl::StrCat(path, "/", base::PercentEncode(reference.name), "/status"),
+              {{"status", status}})
+      .status();
 }
 
 absl::StatusOr<nlohmann::json> LiveApi::Write(const char* method, const ObjectReference& reference,

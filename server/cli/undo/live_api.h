@@ -2,13 +2,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "server/cli/client/client.h"
 
 namespace pintle::server::cli {
@@ -22,24 +25,43 @@ struct ObjectReference {
 ObjectReference ReferenceTo(const nlohmann::json& object);
 
 // Errors have the server's message. UNAVAILABLE: worth another attempt. ALREADY_EXISTS.
-// INVALID_ARGUMENT: the object is rejected. PERMISSION_DENIED.
+// INVALID_ARGUMENT: the object is rejected. PERMISSION_DENIED. UNAUTHENTICATED.
 class LiveApi {
  public:
   // `token`: may be empty.
   LiveApi(std::shared_ptr<Client> client, std::string token)
-      : client_(std::move(client)), token_(std::move(token)) {}
+      : session_{std::move(client), std::move(token)} {}
+  // An empty `file`: as kubectl finds it. An exec plugin runs at once, and again whenever its
+  // credential has expired or is rejected.
+  static absl::StatusOr<LiveApi> OfKubeconfig(const std::string& file);
+
+  // The file of OfKubeconfig, for advice. May be empty.
+  const std::string& kubeconfig() const { return kubeconfig_; }
 
   // A null: the object or its kind does not exist.
   absl::StatusOr<nlohmann::json> Get(const ObjectReference& reference);
+  // The objects of a kind, in one namespace if it has those. `collection.name` is ignored.
+  absl::StatusOr<std::vector<nlohmann::json>> List(const ObjectReference& collection);
+  // NOT_FOUND too.
+  absl::StatusOr<nlohmann::json> Read(const std::string& path) {
+    return Send("GET", path, nullptr);
+  }
   // Create and Replace print the server's warnings.
   absl::StatusOr<nlohmann::json> Create(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> Replace(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> MergePatch(const ObjectReference& reference,
                                             const nlohmann::json& patch);
+  // NOT_FOUND: the kind has no such subresource.
+  absl::Status PatchStatus(const ObjectReference& reference, const nlohmann::json& status);
   // The store's revision, from a list of ConfigMaps.
   absl::StatusOr<int64_t> Revision(const std::string& name_space);
 
  private:
+  struct Session {
+    std::shared_ptr<Client> client;
+    std::string token;
+    absl::Time expiry = absl::InfiniteFuture();
+  };
   struct ServedKind {
     std::string plural;
     bool is_namespaced = false;
@@ -51,9 +73,12 @@ class LiveApi {
   // NOT_FOUND too.
   absl::StatusOr<nlohmann::json> Send(const char* method, const std::string& target,
                                       const nlohmann::json& body);
+  absl::StatusOr<net::HttpClientResponse> SendAsUser(const net::HttpClientRequest& request);
 
-  const std::shared_ptr<Client> client_;
-  const std::string token_;
+  Session session_;
+  std::function<absl::StatusOr<Session>()> log_in_;  // null: the session cannot be renewed
+  absl::Status login_failure_;                       // final: a plugin may prompt at each attempt
+  std::string kubeconfig_;
   std::map<std::string, ServedKind> kinds_;  // by "apiVersion kind"
 };
 

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "client/connection.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/undo/undo_keys.h"
@@ -26,16 +25,6 @@ struct UndoArguments {
   std::string timeout = "2m";
   bool overwrites = false;
 };
-
-absl::StatusOr<LiveApi> ApiOfKubeconfig(const std::string& file) {
-  PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, file.empty()
-                                                                  ? client::LoadDefaultConfig()
-                                                                  : client::LoadKubeconfig({file}));
-  PINTLE_ASSIGN_OR_RETURN(const client::Connection connection, client::Connect(config));
-  return LiveApi(
-      std::make_shared<Client>(connection.endpoints.front(), std::nullopt, connection.inline_pems),
-      connection.token);
-}
 
 // It needs no credentials, or the keyring can issue them.
 bool HasUsableApi(const Installation& member) {
@@ -92,8 +81,9 @@ absl::Status RunUndo(UndoArguments& arguments) {
   }
   PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
                           ObjectDecoder::Open(options.encryption_file));
-  PINTLE_ASSIGN_OR_RETURN(
-      LiveApi api, reaches_member ? ApiOfMember(*member) : ApiOfKubeconfig(arguments.kubeconfig));
+  PINTLE_ASSIGN_OR_RETURN(LiveApi api, reaches_member
+                                           ? ApiOfMember(*member)
+                                           : LiveApi::OfKubeconfig(arguments.kubeconfig));
   PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanObjectUndo(*past, request, decoder, api));
   return Execute(plan, options.context.run);
 }
