@@ -18,8 +18,16 @@ pintle_sources(pintle_archive
     format/keys.cc
     format/listing.cc
     format/names.cc
+    reader/archived_users.cc
+    reader/base_choice.cc
     reader/catalog.cc
+    reader/cluster_series.cc
+    reader/in_parallel.cc
     reader/read_ahead.cc
+    reader/same_history.cc
+    reader/series.cc
+    reader/time_search.cc
+    reader/wrong_clocks.cc
     writer/archiver.cc
     writer/archiver_thread.cc
     writer/base_check.cc

@@ -75,6 +75,7 @@ pintle_sources(pintle_server
     past/backup_past.cc
     past/cause_finder.cc
     past/differences.cc
+    past/downloads.cc
     past/export.cc
     past/history.cc
     past/history_command.cc

@@ -141,7 +141,8 @@ TEST_F(HandMadeArchive, AStrayFileIsNamedUnlessItIsHidden) {
   stored_[path.substr(0, path.rfind('/')) + "/.DS_Store"];
   EXPECT_EQ(ErrorOfNewest(), "OK");
   stored_[path + " (copy)"] = stored_[path];
-  EXPECT_THAT(ErrorOfNewest(), HasSubstr("(copy) does not belong there"));
+  EXPECT_EQ(ErrorOfNewest(), "OK");
+  EXPECT_THAT(Catalog::Open(files_, "")->series().strays, testing::ElementsAre(path + " (copy)"));
 }
 
 TEST_F(HandMadeArchive, WritesOfUnknownTimeAreLeftOutWithAWarning) {

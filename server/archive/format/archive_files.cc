@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "base/log.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
 
@@ -17,11 +18,25 @@ absl::StatusOr<uint64_t> ArchiveFiles::Write(const std::string& path, const Cont
   return bytes.size();
 }
 
-absl::StatusOr<Contents> ArchiveFiles::Read(const std::string& path) const {
-  const absl::StatusOr<std::string> bytes = bucket_->Get(path);
+absl::StatusOr<std::string> ArchiveFiles::Get(const std::string& path) const {
+  absl::StatusOr<std::string> bytes = bucket_->Get(path);
   if (absl::IsNotFound(bytes.status())) return CorruptFile(path, "is missing");
-  PINTLE_RETURN_IF_ERROR(bytes.status());
-  PINTLE_ASSIGN_OR_RETURN(Unwrapped unwrapped, Unwrap(path, *bytes, keys_));
+  return bytes;
+}
+
+absl::Status ArchiveFiles::Check(const std::string& path) const {
+  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, Get(path));
+  return CheckEnvelope(path, bytes, keys_);
+}
+
+void ArchiveFiles::Warn(const std::string& text) const {
+  if (warnings_) return warnings_(text);
+  base::LogWarning("{}", text);
+}
+
+absl::StatusOr<Contents> ArchiveFiles::Read(const std::string& path) const {
+  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, Get(path));
+  PINTLE_ASSIGN_OR_RETURN(Unwrapped unwrapped, Unwrap(path, bytes, keys_));
   Contents contents{.key_id = std::move(unwrapped.key_id)};
   if (!DecodeContents(unwrapped.payload, contents)) return CorruptFile(path, "cannot be decoded");
   return contents;

@@ -22,6 +22,7 @@ namespace {
 constexpr std::string_view kMagic = "PINTLEAR";
 constexpr uint64_t kVersion = 1;
 constexpr size_t kChecksumBytes = 8;
+constexpr char kForeignFileMark[] = "pintle/foreign-file";
 constexpr int kCompressionLevel = 1;
 
 std::string Compress(std::string_view bytes) {
@@ -67,6 +68,39 @@ absl::StatusOr<const Keys::Key*> KeyFor(const std::string& path, const std::stri
       "Add that key to the file of --archive-key-file.");
 }
 
+struct EnvelopeParts {
+  std::string_view header;
+  std::string_view body;
+  const Keys::Key* key = nullptr;
+};
+
+absl::StatusOr<EnvelopeParts> SplitEnvelope(const std::string& path, std::string_view bytes,
+                                            const Keys& keys) {
+  if (!bytes.starts_with(kMagic.substr(0, bytes.size())))
+    return CorruptFile(path, "is not an archive file");
+  if (!HasValidChecksum(bytes)) return CorruptFile(path, "is truncated or corrupt");
+  bytes.remove_suffix(kChecksumBytes);
+  base::ByteReader reader(bytes.substr(kMagic.size()));
+  uint64_t version = 0;
+  if (reader.TakeVarint(version) && version != kVersion)
+    return absl::UnimplementedError(
+        absl::StrCat("the archive's file ", path, " needs a later release"));
+  std::string_view written_as;
+  std::string_view key_id;
+  if (!reader.TakeDelimited(written_as) || !reader.TakeDelimited(key_id))
+    return CorruptFile(path, "is corrupt");
+  if (written_as != path) {
+    absl::Status moved =
+        CorruptFile(path, "does not belong there: it was written as " +
+                              absl::CEscape(std::string(written_as.substr(0, 200))));
+    if (written_as.ends_with(path.substr(path.find('/') + 1)))
+      moved.SetPayload(kForeignFileMark, absl::Cord());
+    return moved;
+  }
+  PINTLE_ASSIGN_OR_RETURN(const Keys::Key* key, KeyFor(path, std::string(key_id), keys));
+  return EnvelopeParts{bytes.substr(0, bytes.size() - reader.rest().size()), reader.rest(), key};
+}
+
 }  // namespace
 
 absl::Status CorruptFile(const std::string& path, const std::string& what) {
@@ -88,34 +122,26 @@ std::string Wrap(const std::string& path, std::string_view payload, const Keys& 
 
 absl::StatusOr<Unwrapped> Unwrap(const std::string& path, std::string_view bytes,
                                  const Keys& keys) {
-  if (!bytes.starts_with(kMagic.substr(0, bytes.size())))
-    return CorruptFile(path, "is not an archive file");
-  if (!HasValidChecksum(bytes)) return CorruptFile(path, "is truncated or corrupt");
-  bytes.remove_suffix(kChecksumBytes);
-  base::ByteReader reader(bytes.substr(kMagic.size()));
-  uint64_t version = 0;
-  if (reader.TakeVarint(version) && version != kVersion)
-    return absl::UnimplementedError(
-        absl::StrCat("the archive's file ", path, " needs a later release"));
-  std::string_view written_as;
-  std::string_view key_id;
-  if (!reader.TakeDelimited(written_as) || !reader.TakeDelimited(key_id))
-    return CorruptFile(path, "is corrupt");
-  if (written_as != path) {
-    return CorruptFile(path, "does not belong there: it was written as " +
-                                 absl::CEscape(std::string(written_as.substr(0, 200))));
-  }
-  PINTLE_ASSIGN_OR_RETURN(const Keys::Key* key, KeyFor(path, std::string(key_id), keys));
-  std::string_view body = reader.rest();
+  PINTLE_ASSIGN_OR_RETURN(const EnvelopeParts parts, SplitEnvelope(path, bytes, keys));
+  const Keys::Key* const key = parts.key;
+  std::string_view body = parts.body;
   std::optional<std::string> decrypted;
   if (key != nullptr) {
-    decrypted = crypto::Unseal(key->secret, bytes.substr(0, bytes.size() - body.size()), body);
+    decrypted = crypto::Unseal(key->secret, parts.header, body);
     if (!decrypted) return CorruptFile(path, "was changed after it was encrypted");
     body = *decrypted;
   }
   std::optional<std::string> payload = Decompress(body);
   if (!payload) return CorruptFile(path, "cannot be decompressed");
-  return Unwrapped{*std::move(payload), std::string(key_id)};
+  return Unwrapped{*std::move(payload), key == nullptr ? "" : key->id};
+}
+
+absl::Status CheckEnvelope(const std::string& path, std::string_view bytes, const Keys& keys) {
+  return SplitEnvelope(path, bytes, keys).status();
+}
+
+bool IsForeignFile(const absl::Status& status) {
+  return status.GetPayload(kForeignFileMark).has_value();
 }
 
 }  // namespace pintle::server::archive

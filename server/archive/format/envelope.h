@@ -23,7 +23,11 @@ struct Unwrapped {
 // Errors name the path. DATA_LOSS: truncated, corrupt, or another file's content.
 // UNAUTHENTICATED: the keys do not fit. UNIMPLEMENTED: a later release wrote it.
 absl::StatusOr<Unwrapped> Unwrap(const std::string& path, std::string_view bytes, const Keys& keys);
+// As Unwrap, but it neither decrypts nor decompresses.
+absl::Status CheckEnvelope(const std::string& path, std::string_view bytes, const Keys& keys);
 
+// The file is whole, but was copied from another series. So its name says nothing about this one.
+bool IsForeignFile(const absl::Status& status);
 absl::Status CorruptFile(const std::string& path, const std::string& what);
 inline bool IsKeyError(const absl::Status& status) { return absl::IsUnauthenticated(status); }
 

@@ -1,38 +1,27 @@
-// Catalog: the files of an archive as they were when it was listed, and the way from a time or a
-// revision to the files that restore it. Blocks. Errors say what can be restored instead.
+// Catalog: the files of one cluster as they were when they were listed, and the way from a time or
+// a revision to a state. Blocks. Errors say what can be restored instead.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/archive/format/archive_files.h"
-#include "server/archive/format/coverage.h"
+#include "server/archive/reader/cluster_series.h"
+#include "server/archive/reader/series.h"
 
 namespace pintle::server::archive {
 
-struct Series {
-  std::string name;
-  std::vector<FileName> bases;     // ordered by EndsBefore
-  std::vector<FileName> segments;  // likewise
-  std::vector<Interval> intervals;
-  std::vector<std::string> strays;
-
-  // Without a base, it cannot be restored.
-  const FileName& newest() const {
-    return intervals.empty() ? segments.back() : intervals.back().end;
-  }
-};
-
-// With neither, the newest state.
+// With neither a revision nor a time, the newest state.
 struct When {
   std::optional<int64_t> revision{};
   std::optional<absl::Time> time{};
+  absl::Time now = absl::InfiniteFuture();  // files from after it were dated by a wrong clock
 };
 
 struct Moment {
@@ -41,40 +30,56 @@ struct Moment {
   int64_t revision = 0;
   absl::Time until = absl::InfiniteFuture();  // later changes of users and roles are left out
   std::string warning{};
+  bool keeps_base = false;  // otherwise, Replay takes another base if it has to
 };
 
-// The most recently written series comes last.
-absl::StatusOr<std::vector<Series>> ListArchive(Bucket& bucket);
+// The revisions (after, last] of a series.
+struct Stretch {
+  const Series* series = nullptr;
+  int64_t after = 0;
+  int64_t last = 0;
+};
 
 class Catalog {
  public:
   // `choice`: a series or a timeline. It may be empty unless the location has several clusters.
   static absl::StatusOr<Catalog> Open(const ArchiveFiles& files, const std::string& choice);
+  // Lists the end of the chosen series again, usually in three requests. Moments stay valid.
+  absl::Status Refresh();
 
   // The chosen series.
-  const Series& series() const { return lineage_.back().series; }
+  const Series& series() const { return cluster_.lineage.back().series; }
+  const std::vector<ClusterSeries::Part>& lineage() const { return cluster_.lineage; }
 
+  // FAILED_PRECONDITION: a wrong clock has made the time ambiguous.
   absl::StatusOr<Moment> Find(const When& when) const;
-  // For each base, the last revision before the next; oldest first. Writes that a restore or a
-  // recovery has left behind are not among them.
+  // The state after which the changes since `when` begin; a revision counts as that state. It is
+  // the earliest candidate for an ambiguous time, with a warning, and the first base or the last
+  // file for what lies outside the archive. It may lie in a gap, or among the Dropped writes.
+  absl::StatusOr<Moment> FindSince(const When& when) const;
+
+  // For each base, the last revision before the next; oldest first. They keep their bases.
   std::vector<Moment> Generations() const;
+  // The writes that a restore or a recovery has left behind. They are in no generation.
+  std::vector<Stretch> Dropped() const;
   // DATA_LOSS if a missing file or a gap follows the end of this interval.
   absl::Status CheckNothingFollows(const Series& series, const FileName& end) const;
 
  private:
-  struct Ancestor {
-    Series series;
-    int64_t last_revision = INT64_MAX;  // that its successor continues
-  };
+  Catalog(const ArchiveFiles& files, ClusterSeries cluster)
+      : files_(&files), cluster_(std::move(cluster)) {}
 
-  explicit Catalog(const ArchiveFiles& files) : files_(&files) {}
-  absl::StatusOr<Origin> ReadOrigin(const Series& series) const;
-  void AddAncestors(const std::vector<Series>& all, const replica::Timeline& timeline);
+  absl::StatusOr<std::optional<Moment>> FindIn(const Series& series, int64_t revision) const;
   absl::StatusOr<Moment> FindRevision(int64_t revision) const;
-  absl::StatusOr<Moment> FindTime(const Series& series, absl::Time time) const;
+  absl::StatusOr<Moment> FindTime(absl::Time time, absl::Time now) const;
+  absl::Status NotReached(const Series& series, int64_t revision) const;
+  absl::Status BeginsLater() const;
 
   const ArchiveFiles* files_;
-  std::deque<Ancestor> lineage_;  // a move keeps the addresses
+  ClusterSeries cluster_;
 };
+
+// Advises `revision`, unless the fault of the file after it has advice of its own.
+absl::Status WithLastState(const absl::Status& fault, const Series& series, int64_t revision);
 
 }  // namespace pintle::server::archive

@@ -7,120 +7,145 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "base/advice.h"
 #include "base/status_macros.h"
-#include "kv/auth/auth_record.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/reader/archived_users.h"
+#include "server/archive/reader/base_choice.h"
 #include "server/archive/reader/read_ahead.h"
 
 namespace pintle::server::archive {
 namespace {
 
-uint64_t AuthRevisionOf(const std::string& auth) {
-  return kv::auth::ParseSwitch(auth).value_or(kv::auth::AuthSwitch()).revision;
+// Also those without records, which may have changed users and roles. By their first revision.
+std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& moment) {
+  std::vector<FileName> found;
+  absl::Time before_revision = absl::InfinitePast();
+  for (const FileName& segment : moment.series->segments) {
+    if (segment.last < base.last) before_revision = segment.time;
+    // A clock that was behind has dated it, so it may be later than the base.
+    const bool is_misdated = segment.last == base.last && segment.time < before_revision &&
+                             !segment.has_records() && moment.until == absl::InfiniteFuture();
+    if ((EndsBefore(base, segment) || is_misdated) &&
+        std::min(segment.first, segment.last) <= moment.revision)
+      found.push_back(segment);
+  }
+  std::ranges::stable_sort(found, {}, &FileName::first);
+  return found;
 }
 
 class Replayer {
  public:
   Replayer(const ArchiveFiles& files, const Moment& moment, const ReplayOptions& options,
            const VisitChange& visit)
-      : files_(files), moment_(moment), options_(options), visit_(visit) {}
+      : files_(files), moment_(moment), series_(*moment.series), options_(options), visit_(visit) {}
 
-  absl::StatusOr<Replayed> Run() {
-    const Series& series = *moment_.series;
-    if (!series.strays.empty()) {
-      return base::WithAdvice(CorruptFile(series.strays.front(), "does not belong there"),
-                              "Move it out of the archive.");
+  absl::StatusOr<Replayed> RunFrom(const FileName& base) {
+    PINTLE_RETURN_IF_ERROR(ReadBase(base));
+    if (moment_.revision >= base.last) {
+      const auto fail = [&](const Stretch& hole, const absl::Status& why) {
+        return WithLastState(why, series_, hole.after);
+      };
+      PINTLE_RETURN_IF_ERROR(ReadSegments(SegmentsAfterBase(base, moment_), fail));
     }
-    PINTLE_RETURN_IF_ERROR(ReadBase());
-    if (moment_.revision >= moment_.base.last) PINTLE_RETURN_IF_ERROR(ReadSegments());
+    PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
     return std::move(replayed_);
   }
 
+  absl::Status RunAfter(int64_t revision, const VisitHole& visit_hole) {
+    revision_ = revision;
+    return ReadSegments(series_.SegmentsOf(revision, moment_.revision), visit_hole);
+  }
+
  private:
-  absl::Status ReadBase() {
-    const std::string& series = moment_.series->name;
-    path_ = PathOf(series, moment_.base);
-    PINTLE_ASSIGN_OR_RETURN(const Contents base, files_.Read(path_));
-    if (base.pieces == 0 || base.pieces > kMaxListedEntries) return Corrupt("is no base");
+  absl::Status ReadBase(const FileName& name) {
+    PINTLE_ASSIGN_OR_RETURN(const Contents base, files_.Read(series_.Path(name)));
+    PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths, PiecesOf(series_, name, base));
     replayed_.origin = base.origin;
     replayed_.first_readable = base.first_readable;
-    replayed_.time = moment_.base.time;
-    PINTLE_RETURN_IF_ERROR(TakeUsers(base));
-    std::vector<std::string> paths;
-    for (uint64_t piece = 0; piece < base.pieces && !options_.skips_base; ++piece)
-      paths.push_back(PiecePath(series, moment_.base, piece));
+    replayed_.time = file_time_ = name.time;
+    users_.Take(name, base);
+    if (options_.skips_base) paths.clear();
     ReadAhead pieces(files_, paths, options_.parallel_reads / 2);
     for (const std::string& path : paths) {
       path_ = path;
       PINTLE_ASSIGN_OR_RETURN(const Contents piece, pieces.Next());
       PINTLE_RETURN_IF_ERROR(TakeEntries(piece, /*of_base=*/true));
     }
-    revision_ = moment_.base.last;
+    base_revision_ = revision_ = name.last;
     witness_ = base.witness;
     return absl::OkStatus();
   }
 
-  absl::Status ReadSegments() {
-    std::vector<FileName> needed;
-    for (const FileName& segment : moment_.series->segments) {
-      const int64_t from = segment.has_records() ? segment.first : segment.last;
-      if (EndsBefore(moment_.base, segment) && from <= moment_.revision) needed.push_back(segment);
-    }
-    std::ranges::stable_sort(needed, {}, &FileName::first);
+  absl::Status ReadSegments(const std::vector<FileName>& names, const VisitHole& visit_hole) {
     std::vector<std::string> paths;
-    for (const FileName& segment : needed) paths.push_back(PathOf(moment_.series->name, segment));
+    paths.reserve(names.size());
+    for (const FileName& name : names) paths.push_back(series_.Path(name));
     ReadAhead segments(files_, paths, options_.parallel_reads);
-    // While a key is rolled out, a member without it may write what others have encrypted too.
-    absl::Status skipped;
-    for (size_t i = 0; i < needed.size(); ++i) {
+    for (size_t i = 0; i < names.size(); ++i) {
       path_ = paths[i];
+      const FileName& name = names[i];
       const absl::StatusOr<Contents> contents = segments.Next();
-      if (IsKeyError(contents.status()) && needed[i].has_records()) {
-        skipped = contents.status();
+      PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+      if (!contents.ok()) {
+        skipped_.emplace_back(name, contents.status());
+        if (CountsForUsers(name)) users_.Miss(name, contents.status());
         continue;
       }
-      PINTLE_RETURN_IF_ERROR(contents.status());
-      if (needed[i].first > revision_ + 1) PINTLE_RETURN_IF_ERROR(skipped);
-      PINTLE_RETURN_IF_ERROR(TakeSegment(needed[i], *contents));
+      PINTLE_RETURN_IF_ERROR(Reach(name.first - 1, contents->previous_path, visit_hole));
+      PINTLE_RETURN_IF_ERROR(TakeSegment(name, *contents));
     }
-    if (revision_ < moment_.revision) return skipped.ok() ? Corrupt("ends early") : skipped;
+    PINTLE_RETURN_IF_ERROR(Reach(moment_.revision, "", visit_hole));
+    for (const auto& [name, fault] : skipped_)
+      files_.Warn(absl::StrCat(fault.message(), "; continuing without it"));
     return absl::OkStatus();
   }
 
+  // Reports the revisions up to `last` that no file has delivered. `expected`: may be empty.
+  absl::Status Reach(int64_t last, const std::string& expected, const VisitHole& visit_hole) {
+    if (revision_ >= last) return absl::OkStatus();
+    absl::Status why;
+    std::erase_if(skipped_, [&](const auto& each) {
+      const bool is_needed = each.first.last > revision_ && each.first.first <= last;
+      if (is_needed) why.Update(each.second);
+      return is_needed && each.first.last <= last;
+    });
+    why.Update(CorruptFile(expected.empty() ? absl::StrCat("with revision ", last) : expected,
+                           "is missing"));
+    witness_ = 0;
+    return visit_hole({&series_, std::exchange(revision_, last), last}, why);
+  }
+
+  bool CountsForUsers(const FileName& name) const {
+    return name.last < moment_.revision ||
+           (name.last == moment_.revision && name.time <= moment_.until);
+  }
+
   absl::Status TakeSegment(const FileName& name, const Contents& contents) {
-    if (name.first > revision_ + 1) return Corrupt("follows a missing file");
-    if (name.first == revision_ + 1)
+    if (name.first == revision_ + 1) {
       PINTLE_RETURN_IF_ERROR(CheckWitness(contents.previous_witness));
+      if (contents.previous_witness == 0 && name.has_records()) WarnIfBaseIsBypassed();
+    }
+    file_time_ = name.time;
     PINTLE_RETURN_IF_ERROR(TakeEntries(contents, /*of_base=*/false));
     if (revision_ < std::min(name.last, moment_.revision)) return Corrupt("ends early");
-    if (name.last > moment_.revision || name.time > moment_.until) return absl::OkStatus();
-    return TakeUsers(contents);
+    if (CountsForUsers(name)) users_.Take(name, contents);
+    return absl::OkStatus();
+  }
+
+  // A member writes a base where it cannot tell whether the files before have its history.
+  void WarnIfBaseIsBypassed() const {
+    if (revision_ > base_revision_ &&
+        std::ranges::binary_search(series_.bases, revision_, {}, &FileName::last)) {
+      files_.Warn(
+          absl::StrCat("without the base of revision ", revision_,
+                       ", the state is wrong if the cluster's disks were rolled back then"));
+    }
   }
 
   absl::Status CheckWitness(uint64_t witness) const {
     if (witness == 0 || witness_ == 0 || witness == witness_) return absl::OkStatus();
     return Corrupt(
         absl::StrCat("belongs to another history: it disagrees about revision ", revision_));
-  }
-
-  // Overlapping files may come in any order, so the Raft index decides.
-  absl::Status TakeUsers(const Contents& contents) {
-    const std::string switch_key = kv::ServerKey(kv::auth::kAuthMetaName);
-    if (contents.index < auth_index_ || contents.auth.empty()) return absl::OkStatus();
-    auth_index_ = contents.index;
-    std::map<std::string, std::string>& auth = replayed_.auth;
-    if (contents.has_users) {
-      auth.clear();
-      ForEachEntry(contents.entries, [&](std::string_view key, std::string_view value) {
-        if (key >= kv::auth::RoleKey("")) auth.emplace(key, value);
-        return true;
-      });
-    } else if (AuthRevisionOf(contents.auth) != AuthRevisionOf(auth[switch_key])) {
-      return Corrupt("follows a missing file, which changed users or roles");
-    }
-    auth[switch_key] = contents.auth;
-    return absl::OkStatus();
   }
 
   absl::Status TakeEntries(const Contents& contents, bool of_base) {
@@ -143,7 +168,8 @@ class Replayer {
         if (revision != ++revision_) return false;
         witness_ = WitnessOf(key, value);
       }
-      taken = TakeRecord({.id = *id, .encoded = value, .time = moment_.base.time}, contents);
+      taken = TakeRecord({.id = *id, .encoded = value, .time = file_time_, .file = &contents},
+                         contents);
       return taken.ok();
     });
     return is_whole || !taken.ok() ? taken : Corrupt("has a malformed record");
@@ -171,13 +197,17 @@ class Replayer {
 
   const ArchiveFiles& files_;
   const Moment& moment_;
+  const Series& series_;
   const ReplayOptions& options_;
   const VisitChange& visit_;
   std::string path_;      // of the file at hand
+  absl::Time file_time_;  // likewise
+  int64_t base_revision_ = INT64_MAX;
   int64_t revision_ = 0;  // reached so far
   kv::Revision newest_;
   uint64_t witness_ = 0;  // of revision_
-  uint64_t auth_index_ = 0;
+  std::vector<std::pair<FileName, absl::Status>> skipped_;
+  ArchivedUsers users_;
   Replayed replayed_;
 };
 
@@ -185,7 +215,18 @@ class Replayer {
 
 absl::StatusOr<Replayed> Replay(const ArchiveFiles& files, const Moment& moment,
                                 const ReplayOptions& options, const VisitChange& visit) {
-  return Replayer(files, moment, options, visit).Run();
+  FileName base = moment.base;
+  if (!options.skips_base) {
+    PINTLE_ASSIGN_OR_RETURN(base, ChooseBase(files, moment, options.parallel_reads));
+  }
+  return Replayer(files, moment, options, visit).RunFrom(base);
+}
+
+absl::Status ReplayStretch(const ArchiveFiles& files, const Stretch& stretch,
+                           const ReplayOptions& options, const VisitChange& visit,
+                           const VisitHole& visit_hole) {
+  const Moment end{.series = stretch.series, .revision = stretch.last};
+  return Replayer(files, end, options, visit).RunAfter(stretch.after, visit_hole);
 }
 
 }  // namespace pintle::server::archive

@@ -52,10 +52,9 @@ absl::Status ArchiveVerifyCommand(CLI::App& app, Context& context) {
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past));
-  PINTLE_ASSIGN_OR_RETURN(const auto source, OpenArchiveOnly(past.source));
-  if (is_offline) return VerifyArchive(*source, nullptr);
+  if (is_offline) return VerifyArchive(past.source, nullptr);
   PINTLE_ASSIGN_OR_RETURN(const auto live, ConnectToLiveStore(past, member));
-  return VerifyArchive(*source, live.get());
+  return VerifyArchive(past.source, live.get());
 }
 
 absl::Status ArchiveExportCommand(CLI::App& app, Context& context) {

@@ -12,7 +12,6 @@
 #include "absl/time/time.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
-#include "server/archive/format/listing.h"
 #include "server/archive/reader/fold.h"
 #include "server/archive/reader/replayed_changes.h"
 #include "server/cli/core/terminal.h"
@@ -79,16 +78,12 @@ class ArchivePast final : public Past {
   }
 
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {
-    const std::string series = catalog_.series().name;
-    if (catalog_.series().newest().last >= revision) return true;
-    for (const absl::Time end = base::MonotonicNow() + absl::Seconds(15);
-         base::MonotonicNow() < end;) {
-      PINTLE_ASSIGN_OR_RETURN(const std::optional<archive::FileName> newest,
-                              archive::FindNewestSegment(files_->bucket(), series));
-      if (newest && newest->last >= revision) break;
-      absl::SleepFor(absl::Milliseconds(300));
+    const absl::Time end = base::MonotonicNow() + absl::Seconds(15);
+    while (catalog_.series().last_file().last < revision && base::MonotonicNow() < end &&
+           !Interrupted()) {
+      absl::SleepFor(absl::Milliseconds(700));
+      PINTLE_RETURN_IF_ERROR(catalog_.Refresh());
     }
-    PINTLE_ASSIGN_OR_RETURN(catalog_, archive::Catalog::Open(*files_, series));
     return catalog_.series().newest().last >= revision;
   }
 

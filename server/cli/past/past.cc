@@ -1,17 +1,58 @@
 #include "server/cli/past/past.h"
 
 #include <filesystem>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/go_duration.h"
+#include "base/mutex.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/past/backup_past.h"
-#include "server/config/flag_setters.h"
+#include "server/cli/past/downloads.h"
 
 namespace pintle::server::cli {
+namespace {
+
+// A command may pass the same file several times.
+void WarnOnceOfArchive(const std::string& text) {
+  constexpr size_t kMaxWarnings = 10'000;  // that are remembered
+  static base::Mutex mutex;
+  static std::set<std::string> given;
+  const base::MutexLock lock(mutex);
+  if (given.contains(text)) return;
+  if (given.size() < kMaxWarnings) given.insert(text);
+  Warn(text);
+}
+
+std::optional<absl::Time> ParseZonedTime(const std::string& text) {
+  constexpr char kWithOffset[] = "%Y-%m-%d %H:%M:%E*S %Ez";
+  absl::Time time;
+  for (const char* format : {absl::RFC3339_full, kWithOffset, "%Y-%m-%d %H:%M:%E*S UTC",
+                             absl::RFC1123_full}) {  // the last is from `kubectl describe`
+    if (absl::ParseTime(format, text, &time, nullptr)) return time;
+  }
+  // Go, and so `helm list`, adds the zone's name.
+  if (absl::ParseTime(kWithOffset, text.substr(0, text.rfind(' ')), &time, nullptr)) return time;
+  return std::nullopt;
+}
+
+// Go's durations, and days before them as kubectl prints them: "2d3h".
+std::optional<absl::Duration> ParseAgeWithDays(const std::string& text) {
+  const size_t unit = text.find_first_not_of("0123456789.");
+  if (unit == std::string::npos || text[unit] != 'd') return base::ParseGoDuration(text);
+  const auto days = base::ParseGoDuration(text.substr(0, unit) + "h");
+  const auto rest = base::ParseGoDuration("0s" + text.substr(unit + 1));
+  if (!days || !rest) return std::nullopt;
+  return *days * 24 + *rest;
+}
+
+}  // namespace
 
 bool IsArchive(const std::string& from) {
   std::error_code error;
@@ -27,24 +68,22 @@ absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const Pa
   PINTLE_ASSIGN_OR_RETURN(
       std::unique_ptr<archive::Bucket> bucket,
       archive::OpenBucket({source.from, source.credentials_file, source.environment}));
-  return std::make_unique<archive::ArchiveFiles>(std::move(bucket), std::move(keys));
+  if (!archive::DirectoryOf(source.from)) bucket = WithCopies(std::move(bucket));
+  return std::make_unique<archive::ArchiveFiles>(WithProgress(std::move(bucket)), std::move(keys),
+                                                 WarnOnceOfArchive);
 }
 
 absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now) {
   if (text.empty() || text == "latest") return archive::When();
   if (int64_t revision = 0; absl::SimpleAtoi(text, &revision) && revision > 0)
     return archive::When{.revision = revision};
-  absl::Time time;
-  for (const char* format :
-       {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S%Ez", "%Y-%m-%d %H:%M:%E*S UTC"}) {
-    if (absl::ParseTime(format, text, &time, nullptr)) return archive::When{.time = time};
-  }
-  if (const absl::StatusOr<absl::Duration> age = ParseGoDuration(text);
-      age.ok() && *age > absl::ZeroDuration())
-    return archive::When{.time = now - *age};
+  if (const std::optional<absl::Time> time = ParseZonedTime(text))
+    return archive::When{.time = time, .now = now};
+  if (const std::optional<absl::Duration> age = ParseAgeWithDays(text); age > absl::ZeroDuration())
+    return archive::When{.time = now - *age, .now = now};
   return base::WithAdvice(
       absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not a time or a revision")),
-      "Use a time with its zone (2026-05-01T10:00:00Z), an age (40m), a revision, or latest.");
+      "Use a time with its zone (2026-05-01T10:00:00Z), an age (40m, 2d), a revision, or latest.");
 }
 
 absl::StatusOr<std::unique_ptr<Past>> Past::Open(const PastSource& source) {

@@ -1,10 +1,12 @@
 #include "server/cli/past/verify.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
@@ -14,6 +16,7 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
+#include "server/archive/reader/in_parallel.h"
 #include "server/backup/restore.h"
 #include "server/cli/client/live_keys.h"
 #include "server/cli/core/terminal.h"
@@ -51,7 +54,8 @@ struct GenerationDigests {
   StateDigest of_end;
 };
 
-absl::StatusOr<GenerationDigests> DigestGeneration(const Past& past, const archive::Moment& end) {
+absl::StatusOr<GenerationDigests> DigestGeneration(const archive::ArchiveFiles& files,
+                                                   const archive::Moment& end) {
   absl::flat_hash_map<std::string, uint64_t> hashes;
   const auto digest = [&hashes](int64_t revision) {
     StateDigest all{revision};
@@ -68,28 +72,79 @@ absl::StatusOr<GenerationDigests> DigestGeneration(const Past& past, const archi
     }
     return absl::OkStatus();
   };
-  PINTLE_RETURN_IF_ERROR(past.Replay(end, /*skips_base=*/false, visit).status());
+  PINTLE_RETURN_IF_ERROR(archive::Replay(files, end, {}, visit).status());
   const StateDigest of_end = digest(end.revision);
   return GenerationDigests{of_base.value_or(of_end), of_end};
 }
 
-// Returns the digest of the last state. A gap is added to `gaps`, so that the rest is still
-// checked.
-absl::StatusOr<StateDigest> VerifyGenerations(const Past& past, absl::Status& gaps) {
+// Collected, so that the rest is still checked.
+class ArchiveFaults {
+ public:
+  void Add(const absl::Status& fault) {
+    if (fault.ok() || std::ranges::count(listed_, fault.message(), &absl::Status::message) > 0)
+      return;
+    if (listed_.size() <= kMaxListed) listed_.push_back(fault);
+  }
+
+  absl::Status Summary() const {
+    if (listed_.size() <= 1) return listed_.empty() ? absl::OkStatus() : listed_.front();
+    std::string text = "the archive has several faults:";
+    for (size_t i = 0; i < listed_.size(); ++i)
+      absl::StrAppend(&text, "\n  ", i < kMaxListed ? listed_[i].message() : "and more");
+    return base::WithAdvice(absl::DataLossError(text), base::AdviceOf(listed_.front()));
+  }
+
+ private:
+  static constexpr size_t kMaxListed = 50;
+
+  std::vector<absl::Status> listed_;
+};
+
+// Finds what a replay steps over.
+absl::Status VerifySegments(const archive::ArchiveFiles& files, const archive::Series& series,
+                            ArchiveFaults& faults) {
+  for (const std::string& path : series.strays)
+    faults.Add(base::WithAdvice(archive::StrayFile(path), "Move it out of the archive."));
+  std::vector<std::string> paths;
+  paths.reserve(series.segments.size());
+  for (const archive::FileName& segment : series.segments) paths.push_back(series.Path(segment));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<absl::Status> results,
+                          CheckFiles(files, paths, archive::kParallelRequests));
+  for (size_t i = 0; i < paths.size(); ++i) {
+    // While a key is rolled out, a member without it may write what others have encrypted too.
+    if (results[i].ok() || archive::IsKeyError(results[i])) continue;
+    const bool has_expired = EndsBefore(series.segments[i], series.bases.front()) &&
+                             absl::IsNotFound(files.bucket().Get(paths[i]).status());
+    if (!has_expired) faults.Add(results[i]);
+  }
+  return absl::OkStatus();
+}
+
+// Returns the digest of the last state that it could read, or one of revision 0.
+absl::StatusOr<StateDigest> VerifyGenerations(const archive::ArchiveFiles& files,
+                                              const archive::Catalog& catalog,
+                                              ArchiveFaults& faults) {
   StateDigest previous;
   const archive::Series* series = nullptr;
-  for (const archive::Moment& end : past.Generations()) {
-    PINTLE_ASSIGN_OR_RETURN(const GenerationDigests digests, DigestGeneration(past, end));
+  for (const archive::Moment& end : catalog.Generations()) {
+    for (const archive::Interval& interval : end.series->intervals) {
+      if (interval.end.last == end.revision)
+        faults.Add(catalog.CheckNothingFollows(*end.series, interval.end));
+    }
+    const absl::StatusOr<GenerationDigests> digests = DigestGeneration(files, end);
+    PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(digests.status()));
+    faults.Add(digests.status());
+    if (!digests.ok()) continue;
     const bool continues =
         std::exchange(series, end.series) == end.series && previous.revision == end.base.last;
-    if (continues) {
-      PINTLE_RETURN_IF_ERROR(CompareDigests(previous, "the earlier files", digests.of_base,
-                                            archive::PathOf(series->name, end.base)));
-    }
-    gaps.Update(past.CheckNothingFollows(end));
+    if (continues)
+      faults.Add(
+          CompareDigests(previous, "the earlier files", digests->of_base, series->Path(end.base)));
     Say(absl::StrCat("Read revisions ", end.base.last, " to ", end.revision, " of ", series->name,
-                     continues ? ". Their base equals the writes before it." : "."));
-    previous = digests.of_end;
+                     continues && previous == digests->of_base
+                         ? ". Their base equals the writes before it."
+                         : "."));
+    previous = digests->of_end;
   }
   return previous;
 }
@@ -148,9 +203,22 @@ absl::StatusOr<StateDigest> DigestLive(Client& live) {
   return digest;
 }
 
+absl::Status VerifyRestore(const Past& past, const StateDigest& wanted,
+                           const std::string& reference) {
+  PINTLE_ASSIGN_OR_RETURN(const StateDigest restored, RestoreAndDigest(past, wanted.revision));
+  PINTLE_RETURN_IF_ERROR(CompareDigests(restored, "the restored store", wanted, reference));
+  Say(absl::StrCat("Restored revision ", restored.revision, ". Its ", restored.keys,
+                   " keys equal those of ", reference, "."));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-absl::Status VerifyArchive(Past& past, Client* live) {
+absl::Status VerifyArchive(const PastSource& source, Client* live) {
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::ArchiveFiles> opened, OpenArchiveFiles(source));
+  const archive::ArchiveFiles& files = *opened;
+  PINTLE_ASSIGN_OR_RETURN(archive::Catalog catalog, archive::Catalog::Open(files, source.series));
+  const std::unique_ptr<Past> past = PastOfArchive(std::move(opened), catalog);
   // First: by the time the archive has been read, this revision may be compacted.
   std::optional<StateDigest> expected;
   if (live != nullptr) {
@@ -158,23 +226,23 @@ absl::Status VerifyArchive(Past& past, Client* live) {
     if (!digest.ok())
       return base::WithAdvice(digest.status(), "To verify without the cluster, add --offline.");
     expected = *digest;
-    PINTLE_ASSIGN_OR_RETURN(const bool is_archived, past.AwaitRevision(expected->revision));
+    PINTLE_ASSIGN_OR_RETURN(const bool is_archived, past->AwaitRevision(expected->revision));
     if (!is_archived) {
       return base::WithAdvice(
           absl::UnavailableError(absl::StrCat("the archive does not reach the cluster's revision ",
                                               expected->revision)),
           "See `pintle status`. To verify without the cluster, add --offline.");
     }
+    PINTLE_RETURN_IF_ERROR(catalog.Refresh());
   }
-  absl::Status gaps;
-  PINTLE_ASSIGN_OR_RETURN(const StateDigest last, VerifyGenerations(past, gaps));
-  const std::string reference = expected ? "the running cluster" : "the archive's files";
-  const StateDigest wanted = expected.value_or(last);
-  PINTLE_ASSIGN_OR_RETURN(const StateDigest restored, RestoreAndDigest(past, wanted.revision));
-  PINTLE_RETURN_IF_ERROR(CompareDigests(restored, "the restored store", wanted, reference));
-  Say(absl::StrCat("Restored revision ", restored.revision, ". Its ", restored.keys,
-                   " keys equal those of ", reference, "."));
-  return gaps;
+  ArchiveFaults faults;
+  PINTLE_ASSIGN_OR_RETURN(const StateDigest last, VerifyGenerations(files, catalog, faults));
+  for (const archive::ClusterSeries::Part& part : catalog.lineage())
+    PINTLE_RETURN_IF_ERROR(VerifySegments(files, part.series, faults));
+  if (const StateDigest wanted = expected.value_or(last); wanted.revision > 0)
+    faults.Add(
+        VerifyRestore(*past, wanted, expected ? "the running cluster" : "the archive's files"));
+  return faults.Summary();
 }
 
 }  // namespace pintle::server::cli

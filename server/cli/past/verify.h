@@ -7,7 +7,8 @@
 
 namespace pintle::server::cli {
 
-// Prints what it has checked. `live`: the cluster to compare with; may be null.
-absl::Status VerifyArchive(Past& past, Client* live);
+// Prints what it has checked. Fails for every bad file, even if a restore does not need it.
+// `live`: the cluster to compare with; may be null.
+absl::Status VerifyArchive(const PastSource& source, Client* live);
 
 }  // namespace pintle::server::cli

@@ -1,0 +1,40 @@
+// ClusterSeries: the series of one cluster, among all at a location. Finding them blocks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/archive/format/archive_files.h"
+#include "server/archive/reader/series.h"
+
+namespace pintle::server::archive {
+
+inline constexpr char kSeeList[] = "`pintle archive list` shows what can be restored.";
+
+// Each series has a base.
+struct ClusterSeries {
+  struct Part {
+    Series series;
+    int64_t last_revision = INT64_MAX;  // that its successor continues
+    bool may_have_gone_on = false;      // at the same time as its successor
+  };
+
+  std::vector<Part> lineage;     // oldest first; the last is the chosen one
+  std::vector<Series> replaced;  // earlier restores, which the lineage does not continue
+};
+
+// `choice`: as for Catalog::Open. NOT_FOUND: the location has no archive.
+absl::StatusOr<ClusterSeries> FindClusterSeries(const ArchiveFiles& files,
+                                                const std::string& choice);
+
+// Series::List, without other series' files that would pass for its end. Warns of strays.
+absl::Status ListOwnFiles(const ArchiveFiles& files, Series& series);
+
+// With --series, because another timeline may have the same revision.
+std::string FlagsFor(const Series& series, int64_t revision);
+// "revision 12 (2026-05-01T10:00:00.000Z)"
+std::string PointText(const FileName& file);
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,183 @@
+#include "server/archive/reader/time_search.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "server/archive/format/envelope.h"
+#include "server/archive/reader/wrong_clocks.h"
+
+namespace pintle::server::archive {
+namespace {
+
+// From a file's name, or from one of its marks.
+struct ClockReading {
+  size_t part = 0;  // of the lineage
+  int64_t revision = 0;
+  absl::Time time;
+  const FileName* file = nullptr;
+  bool is_mark = false;
+  bool is_late = false;
+
+  // A revision is written, then archived, and then the cluster may be idle.
+  bool operator<(const ClockReading& other) const { return Order() < other.Order(); }
+  std::tuple<size_t, int64_t, bool, bool, absl::Time> Order() const {
+    return {part, revision, !is_mark, !file->has_records(), time};
+  }
+};
+
+class TimeSearch {
+ public:
+  TimeSearch(const ArchiveFiles& files, const ClusterSeries& cluster, absl::Time time)
+      : files_(files), parts_(cluster.lineage), time_(time) {
+    for (size_t part = 0; part < parts_.size(); ++part) {
+      const Series& series = parts_[part].series;
+      for (const std::vector<FileName>* names : {&series.segments, &series.bases}) {
+        for (const FileName& file : *names) Add({part, file.last, file.time, &file});
+      }
+    }
+    std::stable_sort(readings_.begin(), readings_.end());
+  }
+
+  absl::StatusOr<std::vector<StateAtTime>> Run(absl::Time now) {
+    constexpr size_t kMaxOpenedFiles = 100;
+    while (true) {
+      const TimePlaces places = PlaceTime(Times(), time_, now);
+      std::vector<ClockReading> around;
+      for (const size_t count : places.counts) AddFilesAround(count, around);
+      std::erase_if(around, [&](const ClockReading& each) { return opened_.contains(each.file); });
+      if (around.empty() || opened_.size() >= kMaxOpenedFiles) return StatesOf(places);
+      for (const ClockReading& each : around) PINTLE_RETURN_IF_ERROR(Open(each.part, *each.file));
+    }
+  }
+
+ private:
+  void Add(const ClockReading& reading) {
+    // From its beginning on, a time means the successor's state.
+    const ClusterSeries::Part& part = parts_[reading.part];
+    if (part.may_have_gone_on && reading.revision >= part.last_revision) {
+      const absl::Time replaced = parts_[reading.part + 1].series.bases.front().time;
+      const bool is_continued =
+          reading.revision == part.last_revision && reading.file->has_records();
+      if (!is_continued && time_ >= replaced && reading.time > replaced) return;
+    }
+    readings_.push_back(reading);
+  }
+
+  // A late reading is only an upper bound, so earlier times after it are no sign of a wrong clock.
+  std::vector<absl::Time> Times() {
+    absl::Time earliest = absl::InfiniteFuture();
+    for (auto each = readings_.rbegin(); each != readings_.rend(); ++each) {
+      if (each->is_late && each->time > earliest) {
+        if (earliest <= time_ && each->time > time_) each->file = nullptr;
+        if (earliest > time_) each->time = earliest;
+      }
+      earliest = std::min(earliest, each->time);
+    }
+    std::erase_if(readings_, [](const ClockReading& each) { return each.file == nullptr; });
+    std::vector<absl::Time> times;
+    times.reserve(readings_.size());
+    for (const ClockReading& reading : readings_) times.push_back(reading.time);
+    return times;
+  }
+
+  // The segments that have the next revision.
+  std::vector<const FileName*> Successors(const ClockReading& reading) const {
+    std::vector<const FileName*> found;
+    for (const FileName& file : parts_[reading.part].series.segments) {
+      if (file.first <= reading.revision + 1 && reading.revision < file.last)
+        found.push_back(&file);
+    }
+    return found;
+  }
+
+  void AddFilesAround(size_t count, std::vector<ClockReading>& around) const {
+    if (count < readings_.size()) around.push_back(readings_[count]);
+    if (count == 0) return;
+    const ClockReading& last = readings_[count - 1];
+    around.push_back(last);
+    for (const FileName* file : Successors(last))
+      around.push_back({.part = last.part, .file = file});
+  }
+
+  absl::Status Open(size_t part, const FileName& file) {
+    if (opened_.contains(&file)) return absl::OkStatus();
+    const absl::StatusOr<Contents> contents = files_.Read(parts_[part].series.Path(file));
+    opened_[&file] = contents.status();
+    const auto forget_name = [&] {
+      std::erase_if(readings_, [&](const ClockReading& each) { return each.file == &file; });
+    };
+    if (IsForeignFile(contents.status())) forget_name();
+    if (!contents.ok()) return FailureOfLocation(contents.status());
+    std::vector<replica::TimeMark> marks = contents->marks;
+    std::erase_if(marks, [&](const replica::TimeMark& mark) {
+      return mark.revision < file.first || mark.revision > file.last;
+    });
+    // Such a name only repeats the highest mark, which need not be the last.
+    if (std::ranges::count(marks, file.time, &replica::TimeMark::time) > 0 &&
+        marks.back().revision == file.last)
+      forget_name();
+    const ptrdiff_t sorted = std::ssize(readings_);
+    for (const replica::TimeMark& mark : marks)
+      Add({part, mark.revision, mark.time, &file, /*is_mark=*/true, mark.is_late});
+    std::stable_sort(readings_.begin() + sorted, readings_.end());
+    std::inplace_merge(readings_.begin(), readings_.begin() + sorted, readings_.end());
+    return absl::OkStatus();
+  }
+
+  StateAtTime StateAfter(size_t count) const {
+    if (count == 0) return {};
+    const ClockReading& last = readings_[count - 1];
+    StateAtTime state{&parts_[last.part].series, last.revision, last.time, last.time == time_};
+    if (count == readings_.size() || readings_[count].part != last.part) return state;
+    const ClockReading& next = readings_[count];
+    state.is_bounded |= next.revision == last.revision;
+    if (next.is_late && !state.is_bounded) {
+      state.warning = absl::StrCat("revisions ", last.revision + 1, " to ", next.revision,
+                                   " are left out, but may be older than ", TimeText(time_),
+                                   ": the member that archived them did not know their time");
+    }
+    for (const FileName* file : Successors(last)) {
+      const auto opened = opened_.find(file);
+      if (opened == opened_.end()) continue;
+      state.is_bounded |= opened->second.ok();
+      state.unreadable.Update(opened->second);
+    }
+    return state;
+  }
+
+  std::vector<StateAtTime> StatesOf(const TimePlaces& places) const {
+    std::vector<StateAtTime> states;
+    for (const size_t count : places.counts) {
+      const StateAtTime state = StateAfter(count);
+      if (states.empty() || states.back().series != state.series ||
+          states.back().revision != state.revision)
+        states.push_back(state);
+    }
+    if (std::string& warning = states.front().warning; places.is_contradicted) {
+      absl::StrAppend(&warning, warning.empty() ? "" : "; ",
+                      "a wrong clock has dated some of the archive's files; without those, ",
+                      TimeText(time_), " means revision ", states.front().revision);
+    }
+    return states;
+  }
+
+  const ArchiveFiles& files_;
+  const std::vector<ClusterSeries::Part>& parts_;
+  const absl::Time time_;
+  std::vector<ClockReading> readings_;  // sorted
+  std::map<const FileName*, absl::Status> opened_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<StateAtTime>> SearchTime(const ArchiveFiles& files,
+                                                    const ClusterSeries& cluster, absl::Time time,
+                                                    absl::Time now) {
+  return TimeSearch(files, cluster, time).Run(now);
+}
+
+}  // namespace pintle::server::archive
