@@ -93,6 +93,7 @@ class ArchiverTest : public testing::Test {
 
   void Work(size_t place) {
     Machine& machine = machines_[place];
+    if (!machine.archiver) return;
     const auto store = std::make_shared<OneKeyStore>();
     store->revision = revision_;
     store->compacted = std::max<int64_t>(revision_ - 30, 0);
@@ -102,7 +103,7 @@ class ArchiverTest : public testing::Test {
         .status = {.member_id = place + 1, .leader_id = 1, .is_leader = place == 0},
         .time = machine.WallTime(),
         .is_current = true};
-    for (int steps = 0; machine.archiver && machine.archiver->IsDue(place == 0); ++steps) {
+    for (int steps = 0; machine.archiver->IsDue(place == 0); ++steps) {
       ASSERT_LT(steps, 1000);
       machine.archiver->Step(capture);
       has_reported_gap_ |= !machine.archiver->report().gaps.empty();
@@ -151,7 +152,7 @@ TEST_F(ArchiverTest, StartsWithFewRequestsOnAWeeksArchive) {
   Start(0);
   Start(1);
   writes_ = false;
-  Pass(absl::Seconds(200), absl::Seconds(1));
+  Pass(absl::Minutes(5), absl::Seconds(1));
   for (const size_t place : {0, 1}) {
     RecordProperty(place == 0 ? "leader" : "follower", machines_[place].bucket->requests);
     EXPECT_LE(machines_[place].bucket->requests, 30);

@@ -53,6 +53,10 @@ bool Archiver::IsStarting() const { return clock_.Now() < started_ + LongPauseOf
 
 bool Archiver::IsLookDue(bool is_leader) const {
   const absl::Time now = clock_.Now();
+  // On a large archive, the first look has used half of the requests of a start.
+  if (is_leader && was_leader_ && failures_in_a_row_ == 0 && IsStarting() &&
+      finder_.own() != nullptr && !finder_.own()->is_complete())
+    return now >= looked_ + 5 * options_.look_interval;
   // A follower releases held stores only when it sees that they are archived.
   const bool holds = !is_leader && !stands_in_ && feed_->held_count() > 0;
   return now >= next_look_ || (is_leader && !was_leader_) ||
