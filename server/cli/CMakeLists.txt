@@ -105,13 +105,22 @@ pintle_sources(pintle_server
     status/status_command.cc
     status/status_output.cc
     status/trials.cc
+    undo/backends.cc
+    undo/blockers.cc
     undo/deletion.cc
     undo/earlier_deletions.cc
+    undo/kubectl_advice.cc
     undo/live_api.cc
+    undo/object_check.cc
+    undo/object_order.cc
     undo/object_plan.cc
+    undo/object_planner.cc
     undo/object_rules.cc
+    undo/object_schedule.cc
     undo/object_writer.cc
     undo/past_objects.cc
     undo/undo_command.cc
     undo/undo_keys.cc
-    undo/undo_objects.cc)
+    undo/undo_objects.cc
+    undo/volume_plan.cc
+    undo/workload_plan.cc)

@@ -50,6 +50,13 @@ ObjectReference ReferenceTo(const nlohmann::json& object) {
           std::string(Str(object, "metadata.name"))};
 }
 
+ObjectReference ReferenceToOwner(const nlohmann::json& owner_reference,
+                                 const nlohmann::json& dependent) {
+  return {
+      std::string(Str(owner_reference, "apiVersion")), std::string(Str(owner_reference, "kind")),
+      std::string(Str(dependent, "metadata.namespace")), std::string(Str(owner_reference, "name"))};
+}
+
 absl::StatusOr<LiveApi> LiveApi::OfKubeconfig(const std::string& file) {
   PINTLE_ASSIGN_OR_RETURN(
       const client::ConfigWithPlugin config,

@@ -23,6 +23,8 @@ struct ObjectReference {
   std::string name;
 };
 ObjectReference ReferenceTo(const nlohmann::json& object);
+ObjectReference ReferenceToOwner(const nlohmann::json& owner_reference,
+                                 const nlohmann::json& dependent);
 
 // Errors have the server's message. UNAVAILABLE: worth another attempt. ALREADY_EXISTS.
 // INVALID_ARGUMENT: the object is rejected. PERMISSION_DENIED. UNAUTHENTICATED.
@@ -38,6 +40,7 @@ class LiveApi {
   // The file of OfKubeconfig, for advice. May be empty.
   const std::string& kubeconfig() const { return kubeconfig_; }
 
+  bool Serves(const ObjectReference& kind) { return CollectionPath(kind).ok(); }
   // A null: the object or its kind does not exist.
   absl::StatusOr<nlohmann::json> Get(const ObjectReference& reference);
   // The objects of a kind, in one namespace if it has those. `collection.name` is ignored.

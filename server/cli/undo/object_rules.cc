@@ -1,7 +1,6 @@
 #include "server/cli/undo/object_rules.h"
 
 #include <algorithm>
-#include <array>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,50 +11,27 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "object/dotted_path.h"
+#include "object/text.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::cli {
 namespace {
-
-bool IsBuiltInObject(const nlohmann::json& object) {
-  const std::string_view api_version = Str(object, "apiVersion");
-  const size_t slash = api_version.find('/');
-  return kube::FindResourceByKind(
-             slash == std::string_view::npos ? "" : api_version.substr(0, slash),
-             api_version.substr(slash + 1), Str(object, "kind")) != nullptr;
-}
-
-bool IsAnyKind(const nlohmann::json& object, std::initializer_list<std::string_view> kinds) {
-  return std::ranges::count(kinds, Str(object, "kind")) > 0 && IsBuiltInObject(object);
-}
-
-std::string_view ControllerKindOf(const nlohmann::json& object) {
-  for (const nlohmann::json& owner : Array(object, "metadata.ownerReferences")) {
-    if (Bool(owner, "controller")) return Str(owner, "kind");
-  }
-  return "";
-}
 
 std::string LabelValueOf(const nlohmann::json& object, const char* name) {
   const nlohmann::json& labels = At(object, "metadata.labels");
   return labels.contains(name) ? std::string(Str(labels[name], "")) : "";
 }
 
-bool HasFinished(const nlohmann::json& object) {
-  if (IsKind(object, "Pod"))
-    return Str(object, "status.phase") == "Succeeded" || Str(object, "status.phase") == "Failed";
-  return IsKind(object, "Job") &&
-         std::ranges::any_of(Array(object, "status.conditions"), [](const nlohmann::json& each) {
-           return (Str(each, "type") == "Complete" || Str(each, "type") == "Failed") &&
-                  Str(each, "status") == "True";
-         });
-}
-
 bool IsMadeByController(const nlohmann::json& object) {
-  const std::string_view controller = ControllerKindOf(object);
+  const std::string_view controller = Str(ControllerReferenceOf(object), "kind");
   if (IsAnyKind(object, {"Pod", "ControllerRevision"})) return !controller.empty();
   if (IsKind(object, "ReplicaSet")) return controller == "Deployment";
   if (IsKind(object, "ConfigMap")) return Str(object, "metadata.name") == "kube-root-ca.crt";
+  if (IsKind(object, "APIService"))
+    return !LabelValueOf(object, "kube-aggregator.kubernetes.io/automanaged").empty();
+  // It would take the cluster IP from its own Service.
+  if (IsKind(object, "IPAddress"))
+    return LabelValueOf(object, "ipaddress.kubernetes.io/managed-by") == "ipallocator.k8s.io";
   if (IsKind(object, "Endpoints"))
     return !LabelValueOf(object, "endpoints.kubernetes.io/managed-by").empty();
   return IsKind(object, "EndpointSlice") &&
@@ -113,6 +89,25 @@ void ForgetJobUid(nlohmann::json& job) {
 
 }  // namespace
 
+std::string_view ApiGroupOf(const nlohmann::json& object) {
+  const std::string_view api_version = Str(object, "apiVersion");
+  const size_t slash = api_version.find('/');
+  return slash == std::string_view::npos ? "" : api_version.substr(0, slash);
+}
+
+std::string_view BuiltInPluralOf(const nlohmann::json& object) {
+  const std::string_view api_version = Str(object, "apiVersion");
+  const kube::Resource* resource = kube::FindResourceByKind(
+      ApiGroupOf(object), api_version.substr(api_version.find('/') + 1), Str(object, "kind"));
+  return resource == nullptr ? std::string_view() : resource->plural;
+}
+
+bool IsBuiltInObject(const nlohmann::json& object) { return !BuiltInPluralOf(object).empty(); }
+
+bool IsAnyKind(const nlohmann::json& object, std::initializer_list<std::string_view> kinds) {
+  return std::ranges::count(kinds, Str(object, "kind")) > 0 && IsBuiltInObject(object);
+}
+
 bool IsKind(const nlohmann::json& object, std::string_view kind) {
   return IsAnyKind(object, {kind});
 }
@@ -121,10 +116,52 @@ std::string LabelOf(const nlohmann::json& object) {
   return std::string(Str(object, "kind")).append("/").append(Str(object, "metadata.name"));
 }
 
+bool IsBeingDeleted(const nlohmann::json& object) {
+  return !At(object, "metadata.deletionTimestamp").is_null();
+}
+
+bool WasBeingDeletedAllAlong(const nlohmann::json& live, const nlohmann::json& past) {
+  return IsBeingDeleted(past) && At(live, "metadata.uid") == At(past, "metadata.uid");
+}
+
+bool HasTrueCondition(const nlohmann::json& object, std::string_view type) {
+  return std::ranges::any_of(Array(object, "status.conditions"), [&](const nlohmann::json& each) {
+    return Str(each, "type") == type && Str(each, "status") == "True";
+  });
+}
+
+bool HasOwnerWithUid(const nlohmann::json& object, std::string_view uid) {
+  return std::ranges::any_of(Array(object, "metadata.ownerReferences"),
+                             [&](const nlohmann::json& each) { return Str(each, "uid") == uid; });
+}
+
+const nlohmann::json& ControllerReferenceOf(const nlohmann::json& object) {
+  static const nlohmann::json kNone;
+  for (const nlohmann::json& owner : Array(object, "metadata.ownerReferences")) {
+    if (Bool(owner, "controller")) return owner;
+  }
+  return kNone;
+}
+
+int64_t SucceededPodsOf(const nlohmann::json& job) {
+  return Int(job, "status.succeeded") +
+         std::ssize(Array(job, "status.uncountedTerminatedPods.succeeded"));
+}
+
+bool HasFinished(const nlohmann::json& object) {
+  // A pod that its deletion has stopped ends in these phases too.
+  if (IsKind(object, "Pod")) {
+    const std::string_view phase = Str(object, "status.phase");
+    return !IsBeingDeleted(object) && (phase == "Succeeded" || phase == "Failed");
+  }
+  return IsKind(object, "Job") &&
+         (HasTrueCondition(object, "Complete") || HasTrueCondition(object, "SuccessCriteriaMet") ||
+          HasTrueCondition(object, "Failed") || HasTrueCondition(object, "FailureTarget"));
+}
+
 std::string WhySkipped(const nlohmann::json& object) {
   // A claim stays in use after its deletion, for as long as a pod has it.
-  if (!At(object, "metadata.deletionTimestamp").is_null() &&
-      !IsKind(object, "PersistentVolumeClaim"))
+  if (IsBeingDeleted(object) && !IsKind(object, "PersistentVolumeClaim"))
     return "already being deleted then";
   if (HasFinished(object)) return "finished, and would run again";
   if (IsMadeByController(object)) return "created again by controllers";
@@ -132,33 +169,24 @@ std::string WhySkipped(const nlohmann::json& object) {
   return "";
 }
 
-int RankOf(const nlohmann::json& object) {
-  // A LimitRange comes before the pods that need its defaults. A quota would reject objects until
-  // its usage is counted.
-  constexpr std::array<std::string_view, 12> kFirst = {"CustomResourceDefinition",
-                                                       "Namespace",
-                                                       "ServiceAccount",
-                                                       "Role",
-                                                       "RoleBinding",
-                                                       "Secret",
-                                                       "ConfigMap",
-                                                       "NetworkPolicy",
-                                                       "PersistentVolume",
-                                                       "PersistentVolumeClaim",
-                                                       "Service",
-                                                       "LimitRange"};
-  constexpr int kOthers = kFirst.size();
-  if (!IsBuiltInObject(object)) return kOthers;
-  if (IsKind(object, "ResourceQuota")) return kOthers + 1;
-  return static_cast<int>(std::ranges::find(kFirst, Str(object, "kind")) - kFirst.begin());
+bool IsClaimOf(const nlohmann::json& object, const nlohmann::json& claim) {
+  if (!IsBuiltInObject(object)) return HasOwnerWithUid(claim, Str(object, "metadata.uid"));
+  if (At(object, "metadata.namespace") != At(claim, "metadata.namespace")) return false;
+  const std::string_view name = Str(claim, "metadata.name");
+  return std::ranges::any_of(
+      Array(object, "spec.volumeClaimTemplates"), [&](const nlohmann::json& each) {
+        return name.substr(0, name.rfind('-')) ==
+               StrCat(Str(each, "metadata.name"), "-", Str(object, "metadata.name"));
+      });
 }
 
-bool PrecedesOwner(const nlohmann::json& object) {
-  return IsAnyKind(object, {"Secret", "ConfigMap", "PersistentVolume", "PersistentVolumeClaim"});
-}
-
-bool NeedsData(const nlohmann::json& object) {
-  return IsKind(object, "StatefulSet") || !IsBuiltInObject(object);
+bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data) {
+  if (IsClaimOf(object, data)) return true;
+  const std::string_view name = Str(data, "metadata.name");
+  return !IsBuiltInObject(object) &&
+         At(object, "metadata.namespace") == At(data, "metadata.namespace") &&
+         (Contains(name, Str(object, "metadata.name")) ||
+          Contains(At(object, "spec").dump(), Quoted(name)));
 }
 
 bool IsImmutable(const nlohmann::json& object) {
@@ -176,8 +204,9 @@ nlohmann::json ForCreation(nlohmann::json object) {
   EraseMembers(object, "metadata",
                {"deletionTimestamp", "deletionGracePeriodSeconds", "uid", "resourceVersion",
                 "generation", "creationTimestamp", "selfLink", "ownerReferences", "managedFields"});
-  EraseMembers(object, "metadata.annotations",
-               {"deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"});
+  if (!IsKind(object, "ReplicaSet"))
+    EraseMembers(object, "metadata.annotations",
+                 {"deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"});
   object.erase("status");
   if (IsKind(object, "Job")) ForgetJobUid(object);
   if (IsKind(object, "PersistentVolume"))

@@ -1,26 +1,41 @@
 // What each kind needs to be created again. Pure.
 #pragma once
 
+#include <cstdint>
+#include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 
 namespace pintle::server::cli {
 
+std::string_view ApiGroupOf(const nlohmann::json& object);
+// Empty for a custom resource.
+std::string_view BuiltInPluralOf(const nlohmann::json& object);
+bool IsBuiltInObject(const nlohmann::json& object);
 // Of a built-in kind: a custom resource may have the same kind in another group.
 bool IsKind(const nlohmann::json& object, std::string_view kind);
+bool IsAnyKind(const nlohmann::json& object, std::initializer_list<std::string_view> kinds);
 // "Deployment/web"
 std::string LabelOf(const nlohmann::json& object);
 
+bool IsBeingDeleted(const nlohmann::json& object);
+bool WasBeingDeletedAllAlong(const nlohmann::json& live, const nlohmann::json& past);
+bool HasTrueCondition(const nlohmann::json& object, std::string_view type);
+bool HasOwnerWithUid(const nlohmann::json& object, std::string_view uid);
+// A null: it has none.
+const nlohmann::json& ControllerReferenceOf(const nlohmann::json& object);
+
+int64_t SucceededPodsOf(const nlohmann::json& job);
+// It is a Job or a pod, and has ended by itself.
+bool HasFinished(const nlohmann::json& object);
 // Empty: it is restored.
 std::string WhySkipped(const nlohmann::json& object);
 
-// Lower ranks are created first.
-int RankOf(const nlohmann::json& object);
-// It holds data, and exists before its owner does. An operator would make an empty one otherwise.
-bool PrecedesOwner(const nlohmann::json& object);
-// Its controller would make up the claims and Secrets that it does not find.
-bool NeedsData(const nlohmann::json& object);
+// The controller of `object` creates that claim if it is missing.
+bool IsClaimOf(const nlohmann::json& object, const nlohmann::json& claim);
+// It might do so with `data`: a claim, Secret or ConfigMap.
+bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data);
 // Its spec cannot be changed.
 bool IsImmutable(const nlohmann::json& object);
 

@@ -1,17 +1,36 @@
-// Carries out an ObjectPlan. Blocks.
+// ObjectWriter: the requests that bring back one object of a plan. Blocks.
 //
 // An object is created with the annotation kUndoPending. One patch then gives it its owners and
 // field managers, and removes that, so a repeated run knows what is left to do.
 #pragma once
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
+#include "absl/status/statusor.h"
+#include "server/cli/undo/live_api.h"
 #include "server/cli/undo/object_plan.h"
 
 namespace pintle::server::cli {
 
-// Goes on after a failure, and names all at the end. What a webhook may have failed is tried again,
-// until nothing has succeeded for `patience`: its server may be among the objects.
-absl::Status WriteObjects(ObjectPlan& plan, LiveApi& api, absl::Duration patience);
+class ObjectWriter {
+ public:
+  ObjectWriter(const ObjectPlan& plan, LiveApi& api) : plan_(plan), api_(api) {}
+
+  // Moves its action towards kKeep. Errors: those of LiveApi. UNAVAILABLE also while its deletion
+  // lasts. FAILED_PRECONDITION: it waits for another object of the plan. ABORTED: it has changed.
+  absl::Status Advance(PlannedObject& planned);
+
+ private:
+  absl::Status Create(PlannedObject& planned);
+  absl::Status TakeExisting(PlannedObject& planned);
+  absl::Status Finish(PlannedObject& planned);
+  absl::Status Overwrite(PlannedObject& planned);
+  absl::Status Adopt(PlannedObject& planned);
+  absl::Status PatchMetadata(PlannedObject& planned, nlohmann::json metadata);
+  absl::StatusOr<nlohmann::json> LiveOwners(const PlannedObject& planned, bool reports);
+  bool ReleaseTaken(nlohmann::json& object, const absl::Status& error);
+
+  const ObjectPlan& plan_;
+  LiveApi& api_;
+};
 
 }  // namespace pintle::server::cli

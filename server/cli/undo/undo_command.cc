@@ -84,7 +84,9 @@ absl::Status RunUndo(UndoArguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(LiveApi api, reaches_member
                                            ? ApiOfMember(*member)
                                            : LiveApi::OfKubeconfig(arguments.kubeconfig));
-  PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanObjectUndo(*past, request, decoder, api));
+  PINTLE_ASSIGN_OR_RETURN(const PastObjects objects, FindPastObjects(*past, request, decoder, api));
+  PINTLE_ASSIGN_OR_RETURN(const Plan plan,
+                          PlanObjectUndo(objects, {request.overwrites, request.patience}, api));
   return Execute(plan, options.context.run);
 }
 

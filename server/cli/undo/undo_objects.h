@@ -4,14 +4,20 @@
 #pragma once
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/undo/deletion.h"
 #include "server/cli/undo/live_api.h"
+#include "server/cli/undo/past_objects.h"
 
 namespace pintle::server::cli {
 
-// Prints the plan. Its steps refer to `api`.
-absl::StatusOr<Plan> PlanObjectUndo(Past& past, const UndoRequest& request,
-                                    const ObjectDecoder& decoder, LiveApi& api);
+struct ApplyOptions {
+  bool overwrites = false;
+  absl::Duration patience;  // for webhooks, and for a deletion to end
+};
+
+// Prints the plan, and waits for nothing. Its steps refer to `api`.
+absl::StatusOr<Plan> PlanObjectUndo(const PastObjects& past, const ApplyOptions& options,
+                                    LiveApi& api);
 
 }  // namespace pintle::server::cli

@@ -1,0 +1,203 @@
+#include "server/cli/undo/volume_plan.h"
+
+#include <string_view>
+#include <vector>
+
+#include "base/status_macros.h"
+#include "object/dotted_path.h"
+#include "object/text.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/object_rules.h"
+
+namespace pintle::server::cli {
+namespace {
+
+constexpr std::string_view kReclaimPolicy = "spec.persistentVolumeReclaimPolicy";
+
+ObjectReference VolumeNamed(std::string_view name) {
+  return {"v1", "PersistentVolume", "", std::string(name)};
+}
+
+Json RetainPatch() { return {{"spec", {{"persistentVolumeReclaimPolicy", "Retain"}}}}; }
+
+bool IsRetained(const Json& volume) { return Str(volume, kReclaimPolicy) == "Retain"; }
+
+bool WasProvisioned(const Json& volume) {
+  return At(volume, "metadata.annotations").contains("pv.kubernetes.io/provisioned-by");
+}
+
+bool GoesWithClaim(const Json& volume) {
+  return !IsRetained(volume) && !Str(volume, "spec.claimRef.uid").empty();
+}
+
+bool IsForClaim(const Json& volume, const Json& claim) {
+  const Json& holder = At(volume, "spec.claimRef");
+  return holder.is_null() || (At(holder, "name") == At(claim, "metadata.name") &&
+                              At(holder, "namespace") == At(claim, "metadata.namespace"));
+}
+
+// Empty: it is not.
+std::string WhyVolumeIsLost(const Json& volume, const Json& claim) {
+  if (volume.is_null()) return "was deleted";
+  if (!IsForClaim(volume, claim)) return "belongs to another claim";
+  return IsBeingDeleted(volume) ? "is being deleted" : "";
+}
+
+// Returns the warning.
+std::string GiveUpVolume(PlannedObject& claim, const std::string& why, const ObjectPlan& plan) {
+  const std::string name(Str(claim.wanted, "spec.volumeName"));
+  claim.expects_volume = false;
+  if (!claim.is_pinned) claim.wanted["spec"].erase("volumeName");
+  claim.AddNote(claim.is_pinned ? "pending, until there is a volume " + name
+                                : "without its data, for another volume");
+  return StrCat("the data of ", plan.Label(claim.past), " cannot return: its volume ", name, " ",
+                why);
+}
+
+class VolumePlanner {
+ public:
+  VolumePlanner(const PastObjects& past, ObjectPlan& plan, LiveApi& api)
+      : past_(past), plan_(plan), api_(api) {}
+
+  void Run() {
+    for (PlannedObject& each : plan_.objects) {
+      if (each.action == UndoAction::kCreate && IsKind(each.past, "PersistentVolumeClaim"))
+        PlanClaim(each);
+      // The garbage collector may be faster than the adoption.
+      if (each.action == UndoAction::kAdopt && IsKind(each.past, "PersistentVolumeClaim") &&
+          !Array(each.live, "metadata.ownerReferences").empty())
+        NoteVolumeOf(each.live, true);
+    }
+    for (PlannedObject& each : plan_.objects) {
+      if (each.action == UndoAction::kCreate && IsKind(each.past, "PersistentVolume"))
+        PlanVolume(each);
+    }
+    for (const auto& [name, live] : plan_.namespaces) {
+      if (IsBeingDeleted(live)) NoteOtherClaims(name);
+    }
+  }
+
+ private:
+  void PlanClaim(PlannedObject& claim) {
+    // It may have been bound after the chosen moment.
+    const Json& bound = Str(claim.past, "spec.volumeName").empty() ? claim.live : claim.past;
+    const std::string name(Str(bound, "spec.volumeName"));
+    if (name.empty()) return;
+    claim.wanted["spec"]["volumeName"] = name;
+    const absl::StatusOr<Json> live = api_.Get(VolumeNamed(name));
+    if (!live.ok()) {
+      claim.AddNote("pending, until an administrator removes spec.claimRef.uid of its volume " +
+                    name);
+      plan_.warnings.push_back(
+          StrCat("cannot tell whether the volume of ", plan_.Label(claim.past), " still exists"));
+      if (!claim.live.is_null()) plan_.endangered_volumes[name] = {plan_.Label(claim.past), ""};
+      return;
+    }
+    const Json last = live->is_null() ? LastVersionOf(name) : *live;
+    // A claim that named its volume itself must not get somebody else's.
+    claim.is_pinned =
+        !WasProvisioned(last) &&
+        !At(bound, "metadata.annotations").contains("pv.kubernetes.io/bound-by-controller");
+    claim.expects_volume = true;
+    const std::string why = WhyVolumeIsLost(*live, claim.past);
+    if (why.empty()) {
+      const bool is_reclaimed = GoesWithClaim(*live) && claim.live.is_null();
+      claim.AddNote(
+          StrCat("with its volume ", name, is_reclaimed ? ", unless that is reclaimed first" : ""));
+      NoteIfEndangered(*live, true);
+    } else if (!last.is_null() && IsForClaim(last, claim.past) &&
+               (!GoesWithClaim(last) || (!live->is_null() && !claim.live.is_null()))) {
+      claim.AddNote(StrCat("with its volume ", name, ", if the storage behind that still exists"));
+      RestoreVolume(last, *live);
+    } else {
+      plan_.warnings.push_back(GiveUpVolume(claim, why, plan_));
+      PlannedObject* volume = plan_.Find("PersistentVolume", "", name);
+      if (volume == nullptr || volume->action != UndoAction::kCreate) return;
+      // Or the claim would be bound to storage that is gone.
+      volume->action = UndoAction::kSkip;
+      volume->note = "its storage was reclaimed";
+    }
+  }
+
+  Json LastVersionOf(const std::string& volume) const {
+    if (past_.volumes.contains(volume)) return past_.volumes.at(volume);
+    const PlannedObject* planned = plan_.Find("PersistentVolume", "", volume);
+    return planned == nullptr ? Json() : planned->past;
+  }
+
+  void RestoreVolume(const Json& last, const Json& live) {
+    PlannedObject* volume = plan_.Find("PersistentVolume", "", Str(last, "metadata.name"));
+    if (volume == nullptr) volume = &plan_.Add(last);
+    *volume = {.past = last, .wanted = ForCreation(last), .live = live};
+  }
+
+  void PlanVolume(PlannedObject& volume) {
+    if (volume.live.is_null() && GoesWithClaim(volume.past)) {
+      plan_.warnings.push_back(
+          LabelOf(volume.past) +
+          " did not have the reclaim policy Retain, so the storage behind it may be gone");
+    }
+    if (!GoesWithClaim(volume.live)) return;
+    NoteIfEndangered(volume.live, true);
+    Set(volume.wanted, kReclaimPolicy, "Retain");
+  }
+
+  void NoteOtherClaims(const std::string& name_space) {
+    for (const Json& claim :
+         api_.List({"v1", "PersistentVolumeClaim", name_space, ""}).value_or(std::vector<Json>())) {
+      NoteVolumeOf(claim, false);
+    }
+  }
+
+  void NoteVolumeOf(const Json& claim, bool is_planned) {
+    const std::string name(Str(claim, "spec.volumeName"));
+    if (!name.empty() && !plan_.endangered_volumes.contains(name))
+      NoteIfEndangered(api_.Get(VolumeNamed(name)).value_or(Json()), is_planned);
+  }
+
+  void NoteIfEndangered(const Json& volume, bool is_planned) {
+    if (!GoesWithClaim(volume)) return;
+    plan_.endangered_volumes[std::string(Str(volume, "metadata.name"))] = {
+        StrCat("PersistentVolumeClaim/", Str(volume, "spec.claimRef.name"), " in ",
+               Str(volume, "spec.claimRef.namespace")),
+        std::string(Str(volume, kReclaimPolicy)), is_planned};
+  }
+
+  const PastObjects& past_;
+  ObjectPlan& plan_;
+  LiveApi& api_;
+};
+
+}  // namespace
+
+void PlanVolumes(const PastObjects& past, ObjectPlan& plan, LiveApi& api) {
+  VolumePlanner(past, plan, api).Run();
+}
+
+std::string AdvisedRetain(const std::string& name, const LiveApi& api) {
+  return AdvisedPatch(api, VolumeNamed(name), RetainPatch());
+}
+
+absl::Status RetainVolume(const std::string& name, LiveApi& api) {
+  return api.MergePatch(VolumeNamed(name), RetainPatch()).status();
+}
+
+absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveApi& api) {
+  if (!claim.expects_volume) return absl::OkStatus();
+  const ObjectReference reference = VolumeNamed(Str(claim.wanted, "spec.volumeName"));
+  const PlannedObject* planned = plan.Find("PersistentVolume", "", reference.name);
+  if (planned != nullptr && planned->action == UndoAction::kCreate) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const Json volume, api.Get(reference));
+  if (const std::string why = WhyVolumeIsLost(volume, claim.past); !why.empty()) {
+    PrintProgress("warning: " + GiveUpVolume(claim, why, plan));
+    return absl::OkStatus();
+  }
+  if (Str(volume, "spec.claimRef.uid").empty()) return absl::OkStatus();
+  // The volume stays reserved for the claim's name, and the binder then writes the new UID.
+  const Json patch = {{"metadata", {{"resourceVersion", At(volume, "metadata.resourceVersion")}}},
+                      {"spec", {{"claimRef", {{"uid", nullptr}, {"resourceVersion", nullptr}}}}}};
+  return api.MergePatch(reference, patch).status();
+}
+
+}  // namespace pintle::server::cli

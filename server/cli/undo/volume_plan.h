@@ -1,0 +1,23 @@
+// Whether a PersistentVolumeClaim gets its data back, and the writes to its volume. Blocks.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "server/cli/undo/live_api.h"
+#include "server/cli/undo/object_plan.h"
+#include "server/cli/undo/past_objects.h"
+
+namespace pintle::server::cli {
+
+// May add volumes to the plan. Changes nothing in the cluster.
+void PlanVolumes(const PastObjects& past, ObjectPlan& plan, LiveApi& api);
+
+// A line with the command that does what RetainVolume does.
+std::string AdvisedRetain(const std::string& name, const LiveApi& api);
+absl::Status RetainVolume(const std::string& name, LiveApi& api);
+
+// Just before the claim is created: frees its volume of the old UID, or warns that it is lost.
+absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveApi& api);
+
+}  // namespace pintle::server::cli

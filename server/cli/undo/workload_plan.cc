@@ -1,0 +1,116 @@
+#include "server/cli/undo/workload_plan.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "object/dotted_path.h"
+#include "object/text.h"
+#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/object_rules.h"
+
+namespace pintle::server::cli {
+namespace {
+
+bool IsHook(const Json& object) {
+  const Json& annotations = At(object, "metadata.annotations");
+  return annotations.contains("helm.sh/hook") || annotations.contains("argocd.argoproj.io/hook");
+}
+
+bool IsFinalPhase(std::string_view phase) {
+  const std::string word = Lower(phase);
+  return word == "succeeded" || word == "success" || word == "successful" || word == "complete" ||
+         word == "completed" || word == "finished" || word == "done" || word == "failed" ||
+         word == "partiallyfailed";
+}
+
+// There is no convention, only habits.
+bool LooksFinished(const Json& custom) {
+  const Json& status = At(custom, "status");
+  for (const char* field : {"completionTime", "completionTimestamp", "completedAt", "finishedAt"}) {
+    if (!Str(status, field).empty()) return true;
+  }
+  return IsFinalPhase(Str(status, "phase")) || IsFinalPhase(Str(status, "state")) ||
+         std::ranges::any_of(Array(status, "conditions"), [](const Json& each) {
+           return IsFinalPhase(Str(each, "type")) && Str(each, "status") == "True";
+         });
+}
+
+// Why some of its pods may have had an older template. Empty: none had.
+std::string WhyRolloutWasHeld(const Json& set) {
+  const int64_t pods = Int(set, "spec.replicas", Int(set, "status.desiredNumberScheduled"));
+  const int64_t updated =
+      Int(set, "status.updatedReplicas", Int(set, "status.updatedNumberScheduled"));
+  if (Int(set, "status.observedGeneration") == Int(set, "metadata.generation") && updated >= pods)
+    return "";
+  if (Str(set, "spec.updateStrategy.type") == "OnDelete") return "the update strategy OnDelete";
+  const int64_t partition = Int(set, "spec.updateStrategy.rollingUpdate.partition");
+  return partition > 0 ? StrCat("partition ", partition) : "";
+}
+
+void PlanHeldRollout(PlannedObject& set, ObjectPlan& plan) {
+  const std::string reason = WhyRolloutWasHeld(set.past);
+  if (reason.empty()) return;
+  std::vector<std::string> images;
+  for (const Json& container : Array(set.past, "spec.template.spec.containers"))
+    images.emplace_back(Str(container, "image"));
+  set.AddNote("all of its pods get the newest template");
+  plan.warnings.push_back(StrCat(plan.Label(set.past), " returns wholly upgraded, to ",
+                                 Join(images, ", "), ", although ", reason,
+                                 " may have kept pods at an older revision"));
+}
+
+void PlanPausedDeployment(PlannedObject& deployment, ObjectPlan& plan, const LiveApi& api) {
+  const bool has_replica_set = std::ranges::any_of(plan.objects, [&](const PlannedObject& each) {
+    return each.should_exist() && plan.OwnerOf(ControllerReferenceOf(each.past)) == &deployment &&
+           IsKind(each.past, "ReplicaSet");
+  });
+  deployment.AddNote(has_replica_set ? "paused, with its ReplicaSets" : "paused, without pods");
+  if (has_replica_set) return;
+  plan.warnings.push_back(
+      StrCat(plan.Label(deployment.past), " is paused, and has no pods until you resume it:",
+             AdvisedPatch(api, ReferenceTo(deployment.past), {{"spec", {{"paused", false}}}})));
+}
+
+void PlanUnfinishedJob(PlannedObject& job, const Json& last, ObjectPlan& plan, const LiveApi& api) {
+  const int64_t succeeded = std::max(SucceededPodsOf(last), SucceededPodsOf(job.live));
+  if (succeeded == 0 && !IsHook(job.past)) {
+    job.AddNote(Bool(job.past, "spec.suspend") ? "suspended, as it was"
+                                               : "runs again from the start");
+    return;
+  }
+  job.wanted["spec"]["suspend"] = true;
+  job.AddNote("suspended");
+  plan.warnings.push_back(
+      StrCat(plan.Label(job.past), " returns suspended, because ",
+             succeeded > 0 ? StrCat(succeeded, " of its pods had succeeded") : "it is a hook",
+             ". To run it again from the start:",
+             AdvisedPatch(api, ReferenceTo(job.past), {{"spec", {{"suspend", false}}}})));
+}
+
+}  // namespace
+
+void PlanWorkload(PlannedObject& planned, const Json& last, ObjectPlan& plan, const LiveApi& api) {
+  const Json& object = planned.past;
+  if (IsKind(object, "Job")) {
+    PlanUnfinishedJob(planned, last, plan, api);
+  } else if (IsKind(object, "Pod") &&
+             (IsHook(object) || Str(object, "spec.restartPolicy") != "Always")) {
+    planned.AddNote("runs again from the start");
+    if (IsHook(object)) plan.warnings.push_back(plan.Label(object) + " is a hook, and runs again");
+  } else if (IsKind(object, "CronJob") && !Bool(object, "spec.suspend")) {
+    planned.AddNote("runs again at its next scheduled time");
+  } else if (IsKind(object, "Deployment") && Bool(object, "spec.paused")) {
+    PlanPausedDeployment(planned, plan, api);
+  } else if (IsAnyKind(object, {"StatefulSet", "DaemonSet"})) {
+    PlanHeldRollout(planned, plan);
+  } else if (!IsBuiltInObject(object) && (LooksFinished(last) || LooksFinished(object))) {
+    planned.final_status = At(LooksFinished(last) ? last : object, "status");
+    planned.AddNote("looks finished; with its status");
+    plan.warnings.push_back(
+        plan.Label(object) +
+        " looks finished. Its status returns, but its controller may run it again before that.");
+  }
+}
+
+}  // namespace pintle::server::cli

@@ -1,0 +1,14 @@
+// Workloads do not return as they were: their progress is in their status and their pods.
+#pragma once
+
+#include "server/cli/undo/live_api.h"
+#include "server/cli/undo/object_plan.h"
+
+namespace pintle::server::cli {
+
+// For an object that will be created: keeps it from repeating work or finishing a rollout, or says
+// that it will. `last`: its last known version.
+void PlanWorkload(PlannedObject& planned, const nlohmann::json& last, ObjectPlan& plan,
+                  const LiveApi& api);
+
+}  // namespace pintle::server::cli
