@@ -1,0 +1,347 @@
+// The readers on archives with bad files, several series and wrong clocks, against a model.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "kv/auth/auth_record.h"
+#include "server/archive/reader/replay.h"
+#include "tests/archive/memory_bucket.h"
+#include "tests/base/rounds.h"
+
+namespace pintle::server::archive {
+namespace {
+
+using testing::HasSubstr;
+
+// A random history, and the files that members would write of it.
+class ModelArchive {
+ public:
+  using State = std::map<std::string, std::string>;
+  static constexpr int64_t kLast = 60;
+  static constexpr char kOne[] = "1-00000001";
+  static constexpr char kTwo[] = "1-00000002";
+
+  explicit ModelArchive(uint64_t seed = 1) : random_(seed) { Diverge(1); }
+
+  static absl::Time TrueTime(int64_t revision) {
+    return absl::FromUnixSeconds(1'800'000'000 + 20 * revision);
+  }
+  int64_t Between(int64_t low, int64_t high) {
+    return low + static_cast<int64_t>(random_() % (high - low + 1));
+  }
+
+  // Later files have other writes after this revision.
+  void Diverge(int64_t after) {
+    states.resize(after + 1);
+    for (int64_t revision = after + 1; revision <= kLast; ++revision) {
+      State state = states.back();
+      const std::string key = absl::StrCat("key", Between(1, 6));
+      const bool deletes = Between(0, 2) == 0 && state.erase(key) > 0;
+      const std::string value = deletes ? "" : state[key] = absl::StrCat(random_());
+      records_[revision] = {key, value, kv::RecordKey({revision, 0}, deletes),
+                            kv::EncodeKeyValue(kv::KeyValueView{key, value, 2, revision, 1})};
+      states.push_back(state);
+    }
+  }
+
+  std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
+    FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    for (int64_t revision = first; revision <= last; ++revision) {
+      AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
+      contents.marks.push_back({revision, ClockAt(revision)});
+      name.time = std::max(name.time, ClockAt(revision));
+    }
+    contents.previous_witness = Witness(first - 1);
+    contents.witness = Witness(last);
+    return Write(PathOf(series, name), contents);
+  }
+
+  // Returns the paths of its pieces, and its own.
+  std::vector<std::string> Base(int64_t last, int64_t compacted = 1, Contents base = {}) {
+    const FileName name{0, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    std::vector<Contents> pieces(3);
+    for (int64_t revision = 2; revision <= last; ++revision) {
+      const Record& record = records_[revision];
+      const auto live = states[compacted].find(record.key);
+      if (revision > compacted || (live != states[compacted].end() && live->second == record.value))
+        AppendEntry(pieces[revision * 3 / (last + 1)].entries, record.id, record.encoded);
+    }
+    std::vector<std::string> paths(pieces.size());
+    for (size_t i = 0; i < pieces.size(); ++i)
+      paths[i] = Write(PiecePath(series, name, i), pieces[i]);
+    base.pieces = pieces.size();
+    base.first_readable = compacted;
+    paths.push_back(Write(PathOf(series, name), base));
+    return paths;
+  }
+
+  void Chain(int64_t first, int64_t last) {
+    Base(first);
+    while (first++ < last) Segment(first, first);
+  }
+
+  void Damage(const std::string& path) {
+    std::string& bytes = stored[path];
+    const int64_t kind = Between(0, 3);
+    if (kind == 0) bytes.resize(Between(0, std::ssize(bytes) - 1));
+    if (kind == 1) bytes[Between(0, std::ssize(bytes) - 1)] ^= 1;
+    if (kind == 2) bytes = Wrap("elsewhere", "", {});
+    if (kind == 3) stored.erase(path);
+  }
+
+  // Returns the revision. A state that is not the model's fails the test.
+  absl::StatusOr<int64_t> Restore(const When& when = {}, const std::string& choice = "") {
+    PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, choice));
+    PINTLE_ASSIGN_OR_RETURN(const Moment moment, catalog.Find(when));
+    State state;
+    const auto visit = [&](const Change& change) {
+      state[std::string(change.pair.key)] = change.pair.value;
+      if (change.id.tombstone) state.erase(std::string(change.pair.key));
+      return absl::OkStatus();
+    };
+    PINTLE_ASSIGN_OR_RETURN(replayed, Replay(files, moment, {.parallel_reads = threads}, visit));
+    EXPECT_EQ(state, states[moment.revision]);
+    return moment.revision;
+  }
+
+  std::string Outcome(const When& when = {}, const std::string& choice = "") {
+    const absl::StatusOr<int64_t> revision = Restore(when, choice);
+    return revision.ok() ? absl::StrCat(*revision) : revision.status().ToString();
+  }
+
+  // Of the files that are written next.
+  std::string series = kOne;
+  Origin origin{1, replica::FirstTimeline(1), {7}};
+  std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
+
+  size_t threads = 0;
+  std::vector<State> states;
+  Replayed replayed;
+  std::string warnings;
+  MemoryBucket::Files stored;
+  ArchiveFiles files{std::make_shared<MemoryBucket>(stored), {}, [this](const std::string& text) {
+                       warnings += text;
+                     }};
+
+ private:
+  struct Record {
+    std::string key;
+    std::string value;
+    std::string id;
+    std::string encoded;
+  };
+
+  absl::Time ClockAt(int64_t revision) const {
+    return TrueTime(revision) + std::prev(clock_errors.upper_bound(revision))->second;
+  }
+  uint64_t Witness(int64_t revision) {
+    return revision < 2 ? 0 : WitnessOf(records_[revision].id, records_[revision].encoded);
+  }
+  std::string Write(const std::string& path, Contents contents) {
+    contents.origin = origin;
+    EXPECT_TRUE(files.Write(path, contents).ok());
+    return path;
+  }
+
+  std::mt19937_64 random_;
+  std::map<int64_t, Record> records_;
+  uint64_t writers_ = 0;
+};
+
+// Returns the revisions whose bytes are left.
+std::set<int64_t> WriteDamagedFiles(ModelArchive& archive) {
+  constexpr int64_t kLast = ModelArchive::kLast;
+  const std::vector<std::string> names = {ModelArchive::kOne, ModelArchive::kTwo};
+  const int64_t last_series = archive.Between(0, 1);
+  const auto survives = [&](const std::string& path, int64_t odds) {
+    archive.series = names[archive.Between(0, last_series)];
+    if (archive.Between(0, 20) == 0) archive.stored[path + ".partial"] = "stray";
+    if (archive.Between(0, odds) > 0) return true;
+    archive.Damage(path);
+    return false;
+  };
+  std::set<int64_t> logged;
+  for (int64_t last = 1; last < kLast;) {
+    const int64_t first =
+        std::max<int64_t>(2, last + 1 - archive.Between(0, 1) * archive.Between(0, 8));
+    last = std::min(kLast, last + archive.Between(0, 5));
+    if (!survives(archive.Segment(first, last), 8)) continue;
+    for (int64_t revision = first; revision <= last; ++revision) logged.insert(revision);
+  }
+  std::set<int64_t> restorable;
+  for (int64_t last = 1, compacted = 1; last <= kLast; last += archive.Between(0, 25)) {
+    compacted = archive.Between(compacted, last);
+    if (!survives(archive.Base(last, compacted)[archive.Between(0, 3)], 2)) continue;
+    for (int64_t revision = compacted; revision <= last || logged.contains(revision); ++revision)
+      restorable.insert(revision);
+  }
+  for (int64_t i = 0; i <= last_series; ++i) {  // the proof that they have one history
+    archive.series = names[i];
+    archive.Segment(kLast + 1, kLast);
+  }
+  return restorable;
+}
+
+TEST(DamagedArchive, RestoresExactlyTheStatesWhoseBytesExist) {
+  for (int seed = 0; seed < base::Rounds(100) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    archive.threads = seed == 0 ? 4 : 0;
+    const std::set<int64_t> restorable = WriteDamagedFiles(archive);
+    const auto expected = [&](int64_t revision) {
+      return restorable.contains(revision) ? revision : 0;
+    };
+    EXPECT_EQ(archive.Restore().value_or(0), expected(ModelArchive::kLast)) << seed;
+    for (int64_t revision = 1; revision <= ModelArchive::kLast; ++revision) {
+      SCOPED_TRACE(absl::StrCat("seed ", seed, ", revision ", revision));
+      EXPECT_EQ(archive.Restore({revision}).value_or(0), expected(revision))
+          << archive.Outcome({revision});
+      const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
+      EXPECT_EQ(archive.Restore(when).value_or(revision), revision);
+    }
+  }
+}
+
+TEST(DamagedArchive, SkipsAForeignEndButNotACorruptOne) {
+  ModelArchive archive;
+  archive.Chain(1, 5);
+  archive.series = ModelArchive::kTwo;
+  const std::string foreign = archive.Segment(20, 30);
+  const std::string copy = ModelArchive::kOne + foreign.substr(foreign.find('/'));
+  archive.stored[copy] = archive.stored.extract(foreign).mapped();
+  EXPECT_EQ(archive.Outcome(), "5");
+  EXPECT_THAT(archive.warnings, HasSubstr(copy));
+  archive.series = ModelArchive::kOne;
+  archive.stored[archive.Segment(6, 6)].pop_back();
+  EXPECT_THAT(archive.Outcome(), HasSubstr("--at 5"));
+}
+
+TEST(DamagedArchive, TakesALostChangeOfUsersFromALaterBase) {
+  ModelArchive archive;
+  archive.Base(1);
+  Contents users{.index = 5, .auth = kv::auth::EncodeSwitch({true, 4}), .has_users = true};
+  AppendEntry(users.entries, kv::auth::UserKey("root"), "user");
+  archive.stored[archive.Segment(2, 1, users)].pop_back();
+  EXPECT_EQ(archive.Outcome(), "1");
+  EXPECT_THAT(archive.warnings, HasSubstr("users and roles"));
+  archive.Segment(2, 3, {.index = 7, .auth = users.auth});
+  EXPECT_THAT(archive.Outcome(), HasSubstr("changed users or roles"));
+  archive.Base(9, 9, users);
+  EXPECT_EQ(archive.Outcome({3}), "3");
+  EXPECT_EQ(archive.replayed.auth[kv::auth::UserKey("root")], "user");
+}
+
+TEST(SeveralSeries, AreOneClusterOnlyWithOneHistory) {
+  for (const int64_t beginning : {1, 5, 8, 12}) {
+    for (const std::string difference : {"", "writes", "data directories"}) {
+      ModelArchive archive;
+      archive.Chain(1, 8);
+      archive.series = ModelArchive::kTwo;
+      if (difference == "writes") archive.Diverge(6);
+      if (difference == "data directories") archive.origin.data_dirs = {8};
+      archive.Chain(beginning, 20);
+      EXPECT_EQ(archive.Restore().value_or(0), difference.empty() ? 20 : 0)
+          << beginning << difference;
+      EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "20");
+      if (!difference.empty()) continue;
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}), "3");
+    }
+  }
+}
+
+TEST(SeveralSeries, ARollbackWithoutWritesIsAnotherHistory) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.series = ModelArchive::kTwo;
+  archive.clock_errors[0] = absl::Hours(1);
+  archive.Base(4);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
+  EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "4");
+}
+
+TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
+  for (const int64_t restored : {6, 8}) {
+    ModelArchive archive;
+    archive.Chain(1, 8);
+    archive.series = "2-00000001";
+    archive.origin.timeline = {.id = 2, .ancestors = {{1, 1, restored}}};
+    archive.clock_errors[0] = -absl::Hours(72);
+    archive.Chain(restored, 20);
+    EXPECT_EQ(archive.Restore().value_or(0), restored == 8 ? 20 : 0);
+    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
+    EXPECT_EQ(Catalog::Open(archive.files, "2")->Dropped().size(), restored == 8 ? 0 : 1);
+  }
+}
+
+TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
+  for (int seed = 0; seed < base::Rounds(200) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    const int64_t from = archive.Between(5, 30);
+    const int64_t to = from + archive.Between(1, 25);
+    const bool is_far = seed % 4 < 2;
+    archive.clock_errors[from] =
+        (seed % 2 == 0 ? 1 : -1) * (is_far ? absl::Hours(72) : absl::Minutes(6));
+    archive.clock_errors[to] = {};
+    archive.Base(1);
+    for (int64_t last = 1; last < ModelArchive::kLast;) {
+      const int64_t first = last + 1;
+      last = std::min(ModelArchive::kLast, last + archive.Between(1, 3));
+      archive.Segment(first, last);
+    }
+    const Catalog catalog = Catalog::Open(archive.files, "").value();
+    EXPECT_EQ(archive.Restore().value_or(0), ModelArchive::kLast);
+    for (int64_t revision = 1; revision < ModelArchive::kLast; ++revision) {
+      SCOPED_TRACE(absl::StrCat("seed ", seed, ", revision ", revision, ", wrong ", from, "-", to));
+      const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
+      const absl::StatusOr<Moment> moment = catalog.Find(when);
+      const Moment since = catalog.FindSince(when).value();
+      if (moment.ok()) {
+        EXPECT_EQ(moment->revision, revision);
+        EXPECT_EQ(since.revision, revision);
+        continue;
+      }
+      EXPECT_TRUE(!is_far || (revision >= from - 1 && revision < to)) << moment.status();
+      EXPECT_THAT(moment.status().ToString(), HasSubstr("is ambiguous"));
+      EXPECT_LE(since.revision, revision);
+      EXPECT_THAT(since.warning, HasSubstr("earliest candidate"));
+    }
+  }
+}
+
+TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
+  for (const int hours : {-72, 72}) {
+    ModelArchive archive;
+    archive.clock_errors[10] = absl::Hours(hours);
+    archive.Chain(1, 20);
+    const absl::Time now = ModelArchive::TrueTime(21);
+    EXPECT_EQ(archive.Outcome(), "20");
+    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(5), .now = now}), "5");
+    EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(15), .now = now}),
+                HasSubstr("is ambiguous"));
+  }
+}
+
+TEST(CatalogRefresh, ListsOnlyTheEnd) {
+  ModelArchive archive;
+  for (int64_t revision = 1; revision <= 42; ++revision)
+    archive.clock_errors[revision] = absl::Hours(revision);
+  archive.Chain(1, 40);
+  Catalog catalog = Catalog::Open(archive.files, "").value();
+  for (const int64_t revision : {5, 40, 41, 42}) archive.Segment(revision, revision);
+  ASSERT_EQ(catalog.Refresh(), absl::OkStatus());
+  EXPECT_EQ(catalog.series().newest().last, 42);
+  EXPECT_EQ(catalog.series().SegmentsOf(39, 40).size(), 2);
+  EXPECT_EQ(catalog.series().SegmentsOf(4, 5).size(), 1);
+}
+
+}  // namespace
+}  // namespace pintle::server::archive
