@@ -276,10 +276,21 @@ TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
     archive.origin.timeline = {.id = 2, .ancestors = {{1, 1, restored}}};
     archive.clock_errors[0] = -absl::Hours(72);
     archive.Chain(restored, 20);
-    EXPECT_EQ(archive.Restore().value_or(0), restored == 8 ? 20 : 0);
+    EXPECT_EQ(archive.Outcome(), "20");
     EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
     EXPECT_EQ(Catalog::Open(archive.files, "2")->Dropped().size(), restored == 8 ? 0 : 1);
   }
+}
+
+TEST(SeveralSeries, ARestoredCopyDoesNotHideAnIdleOriginal) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.clock_errors[0] = absl::Hours(1);
+  archive.Segment(9, 8);
+  archive.series = "2-00000001";
+  archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 8}}}};
+  archive.Chain(8, 20);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
 }
 
 TEST(WrongClock, MakesATimeAmbiguousAtWorst) {

@@ -42,6 +42,12 @@ absl::StatusOr<Origin> OriginOfSeries(const ArchiveFiles& files, const Series& s
   return failure.ok() ? NoArchive() : failure;
 }
 
+// No timeline that continues `revision` can have begun earlier.
+absl::Time TimeBefore(const Series& series, int64_t revision) {
+  const auto segment = std::ranges::lower_bound(series.segments, revision, {}, &FileName::last);
+  return segment == series.segments.begin() ? absl::InfinitePast() : std::prev(segment)->time;
+}
+
 class ClusterFinder {
  public:
   ClusterFinder(const ArchiveFiles& files, const std::string& choice)
@@ -177,9 +183,12 @@ class ClusterFinder {
     // An empty cluster that was started by mistake must not hide the one that was lost.
     if (other.timeline() == own.timeline() || GroupsOf(other.timeline()).size() > 1) return false;
     for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
-      if (ancestor.id == other.timeline() &&
-          other.series.last_file().last <= ancestor.last_revision)
-        return true;
+      if (ancestor.id != other.timeline()) continue;
+      const bool is_in_place = origin.cluster_id == own.origin->cluster_id;
+      const bool has_all = other.series.last_file().last <= ancestor.last_revision;
+      const bool has_wrong_clock =
+          own.origin->timeline.began < TimeBefore(other.series, ancestor.last_revision);
+      if (has_wrong_clock ? is_in_place || has_all : is_in_place && has_all) return true;
     }
     if (!DescendsFrom(*own.origin, other.timeline()) && PrecedesItsParent(origin)) return false;
     return Supersedes(*own.origin, other.timeline(), origin.cluster_id, other.written());

@@ -41,19 +41,10 @@ class Replayer {
 
   absl::StatusOr<Replayed> RunFrom(const FileName& base) {
     PINTLE_RETURN_IF_ERROR(ReadBase(base));
-    if (moment_.revision >= base.last) {
-      const auto fail = [&](const Stretch& hole, const absl::Status& why) {
-        return WithLastState(why, series_, hole.after);
-      };
-      PINTLE_RETURN_IF_ERROR(ReadSegments(SegmentsAfterBase(base, moment_), fail));
-    }
+    if (moment_.revision >= base.last)
+      PINTLE_RETURN_IF_ERROR(ReadSegments(SegmentsAfterBase(base, moment_)));
     PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
     return std::move(replayed_);
-  }
-
-  absl::Status RunAfter(int64_t revision, const VisitHole& visit_hole) {
-    revision_ = revision;
-    return ReadSegments(series_.SegmentsOf(revision, moment_.revision), visit_hole);
   }
 
  private:
@@ -76,7 +67,7 @@ class Replayer {
     return absl::OkStatus();
   }
 
-  absl::Status ReadSegments(const std::vector<FileName>& names, const VisitHole& visit_hole) {
+  absl::Status ReadSegments(const std::vector<FileName>& names) {
     std::vector<std::string> paths;
     paths.reserve(names.size());
     for (const FileName& name : names) paths.push_back(series_.Path(name));
@@ -91,28 +82,21 @@ class Replayer {
         if (CountsForUsers(name)) users_.Miss(name, contents.status());
         continue;
       }
-      PINTLE_RETURN_IF_ERROR(Reach(name.first - 1, contents->previous_path, visit_hole));
+      PINTLE_RETURN_IF_ERROR(CheckReached(name.first - 1));
       PINTLE_RETURN_IF_ERROR(TakeSegment(name, *contents));
     }
-    PINTLE_RETURN_IF_ERROR(Reach(moment_.revision, "", visit_hole));
+    PINTLE_RETURN_IF_ERROR(CheckReached(moment_.revision));
     for (const auto& [name, fault] : skipped_)
       files_.Warn(absl::StrCat(fault.message(), "; continuing without it"));
     return absl::OkStatus();
   }
 
-  // Reports the revisions up to `last` that no file has delivered. `expected`: may be empty.
-  absl::Status Reach(int64_t last, const std::string& expected, const VisitHole& visit_hole) {
-    if (revision_ >= last) return absl::OkStatus();
-    absl::Status why;
-    std::erase_if(skipped_, [&](const auto& each) {
-      const bool is_needed = each.first.last > revision_ && each.first.first <= last;
-      if (is_needed) why.Update(each.second);
-      return is_needed && each.first.last <= last;
-    });
-    why.Update(CorruptFile(expected.empty() ? absl::StrCat("with revision ", last) : expected,
-                           "is missing"));
-    witness_ = 0;
-    return visit_hole({&series_, std::exchange(revision_, last), last}, why);
+  absl::Status CheckReached(int64_t revision) const {
+    if (revision_ >= revision) return absl::OkStatus();
+    for (const auto& [name, fault] : skipped_) {
+      if (name.last > revision_) return WithLastState(fault, series_, revision_);
+    }
+    return CorruptFile(absl::StrCat("with revision ", revision_ + 1), "is missing");
   }
 
   bool CountsForUsers(const FileName& name) const {
@@ -168,8 +152,7 @@ class Replayer {
         if (revision != ++revision_) return false;
         witness_ = WitnessOf(key, value);
       }
-      taken = TakeRecord({.id = *id, .encoded = value, .time = file_time_, .file = &contents},
-                         contents);
+      taken = TakeRecord({.id = *id, .encoded = value, .time = file_time_}, contents);
       return taken.ok();
     });
     return is_whole || !taken.ok() ? taken : Corrupt("has a malformed record");
@@ -202,7 +185,7 @@ class Replayer {
   const VisitChange& visit_;
   std::string path_;      // of the file at hand
   absl::Time file_time_;  // likewise
-  int64_t base_revision_ = INT64_MAX;
+  int64_t base_revision_ = 0;
   int64_t revision_ = 0;  // reached so far
   kv::Revision newest_;
   uint64_t witness_ = 0;  // of revision_
@@ -220,13 +203,6 @@ absl::StatusOr<Replayed> Replay(const ArchiveFiles& files, const Moment& moment,
     PINTLE_ASSIGN_OR_RETURN(base, ChooseBase(files, moment, options.parallel_reads));
   }
   return Replayer(files, moment, options, visit).RunFrom(base);
-}
-
-absl::Status ReplayStretch(const ArchiveFiles& files, const Stretch& stretch,
-                           const ReplayOptions& options, const VisitChange& visit,
-                           const VisitHole& visit_hole) {
-  const Moment end{.series = stretch.series, .revision = stretch.last};
-  return Replayer(files, end, options, visit).RunAfter(stretch.after, visit_hole);
 }
 
 }  // namespace pintle::server::archive

@@ -23,9 +23,8 @@ struct Change {
   kv::KeyValueView pair;
   std::string_view encoded;  // the pair
   absl::Time time;
-  bool is_time_known = false;      // otherwise it happened before `time`
-  std::string_view author{};       // empty: unknown
-  const Contents* file = nullptr;  // the segment or piece that has it
+  bool is_time_known = false;  // otherwise it happened before `time`
+  std::string_view author{};   // empty: unknown
 };
 using VisitChange = std::function<absl::Status(const Change&)>;
 
@@ -46,14 +45,5 @@ struct ReplayOptions {
 
 absl::StatusOr<Replayed> Replay(const ArchiveFiles& files, const Moment& moment,
                                 const ReplayOptions& options, const VisitChange& visit);
-
-// Told of the revisions (after, last] that no readable segment has. Unless it returns an error,
-// the replay continues behind them.
-using VisitHole = std::function<absl::Status(const Stretch& hole, const absl::Status& why)>;
-
-// The changes of a stretch, from its segments alone.
-absl::Status ReplayStretch(const ArchiveFiles& files, const Stretch& stretch,
-                           const ReplayOptions& options, const VisitChange& visit,
-                           const VisitHole& visit_hole);
 
 }  // namespace pintle::server::archive
