@@ -1,10 +1,12 @@
 pintle_sources(pintle_archive
   SOURCES
     format/contents.cc
+    format/key_index.cc
     reader/change_source.cc
     reader/fold.cc
     reader/replay.cc
     reader/replayed_changes.cc
+    writer/index_builder.cc
     writer/slices.cc
   COLD
     bucket/curl_client.cc
@@ -18,14 +20,17 @@ pintle_sources(pintle_archive
     format/keys.cc
     format/listing.cc
     format/names.cc
+    reader/archived_changes.cc
     reader/archived_users.cc
     reader/base_choice.cc
     reader/catalog.cc
     reader/cluster_series.cc
     reader/in_parallel.cc
+    reader/index_reader.cc
     reader/read_ahead.cc
     reader/same_history.cc
     reader/series.cc
+    reader/series_walk.cc
     reader/time_search.cc
     reader/wrong_clocks.cc
     writer/archiver.cc
@@ -33,7 +38,9 @@ pintle_sources(pintle_archive
     writer/base_check.cc
     writer/base_writer.cc
     writer/capture.cc
+    writer/indexer.cc
     writer/retention.cc
+    writer/run_group.cc
     writer/running_time.cc
     writer/segment_writer.cc
     writer/series_finder.cc

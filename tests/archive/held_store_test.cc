@@ -42,7 +42,8 @@ class HeldStoreTest : public ::testing::Test {
   MemoryBucket::Files written_;
   ArchiveFiles files_{std::make_shared<MemoryBucket>(written_), {}};
   replica::ArchiveFeed feed_;
-  SegmentWriter writer_{files_, feed_, /*segment_bytes=*/1 << 20};
+  Indexer indexer_{files_, {}};
+  SegmentWriter writer_{files_, feed_, indexer_, /*segment_bytes=*/1 << 20};
 };
 
 TEST_F(HeldStoreTest, WaitsForTheRepairOfALiveRecord) {

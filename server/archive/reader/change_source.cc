@@ -11,6 +11,7 @@ absl::StatusOr<Extent> ChangeSource::ReadEdits(const ChangeQuery& query,
     return change.pair.version != 1 && wants_before(change);
   };
   Values values;
+  absl::Status earlier;
   if (query.after > 0) {
     KeySet seen;
     KeySet needed;
@@ -20,9 +21,10 @@ absl::StatusOr<Extent> ChangeSource::ReadEdits(const ChangeQuery& query,
       return absl::OkStatus();
     };
     PINTLE_RETURN_IF_ERROR(ReadChanges(query, note).status());
-    PINTLE_ASSIGN_OR_RETURN(values, ValuesOf(query.after, needed));
+    if (!needed.empty()) earlier = AddValuesOf(query.after, needed, values);
+    if (!IsUnusableFile(earlier)) PINTLE_RETURN_IF_ERROR(earlier);
   }
-  return ReadChanges(query, [&](const Change& change) -> absl::Status {
+  absl::StatusOr<Extent> extent = ReadChanges(query, [&](const Change& change) -> absl::Status {
     const auto before = values.find(change.pair.key);
     const bool is_known = before != values.end();
     PINTLE_RETURN_IF_ERROR(
@@ -31,11 +33,20 @@ absl::StatusOr<Extent> ChangeSource::ReadEdits(const ChangeQuery& query,
     if (!change.id.tombstone) values.emplace(change.pair.key, CopyOf(change.pair));
     return absl::OkStatus();
   });
+  if (extent.ok()) extent->earlier = earlier;
+  return extent;
 }
 
 absl::StatusOr<Values> ChangeSource::ValuesOf(int64_t revision, const KeySet& keys) const {
-  if (keys.empty()) return Values();
-  return ValuesAt(revision, [&](std::string_view key) { return keys.contains(key); });
+  Values values;
+  if (!keys.empty()) PINTLE_RETURN_IF_ERROR(AddValuesOf(revision, keys, values));
+  return values;
+}
+
+absl::Status ChangeSource::AddValuesOf(int64_t revision, const KeySet& keys, Values& values) const {
+  const auto is_wanted = [&](std::string_view key) { return keys.contains(key); };
+  PINTLE_ASSIGN_OR_RETURN(values, ValuesAt(revision, is_wanted));
+  return absl::OkStatus();
 }
 
 kv::KeyValue CopyOf(const kv::KeyValueView& pair) {

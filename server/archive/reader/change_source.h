@@ -42,12 +42,14 @@ struct Extent {
   int64_t last_revision = 0;
   absl::Time last_time = absl::InfiniteFuture();  // of that revision, or later
   absl::Status rest{};                            // not OK: why later changes cannot be read
+  absl::Status earlier{};                         // not OK: why ReadEdits lacks some values before
 };
 
 class ChangeSource {
  public:
   // `before`: the key's last known version. Null if the change has created the key
-  // (`pair.version` is 1), if it was not asked for, or if it is older than the source.
+  // (`pair.version` is 1), if it was not asked for, or if it is older than the source or
+  // unreadable.
   using VisitEdit = std::function<absl::Status(const Change& change, const kv::KeyValue* before)>;
   using WantsBefore = std::function<bool(const Change& change)>;
   // False ends the read.
@@ -61,7 +63,7 @@ class ChangeSource {
   // The same, with earlier values. Memory: one value for each changed key.
   absl::StatusOr<Extent> ReadEdits(const ChangeQuery& query, const WantsBefore& wants_before,
                                    const VisitEdit& visit) const;
-  // Newest first. It sets only the gaps that it has entered, and `rest`. With `only_deletions`, the
+  // Newest first. It sets only the gaps that it has entered. With `only_deletions`, the
   // writes of a busy key cost nothing.
   virtual absl::StatusOr<Extent> ReadBackward(const ChangeQuery& query, bool only_deletions,
                                               const VisitEarlier& visit) const = 0;
@@ -69,7 +71,11 @@ class ChangeSource {
   // The keys that existed at `revision`; inside a gap, their last known versions.
   virtual absl::StatusOr<Values> ValuesAt(int64_t revision, const KeyFilter& keys) const = 0;
   // Cheaper: it ends once it has found them all.
-  virtual absl::StatusOr<Values> ValuesOf(int64_t revision, const KeySet& keys) const;
+  absl::StatusOr<Values> ValuesOf(int64_t revision, const KeySet& keys) const;
+
+ private:
+  // After an error, `values` has those that were found.
+  virtual absl::Status AddValuesOf(int64_t revision, const KeySet& keys, Values& values) const;
 };
 
 kv::KeyValue CopyOf(const kv::KeyValueView& pair);

@@ -159,20 +159,10 @@ class Replayer {
   }
 
   absl::Status TakeRecord(Change change, const Contents& contents) {
-    const int64_t revision = change.id.revision.main;
     if (change.id.revision <= newest_ || !kv::ParseKeyValue(change.encoded, change.pair))
       return Corrupt("has a malformed record");
     newest_ = change.id.revision;
-    const auto mark =
-        std::ranges::lower_bound(contents.marks, revision, {}, &replica::TimeMark::revision);
-    if (mark != contents.marks.end()) {
-      replayed_.time = change.time = mark->time;
-      change.is_time_known = !mark->is_late;
-    }
-    const auto author = std::ranges::lower_bound(contents.authors, revision, {},
-                                                 &replica::Authorship::last_revision);
-    if (author != contents.authors.end() && author->first_revision <= revision)
-      change.author = author->user;
+    if (SetTimeAndAuthor(contents, change)) replayed_.time = change.time;
     return visit_(change);
   }
 
@@ -195,6 +185,21 @@ class Replayer {
 };
 
 }  // namespace
+
+bool SetTimeAndAuthor(const Contents& contents, Change& change) {
+  const int64_t revision = change.id.revision.main;
+  const auto mark =
+      std::ranges::lower_bound(contents.marks, revision, {}, &replica::TimeMark::revision);
+  if (mark != contents.marks.end()) {
+    change.time = mark->time;
+    change.is_time_known = !mark->is_late;
+  }
+  const auto author =
+      std::ranges::lower_bound(contents.authors, revision, {}, &replica::Authorship::last_revision);
+  if (author != contents.authors.end() && author->first_revision <= revision)
+    change.author = author->user;
+  return mark != contents.marks.end();
+}
 
 absl::StatusOr<Replayed> Replay(const ArchiveFiles& files, const Moment& moment,
                                 const ReplayOptions& options, const VisitChange& visit) {

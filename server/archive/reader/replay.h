@@ -27,6 +27,8 @@ struct Change {
   std::string_view author{};   // empty: unknown
 };
 using VisitChange = std::function<absl::Status(const Change&)>;
+// From the file that has the change. False: that has no time for it.
+bool SetTimeAndAuthor(const Contents& contents, Change& change);
 
 // The rest of the state.
 struct Replayed {

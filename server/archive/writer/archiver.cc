@@ -45,7 +45,7 @@ Archiver::Archiver(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys
       clock_(clock),
       files_(std::move(bucket), ReadingAnyFile(std::move(keys))),
       finder_(files_, clock, MaxStepOf(options_)),
-      segments_(files_, *feed_, options_.file_bytes),
+      segments_(files_, *feed_, indexer_, options_.file_bytes),
       draft_{.location = options_.location, .is_encrypted = !files_.keys().all.empty()},
       report_(draft_) {}
 
@@ -65,7 +65,8 @@ bool Archiver::IsLookDue(bool is_leader) const {
 
 bool Archiver::IsDue(bool is_leader) const {
   if (clock_.Now() < paused_until_) return retention_.has_work();
-  if (IsLookDue(is_leader) || !has_chosen_ || has_backlog_ || base_ || retention_.has_work())
+  if (IsLookDue(is_leader) || !has_chosen_ || has_backlog_ || base_ || retention_.has_work() ||
+      indexer_.has_work())
     return true;
   return (is_leader || stands_in_) && (clock_.Now() >= next_segment_ || feed_->held_count() > 0);
 }
@@ -121,6 +122,8 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
   if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase(capture));
+  if (!writes) indexer_.Reset();
+  indexer_.Step();
   failures_in_a_row_ = 0;
   return absl::OkStatus();
 }

@@ -40,6 +40,7 @@ struct ArchiverOptions {
   uint64_t min_bytes_between_bases = uint64_t{64} << 20;
   absl::Duration min_base_interval = absl::Minutes(10);
   size_t file_bytes = size_t{8} << 20;  // before compression
+  IndexerOptions index{};
 };
 
 class Archiver {
@@ -84,6 +85,7 @@ class Archiver {
   ArchiveFiles files_;
   SeriesFinder finder_;
   BaseCheck base_check_{files_};
+  Indexer indexer_{files_, options_.index};
   SegmentWriter segments_;
   Retention retention_{files_};
   std::optional<BaseWriter> base_;

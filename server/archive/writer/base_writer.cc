@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
+#include "server/archive/format/key_index.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -19,7 +20,8 @@ BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, Capture capture,
       name_{.last = capture_.store.revision,
             .time = capture_.time,
             .writer = capture_.status.member_id},
-      suspect_(std::move(suspect)) {}
+      suspect_(std::move(suspect)),
+      index_{.origin = capture_.origin} {}
 
 absl::StatusOr<bool> BaseWriter::Step() {
   if (std::string cursor = suspect_; !cursor.empty()) {
@@ -30,6 +32,8 @@ absl::StatusOr<bool> BaseWriter::Step() {
   if (pieces_ == 0 || !cursor_.empty()) PINTLE_RETURN_IF_ERROR(WriteNextPiece());
   if (!cursor_.empty()) return false;
   PINTLE_RETURN_IF_ERROR(WriteBaseFile());
+  if (pieces_ >= kMinIndexedPieces)  // readers manage without it
+    files_.Write(IndexPath(series_, {IndexKind::kBase, name_}), index_).IgnoreError();
   return true;
 }
 
@@ -40,6 +44,9 @@ absl::Status BaseWriter::WriteNextPiece() {
   PINTLE_RETURN_IF_ERROR(files_.Write(PiecePath(series_, name_, pieces_), piece).status());
   cursor_ = std::move(next);
   ++pieces_;
+  const auto records = is_indexing_ ? RecordsOf(piece.entries) : std::nullopt;
+  if (records) AppendEntry(index_.entries, "", KeyListOf(*records));
+  is_indexing_ = records && index_.entries.size() < kMaxIndexBytes;
   return absl::OkStatus();
 }
 

@@ -38,6 +38,8 @@ class BaseWriter {
   std::string suspect_;
   std::string cursor_;
   uint64_t pieces_ = 0;
+  Contents index_;  // of the first pieces, up to kMaxIndexBytes
+  bool is_indexing_ = true;
 };
 
 }  // namespace pintle::server::archive

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "server/archive/format/key_index.h"
 
 namespace pintle::server::archive {
 
@@ -49,6 +50,7 @@ void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
   for (const std::string& name : ended)
     tasks_.emplace_back([this, name] { return RemoveSeries(name); });
   if (!has_work()) return;
+  tasks_.emplace_front([this, series, kept] { return RemoveIndexesBefore(series, kept.last); });
   tasks_.emplace_front([this, series, kept] { return ReadBack(series, kept); });
   tasks_.emplace_back([this, plan] {
     done_for_ = plan;
@@ -115,7 +117,13 @@ absl::Status Retention::RemoveSeries(const std::string& series) {
   }
   for (const FileName& base : bases.with_pieces)
     tasks_.emplace_front([this, series, base] { return RemoveBase(series, base); });
-  return absl::OkStatus();
+  return RemoveIndexesBefore(series, INT64_MAX);
+}
+
+absl::Status Retention::RemoveIndexesBefore(const std::string& series, int64_t revision) {
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths,
+                          ListIndexFilesBefore(files_.bucket(), series, revision));
+  return Remove(std::move(paths));
 }
 
 absl::Status Retention::Remove(std::vector<std::string> paths) {

@@ -43,6 +43,7 @@ class Retention {
   absl::Status RemoveSegmentsBefore(const std::string& series, const std::string& hour,
                                     const FileName& kept);
   absl::Status RemoveBase(const std::string& series, const FileName& base);
+  absl::Status RemoveIndexesBefore(const std::string& series, int64_t revision);
   absl::Status RemoveSeries(const std::string& series);
   absl::Status Remove(std::vector<std::string> paths);
 

@@ -63,6 +63,7 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   PINTLE_ASSIGN_OR_RETURN(name.bytes, files_.Write(PathOf(series, name), contents));
   last_path_ = PathOf(series, name);
   if (contents.has_users) archived_auth_ = contents.auth;
+  indexer_.Note(series, name, contents);
   return name;
 }
 

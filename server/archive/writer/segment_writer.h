@@ -9,13 +9,15 @@
 #include "server/archive/format/archive_files.h"
 #include "server/archive/format/names.h"
 #include "server/archive/writer/capture.h"
+#include "server/archive/writer/indexer.h"
 
 namespace pintle::server::archive {
 
 class SegmentWriter {
  public:
-  SegmentWriter(ArchiveFiles& files, replica::ArchiveFeed& feed, size_t segment_bytes)
-      : files_(files), feed_(feed), segment_bytes_(segment_bytes) {}
+  SegmentWriter(ArchiveFiles& files, replica::ArchiveFeed& feed, Indexer& indexer,
+                size_t segment_bytes)
+      : files_(files), feed_(feed), indexer_(indexer), segment_bytes_(segment_bytes) {}
 
   // Whether this member still has every record that follows `archived`.
   bool CanContinue(const Capture& capture, int64_t archived) const;
@@ -30,6 +32,7 @@ class SegmentWriter {
 
   ArchiveFiles& files_;
   replica::ArchiveFeed& feed_;
+  Indexer& indexer_;
   const size_t segment_bytes_;
   std::string last_path_;
   std::string archived_auth_;      // by the unbroken run of own segments that ends with last_path_

@@ -1,4 +1,5 @@
 // The Past of an archive.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,8 +13,8 @@
 #include "absl/time/time.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/fold.h"
-#include "server/archive/reader/replayed_changes.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/past.h"
 
@@ -37,16 +38,31 @@ class ArchivePast final : public Past {
 
   absl::StatusOr<archive::Values> ValuesAt(const archive::Moment& moment,
                                            const archive::KeyFilter& keys) const override {
-    return changes_.ValuesAt(moment.revision, keys);
+    return changes_.ValuesIn(moment, keys);
   }
 
-  std::vector<DroppedWrites> Dropped() const override { return {}; }
+  std::vector<DroppedWrites> Dropped() const override {
+    std::vector<DroppedWrites> dropped;
+    for (const archive::Stretch& each : catalog_.Dropped())
+      dropped.push_back({each.series->name, each.after, each.last, each.series->last_file().time});
+    return dropped;
+  }
 
   absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
-    const std::vector<archive::Moment> all = Generations();
-    if (!when.time) return std::min(when.revision.value_or(INT64_MAX), all.back().revision);
-    if (*when.time < all.front().base.time) return 0;
-    return catalog_.Find(when).value_or(all.back()).revision;
+    if (!when.time)
+      return std::min(when.revision.value_or(INT64_MAX), catalog_.series().last_file().last);
+    PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, catalog_.FindSince(when));
+    if (!moment.warning.empty()) files_->Warn(moment.warning);
+    const archive::FileName& first = catalog_.lineage().front().series.bases.front();
+    if (moment.revision <= first.last && *when.time < first.time) return 0;
+    // Among dropped writes, it is the revision that the next timeline continues.
+    int64_t continued = 0;
+    for (const archive::ClusterSeries::Part& part : catalog_.lineage()) {
+      if (&part.series == moment.series) return std::min(moment.revision, part.last_revision);
+      if (part.series.bases.front().time <= *when.time && part.last_revision != INT64_MAX)
+        continued = part.last_revision;
+    }
+    return continued;
   }
 
   std::vector<archive::Moment> Generations() const override { return catalog_.Generations(); }
@@ -69,12 +85,14 @@ class ArchivePast final : public Past {
     return replayed;
   }
 
-  absl::Status CheckNothingFollows(const archive::Moment& end) const override {
-    for (const archive::Interval& interval : end.series->intervals) {
-      if (interval.end.last == end.revision)
-        return catalog_.CheckNothingFollows(*end.series, interval.end);
+  absl::StatusOr<uint64_t> ClusterId() const override {
+    const archive::Series& series = catalog_.series();
+    for (const archive::FileName& file : {series.last_file(), series.bases.back()}) {
+      const absl::StatusOr<archive::Contents> contents = files_->Read(series.Path(file));
+      if (contents.ok()) return contents->origin.cluster_id;
+      PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(contents.status()));
     }
-    return absl::OkStatus();
+    return 0;
   }
 
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {
@@ -84,25 +102,13 @@ class ArchivePast final : public Past {
       absl::SleepFor(absl::Milliseconds(700));
       PINTLE_RETURN_IF_ERROR(catalog_.Refresh());
     }
-    return catalog_.series().newest().last >= revision;
+    return catalog_.series().last_file().last >= revision;
   }
 
  private:
   const std::unique_ptr<archive::ArchiveFiles> files_;
   archive::Catalog catalog_;
-  const archive::ReplayedChanges changes_{[this](int64_t through, const archive::VisitChange& visit)
-                                              -> absl::StatusOr<archive::Extent> {
-    archive::Extent extent;
-    for (archive::Moment each : Generations()) {
-      each.revision = std::min(each.revision, through);
-      const auto if_new = [&](const archive::Change& change) {
-        return change.id.revision.main > extent.last_revision ? visit(change) : absl::OkStatus();
-      };
-      PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, Replay(each, false, if_new));
-      extent = {.last_revision = each.revision, .last_time = state.time};
-    }
-    return extent;
-  }};
+  const archive::ArchivedChanges changes_{*files_, catalog_};
 };
 
 }  // namespace

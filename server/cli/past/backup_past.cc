@@ -102,9 +102,7 @@ class BackupPast final : public Past {
     return state_;
   }
 
-  absl::Status CheckNothingFollows(const archive::Moment&) const override {
-    return absl::OkStatus();
-  }
+  absl::StatusOr<uint64_t> ClusterId() const override { return state_.origin.cluster_id; }
   absl::StatusOr<bool> AwaitRevision(int64_t /*revision*/) override { return true; }
 
  private:

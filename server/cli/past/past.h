@@ -47,7 +47,7 @@ class Past {
   virtual bool is_backup() const = 0;
   // Prints the moment's warning, if it has one. A Moment of a backup has only its revision.
   virtual absl::StatusOr<archive::Moment> Find(const archive::When& when) const = 0;
-  // Its reads fail after a signal (Interrupted). Valid until AwaitRevision.
+  // Its reads fail after a signal (Interrupted).
   virtual const archive::ChangeSource& changes() const = 0;
   // For a bound of a ChangeQuery: the last revision at `when`, which need not be restorable. It is
   // 0 before the beginning, and the newest after the end.
@@ -64,8 +64,8 @@ class Past {
   // Makes a store in the empty `backend`.
   virtual absl::StatusOr<archive::Replayed> Fill(const archive::Moment& moment,
                                                  kv::Backend& backend) const = 0;
-  // As archive::Catalog does, for the end of a generation.
-  virtual absl::Status CheckNothingFollows(const archive::Moment& end) const = 0;
+  // 0: unknown.
+  virtual absl::StatusOr<uint64_t> ClusterId() const = 0;
   // Waits a few seconds for a running cluster to archive `revision`. Earlier Moments become
   // invalid.
   virtual absl::StatusOr<bool> AwaitRevision(int64_t revision) = 0;
