@@ -1,4 +1,4 @@
 pintle_test(archive_test
   SOURCES archiver_test.cc bucket_test.cc held_store_test.cc retention_test.cc
-  THREADED damaged_archive_test.cc feed_test.cc format_test.cc golden_test.cc
+  THREADED changes_test.cc damaged_archive_test.cc feed_test.cc format_test.cc golden_test.cc
   DEPS pintle_archive)
