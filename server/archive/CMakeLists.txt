@@ -9,11 +9,18 @@ pintle_sources(pintle_archive
     writer/index_builder.cc
     writer/slices.cc
   COLD
+    setting_lines.cc
+    bucket/aws_profile.cc
     bucket/curl_client.cc
     bucket/directory_bucket.cc
     bucket/location.cc
+    bucket/s3_address.cc
     bucket/s3_bucket.cc
+    bucket/s3_client.cc
     bucket/s3_credentials.cc
+    bucket/s3_failure.cc
+    bucket/s3_signature.cc
+    bucket/s3_xml.cc
     format/archive_files.cc
     format/coverage.cc
     format/envelope.cc

@@ -1,6 +1,7 @@
 pintle_sources(pintle_etcd
   SOURCES
     digest.cc
+    hmac.cc
     value_cipher.cc
   COLD
     certificate_request.cc

@@ -2,7 +2,6 @@
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/rand.h>
 #include <sodium/core.h>
 #include <sodium/crypto_secretbox.h>
@@ -13,6 +12,7 @@
 #include "base/check.h"
 #include "net/tls/openssl_pointer.h"
 #include "server/crypto/bytes.h"
+#include "server/crypto/hmac.h"
 
 namespace pintle::server::crypto {
 namespace {
@@ -113,12 +113,7 @@ class SeededAesGcm final : public ValueCipher {
 
   // The first block of HKDF-Expand (RFC 5869 §2.3) is the whole key.
   std::string KeyFor(std::string_view info) const {
-    const std::string message = std::string(info) + '\1';
-    std::string key(32, '\0');
-    PINTLE_CHECK(HMAC(EVP_sha256(), seed_.data(), static_cast<int>(seed_.size()), Bytes(message),
-                      message.size(), Bytes(key), nullptr) != nullptr,
-                 "key derivation failed");
-    return key;
+    return HmacSha256(seed_, std::string(info) + '\1');
   }
 
   const std::string seed_;

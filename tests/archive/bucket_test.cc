@@ -10,7 +10,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "server/archive/bucket/location.h"
-#include "server/archive/bucket/s3_credentials.h"
 #include "server/archive/format/keys.h"
 
 namespace pintle::server::archive {
@@ -33,28 +32,13 @@ TEST(Location, RejectsMalformedUrlsWithoutRepeatingThem) {
   for (const char* url :
        {"s3://", "s3:///prefix", "s3:/bucket", "host:/export", "file://", "s3://b/../x",
         "s3://key:hunter2@b", "s3://b?endpoint=host", "s3://b?region",
-        "s3://b?endpoint=https://key:hunter2@host", "s3://b?region=a/b"}) {
+        "s3://b?endpoint=https://key:hunter2@host", "s3://b?region=a/b", "s3://b?sse=yes",
+        "s3://b?sse=AES256&sse-kms-key-id=k", "s3://b?sse-kms-key-id=a%0Ab",
+        "s3://b?addressing=host", "s3://b?addressing=virtual&endpoint=http://127.0.0.1:1"}) {
     const absl::Status error = OpenBucket({url}).status();
     EXPECT_TRUE(absl::IsInvalidArgument(error)) << url;
     EXPECT_THAT(error.ToString(), testing::Not(testing::HasSubstr("hunter2")));
   }
-}
-
-TEST_F(SettingsFiles, CredentialsComeFromTheFileBeforeTheEnvironment) {
-  const std::string file = FileWith(
-      "\xEF\xBB\xBF"
-      "aws_access_key_id = a\r\nAWS_SECRET_ACCESS_KEY=b=\r\n[other]\n"
-      "aws_access_key_id=c\naws_secret_access_key=d\naws_session_token=e");
-  const std::vector<std::string> variables = {"AWS_ACCESS_KEY_ID=x", "AWS_SECRET_ACCESS_KEY=y\n"};
-  EXPECT_EQ(ReadS3Credentials(file, variables).value().secret, "b=");
-  EXPECT_EQ(ReadS3Credentials("", variables).value().secret, "y");
-  EXPECT_EQ(ReadS3Credentials("", {"AWS_SHARED_CREDENTIALS_FILE=" + file, "AWS_PROFILE=other"})
-                .value()
-                .session_token,
-            "e");
-  EXPECT_FALSE(ReadS3Credentials(file, {"AWS_PROFILE=absent"}).ok());
-  EXPECT_FALSE(
-      ReadS3Credentials("", {"AWS_ACCESS_KEY_ID=x\r\nhost: y", "AWS_SECRET_ACCESS_KEY=y"}).ok());
 }
 
 TEST_F(SettingsFiles, KeysMayHaveCommentsButMustBeWhole) {
@@ -74,6 +58,7 @@ TEST_F(SettingsFiles, ADirectoryBehavesAsS3Does) {
   EXPECT_EQ(bucket->Get("a/b/c").value(), "text");
   for (int i = 0; i < 2; ++i) EXPECT_EQ(bucket->Remove("a/b/c"), absl::OkStatus());
   EXPECT_TRUE(absl::IsNotFound(bucket->Get("a/b/c").status()));
+  EXPECT_FALSE(bucket->Put("a/b/" + std::string(300, 'c'), "text").ok());
   EXPECT_TRUE(bucket->List("").value().directories.empty());
 }
 

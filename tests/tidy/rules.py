@@ -302,7 +302,7 @@ def check_header(path, text):
 
 # Certificates, tokens, and times that another process has recorded or will read.
 COMPUTES_WITH_DATES = ("/controllers_process.cc", "/join_command.cc", "/metrics_store.cc", "/own_facts.cc", "/recover.cc",
-                       "/serve.cc", "/tls_policies.cc", "/live_api.cc")
+                       "/s3_client.cc", "/serve.cc", "/tls_policies.cc", "/live_api.cc")
 
 
 def check_wall_clock(path, text):

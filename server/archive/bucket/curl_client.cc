@@ -6,12 +6,11 @@
 #include <array>
 #include <utility>
 
-#include "absl/strings/escaping.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/bucket.h"
-#include "server/crypto/digest.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -21,6 +20,37 @@ size_t AppendToResponse(char* bytes, size_t /*one*/, size_t size, void* body) {
   if (text.size() + size > kMaxFileBytes) return 0;
   text.append(bytes, size);
   return size;
+}
+
+size_t AddResponseHeader(char* bytes, size_t /*one*/, size_t size, void* response) {
+  constexpr size_t kMaxHeaders = 200;
+  auto& headers = static_cast<CurlClient::Response*>(response)->headers;
+  const std::string line(bytes, size);
+  const size_t colon = line.find(':');
+  if (colon != std::string::npos && headers.size() < kMaxHeaders) {
+    headers[absl::AsciiStrToLower(line.substr(0, colon))] =
+        std::string(absl::StripAsciiWhitespace(line.substr(colon + 1)));
+  }
+  return size;
+}
+
+absl::StatusCode CodeOfCurlError(CURLcode error) {
+  switch (error) {
+    case CURLE_COULDNT_RESOLVE_PROXY:
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_SSL_CONNECT_ERROR:
+      return absl::StatusCode::kNotFound;
+    case CURLE_ABORTED_BY_CALLBACK:
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_URL_MALFORMAT:
+    case CURLE_WRITE_ERROR:
+      return absl::StatusCode::kFailedPrecondition;
+    default:
+      return absl::StatusCode::kUnavailable;
+  }
 }
 
 int AbortIfCancelled(void* is_cancelled, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
@@ -37,13 +67,10 @@ bool LoadFunction(void* library, const char* name, Function& function) {
 
 struct CurlClient::Library {
   static absl::StatusOr<Library> Load() {
-    constexpr unsigned kFirstWithS3Signatures = 0x075700;  // 7.87.0
     void* const library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
     Library curl;
     decltype(&curl_global_init) global_init = nullptr;
-    decltype(&curl_version_info) version_info = nullptr;
     if (library == nullptr || !LoadFunction(library, "curl_global_init", global_init) ||
-        !LoadFunction(library, "curl_version_info", version_info) ||
         !LoadFunction(library, "curl_easy_init", curl.init) ||
         !LoadFunction(library, "curl_easy_reset", curl.reset) ||
         !LoadFunction(library, "curl_easy_cleanup", curl.cleanup) ||
@@ -53,11 +80,9 @@ struct CurlClient::Library {
         !LoadFunction(library, "curl_easy_strerror", curl.describe) ||
         !LoadFunction(library, "curl_slist_append", curl.append) ||
         !LoadFunction(library, "curl_slist_free_all", curl.free_list) ||
-        version_info(CURLVERSION_NOW)->version_num < kFirstWithS3Signatures ||
         global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-      return base::WithAdvice(
-          absl::FailedPreconditionError("an archive in S3 needs libcurl.so.4, 7.87 or later"),
-          "Install it, as with `apt install libcurl4`.");
+      return base::WithAdvice(absl::FailedPreconditionError("an archive in S3 needs libcurl.so.4"),
+                              "Install it, as with `apt install libcurl4`.");
     }
     return curl;
   }
@@ -73,17 +98,22 @@ struct CurlClient::Library {
   decltype(&curl_slist_free_all) free_list = nullptr;
 };
 
-absl::StatusOr<std::unique_ptr<CurlClient>> CurlClient::Create(const std::string& region,
-                                                               std::string ca_file) {
-  static const auto& kLoaded = *new absl::StatusOr<Library>(Library::Load());
-  PINTLE_RETURN_IF_ERROR(kLoaded.status());
-  return std::unique_ptr<CurlClient>(new CurlClient(*kLoaded, region, std::move(ca_file)));
+std::string CurlClient::Response::Header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found == headers.end() ? "" : found->second;
 }
 
-CurlClient::CurlClient(const Library& curl, const std::string& region, std::string ca_file)
-    : curl_(curl),
-      signature_(absl::StrCat("aws:amz:", region, ":s3")),
-      ca_file_(std::move(ca_file)) {}
+absl::StatusOr<std::unique_ptr<CurlClient>> CurlClient::Create(std::string ca_file) {
+  static auto& mutex = *new base::Mutex;
+  static auto& loaded = *new absl::StatusOr<Library>;
+  const base::MutexLock lock(mutex);
+  if (!loaded.ok()) loaded = Library::Load();
+  PINTLE_RETURN_IF_ERROR(loaded.status());
+  return std::unique_ptr<CurlClient>(new CurlClient(*loaded, std::move(ca_file)));
+}
+
+CurlClient::CurlClient(const Library& curl, std::string ca_file)
+    : curl_(curl), ca_file_(std::move(ca_file)) {}
 
 CurlClient::~CurlClient() {
   for (void* handle : idle_handles_) curl_.cleanup(handle);
@@ -97,8 +127,7 @@ void* CurlClient::TakeHandle() {
   return handle;
 }
 
-void CurlClient::SetLimits(void* handle) {
-  curl_.set(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+void CurlClient::SetLimits(void* handle, const std::atomic<bool>& is_cancelled) {
   curl_.set(handle, CURLOPT_NOSIGNAL, 1L);
   curl_.set(handle, CURLOPT_CONNECTTIMEOUT, 10L);
   curl_.set(handle, CURLOPT_LOW_SPEED_LIMIT, 1024L);
@@ -106,39 +135,30 @@ void CurlClient::SetLimits(void* handle) {
   curl_.set(handle, CURLOPT_TIMEOUT, 600L);
   curl_.set(handle, CURLOPT_NOPROGRESS, 0L);
   curl_.set(handle, CURLOPT_XFERINFOFUNCTION, AbortIfCancelled);
-  curl_.set(handle, CURLOPT_XFERINFODATA, &is_cancelled_);
+  curl_.set(handle, CURLOPT_XFERINFODATA, &is_cancelled);
 }
 
 absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
-                                                      const S3Credentials& credentials) {
-  if (is_cancelled_) return absl::CancelledError("stopping");
+                                                      const std::atomic<bool>& is_cancelled) {
   void* const handle = TakeHandle();
   if (handle == nullptr) return absl::ResourceExhaustedError("libcurl has no memory");
-  std::vector<std::string> lines = {"x-amz-content-sha256: " +
-                                    absl::BytesToHexString(crypto::Sha256(request.body))};
-  if (!credentials.session_token.empty())
-    lines.push_back("x-amz-security-token: " + credentials.session_token);
   if (request.method == "PUT") {
-    lines.emplace_back("content-type: application/octet-stream");
-    // Object Lock requires it, and some servers check no other hash.
-    if (const std::string md5 = crypto::Md5(request.body); !md5.empty())
-      lines.push_back("content-md5: " + absl::Base64Escape(md5));
     curl_.set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
-    curl_.set(handle, CURLOPT_POSTFIELDS, request.body.data());
+    curl_.set(handle, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
   }
   curl_slist* headers = nullptr;
-  for (const std::string& line : lines) headers = curl_.append(headers, line.c_str());
+  for (const auto& [name, value] : request.headers)
+    headers = curl_.append(headers, absl::StrCat(name, ": ", value).c_str());
 
   Response response;
   std::array<char, CURL_ERROR_SIZE> error{};
-  SetLimits(handle);
+  SetLimits(handle, is_cancelled);
   curl_.set(handle, CURLOPT_URL, request.url.c_str());
   curl_.set(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
   curl_.set(handle, CURLOPT_HTTPHEADER, headers);
-  curl_.set(handle, CURLOPT_AWS_SIGV4, signature_.c_str());
-  curl_.set(handle, CURLOPT_USERNAME, credentials.key_id.c_str());
-  curl_.set(handle, CURLOPT_PASSWORD, credentials.secret.c_str());
   if (!ca_file_.empty()) curl_.set(handle, CURLOPT_CAINFO, ca_file_.c_str());
+  curl_.set(handle, CURLOPT_HEADERFUNCTION, AddResponseHeader);
+  curl_.set(handle, CURLOPT_HEADERDATA, &response);
   curl_.set(handle, CURLOPT_WRITEFUNCTION, AppendToResponse);
   curl_.set(handle, CURLOPT_WRITEDATA, &response.body);
   curl_.set(handle, CURLOPT_ERRORBUFFER, error.data());
@@ -148,12 +168,16 @@ absl::StatusOr<CurlClient::Response> CurlClient::Send(const Request& request,
   response.status = status;
   curl_.reset(handle);
   curl_.free_list(headers);
-  {
+  if (result != CURLE_OK || status >= 500) {
+    // The next attempt resolves the name and reads the CA file again, and may reach another server.
+    curl_.cleanup(handle);
+  } else {
     const base::MutexLock lock(mutex_);
     idle_handles_.push_back(handle);
   }
   if (result == CURLE_OK) return response;
-  return absl::UnavailableError(error.front() != '\0' ? error.data() : curl_.describe(result));
+  return absl::Status(CodeOfCurlError(result),
+                      error.front() != '\0' ? error.data() : curl_.describe(result));
 }
 
 }  // namespace pintle::server::archive

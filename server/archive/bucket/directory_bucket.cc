@@ -36,13 +36,14 @@ class DirectoryBucket final : public Bucket {
   absl::Status Put(const std::string& path, std::string_view bytes) override {
     const std::string target = PathOf(path);
     const std::string directory = storage::ParentOf(target);
-    PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files_, directory));
-    PINTLE_RETURN_IF_ERROR(CheckSpaceOfMember(bytes.size()));
     const std::string partial = absl::StrCat(directory, "/.", target.substr(directory.size() + 1));
-    absl::Status written = Write(partial, bytes);
+    absl::Status written = storage::MakeFolders(*files_, directory);
+    if (written.ok()) written = CheckSpaceOfMember(bytes.size());
+    if (written.ok()) written = Write(partial, bytes);
     if (written.ok()) written = files_->Rename(partial, target);
     if (written.ok()) return files_->SyncFolder(directory);
     files_->Remove(partial).IgnoreError();
+    RemoveEmptyDirectories(directory);
     return written;
   }
 
@@ -55,10 +56,7 @@ class DirectoryBucket final : public Bucket {
   absl::Status Remove(const std::string& path) override {
     const absl::Status removed = files_->Remove(PathOf(path));
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-    // As in S3, a directory ends with its last file.
-    std::string directory = storage::ParentOf(PathOf(path));
-    while (directory.size() > root_.size() && rmdir(directory.c_str()) == 0)
-      directory = storage::ParentOf(directory);
+    RemoveEmptyDirectories(storage::ParentOf(PathOf(path)));
     return absl::OkStatus();
   }
 
@@ -94,6 +92,12 @@ class DirectoryBucket final : public Bucket {
  private:
   std::string PathOf(const std::string& path) const {
     return path.empty() ? root_ : absl::StrCat(root_, "/", path);
+  }
+
+  // As in S3, a directory ends with its last file.
+  void RemoveEmptyDirectories(std::string directory) const {
+    while (directory.size() > root_.size() && rmdir(directory.c_str()) == 0)
+      directory = storage::ParentOf(directory);
   }
 
   absl::Status Write(const std::string& path, std::string_view bytes) {

@@ -1,8 +1,10 @@
 // From an archive's URL to its Bucket. Opening one neither connects nor creates anything.
 //
 //   /path, or file:///path
-//   s3://BUCKET/PREFIX?endpoint=https://HOST:PORT&region=REGION&ca-file=PATH
+//   s3://BUCKET/PREFIX?endpoint=https://HOST:PORT&region=REGION&... (s3_address.h)
 #pragma once
+
+#include <sys/types.h>
 
 #include <memory>
 #include <optional>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "server/archive/bucket/bucket.h"
 
 namespace pintle::server::archive {
@@ -17,8 +20,15 @@ namespace pintle::server::archive {
 struct Location {
   std::string url;
   std::string credentials_file{};
-  std::vector<std::string> environment{};  // for the AWS_* variables
+  std::vector<std::string> environment{};  // for the AWS_* variables and credential_process
   std::string data_dir{};                  // of the member that writes (directory_bucket.h)
+
+  // The user who controls `credentials_file` and `environment`. Root runs a credential_process as
+  // that user or, if this is 0, as the file's owner.
+  uid_t settings_owner = 0;
+  bool may_prompt = false;                        // a credential_process gets the terminal
+  absl::Duration retry_time = absl::Seconds(30);  // from the first failure of an outage
+  void (*warn)(const std::string&) = nullptr;     // about retries that take long; from any thread
 };
 
 // nullopt: the URL has another scheme.

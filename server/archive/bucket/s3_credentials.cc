@@ -1,77 +1,153 @@
 #include "server/archive/bucket/s3_credentials.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
-#include <string>
-#include <string_view>
+#include <cerrno>
+#include <utility>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "base/advice.h"
+#include "base/bounded_json.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
-#include "server/archive/setting_lines.h"
+#include "base/subprocess.h"
 
 namespace pintle::server::archive {
 namespace {
 
-S3Credentials ParseProfile(const std::vector<std::string>& lines, const std::string& profile) {
-  S3Credentials found;
-  bool is_wanted = profile == "default";  // also the lines before any section
-  for (const std::string& line : lines) {
-    if (line.starts_with('[')) is_wanted = line.starts_with(absl::StrCat("[", profile, "]"));
-    const size_t equals = line.find('=');
-    if (!is_wanted || equals == std::string::npos) continue;
-    const std::string name =
-        absl::AsciiStrToLower(absl::StripAsciiWhitespace(line.substr(0, equals)));
-    const std::string value(absl::StripAsciiWhitespace(line.substr(equals + 1)));
-    if (name == "aws_access_key_id") found.key_id = value;
-    if (name == "aws_secret_access_key") found.secret = value;
-    if (name == "aws_session_token") found.session_token = value;
+// With the quotes, backslashes and comments of a shell, but no expansions, as in the AWS CLI.
+absl::StatusOr<std::vector<std::string>> WordsOfCommand(const std::string& text) {
+  std::vector<std::string> words;
+  bool is_in_word = false;
+  char quote = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    const char next = text[i + 1];
+    if (quote == 0 && absl::ascii_isspace(c)) {
+      is_in_word = false;
+      continue;
+    }
+    if (!is_in_word && (c == '#' || c == ';')) break;
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+      continue;
+    }
+    const bool may_escape = quote == 0 ? next != 0 : quote == '"' && (next == '"' || next == '\\');
+    words.back() += c == '\\' && may_escape ? text[++i] : c;
   }
-  return found;
+  if (quote != 0) return absl::InvalidArgumentError("a quote is not closed");
+  return words;
 }
 
-// They become headers. A Secret that was made with echo ends with a line break.
-absl::StatusOr<S3Credentials> CheckedCredentials(S3Credentials credentials,
-                                                 const std::string& source) {
+// They become headers.
+absl::StatusOr<S3Credentials> CheckedCredentials(S3Credentials credentials) {
   for (std::string* part : {&credentials.key_id, &credentials.secret, &credentials.session_token}) {
     absl::StripAsciiWhitespace(part);
     if (std::ranges::any_of(*part, absl::ascii_iscntrl))
-      return absl::FailedPreconditionError(source + " has a control character in a credential");
+      return absl::FailedPreconditionError("a credential has a control character");
   }
-  if (!credentials.key_id.empty() && !credentials.secret.empty()) return credentials;
-  return base::WithAdvice(
-      absl::FailedPreconditionError(source + " has no credentials for the archive's bucket"),
-      "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --archive-credentials-file a file "
-      "with the lines `aws_access_key_id = ...` and `aws_secret_access_key = ...`.");
+  return credentials;
+}
+
+struct PrintedCredentials {
+  S3Credentials credentials;
+  absl::Time expiration = absl::InfiniteFuture();
+};
+
+absl::StatusOr<PrintedCredentials> ParsePrintedCredentials(const std::string& output) {
+  nlohmann::json json = base::ParseJson(output);
+  if (!json.is_object() || json["Version"] != 1)
+    return absl::InvalidArgumentError("its output is not a JSON object with \"Version\": 1");
+  const auto text = [&](const char* name) {
+    return json[name].is_string() ? json[name].get<std::string>() : "";
+  };
+  PrintedCredentials printed;
+  PINTLE_ASSIGN_OR_RETURN(
+      printed.credentials,
+      CheckedCredentials({text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken")}));
+  if (printed.credentials.key_id.empty() || printed.credentials.secret.empty())
+    return absl::InvalidArgumentError("its output lacks AccessKeyId or SecretAccessKey");
+  if (json["Expiration"].is_null() || json["Expiration"] == "") return printed;
+  for (const char* format : {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S%Ez", "%Y-%m-%dT%H:%M:%E*S"}) {
+    if (absl::ParseTime(format, text("Expiration"), &printed.expiration, nullptr)) return printed;
+  }
+  return absl::InvalidArgumentError("its Expiration is not a time such as 2026-05-01T10:00:00Z");
 }
 
 }  // namespace
 
-std::string VariableIn(const std::vector<std::string>& environment, std::string_view name) {
-  const std::string prefix = std::string(name) + "=";
-  for (const std::string& variable : environment) {
-    if (variable.starts_with(prefix)) return variable.substr(prefix.size());
-  }
-  return "";
+CredentialSource::CredentialSource(Location location, AwsProfile first,
+                                   const std::atomic<bool>& is_cancelled)
+    : location_(std::move(location)), is_cancelled_(is_cancelled) {
+  struct stat file {};
+  if (stat(location_.credentials_file.c_str(), &file) == 0 && !S_ISREG(file.st_mode))
+    piped_profile_ = std::move(first);
 }
 
-absl::StatusOr<S3Credentials> ReadS3Credentials(const std::string& file,
-                                                const std::vector<std::string>& environment) {
-  const std::string key_id = VariableIn(environment, "AWS_ACCESS_KEY_ID");
-  std::string path = file;
-  if (path.empty() && key_id.empty()) path = VariableIn(environment, "AWS_SHARED_CREDENTIALS_FILE");
-  if (path.empty()) {
-    return CheckedCredentials({key_id, VariableIn(environment, "AWS_SECRET_ACCESS_KEY"),
-                               VariableIn(environment, "AWS_SESSION_TOKEN")},
-                              "the environment");
+absl::StatusOr<S3Credentials> CredentialSource::Get(absl::Time date, absl::Time now) {
+  PINTLE_ASSIGN_OR_RETURN(
+      const AwsProfile profile,
+      piped_profile_ ? *piped_profile_
+                     : AwsProfile::Read(location_.credentials_file, location_.environment));
+  if (profile.HasKey()) {
+    return CheckedCredentials({profile.Get("access_key_id"), profile.Get("secret_access_key"),
+                               profile.Get("session_token")});
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSettingLines(path));
-  std::string profile = VariableIn(environment, "AWS_PROFILE");
-  if (profile.empty()) profile = "default";
-  return CheckedCredentials(ParseProfile(lines, profile),
-                            absl::StrCat("the profile [", profile, "] of ", path));
+  const AwsProfile::Setting& command = profile.settings.at("credential_process");
+  const base::MutexLock lock(mutex_);
+  if (std::exchange(command_, command.value) != command.value)
+    renewal_ = expiry_ = absl::InfinitePast();
+  if (now < renewal_) return printed_;
+  const absl::Time started = base::MonotonicNow();
+  const absl::Status renewed = Renew(command, date, now);
+  if (renewed.ok()) return printed_;
+  now += base::MonotonicNow() - started;
+  renewal_ = std::clamp(expiry_, now + absl::Seconds(1), now + absl::Seconds(30));
+  if (now >= expiry_) {
+    printed_ = absl::FailedPreconditionError(
+        absl::StrCat("the credential_process of ", command.file, ": ", renewed.message()));
+  }
+  return printed_;
+}
+
+void CredentialSource::Reject(const S3Credentials& credentials) {
+  const base::MutexLock lock(mutex_);
+  if (printed_.ok() && *printed_ == credentials) renewal_ = expiry_ = absl::InfinitePast();
+}
+
+absl::Status CredentialSource::Renew(const AwsProfile::Setting& command, absl::Time date,
+                                     absl::Time now) {
+  constexpr absl::Duration kRenewedAhead = absl::Minutes(5);
+  PINTLE_ASSIGN_OR_RETURN(const std::string output, RunProcess(command));
+  PINTLE_ASSIGN_OR_RETURN(PrintedCredentials printed, ParsePrintedCredentials(output));
+  // If they seem to have expired, this machine's clock may be wrong: the server decides.
+  const absl::Duration life = std::max(printed.expiration - date, absl::Seconds(2));
+  printed_ = std::move(printed.credentials);
+  expiry_ = now + life;
+  renewal_ = expiry_ - std::min(kRenewedAhead, life / 2);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> CredentialSource::RunProcess(const AwsProfile::Setting& command) const {
+  base::Program program{.environment = location_.environment,
+                        .max_output_bytes = size_t{64} << 10,
+                        .is_cancelled = &is_cancelled_};
+  PINTLE_ASSIGN_OR_RETURN(program.arguments, WordsOfCommand(command.value));
+  // The program must not take the member's place with systemd.
+  std::erase_if(*program.environment,
+                [](const std::string& each) { return each.starts_with("NOTIFY_SOCKET="); });
+  // Whoever can edit the file or set the variables must not become root through them.
+  struct stat file {};
+  if (stat(command.file.c_str(), &file) != 0) return absl::ErrnoToStatus(errno, command.file);
+  const uid_t user = location_.settings_owner != 0 ? location_.settings_owner : file.st_uid;
+  if (geteuid() == 0 && user != 0) program.user = user;
+  program.is_interactive = location_.may_prompt && !program.user;  // not at root's terminal
+  program.timeout = absl::Seconds(program.is_interactive ? 120 : 30);
+  return base::RunProgram(std::move(program));
 }
 
 }  // namespace pintle::server::archive

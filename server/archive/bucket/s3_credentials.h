@@ -1,25 +1,44 @@
-// Credentials for S3, from a file or the environment. No metadata service is ever asked.
+// CredentialSource: the current credentials for S3. It reads the profile for each request, so that
+// a file may be replaced, and keeps what a credential_process prints until shortly before that
+// expires. No metadata service is ever asked. Blocks; any thread. Errors hold no secrets.
 #pragma once
+
+#include <atomic>
+#include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
+#include "server/archive/bucket/aws_profile.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/bucket/s3_signature.h"
 
 namespace pintle::server::archive {
 
-struct S3Credentials {
-  std::string key_id;
-  std::string secret;
-  std::string session_token;
+class CredentialSource {
+ public:
+  // `first`: the location's profile. `is_cancelled` outlives this, and ends a running process.
+  CredentialSource(Location location, AwsProfile first, const std::atomic<bool>& is_cancelled);
+
+  // `date`: by the server's clock, as far as that is known. `now`: by the monotonic clock.
+  absl::StatusOr<S3Credentials> Get(absl::Time date, absl::Time now);
+  // The server did not accept them.
+  void Reject(const S3Credentials& credentials);
+
+ private:
+  absl::StatusOr<std::string> RunProcess(const AwsProfile::Setting& command) const;
+  absl::Status Renew(const AwsProfile::Setting& command, absl::Time date, absl::Time now)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const Location location_;
+  const std::atomic<bool>& is_cancelled_;
+  std::optional<AwsProfile> piped_profile_;  // it cannot be read again
+
+  base::Mutex mutex_;  // held while the process runs, so that concurrent requests share one run
+  std::string command_ ABSL_GUARDED_BY(mutex_);
+  absl::StatusOr<S3Credentials> printed_ ABSL_GUARDED_BY(mutex_);
+  absl::Time renewal_ ABSL_GUARDED_BY(mutex_);
+  absl::Time expiry_ ABSL_GUARDED_BY(mutex_);
 };
-
-// `environment`: "NAME=value" strings.
-std::string VariableIn(const std::vector<std::string>& environment, std::string_view name);
-
-// From the first of: `file`, AWS_ACCESS_KEY_ID and its companions, AWS_SHARED_CREDENTIALS_FILE. A
-// file has AWS's INI format; its profile is AWS_PROFILE or "default". Errors hold no secrets.
-absl::StatusOr<S3Credentials> ReadS3Credentials(const std::string& file,
-                                                const std::vector<std::string>& environment);
 
 }  // namespace pintle::server::archive

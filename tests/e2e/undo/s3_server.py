@@ -28,7 +28,7 @@ class S3Server:
         os.mkdir(f"{folder}/weed")
         self.process = Process("weed", folder, [
             find_weed(), "server", f"-dir={folder}/weed", f"-ip={address}", "-master.volumeSizeLimitMB=64", "-volume.max=50",
-            "-s3",
+            "-s3", "-s3.domainName=s3.localhost",
             f"-s3.config={folder}/s3.json", "-s3.port.https=8334", f"-s3.cert.file={certificate}", f"-s3.key.file={key}",
             f"-filer.localSocket={folder}/filer.sock", f"-s3.localSocket={folder}/s3.sock"])
         add_cleanup(self.process.stop, signal.SIGKILL)

@@ -145,7 +145,7 @@ class OneMember(ArchiveTest):
     def test_a_wrong_setting_stops_the_start(self):
         flags = self.new_cluster().members[0].arguments[1:]
         Path(self.folder, "short.key").write_text("c2hvcnQ=\n")
-        without_aws = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
+        without_aws = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "HOME"))}
         for wrong, problem in ((["--archive=gs://bucket"], "its scheme is not s3 or file"),
                                (["--archive=s3://bucket?regoin=x"], "its parameters are"),
                                (["--archive=s3://bucket?endpoint=http://127.0.0.1:1"], "has no credentials"),

@@ -1,10 +1,8 @@
 """--archive with a real S3 server, SeaweedFS, in a network namespace. Exit status 77: skipped, without root or conda."""
 
-import http.server
 import os
 import signal
 import sys
-import threading
 import time
 import unittest
 from pathlib import Path
@@ -71,21 +69,12 @@ class S3(Archived, unittest.TestCase):
         self.cluster.stop()
         self.assertIn("equal those of the archive's files", self.pintle("archive", "verify", "--offline"))
 
-    def test_a_throttled_request_is_repeated(self):
-        statuses = [429, 503, 429, 500, 200]
-
-        class Throttling(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.send_response(statuses.pop(0))
-                self.end_headers()
-                self.wfile.write(b"<ListBucketResult/>")
-
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Throttling))
-        threading.Thread(target=server.serve_forever).start()
-        self.addCleanup(server.shutdown)
-        url = f"s3://backups?endpoint=http://127.0.0.1:{server.server_port}"
-        self.assertIn("there is no archive at this location",
-                      run_pintle("archive", "list", "--", f"--archive={url}", self.credentials(SECRET), status=1))
+    def test_the_bucket_may_be_in_the_host_name(self):
+        url = "s3://backups/virtual?endpoint=http://s3.localhost:8333&addressing=virtual"
+        self.cluster = self.new_cluster(1, [f"--archive={url}", self.credentials(SECRET)])
+        self.cluster.start()
+        series = self.wait_archived(1)["series"]
+        self.assertIn(series, self.pintle("archive", "list", "--from=s3://backups/virtual?endpoint=http://127.0.0.1:8333"))
 
     def test_an_untrusted_certificate_is_rejected(self):
         self.assertIn("certificate", run_pintle("archive", "list", "--", "--archive=s3://backups?endpoint=https://127.0.0.1:8334",
