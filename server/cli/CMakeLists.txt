@@ -82,6 +82,7 @@ pintle_sources(pintle_server
     past/history_output.cc
     past/history_rows.cc
     past/object_changes.cc
+    past/member_credentials.cc
     past/object_decoder.cc
     past/object_facts.cc
     past/object_keys.cc

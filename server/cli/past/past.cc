@@ -1,5 +1,7 @@
 #include "server/cli/past/past.h"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -65,9 +67,13 @@ absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const Pa
     return absl::NotFoundError(source.from + " is neither a directory nor an archive's URL");
   PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(source.key_file));
   keys.accepts_unencrypted = source.allows_unencrypted;
-  PINTLE_ASSIGN_OR_RETURN(
-      std::unique_ptr<archive::Bucket> bucket,
-      archive::OpenBucket({source.from, source.credentials_file, source.environment}));
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::Bucket> bucket,
+                          archive::OpenBucket({.url = source.from,
+                                               .credentials_file = source.credentials_file,
+                                               .environment = source.environment,
+                                               .settings_owner = source.settings_owner,
+                                               .may_prompt = isatty(STDIN_FILENO) == 1,
+                                               .warn = Warn}));
   if (!archive::DirectoryOf(source.from)) bucket = WithCopies(std::move(bucket));
   return std::make_unique<archive::ArchiveFiles>(WithProgress(std::move(bucket)), std::move(keys),
                                                  WarnOnceOfArchive);

@@ -22,6 +22,7 @@ struct PastSource {
   std::string credentials_file{};
   bool allows_unencrypted = false;
   std::vector<std::string> environment{};
+  uint32_t settings_owner = 0;  // as in archive::Location
 };
 
 // A URL or a directory.

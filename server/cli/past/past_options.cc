@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/member/procedures.h"
+#include "server/cli/past/member_credentials.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server::cli {
@@ -112,10 +113,7 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   const bool is_own = source.from.empty() || source.from == config.archive.url;
   if (source.from.empty()) source.from = config.archive.url;
   if (!is_own && !is_named) return *std::move(member);
-  if (source.credentials_file.empty()) source.credentials_file = config.archive.credentials_file;
-  const std::vector<std::string>& variables = member->launch.environment;
-  source.environment.insert(is_own ? source.environment.begin() : source.environment.end(),
-                            variables.begin(), variables.end());
+  AddMemberCredentials(*member, is_own, source);
   if (source.key_file.empty()) source.key_file = config.archive.key_file;
   if (is_own && source.series.empty() && !past.context.member.may_be_stopped)
     source.series = SeriesOfMember(*member, past.context.client);

@@ -1,0 +1,98 @@
+#include "server/cli/past/member_credentials.h"
+
+#include <pwd.h>
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "server/archive/bucket/aws_profile.h"
+#include "server/archive/bucket/location.h"
+#include "server/cli/host/proc.h"
+
+namespace pintle::server::cli {
+namespace {
+
+constexpr uid_t kNobodysUid = 65534;
+
+struct MemberEnvironment {
+  std::vector<std::string> variables;
+  uid_t user = kNobodysUid;
+};
+
+MemberEnvironment EnvironmentOfProcess(pid_t pid) {
+  MemberEnvironment found{ProcList(pid, "environ")};
+  const std::string label = "\nUid:\t";
+  const std::string status = ProcText(pid, "status");
+  const size_t at = status.find(label);
+  // The root of a container is not this machine's.
+  if (at == std::string::npos || !IsSameFile("/", ProcPath(pid, "root"))) return found;
+  const std::string users = status.substr(at + label.size());
+  if (uid_t user = 0; absl::SimpleAtoi(users.substr(0, users.find('\t')), &user)) found.user = user;
+  return found;
+}
+
+// nullopt: the member is stopped, and is started from some shell.
+std::optional<MemberEnvironment> EnvironmentOfMember(const Installation& member) {
+  if (member.process != nullptr) return EnvironmentOfProcess(member.process->pid);
+  if (const auto process = MemberProcess::Find(member.config.data_dir); process.ok())
+    return EnvironmentOfProcess(process->pid);
+  if (member.supervisor == nullptr) return std::nullopt;
+  // As systemd sets them.
+  MemberEnvironment found{{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}};
+  if (const passwd* user = getpwnam(member.launch.user.c_str())) {
+    found.user = user->pw_uid;
+    found.variables.push_back(absl::StrCat("HOME=", user->pw_dir));
+  }
+  std::ranges::copy(member.launch.environment, std::back_inserter(found.variables));
+  return found;
+}
+
+bool IsAwsAddressVariable(const std::string& variable) {
+  return variable.starts_with("AWS_ENDPOINT_URL") || variable.starts_with("AWS_REGION=") ||
+         variable.starts_with("AWS_DEFAULT_REGION=") || variable.starts_with("AWS_CA_BUNDLE=");
+}
+
+bool NamesAwsCredentials(const std::vector<std::string>& variables) {
+  return std::ranges::any_of(
+      std::initializer_list<const char*>{"AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_CONFIG_FILE",
+                                         "AWS_SHARED_CREDENTIALS_FILE"},
+      [&](const char* name) { return !archive::VariableIn(variables, name).empty(); });
+}
+
+}  // namespace
+
+void AddMemberCredentials(const Installation& member, bool is_own, PastSource& source) {
+  if (archive::DirectoryOf(source.from)) return;
+  const bool has_flag = !source.credentials_file.empty();
+  if (!has_flag) source.credentials_file = member.config.archive.credentials_file;
+  const std::string& file = source.credentials_file;
+  if (!has_flag && !file.empty() && !archive::AwsProfile::Read(file, source.environment).ok()) {
+    std::erase_if(source.environment,
+                  [](const std::string& each) { return each.starts_with("AWS_PROFILE="); });
+  }
+  const std::optional<MemberEnvironment> own = EnvironmentOfMember(member);
+  if (!own) return;
+
+  const std::vector<std::string> shell = source.environment;
+  // A new machine's member may have none yet.
+  const bool has_settings = !member.config.archive.credentials_file.empty() ||
+                            archive::AwsProfile::Read("", own->variables).ok();
+  if (has_settings && !has_flag && (is_own || !NamesAwsCredentials(shell))) {
+    source.environment = own->variables;
+    source.settings_owner = own->user;
+  }
+  std::erase_if(source.environment, IsAwsAddressVariable);
+  const auto add_address = [&](const std::vector<std::string>& variables) {
+    std::ranges::copy_if(variables, std::back_inserter(source.environment), IsAwsAddressVariable);
+  };
+  if (is_own && !has_settings) add_address(shell);
+  add_address(own->variables);
+  if (!is_own) add_address(shell);
+}
+
+}  // namespace pintle::server::cli
