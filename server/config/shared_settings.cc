@@ -43,6 +43,15 @@ std::map<std::string, std::string> SharedApiSettings(const Config& config) {
        api.etcd_compaction_interval ? absl::FormatDuration(*api.etcd_compaction_interval) : ""}};
 }
 
+// A member also starts with a malformed URL, which may hold a password.
+std::string SharedArchiveText(const ArchiveConfig& archive) {
+  const std::string& url = archive.url;
+  if (!archive.is_enabled()) return "";
+  const bool is_remote = url.find(':') < url.find('/') && !url.starts_with("file:");
+  const std::string place = url.substr(0, url.find('?'));
+  return is_remote ? place.substr(place.rfind('@') + 1) : place;
+}
+
 }  // namespace
 
 std::map<std::string, std::string> SharedSettings(const Config& config) {
@@ -57,9 +66,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"corrupt-check-time", absl::FormatDuration(config.corrupt_check_time)},
       {"auth-token", config.auth_token.substr(0, config.auth_token.find(','))},
       {"client-cert-auth", TruthText(config.client_tls.client_cert_auth)},
-      {"archive", config.archive.is_enabled()
-                      ? config.archive.url.substr(0, config.archive.url.find('?'))
-                      : ""},
+      {"archive", SharedArchiveText(config.archive)},
       {"archive-retention", absl::FormatDuration(config.archive.retention)},
       {"archive-key-file", PresenceText(config.archive.key_file)},
       {"unsafe-no-fsync", TruthText(config.unsafe_no_fsync)}};

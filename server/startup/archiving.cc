@@ -1,23 +1,21 @@
 #include "server/startup/archiving.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
+#include "server/archive/bucket/s3_address.h"
+#include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 
 namespace pintle::server {
+namespace {
 
-absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
-                                           std::vector<std::string> environment) {
+absl::Status CheckArchiveSettings(const Config& config) {
   const ArchiveConfig& own = config.archive;
-  if (!own.is_enabled()) {
-    if (!own.key_file.empty() || !own.credentials_file.empty())
-      base::LogWarning("--archive-key-file and --archive-credentials-file need --archive");
-    return Archiving();
-  }
   if (own.retention != absl::ZeroDuration() && own.retention < absl::Seconds(1))
     return absl::InvalidArgumentError("--archive-retention must be 0, or at least 1s");
   const std::string directory = storage::AbsolutePath(archive::DirectoryOf(own.url).value_or("/"));
@@ -28,23 +26,76 @@ absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
           absl::StrCat("--archive must not be inside ", own_files, ", which a restore replaces"));
     }
   }
-  PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(own.key_file));
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::Bucket> bucket,
-                          archive::OpenBucket({.url = own.url,
-                                               .credentials_file = own.credentials_file,
-                                               .environment = std::move(environment),
-                                               .data_dir = config.data_dir}));
-  if (keys.all.empty()) {
+  return absl::OkStatus();
+}
+
+// A malformed URL may hold a password by mistake.
+std::string PrintableLocation(const std::string& url) {
+  const bool is_valid = archive::DirectoryOf(url) || (url.starts_with(archive::kS3Scheme) &&
+                                                      archive::S3Address::Parse(url, {}, {}).ok());
+  return is_valid ? url : "(invalid URL)";
+}
+
+class ArchiveOpener {
+ public:
+  ArchiveOpener(const Config& config, std::vector<std::string> environment)
+      : settings_(CheckArchiveSettings(config)),
+        key_file_(config.archive.key_file),
+        location_{.url = config.archive.url,
+                  .credentials_file = config.archive.credentials_file,
+                  .environment = std::move(environment),
+                  .data_dir = config.data_dir,
+                  .retry_time = kRetryTime} {}
+
+  // Keeps what it has read, since a file may be a pipe.
+  absl::StatusOr<archive::ArchiverThread::Destination> operator()() {
+    PINTLE_RETURN_IF_ERROR(settings_);
+    if (!keys_) {
+      PINTLE_ASSIGN_OR_RETURN(keys_, archive::Keys::Read(key_file_));
+    }
+    if (bucket_ == nullptr) {
+      PINTLE_ASSIGN_OR_RETURN(bucket_, archive::OpenBucket(location_));
+    }
+    return archive::ArchiverThread::Destination{bucket_, *keys_};
+  }
+
+ private:
+  // The archiver then reports the failure, and tries again by itself.
+  static constexpr absl::Duration kRetryTime = absl::Seconds(4);
+
+  absl::Status settings_;
+  std::string key_file_;
+  archive::Location location_;
+  std::optional<archive::Keys> keys_;
+  std::shared_ptr<archive::Bucket> bucket_;
+};
+
+}  // namespace
+
+absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
+                                           std::vector<std::string> environment) {
+  const ArchiveConfig& own = config.archive;
+  if (!own.is_enabled()) {
+    if (!own.key_file.empty() || !own.credentials_file.empty())
+      base::LogWarning("--archive-key-file and --archive-credentials-file need --archive");
+    return Archiving();
+  }
+  ArchiveOpener open(config, std::move(environment));
+  const storage::Layout layout =
+      storage::Locate(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir});
+  if (layout.kind == storage::DataKind::kEmpty) PINTLE_RETURN_IF_ERROR(open().status());
+  const std::string location = PrintableLocation(own.url);
+  if (own.key_file.empty()) {
     base::LogWarning(
         "the archive is not encrypted: Secrets and all other values reach {} as they are stored; "
         "set --archive-key-file",
-        own.url);
+        location);
   }
   const auto feed = std::make_shared<replica::ArchiveFeed>();
   return Archiving{feed,
                    std::make_shared<archive::ArchiverThread>(
-                       archive::ArchiverOptions{.location = own.url, .retention = own.retention},
-                       std::move(bucket), std::move(keys), feed)};
+                       archive::ArchiverOptions{.location = location, .retention = own.retention},
+                       std::move(open), feed)};
 }
 
 }  // namespace pintle::server

@@ -17,8 +17,9 @@ struct Archiving {
   std::shared_ptr<archive::ArchiverThread> thread;
 };
 
-// Checks the URL, the key and the credentials, but not the location: a member must start while that
-// is unreachable. `environment`: "NAME=value" strings.
+// For a member that has data, it touches no file of the archive and cannot fail: the thread reports
+// what is wrong, and tries again. A new member's URL, key and credentials are checked here, but not
+// its location. `environment`: "NAME=value" strings.
 absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
                                            std::vector<std::string> environment);
 

@@ -66,7 +66,7 @@ image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppV
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- with $archive.credentialsSecret }}
 envFrom:
-- secretRef: {name: {{ quote . }}}
+- secretRef: {name: {{ quote . }}, optional: true}
 {{- end }}
 env:
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

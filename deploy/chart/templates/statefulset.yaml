@@ -97,7 +97,7 @@ spec:
       - {name: keyrings, secret: {secretName: {{ include "pintle.keyringSecret" . | quote }}, defaultMode: 0440}}
       {{- end }}
       {{- with (.Values.archive | default dict).keySecret }}
-      - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+      - {name: archive-key, secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}}
       {{- end }}
       {{- range .Values.extraVolumes | default list }}
       - {{ toJson . }}

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/advice.h"
 #include "base/log.h"
 #include "base/mutex.h"
 #include "server/storage/background_thread.h"
@@ -12,11 +13,11 @@ namespace pintle::server::archive {
 
 class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
  public:
-  Loop(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
-       std::shared_ptr<replica::ArchiveFeed> feed)
-      : bucket_(bucket),
-        archiver_(std::move(options), std::move(bucket), std::move(keys), std::move(feed), clock_) {
-  }
+  Loop(ArchiverOptions options, Opener open, std::shared_ptr<replica::ArchiveFeed> feed)
+      : options_(std::move(options)),
+        open_(std::move(open)),
+        feed_(std::move(feed)),
+        opening_{.location = options_.location} {}
 
   void Attach(replica::Member& member) {
     const base::MutexLock lock(mutex_);
@@ -25,15 +26,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
 
   void Run() {
     storage::WorkInBackground("archive");
-    for (bool pauses = false; AwaitWork(pauses);) {
-      const std::optional<Capture> capture = AwaitCapture(/*is_last=*/false);
-      if (capture) archiver_.Step(*capture);
-      pauses = !capture;
-    }
-    for (bool more = true; more;) {
-      const std::optional<Capture> capture = AwaitCapture(/*is_last=*/true);
-      more = capture && archiver_.Flush(*capture);
-    }
+    if (Archiver* const archiver = AwaitArchiver()) Archive(*archiver);
     const base::MutexLock lock(mutex_);
     has_ended_ = true;
     changed_.SignalAll();
@@ -48,14 +41,67 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
     if (!AwaitEnd(absl::ToChronoMilliseconds(patience)))
       base::LogWarning("stopping before the last writes are archived");
     member_ = nullptr;
-    bucket_->Cancel();
+    if (bucket_ != nullptr) bucket_->Cancel();
     changed_.SignalAll();
     return AwaitEnd(kCancellationTakes);
   }
 
-  Report report() const { return archiver_.report(); }
+  Report report() const {
+    const base::MutexLock lock(report_mutex_);
+    if (archiver_ == nullptr) return opening_;
+    Report report = archiver_->report();
+    report.failures += opening_.failures;
+    return report;
+  }
 
  private:
+  // Null: the member stops first.
+  Archiver* AwaitArchiver() {
+    constexpr std::chrono::seconds kPause(2);
+    for (;;) {
+      absl::StatusOr<Destination> destination = open_();
+      if (destination.ok()) return MakeArchiver(*std::move(destination));
+      ReportUnopened(destination.status());
+      const base::MutexLock lock(mutex_);
+      const auto next = base::CondVar::Clock::now() + kPause;
+      while (!is_stopping_ && changed_.WaitUntil(mutex_, next)) continue;
+      if (is_stopping_) return nullptr;
+    }
+  }
+
+  Archiver* MakeArchiver(Destination destination) {
+    {
+      const base::MutexLock lock(mutex_);
+      bucket_ = destination.bucket;
+    }
+    const base::MutexLock lock(report_mutex_);
+    if (opening_.failures > 0) base::LogInfo("opened the archive");
+    archiver_ = std::make_unique<Archiver>(options_, std::move(destination.bucket),
+                                           std::move(destination.keys), feed_, clock_);
+    return archiver_.get();
+  }
+
+  void ReportUnopened(const absl::Status& status) {
+    constexpr uint64_t kFailuresPerWarning = 150;
+    const std::string error(status.message().substr(0, 500));
+    const base::MutexLock lock(report_mutex_);
+    if (opening_.failures++ % kFailuresPerWarning == 0 || error != opening_.error)
+      base::LogWarning("cannot update the archive: {}. {}", error, base::AdviceOf(status));
+    opening_.error = error;
+  }
+
+  void Archive(Archiver& archiver) {
+    for (bool pauses = false; AwaitWork(archiver, pauses);) {
+      const std::optional<Capture> capture = AwaitCapture(/*is_last=*/false);
+      if (capture) archiver.Step(*capture);
+      pauses = !capture;
+    }
+    for (bool more = true; more;) {
+      const std::optional<Capture> capture = AwaitCapture(/*is_last=*/true);
+      more = capture && archiver.Flush(*capture);
+    }
+  }
+
   bool AwaitEnd(std::chrono::milliseconds patience) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const auto deadline = base::CondVar::Clock::now() + patience;
     while (!has_ended_ && changed_.WaitUntil(mutex_, deadline)) continue;
@@ -63,11 +109,11 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   // Polls, so that neither Raft nor apply has to wake this thread.
-  bool AwaitWork(bool pauses) {
+  bool AwaitWork(const Archiver& archiver, bool pauses) {
     constexpr std::chrono::milliseconds kPoll(250);
     const base::MutexLock lock(mutex_);
     while (!is_stopping_ &&
-           (std::exchange(pauses, false) || !archiver_.IsDue(member_->status().is_leader)))
+           (std::exchange(pauses, false) || !archiver.IsDue(member_->status().is_leader)))
       changed_.WaitUntil(mutex_, base::CondVar::Clock::now() + kPoll);
     return !is_stopping_;
   }
@@ -92,20 +138,25 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   const replica::SteadyClock clock_;
-  const std::shared_ptr<Bucket> bucket_;
-  Archiver archiver_;
+  const ArchiverOptions options_;
+  const Opener open_;
+  const std::shared_ptr<replica::ArchiveFeed> feed_;
+
+  mutable base::Mutex report_mutex_;
+  Report opening_ ABSL_GUARDED_BY(report_mutex_);
+  std::unique_ptr<Archiver> archiver_ ABSL_GUARDED_BY(report_mutex_);  // set once
 
   base::Mutex mutex_;  // never held during a step
   base::CondVar changed_;
   replica::Member* member_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  std::shared_ptr<Bucket> bucket_ ABSL_GUARDED_BY(mutex_);
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-ArchiverThread::ArchiverThread(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
+ArchiverThread::ArchiverThread(ArchiverOptions options, Opener open,
                                std::shared_ptr<replica::ArchiveFeed> feed)
-    : loop_(std::make_shared<Loop>(std::move(options), std::move(bucket), std::move(keys),
-                                   std::move(feed))) {}
+    : loop_(std::make_shared<Loop>(std::move(options), std::move(open), std::move(feed))) {}
 
 void ArchiverThread::Start(replica::Member& member) {
   loop_->Attach(member);

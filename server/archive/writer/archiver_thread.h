@@ -1,9 +1,11 @@
 // ArchiverThread: runs a member's Archiver on a background thread. Any thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <thread>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/archive/writer/archiver.h"
 
@@ -11,8 +13,14 @@ namespace pintle::server::archive {
 
 class ArchiverThread {
  public:
-  ArchiverThread(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys keys,
-                 std::shared_ptr<replica::ArchiveFeed> feed);
+  struct Destination {
+    std::shared_ptr<Bucket> bucket;
+    Keys keys;
+  };
+  // Called on the thread until it succeeds, so it may hang. Its errors go into the report.
+  using Opener = std::function<absl::StatusOr<Destination>()>;
+
+  ArchiverThread(ArchiverOptions options, Opener open, std::shared_ptr<replica::ArchiveFeed> feed);
   ~ArchiverThread() { Stop(absl::ZeroDuration()); }
   ArchiverThread(const ArchiverThread&) = delete;
   ArchiverThread& operator=(const ArchiverThread&) = delete;

@@ -37,7 +37,8 @@ class ChartValues(unittest.TestCase):
                   "restore": {"from": "s3://b/old", "at": 315360000000}}
         text = self.text(**values)
         for expected in ('value: "s3://b/p?region=r&endpoint=https://s3"', 'ETCD_ARCHIVE_RETENTION\n          value: "0"',
-                         'secretRef: {name: "aws"}', 'secretName: "k"', '"s3://b/old","--if-new","--at=315360000000"'):
+                         'secretRef: {name: "aws", optional: true}', 'secretName: "k", defaultMode: 0440, optional: true',
+                         '"s3://b/old","--if-new","--at=315360000000"'):
             self.assertIn(expected, text)
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
 

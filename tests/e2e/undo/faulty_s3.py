@@ -1,0 +1,89 @@
+"""An S3 server in memory, on loopback, that fails when told to. It checks a signature's key, token, region and date only."""
+
+import calendar
+import http.server
+import threading
+import time
+import urllib.parse
+from collections.abc import Callable
+from email.message import Message
+
+from tests.lib.https_server import serve_in_background
+
+DROPPED, CUT, HANGING = (0, "dropped"), (0, "cut"), (0, "hanging")
+MAX_SKEW_SECONDS = 900
+
+
+class FaultyS3(http.server.ThreadingHTTPServer):
+    def __init__(self, add_cleanup: Callable[..., None]) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url = f"s3://b?endpoint=http://127.0.0.1:{self.server_port}"
+        self.files: dict[str, bytes] = {}
+        self.requests: list[tuple[str, Message]] = []
+        self.faults: dict[str, list[tuple[int, str]]] = {"GET": [], "PUT": []}  # for the next requests: a status and a code
+        self.token: str | None = None
+        self.region = "us-east-1"
+        self.clock_offset = 0
+        self.stopped = threading.Event()
+        add_cleanup(serve_in_background(self))
+        add_cleanup(self.stopped.set)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: FaultyS3
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+    def respond(self, status: int, body: bytes = b"") -> None:
+        self.send_response_only(status)
+        self.send_header("Date", self.date_time_string(int(time.time()) + self.server.clock_offset))
+        self.send_header("X-Amz-Bucket-Region", self.server.region)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def fault(self) -> tuple[int, str] | None:
+        key, _, region, *_ = self.headers["authorization"].split("=")[1].split("/")
+        date = calendar.timegm(time.strptime(self.headers["x-amz-date"], "%Y%m%dT%H%M%SZ"))
+        for is_wrong, fault in (
+                (region != self.server.region, (400, "AuthorizationHeaderMalformed")),
+                (abs(time.time() + self.server.clock_offset - date) > MAX_SKEW_SECONDS, (403, "RequestTimeTooSkewed")),
+                (key != "id", (403, "InvalidAccessKeyId")),
+                (self.headers["x-amz-security-token"] != self.server.token, (400, "ExpiredToken"))):
+            if is_wrong:
+                return fault
+        planned = self.server.faults[self.command]
+        return planned.pop(0) if planned else None
+
+    def listing(self, prefix: str) -> bytes:
+        entries = set()
+        for key, body in list(self.server.files.items()):
+            if key.startswith(prefix):
+                end = key.find("/", len(prefix)) + 1
+                entries.add(f"<CommonPrefixes><Prefix>{key[:end]}</Prefix></CommonPrefixes>" if end else
+                            f"<Contents><Key>{key}</Key><Size>{len(body)}</Size></Contents>")
+        return f"<ListBucketResult>{''.join(entries)}</ListBucketResult>".encode()
+
+    def serve(self) -> None:
+        url = urllib.parse.urlsplit(self.path)
+        key, body = urllib.parse.unquote(url.path).removeprefix("/b/"), self.rfile.read(int(self.headers["content-length"] or 0))
+        self.server.requests.append((self.command, self.headers))
+        fault = self.fault()
+        if not fault and self.command == "GET" and key and key not in self.server.files:
+            fault = (404, "NoSuchKey")
+        if fault == DROPPED:
+            return
+        if fault == HANGING:
+            self.server.stopped.wait()
+        elif fault == CUT:
+            self.respond(200, b"<ListBucketResult><Conte")
+        elif fault:
+            self.respond(fault[0], f"<Error><Code>{fault[1]}</Code></Error>".encode())
+        elif self.command == "PUT":
+            self.server.files[key] = body
+            self.respond(200)
+        else:
+            prefix = dict(urllib.parse.parse_qsl(url.query)).get("prefix", "")
+            self.respond(200, self.server.files[key] if key else self.listing(prefix))
+
+    do_GET = do_PUT = serve  # noqa: N815
