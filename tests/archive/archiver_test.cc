@@ -99,7 +99,7 @@ class ArchiverTest : public testing::Test {
     store->compacted = std::max<int64_t>(revision_ - 30, 0);
     const Capture capture{
         .store = {store, store->compacted, revision_},
-        .origin = {1, replica::FirstTimeline(1), data_dirs_},
+        .origin = {1, timeline_, data_dirs_},
         .status = {.member_id = place + 1, .leader_id = 1, .is_leader = place == 0},
         .time = machine.WallTime(),
         .is_current = true};
@@ -116,7 +116,7 @@ class ArchiverTest : public testing::Test {
     Pass(tick, tick);
     const std::string series = report().series;
     ArchiveFiles files(std::make_shared<MemoryBucket>(stored_), {});
-    const Contents contents{.origin = {1, replica::FirstTimeline(1), data_dirs_}, .pieces = 1};
+    const Contents contents{.origin = {1, timeline_, data_dirs_}, .pieces = 1};
     for (int half = 0; half < 2 * days; ++half) {
       const FileName base{0, revision_, now_, 1};
       ASSERT_TRUE(files.Write(PiecePath(series, base, 0), contents).ok());
@@ -130,6 +130,17 @@ class ArchiverTest : public testing::Test {
     }
   }
 
+  // A member joins while the first uploads are under way.
+  void BeginTwoSeries() {
+    Start(1);
+    Pass(absl::Minutes(3));
+    MemoryBucket::Files delayed = std::exchange(stored_, {});
+    data_dirs_ = {6, 7, 8};
+    Start(0);
+    Work(0);
+    stored_.merge(delayed);
+  }
+
   Report report(size_t place = 0) const { return machines_[place].archiver->report(); }
   std::vector<FileName> Bases() { return ListBases(bucket_, report().series)->files; }
 
@@ -138,6 +149,7 @@ class ArchiverTest : public testing::Test {
   bool writes_ = true;
   bool has_reported_gap_ = false;
   std::vector<uint64_t> data_dirs_ = {7, 8};
+  replica::Timeline timeline_ = replica::FirstTimeline(1);
   ArchiverOptions options_;
   MemoryBucket::Files stored_;
   MemoryBucket bucket_{stored_};
@@ -218,15 +230,21 @@ TEST_F(ArchiverTest, AllMembersAndAttemptsBeginTheSameSeries) {
   }
 }
 
+TEST_F(ArchiverTest, LetsAllSeriesOfAnEarlierTimelineExpire) {
+  options_.retention = absl::Minutes(10);
+  BeginTwoSeries();
+  machines_.clear();
+  timeline_ = {.id = 2, .began = now_, .ancestors = timeline_.LineageAt(revision_)};
+  Start(0);
+  Pass(absl::Minutes(15));
+  EXPECT_EQ(ListSeries(bucket_)->size(), 3U);
+  Pass(absl::Minutes(20));
+  EXPECT_EQ(ListSeries(bucket_)->size(), 1U);
+}
+
 TEST_F(ArchiverTest, ConvergesOnOneSeriesAndLetsTheOtherExpire) {
   options_.retention = absl::Minutes(10);
-  Start(1);
-  Pass(absl::Minutes(3));
-  MemoryBucket::Files delayed = std::exchange(stored_, {});
-  data_dirs_ = {6, 7, 8};
-  Start(0);
-  Work(0);
-  stored_.merge(delayed);
+  BeginTwoSeries();
   Pass(absl::Minutes(3), absl::Seconds(5));
   EXPECT_EQ(ListSeries(bucket_)->size(), 2U);
   EXPECT_EQ(report(0).series, report(1).series);

@@ -155,7 +155,7 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   if (!writes) failures_in_a_row_ = 0;
   if (!writes || index == nullptr) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture, /*max_files=*/IsStarting() ? 2 : 8));
-  wants_base_ = finder_.TakeCorruption() || wants_base_;
+  if (finder_.TakeCorruption()) wanted_base_ = capture.store.revision;
   PINTLE_RETURN_IF_ERROR(CheckCurrentBase(capture.time));
   if (clock_.Now() < next_retention_) return absl::OkStatus();
   if (const FileName* kept = OldestKeptBase(*index, options_.retention, capture.time))
@@ -196,7 +196,7 @@ absl::Status Archiver::CheckCurrentBase(absl::Time now) {
       base_check_.Step(index.series(), current, clock_.Now(), /*reads_on=*/!IsStarting());
   if (checked.ok() || absl::IsUnavailable(checked)) return checked;
   base::LogWarning("the archive needs a new base: {}", std::string(checked.message()));
-  wants_base_ = true;
+  wanted_base_ = std::max(wanted_base_.value_or(0), current.last);
   return absl::IsDataLoss(checked) ? index.Ignore(files_.bucket(), current) : absl::OkStatus();
 }
 
@@ -261,7 +261,7 @@ bool Archiver::NeedsBase(const Capture& capture) const {
   const absl::Duration age = clock_.Now() - base_written_;
   const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
                                               std::max<int64_t>(capture.status.db_size_bytes, 0));
-  return wants_base_ || HasClockGoneBack(capture.time) || age >= options_.base_interval ||
+  return wanted_base_ || HasClockGoneBack(capture.time) || age >= options_.base_interval ||
          (age >= options_.min_base_interval && index.BytesSinceBase() > allowed);
 }
 
@@ -304,8 +304,8 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
   finder_.own()->Add(base_->name());
   finder_.MarkVerified();
   base::LogInfo("archived a base of revision {}", base_->name().last);
+  if (base_->name().last >= wanted_base_.value_or(0)) wanted_base_.reset();
   base_.reset();
-  wants_base_ = false;
   return absl::OkStatus();
 }
 

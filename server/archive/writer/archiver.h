@@ -106,7 +106,8 @@ class Archiver {
   bool was_leader_ = false;  // at the last look
   bool stands_in_ = false;
   bool has_backlog_ = false;
-  bool wants_base_ = false;  // the newest is corrupt, or has another key
+  // After a corrupt file or a change of the key: the least revision of the next base.
+  std::optional<int64_t> wanted_base_;
   std::optional<int64_t> revision_at_last_look_;
   std::string dated_base_;
   FileName last_segment_;            // that this member has written
