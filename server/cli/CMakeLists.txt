@@ -108,10 +108,13 @@ pintle_sources(pintle_server
     status/trials.cc
     undo/backends.cc
     undo/blockers.cc
-    undo/deletion.cc
-    undo/earlier_deletions.cc
+    undo/choices.cc
+    undo/dependencies.cc
     undo/kubectl_advice.cc
     undo/live_api.cc
+    undo/lives.cc
+    undo/mistake.cc
+    undo/narrowing.cc
     undo/object_check.cc
     undo/object_order.cc
     undo/object_plan.cc
@@ -123,5 +126,8 @@ pintle_sources(pintle_server
     undo/undo_command.cc
     undo/undo_keys.cc
     undo/undo_objects.cc
+    undo/undo_request.cc
+    undo/undo_scope.cc
+    undo/undo_start.cc
     undo/volume_plan.cc
     undo/workload_plan.cc)

@@ -95,8 +95,8 @@ constexpr Command kCommands[] = {
      "each.",
      "0 success, 1 nothing found or failure, 2 usage error"},
     {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges,
-     "Bring back a deleted namespace, object or key prefix",
-     "namespace/shop\n--prefix /config/ --at 40m --overwrite",
+     "Bring back deleted objects or keys, or reverse a user's changes",
+     "namespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
      "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
      "interruption. KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
     {"salvage", SalvageCommand, kOnFiles,

@@ -62,16 +62,6 @@ void AddEncryptionOption(CLI::App& app, PastOptions& past) {
             "The keys of objects that are encrypted at rest (default: the member's)");
 }
 
-void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
-  AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
-  AddOption(app, "-n,--namespace NAME", past.name_space, "Only this namespace")->check(NotEmpty());
-  AddOption(app, "--etcd-key KEY", past.key, "An etcd key instead of an object")
-      ->check(NotEmpty())
-      ->excludes("object", "--namespace");
-  AddOption(app, "--prefix PREFIX", past.prefix, "All etcd keys with this prefix")
-      ->excludes("object", "--namespace", "--etcd-key");
-}
-
 void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
   AddOption(app, "--etcd-prefix PREFIX", past.etcd_prefix, "kube-apiserver's --etcd-prefix")
       ->check(NotEmpty())
@@ -79,7 +69,13 @@ void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
 }
 
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
-  AddTargetOptions(app, past, about_object);
+  AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
+  AddOption(app, "-n,--namespace NAME", past.name_space, "Only this namespace")->check(NotEmpty());
+  AddOption(app, "--etcd-key KEY", past.key, "An etcd key instead of an object")
+      ->check(NotEmpty())
+      ->excludes("object", "--namespace");
+  AddOption(app, "--prefix PREFIX", past.prefix, "All etcd keys with this prefix")
+      ->excludes("object", "--namespace", "--etcd-key");
   AddOption(app, "--kind TYPE", past.kinds, "Only these kinds, as for kubectl: deploy,secrets")
       ->allow_extra_args(false)
       ->check(NotEmpty())
@@ -118,14 +114,6 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   if (is_own && source.series.empty() && !past.context.member.may_be_stopped)
     source.series = SeriesOfMember(*member, past.context.client);
   return *std::move(member);
-}
-
-absl::StatusOr<Target> TargetOf(const PastOptions& past) {
-  if (past.key || past.prefix)
-    return Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key);
-  if (past.object.empty())
-    return absl::InvalidArgumentError("name an object, --etcd-key or --prefix");
-  return Target::OfObjects(past.object, past.name_space, ObjectKeys(past.etcd_prefix));
 }
 
 absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {

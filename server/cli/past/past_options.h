@@ -38,14 +38,12 @@ void AddArchiveOptions(CLI::App& app, PastOptions& past);
 void AddSourceOptions(CLI::App& app, PastOptions& past);
 void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default);
 void AddEncryptionOption(CLI::App& app, PastOptions& past);
-void AddTargetOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
 void AddEtcdPrefixOption(CLI::App& app, PastOptions& past);
 // OBJECT, -n, --etcd-key, --prefix, --kind, --by, --since, --until and --etcd-prefix.
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
 
 // Fills in what the member's settings say, and returns the member; nullopt if none is found.
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past);
-absl::StatusOr<Target> TargetOf(const PastOptions& past);
 // It may be empty, and then selects everything.
 absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now);
 // Null: neither a flag nor a member says where it is.

@@ -1,25 +1,17 @@
 #include "server/cli/undo/kubectl_advice.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
 #include "object/json.h"
 #include "object/text.h"
+#include "server/cli/undo/undo_request.h"
 
 namespace pintle::server::cli {
 
 std::string AdvisedKubectl(const LiveApi& api, std::vector<std::string> arguments) {
   if (!api.kubeconfig().empty()) arguments.push_back("--kubeconfig=" + api.kubeconfig());
   std::string line = "\n  kubectl";
-  for (const std::string& word : arguments) {
-    const bool is_plain = std::ranges::all_of(word, [](char c) {
-      return absl::ascii_isalnum(c) || Contains("-_./:=", {&c, 1});
-    });
-    StrAppend(&line, " ",
-              is_plain ? word : StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'"));
-  }
+  for (const std::string& word : arguments) StrAppend(&line, " ", ShellWord(word));
   return line;
 }
 

@@ -1,135 +1,21 @@
 #include "server/cli/undo/past_objects.h"
 
-#include <algorithm>
-#include <set>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
+#include "object/text.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/undo/earlier_deletions.h"
+#include "server/cli/inspect/printable.h"
+#include "server/cli/undo/choices.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {
 namespace {
-
-constexpr std::string_view kVolumeKeys = "/registry/persistentvolumes/";
-constexpr std::string_view kDefinitionKeys =
-    "/registry/apiextensions.k8s.io/customresourcedefinitions/";
-constexpr std::string_view kEventKeys = "/registry/events/";
-constexpr std::string_view kClusterKey = "/registry/namespaces/kube-system";
-constexpr size_t kMaxWarnings = 20;
-
-struct StoredPast {
-  std::map<std::string, std::string> values;
-  EarlierDeletions deletions;
-  absl::Time time;
-};
-
-// /registry/PLURAL/NAMESPACE/NAME, or with a group or "services/specs" before the namespace.
-bool HasNamespace(std::string_view key) {
-  const std::vector<std::string> parts =
-      absl::StrSplit(std::string(key.substr(kObjectsPrefix.size())), '/');
-  return parts.size() > (parts.front().find('.') == std::string::npos ? 2U : 3U);
-}
-
-// Meaningless for a key that has none.
-std::string_view NamespaceInKey(std::string_view key) {
-  const std::string_view directory = key.substr(0, key.rfind('/'));
-  return directory.substr(directory.rfind('/') + 1);
-}
-
-std::string PrefixOfDefinition(const std::string& name) {
-  const std::pair<std::string, std::string> parts = absl::StrSplit(name, absl::MaxSplits('.', 1));
-  return absl::StrCat("/registry/", parts.second, "/", parts.first, "/");
-}
-
-// Which keys may belong to the target's objects. The objects themselves decide later.
-class KeyScope {
- public:
-  explicit KeyScope(const Target& target) : target_(target), name_space_(target.ScopeNamespace()) {
-    if (target.key() == kDefinitionKeys) prefix_ = PrefixOfDefinition(target.name());
-  }
-
-  // A dependent that is a namespace or a CRD was deleted with its objects. True: the scope grew.
-  bool AddContentsOf(const nlohmann::json& dependent) {
-    const std::string name(Str(dependent, "metadata.name"));
-    if (IsKind(dependent, "Namespace")) return dependent_namespaces_.insert(name).second;
-    return IsKind(dependent, "CustomResourceDefinition") &&
-           dependent_prefixes_.insert(PrefixOfDefinition(name)).second;
-  }
-
-  bool Contains(std::string_view key) const {
-    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys)) return false;
-    if (!prefix_.empty()) return key.starts_with(prefix_);
-    return NamespaceInKey(key) == name_space_;
-  }
-  bool IsInDependent(std::string_view key) const {
-    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys)) return false;
-    return (dependent_namespaces_.contains(NamespaceInKey(key)) && HasNamespace(key)) ||
-           std::ranges::any_of(dependent_prefixes_,
-                               [&](const std::string& each) { return key.starts_with(each); });
-  }
-  // Owners without a namespace may have dependents anywhere. Controllers replace pods.
-  bool MayDepend(std::string_view key) const {
-    if (!key.starts_with(kObjectsPrefix) || key.starts_with(kEventKeys) ||
-        key.starts_with("/registry/pods/"))
-      return false;
-    if (target_.is_namespace()) return !dependent_prefixes_.empty() || !HasNamespace(key);
-    return target_.may_be_cluster_scoped();
-  }
-  bool IsWanted(std::string_view key) const {
-    return Contains(key) || IsInDependent(key) || MayDepend(key) || target_.Matches(key) ||
-           key == kClusterKey || key.starts_with(kVolumeKeys) || key.starts_with(kDefinitionKeys);
-  }
-
- private:
-  const Target& target_;
-  std::string name_space_;
-  std::string prefix_;
-  std::set<std::string, std::less<>> dependent_namespaces_;
-  std::set<std::string> dependent_prefixes_;
-};
-
-absl::StatusOr<StoredPast> ReadStoredPast(const Past& past, const archive::Moment& moment,
-                                          const KeyScope& scope) {
-  StoredPast stored;
-  const auto visit = [&](const archive::Change& change) {
-    if (!scope.IsWanted(change.pair.key)) return absl::OkStatus();
-    const std::string key(change.pair.key);
-    if (!change.id.tombstone) {
-      stored.values[key] = change.pair.value;
-    } else if (auto removed = stored.values.extract(key); removed && scope.Contains(key)) {
-      stored.deletions.Add(change, std::move(removed.mapped()));
-    }
-    return absl::OkStatus();
-  };
-  PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, past.Replay(moment, false, visit));
-  stored.time = state.time;
-  return stored;
-}
-
-// Moves those of `candidates` to `objects` that depend on one there, directly or not.
-void AddDependents(std::vector<nlohmann::json> candidates, std::vector<nlohmann::json>& objects) {
-  std::multimap<std::string, size_t> by_owner;
-  for (size_t i = 0; i < candidates.size(); ++i) {
-    for (const nlohmann::json& owner : Array(candidates[i], "metadata.ownerReferences"))
-      by_owner.emplace(Str(owner, "uid"), i);
-  }
-  for (size_t next = 0; next < objects.size(); ++next) {
-    const auto [first, last] =
-        by_owner.equal_range(std::string(Str(objects[next], "metadata.uid")));
-    for (auto each = first; each != last; ++each) {
-      if (!candidates[each->second].is_null())
-        objects.push_back(std::exchange(candidates[each->second], {}));
-    }
-  }
-}
 
 // An object stays stored in a version that is no longer served. Without a conversion webhook, the
 // versions differ only in name.
@@ -146,144 +32,143 @@ void UseServedVersion(const nlohmann::json& definition, nlohmann::json& object) 
   if (!chosen.empty()) object["apiVersion"] = chosen;
 }
 
-class PastObjectsReader {
+// A cluster is known by the UID of kube-system.
+absl::Status CompareClusters(const Past& past, const ObjectKeys& keys, const ObjectDecoder& decoder,
+                             LiveApi& api, UndoStart& start) {
+  const absl::StatusOr<nlohmann::json> live = api.Get({"v1", "Namespace", "", "kube-system"});
+  if (absl::IsPermissionDenied(live.status())) {
+    start.doubt = "cannot tell whether the objects come from the cluster that is reached";
+    return absl::OkStatus();
+  }
+  PINTLE_RETURN_IF_ERROR(live.status());
+  const std::string key = keys.KeyOf({kNamespaceResource, "", "kube-system"});
+  PINTLE_ASSIGN_OR_RETURN(const int64_t newest, past.RevisionAt({}));
+  PINTLE_ASSIGN_OR_RETURN(
+      const archive::Values stored,
+      start.moment
+          ? past.ValuesAt(*start.moment, [&](std::string_view each) { return each == key; })
+          : past.changes().ValuesOf(newest, {key}));
+  const nlohmann::json then =
+      stored.empty() ? nlohmann::json() : LifeVersion(stored.begin()->second, &decoder).object;
+  if (At(then, "metadata.uid") == At(*live, "metadata.uid")) return absl::OkStatus();
+  start.doubt = "the objects come from another cluster than the one that is reached";
+  if (start.moment) start.has_later_changes = false;  // a copy takes the whole state
+  return absl::OkStatus();
+}
+
+absl::Status CheckNamedCanReturn(const Life& life, const UndoRequest& request, LiveApi& api) {
+  PINTLE_RETURN_IF_ERROR(life.first->problem);
+  const nlohmann::json& object = life.first->object;
+  if (const std::string reason = WhySkipped(object); !reason.empty()) {
+    return Obstacle(StrCat(LabelOf(object), " is not restored: ", reason),
+                    "To see its versions, run: " + request.History());
+  }
+  const std::string name(Str(object, "metadata.namespace"));
+  if (name.empty()) return absl::OkStatus();
+  const absl::StatusOr<nlohmann::json> live = api.Get({"v1", "Namespace", "", name});
+  if (!live.ok() || (!live->is_null() && !IsBeingDeleted(*live))) return absl::OkStatus();
+  return Obstacle(StrCat("the namespace ", name, " is deleted"),
+                  "Create it first. To restore all of it instead, run: " +
+                      request.Again({"object", "--namespace", "--only"}, "namespace/" + name));
+}
+
+class PastObjectsBuilder {
  public:
-  PastObjectsReader(const Target& target, const ObjectDecoder& decoder, const StoredPast& stored)
-      : target_(target), decoder_(decoder), stored_(stored) {}
+  PastObjectsBuilder(const UndoRequest& request, const UndoScope& scope, PastObjects& found)
+      : keys_(request.selection.keys), scope_(scope), found_(found) {}
 
-  absl::StatusOr<PastObjects> Read(const std::string& target_key, const KeyScope& scope) {
-    PINTLE_ASSIGN_OR_RETURN(nlohmann::json own, Decode(target_key));
-    const bool is_namespace = target_.is_namespace();
-    const bool takes_all = is_namespace || target_.key() == kDefinitionKeys;
-    const std::string name_space(Str(own, is_namespace ? "metadata.name" : "metadata.namespace"));
-    found_.objects.push_back(std::move(own));
-    std::vector<nlohmann::json> others;
-    for (const auto& [key, value] : stored_.values) {
-      const bool is_inside = scope.Contains(key) && (takes_all || !name_space.empty());
-      const bool may_depend = scope.MayDepend(key) && (is_namespace || name_space.empty());
-      const bool is_in_dependent = scope.IsInDependent(key);
-      if (key == target_key || !(is_inside || is_in_dependent || may_depend)) continue;
-      absl::StatusOr<nlohmann::json> object = Decode(key);
-      const bool is_sealed = absl::IsPermissionDenied(object.status());
-      if (is_sealed && (is_in_dependent || (is_inside && takes_all))) return object.status();
-      if (!object.ok()) {
-        // Elsewhere, there are also keys that hold no object.
-        if ((is_inside || is_in_dependent || is_sealed) && found_.warnings.size() < kMaxWarnings)
-          found_.warnings.push_back(absl::StrCat("left out: ", object.status().message()));
-      } else if (is_in_dependent ||
-                 (is_inside && takes_all &&
-                  (name_space.empty() || Str(*object, "metadata.namespace") == name_space))) {
-        found_.objects.push_back(*std::move(object));
-      } else if (!Array(*object, "metadata.ownerReferences").empty()) {
-        others.push_back(*std::move(object));
-      }
+  absl::Status AddRestored(const UndoChoice& choice) {
+    const Life& life = *choice.life;
+    const LifeVersion& version = *choice.version;
+    const ObjectKey key = keys_.Parse(life.key).value_or(ObjectKey());
+    // Its application would start without it, or an operator would make up another.
+    if (absl::IsPermissionDenied(version.problem) && (life.deletion || life.last == life.first)) {
+      return base::WithAdvice(
+          version.problem,
+          StrCat(base::AdviceOf(version.problem), " To do without it, add --exclude ",
+                 ShellWord(StrCat(Lower(key.Type()), "/", key.name))));
     }
-    AddDependents(std::move(others), found_.objects);
-    PINTLE_RETURN_IF_ERROR(AddNeeded());
-    if (is_namespace) AddDeletedBefore();
-    found_.time = stored_.time;
-    return std::move(found_);
-  }
-
- private:
-  absl::StatusOr<nlohmann::json> Decode(const std::string& key) {
-    const auto value = stored_.values.find(key);
-    if (value == stored_.values.end()) return nlohmann::json();
-    PINTLE_ASSIGN_OR_RETURN(ObjectDecoder::Decoded decoded, decoder_.Decode(key, value->second));
-    if (!decoded.lost_field.empty() && found_.warnings.size() < kMaxWarnings)
-      found_.warnings.push_back(
-          absl::StrCat(key, " loses a field that is unknown here: ", decoded.lost_field));
-    key_of_uid_[std::string(Str(decoded.object, "metadata.uid"))] = key;
-    return std::move(decoded.object);
-  }
-
-  absl::Status AddNeeded() {
-    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json system, Decode(std::string(kClusterKey)));
-    found_.cluster_uid = Str(system, "metadata.uid");
-    const auto add = [&](std::string_view prefix, const std::string& name, auto& objects) {
-      if (objects.contains(name)) return absl::OkStatus();
-      PINTLE_ASSIGN_OR_RETURN(nlohmann::json object, Decode(std::string(prefix) + name));
-      if (!object.is_null()) objects[name] = std::move(object);
+    if (!version.problem.ok()) {
+      Note("left out: " + std::string(version.problem.message()));
       return absl::OkStatus();
-    };
-    for (nlohmann::json& object : found_.objects) {
-      if (Str(object, "kind") == "PersistentVolumeClaim")
-        PINTLE_RETURN_IF_ERROR(
-            add(kVolumeKeys, std::string(Str(object, "spec.volumeName")), found_.volumes));
-      // /registry/GROUP/PLURAL/...
-      const std::vector<std::string> parts =
-          absl::StrSplit(key_of_uid_[std::string(Str(object, "metadata.uid"))], '/');
-      if (parts.size() <= 4) continue;
-      const std::string type = parts[3] + "." + parts[2];
-      PINTLE_RETURN_IF_ERROR(add(kDefinitionKeys, type, found_.definitions));
-      if (found_.definitions.contains(type)) UseServedVersion(found_.definitions[type], object);
     }
+    if (!version.lost_field.empty())
+      Note(StrCat(life.key, " loses a field that is unknown here: ", version.lost_field));
+    nlohmann::json& object = found_.objects.emplace_back(version.object);
+    if (life.last != choice.version && life.last->problem.ok())
+      found_.last_versions[std::string(Str(object, "metadata.uid"))] = life.last->object;
+    AddNeeded(VolumeKeyOf(keys_, object), life, found_.volumes);
+    const std::string crd = key.CrdName();
+    AddNeeded(keys_.KeyOf({kCrdResource, "", crd}), life, found_.definitions);
+    if (found_.definitions.contains(crd)) UseServedVersion(found_.definitions[crd], object);
     return absl::OkStatus();
   }
 
-  void AddDeletedBefore() {
-    for (const EarlierDeletions::Deleted* each : stored_.deletions.ShortlyBefore(stored_.time)) {
-      if (stored_.values.contains(each->key)) continue;
-      if (auto decoded = decoder_.Decode(each->key, each->last_value); decoded.ok())
-        found_.deleted_before.push_back({std::move(decoded->object), each->revision});
+  void AddLeftAlone(const UndoChoice& choice) {
+    if (choice.version->problem.ok()) {
+      found_.left_alone.push_back({choice.version->object, choice.why_left});
+    } else {
+      Note(StrCat(inspect::Printable(choice.life->key), " is left alone: ", choice.why_left));
     }
   }
 
-  const Target& target_;
-  const ObjectDecoder& decoder_;
-  const StoredPast& stored_;
-  std::map<std::string, std::string> key_of_uid_;
-  PastObjects found_;
-};
+ private:
+  void Note(std::string warning) {
+    constexpr int kMaxNotes = 20;
+    if (++notes_ <= kMaxNotes) found_.warnings.push_back(std::move(warning));
+  }
 
-absl::StatusOr<PastObjects> ReadObjectsInScope(const Past& past, const archive::Moment& moment,
-                                               const Target& target, const ObjectDecoder& decoder,
-                                               const KeyScope& scope) {
-  PINTLE_ASSIGN_OR_RETURN(const StoredPast stored, ReadStoredPast(past, moment, scope));
-  std::vector<std::string> keys;
-  for (const auto& [key, value] : stored.values) {
-    if (target.Matches(key)) keys.push_back(key);
+  void AddNeeded(const std::string& key, const Life& by,
+                 std::map<std::string, nlohmann::json>& needed) const {
+    for (const Life& life : scope_.lives->Of(key)) {
+      if (life.last->problem.ok() && (!by.creation || life.removed > by.creation->revision))
+        needed.try_emplace(std::string(Str(life.last->object, "metadata.name")), life.last->object);
+    }
   }
-  if (keys.empty()) {
-    return absl::NotFoundError(absl::StrCat(target.text(), " did not exist at ",
-                                            DescribeState(moment.revision, stored.time)));
-  }
-  if (keys.size() > 1)
-    return Obstacle("several objects match: " + absl::StrJoin(keys, ", "),
-                    "Use PLURAL.GROUP/NAME.");
-  return PastObjectsReader(target, decoder, stored).Read(keys.front(), scope);
-}
+
+  const ObjectKeys& keys_;
+  const UndoScope& scope_;
+  PastObjects& found_;
+  int notes_ = 0;
+};
 
 }  // namespace
 
-absl::StatusOr<PastObjects> ReadPastObjects(const Past& past, const archive::Moment& moment,
-                                            const Target& target, const ObjectDecoder& decoder) {
-  KeyScope scope(target);
-  while (true) {
-    PINTLE_ASSIGN_OR_RETURN(PastObjects found,
-                            ReadObjectsInScope(past, moment, target, decoder, scope));
-    bool has_grown = false;
-    for (size_t i = 1; i < found.objects.size(); ++i) {
-      if (WhySkipped(found.objects[i]).empty()) has_grown |= scope.AddContentsOf(found.objects[i]);
-    }
-    if (!has_grown) return found;
-  }
-}
-
 absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& request,
                                             const ObjectDecoder& decoder, LiveApi& api) {
-  const auto live_revision = [&] { return api.Revision(request.target.ScopeNamespace()); };
-  PINTLE_ASSIGN_OR_RETURN(UndoMoment found, FindUndoMoment(past, request, decoder, live_revision));
-  PINTLE_ASSIGN_OR_RETURN(PastObjects objects,
-                          ReadPastObjects(past, found.moment, request.target, decoder));
-  const absl::StatusOr<nlohmann::json> system = api.Get({"v1", "Namespace", "", "kube-system"});
-  if (!system.ok() || Str(*system, "metadata.uid") != objects.cluster_uid)
-    found.doubt = "the objects come from another cluster than the one that is reached";
-  Plan checked{.warnings = objects.warnings};
-  PINTLE_RETURN_IF_ERROR(CheckDoubt(found.doubt, request, "--kubeconfig", checked));
-  objects.warnings = checked.warnings;
-  objects.heading = found.Describe(request.target, objects.time);
-  return objects;
+  const Selection& selection = request.selection;
+  // A namespace's administrator may list nothing elsewhere.
+  const std::string name_space =
+      selection.targets.empty() ? selection.name_space : request.target().ScopeNamespace();
+  const auto live_revision = [&] {
+    return api.Revision(name_space.empty() ? "default" : name_space);
+  };
+  PINTLE_ASSIGN_OR_RETURN(UndoStart start, FindUndoStart(past, request, &decoder, live_revision));
+  PINTLE_RETURN_IF_ERROR(CompareClusters(past, selection.keys, decoder, api, start));
+  PINTLE_ASSIGN_OR_RETURN(const UndoScope scope, ReadUndoScope(past, request, start, &decoder));
+  PINTLE_ASSIGN_OR_RETURN(const UndoChoices choices, ChooseVersions(request, scope));
+  PastObjects found{.heading = start.Heading(request),
+                    .warnings = choices.warnings,
+                    .selects_only_keys = choices.all.empty() && !scope.left_out.empty()};
+  if (!scope.left_out.empty()) {
+    found.warnings.push_back(StrCat(
+        "plain keys such as ", inspect::Printable(*scope.left_out.begin()),
+        " are left out. For those, run: ", request.Again({"--only", "--exclude"}, "--prefix ''")));
+  }
+  if (found.selects_only_keys) return found;
+  PINTLE_RETURN_IF_ERROR(CheckDoubt(start.doubt, request, "--kubeconfig", found.warnings));
+  if (!scope.named_key.empty())
+    PINTLE_RETURN_IF_ERROR(
+        CheckNamedCanReturn(scope.lives->Of(scope.named_key).front(), request, api));
+  PastObjectsBuilder builder(request, scope, found);
+  for (const UndoChoice& choice : choices.all) {
+    if (choice.why_left.empty()) {
+      PINTLE_RETURN_IF_ERROR(builder.AddRestored(choice));
+    } else {
+      builder.AddLeftAlone(choice);
+    }
+  }
+  return found;
 }
 
 }  // namespace pintle::server::cli

@@ -7,6 +7,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
@@ -24,6 +26,8 @@ struct UndoArguments {
   std::string kubeconfig;
   std::string timeout = "2m";
   bool overwrites = false;
+  std::vector<std::string> only{};
+  std::vector<std::string> excluded{};
 };
 
 // It needs no credentials, or the keyring can issue them.
@@ -47,57 +51,149 @@ absl::StatusOr<LiveApi> ApiOfMember(const Installation& member) {
   return LiveApi(std::move(api), "");
 }
 
-absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments) {
-  UndoRequest request{.overwrites = arguments.overwrites};
-  PINTLE_ASSIGN_OR_RETURN(request.target, TargetOf(arguments.past));
-  if (request.target.is_objects() && !request.target.is_single())
-    return absl::InvalidArgumentError("name one object, as in namespace/NAME or deployment/NAME");
-  PINTLE_ASSIGN_OR_RETURN(request.patience, ParseGoDuration(arguments.timeout));
-  if (arguments.past.at.empty()) return request;
-  PINTLE_ASSIGN_OR_RETURN(request.when, ParseWhen(arguments.past.at, absl::Now()));
+// Without passwords, and without --yes: another plan needs another look.
+std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app) {
+  std::vector<UndoRequest::Argument> repeated;
+  for (const CLI::Option* option : app.get_options()) {
+    const std::string name = option->get_name();
+    if (name == "--yes" || name == "--password") continue;
+    for (const std::string& value : option->results()) {
+      const std::string& variable = option->get_envname();
+      if (!variable.empty() && VariableOrEmpty(variable.c_str()) == value) continue;
+      std::string text = ShellWord(name == "--user" ? value.substr(0, value.find(':')) : value);
+      if (option->get_expected_min() == 0) {
+        text = value == "true" ? name : absl::StrCat(name, "=", text);
+      } else if (option->nonpositional()) {
+        text = absl::StrCat(name == "--namespace" ? "-n" : name, " ", text);
+      }
+      repeated.insert(option->nonpositional() ? repeated.end() : repeated.begin(), {name, text});
+    }
+  }
+  return repeated;
+}
+
+absl::Status SplitObjectPatterns(std::vector<std::string>& patterns) {
+  if (!patterns.empty()) patterns = absl::StrSplit(absl::StrJoin(patterns, ","), ',');
+  for (const std::string& pattern : patterns) {
+    if (!Target::OfObjects(pattern, "").ok())
+      return absl::InvalidArgumentError(
+          "--only and --exclude take TYPE or TYPE/NAME, or with --prefix, a longer prefix");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments, const CLI::App& app) {
+  UndoRequest request{.only = arguments.only,
+                      .excluded = arguments.excluded,
+                      .overwrites = arguments.overwrites,
+                      .arguments = ArgumentsToRepeat(app),
+                      .member_flags = arguments.past.context.member.member_flags};
+  PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, absl::Now()));
+  const Selection& selection = request.selection;
+  if (!arguments.past.at.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(request.at, ParseWhen(arguments.past.at, absl::Now()));
+  }
+  if (!selection.names_keys()) {
+    PINTLE_RETURN_IF_ERROR(SplitObjectPatterns(request.only));
+    PINTLE_RETURN_IF_ERROR(SplitObjectPatterns(request.excluded));
+  }
+  if (selection.since) return request;
+  if (!selection.authors.empty() && !request.at)
+    return absl::InvalidArgumentError("--by needs --since, as in --since 10m");
+  if (selection.targets.empty() ||
+      (request.target().is_objects() && !request.target().is_single())) {
+    return absl::InvalidArgumentError(
+        "name one object (TYPE/NAME), --etcd-key or --prefix, or select changes with --since");
+  }
   return request;
 }
 
-absl::Status RunUndo(UndoArguments& arguments) {
-  PastOptions& options = arguments.past;
-  PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments));
-  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(options));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(options.source));
-  const bool of_objects = request.target.is_objects();
-  const bool is_named = options.context.member.names_one();
-  const bool has_flag = !(of_objects ? arguments.kubeconfig : options.context.endpoint).empty();
-  const bool reaches_member =
-      member && !has_flag && (!of_objects || HasUsableApi(*member)) &&
-      (is_named || VariableOrEmpty(of_objects ? "KUBECONFIG" : "ETCDCTL_ENDPOINTS").empty());
-  request.names_cluster =
-      has_flag ||
-      (reaches_member && (is_named || options.source.from == member->config.archive.url));
-  if (!of_objects) {
-    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> live,
-                            ConnectToLiveStore(options, member));
-    if (live == nullptr) return absl::InvalidArgumentError("name the cluster with --endpoint");
-    PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanKeyUndo(*past, request, *live));
-    return Execute(plan, options.context.run);
+class UndoRun {
+ public:
+  UndoRun(const UndoArguments& arguments, UndoRequest request,
+          const std::optional<Installation>& member, Past& past)
+      : arguments_(arguments),
+        options_(arguments.past),
+        request_(std::move(request)),
+        member_(member),
+        past_(past) {}
+
+  absl::Status Run(absl::Duration patience) {
+    const Selection& selection = request_.selection;
+    // Then the cluster and the selected changes tell whether objects or plain keys are meant.
+    const bool may_be_keys = selection.targets.empty() && selection.name_space.empty() &&
+                             selection.keys.is_default() && arguments_.kubeconfig.empty() &&
+                             request_.only.empty() && request_.excluded.empty();
+    if (selection.names_keys() || (may_be_keys && !options_.context.endpoint.empty()))
+      return OfKeys();
+    const bool reaches_member =
+        ChooseCluster(arguments_.kubeconfig, "KUBECONFIG", member_ && HasUsableApi(*member_));
+    absl::StatusOr<LiveApi> api = reaches_member && member_
+                                      ? ApiOfMember(*member_)
+                                      : LiveApi::OfKubeconfig(arguments_.kubeconfig);
+    if (!api.ok())
+      return may_be_keys && VariableOrEmpty("KUBECONFIG").empty() ? OfKeys() : api.status();
+    PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
+                            ObjectDecoder::Open(options_.encryption_file, selection.keys));
+    PINTLE_ASSIGN_OR_RETURN(const PastObjects objects,
+                            FindPastObjects(past_, request_, decoder, *api));
+    if (objects.selects_only_keys && may_be_keys) return OfKeys();
+    PINTLE_ASSIGN_OR_RETURN(const Plan plan,
+                            PlanObjectUndo(objects, {request_.overwrites, patience}, *api));
+    return Execute(plan, options_.context.run);
   }
-  PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
-                          ObjectDecoder::Open(options.encryption_file));
-  PINTLE_ASSIGN_OR_RETURN(LiveApi api, reaches_member
-                                           ? ApiOfMember(*member)
-                                           : LiveApi::OfKubeconfig(arguments.kubeconfig));
-  PINTLE_ASSIGN_OR_RETURN(const PastObjects objects, FindPastObjects(*past, request, decoder, api));
-  PINTLE_ASSIGN_OR_RETURN(const Plan plan,
-                          PlanObjectUndo(objects, {request.overwrites, request.patience}, api));
-  return Execute(plan, options.context.run);
-}
+
+ private:
+  // True: this machine's member.
+  bool ChooseCluster(const std::string& flag, const char* variable, bool member_serves) {
+    const bool is_named = options_.context.member.names_one();
+    request_.names_cluster = !flag.empty();
+    if (!member_ || !member_serves || !flag.empty() ||
+        !(is_named || VariableOrEmpty(variable).empty()))
+      return false;
+    request_.names_cluster = is_named || options_.source.from == member_->config.archive.url;
+    return true;
+  }
+
+  absl::Status OfKeys() {
+    if (request_.selection.targets.empty())
+      request_.selection.targets = {Target::OfKey("", /*is_prefix=*/true)};
+    ChooseCluster(options_.context.endpoint, "ETCDCTL_ENDPOINTS", /*member_serves=*/true);
+    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> live,
+                            ConnectToLiveStore(options_, member_));
+    if (live == nullptr)
+      return absl::InvalidArgumentError(
+          "name the cluster with --endpoint, or for objects with --kubeconfig");
+    PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanKeyUndo(past_, request_, *live));
+    return Execute(plan, options_.context.run);
+  }
+
+  const UndoArguments& arguments_;
+  const PastOptions& options_;
+  UndoRequest request_;
+  const std::optional<Installation>& member_;
+  Past& past_;
+};
 
 }  // namespace
 
 absl::Status UndoCommand(CLI::App& app, Context& context) {
   UndoArguments arguments{.past = {context}};
   PastOptions& past = arguments.past;
-  AddTargetOptions(app, past, "TYPE/NAME, as for kubectl: namespace/shop, deployment/web");
+  AddSelectionOptions(app, past, "TYPE/NAME, as for kubectl: namespace/shop, deployment/web");
   AddAtOption(app, past, "just before the deletion began");
-  app.add_flag("--overwrite", arguments.overwrites, "Also replace what exists and differs");
+  app.get_option("--at")->excludes("--since");
+  app.get_option("--until")->needs("--since");
+  AddOption(app, "--only TYPE[/NAME]", arguments.only,
+            "Only these objects of the plan, with their dependents; for keys, a prefix")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  AddOption(app, "--exclude TYPE[/NAME]", arguments.excluded,
+            "Not these; both flags can be repeated")
+      ->allow_extra_args(false)
+      ->check(NotEmpty());
+  app.add_flag("--overwrite", arguments.overwrites,
+               "Also reverse edits, and replace what exists and differs");
   AddOption(app, "--kubeconfig FILE", arguments.kubeconfig,
             "The cluster to restore objects into (default: KUBECONFIG, or this machine's member)")
       ->check(NotEmpty());
@@ -107,7 +203,11 @@ absl::Status UndoCommand(CLI::App& app, Context& context) {
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  return RunUndo(arguments);
+  PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments, app));
+  PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
+  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
+  return UndoRun(arguments, std::move(request), member, *source).Run(patience);
 }
 
 }  // namespace pintle::server::cli

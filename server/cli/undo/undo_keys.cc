@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,36 +15,30 @@
 #include "server/cli/client/live_keys.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/undo/earlier_deletions.h"
+#include "server/cli/undo/choices.h"
 
 namespace pintle::server::cli {
 namespace {
 
 struct PastKey {
-  enum class Action : uint8_t { kCreate, kOverwrite, kKeepEqual, kKeepDifferent, kLeaseEnded };
+  enum class Action : uint8_t {
+    kCreate,
+    kOverwrite,
+    kKeepEqual,
+    kKeepDifferent,
+    kLeaseEnded,
+    kLeave
+  };
 
   std::string value;
   kv::LeaseId lease;
   Action action = Action::kCreate;
+  std::string why_left{};
   int64_t live_revision = 0;
 
   bool is_written() const { return action == Action::kCreate || action == Action::kOverwrite; }
 };
 using PastKeys = std::map<std::string, PastKey>;
-
-void WarnOfMissedKeys(const EarlierDeletions& earlier, const PastKeys& restored, absl::Time time,
-                      Plan& plan) {
-  const EarlierDeletions::Deleted* first = nullptr;
-  std::set<std::string_view> missed;
-  for (const EarlierDeletions::Deleted* each : earlier.ShortlyBefore(time)) {
-    if (restored.contains(each->key)) continue;
-    if (first == nullptr) first = each;
-    missed.insert(each->key);
-  }
-  if (first == nullptr) return;
-  plan.warnings.push_back(
-      EarlierDeletions::Warning(inspect::Printable(first->key), first->revision, missed.size()));
-}
 
 // Without its lease, a lock or a registration would stay for ever.
 absl::Status SkipEndedLeases(Client& live, PastKeys& keys) {
@@ -65,12 +58,12 @@ absl::Status SkipEndedLeases(Client& live, PastKeys& keys) {
 }
 
 absl::Status DecideKeys(const UndoRequest& request, Client& live, PastKeys& keys) {
-  const Target& target = request.target;
-  const kv::KeyRange range =
-      target.is_single() ? kv::KeyRange{target.key(), ""} : PrefixRange(target.key());
+  if (keys.empty()) return absl::OkStatus();
+  const kv::KeyRange range{keys.begin()->first,
+                           keys.size() == 1 ? "" : keys.rbegin()->first + '\0'};
   const auto compare = [&](const kv::KeyValueView& pair) {
     const auto known = keys.find(std::string(pair.key));
-    if (known == keys.end()) return;
+    if (known == keys.end() || !known->second.why_left.empty()) return;
     using enum PastKey::Action;
     PastKey& key = known->second;
     key.action = key.value == pair.value ? kKeepEqual
@@ -84,18 +77,20 @@ absl::Status DecideKeys(const UndoRequest& request, Client& live, PastKeys& keys
 
 std::string KeyPlanTable(const PastKeys& keys) {
   constexpr int64_t kMaxRowsPerAction = 20;
-  constexpr std::array<std::array<const char*, 2>, 5> kTexts = {
+  constexpr std::array<std::array<const char*, 2>, 6> kTexts = {
       {{"create", ""},
        {"overwrite", ""},
        {"keep", "exists, with the same value"},
        {"keep", "exists, with another value; --overwrite replaces it"},
-       {"skip", "cannot return: its lease has ended"}}};
+       {"skip", "cannot return: its lease has ended"},
+       {"leave", ""}}};
   TableRows rows = {{"ACTION", "KEY", "NOTE"}};
   for (size_t action = 0; action < kTexts.size(); ++action) {
     int64_t count = 0;
     for (const auto& [key, past] : keys) {
       if (static_cast<size_t>(past.action) == action && ++count <= kMaxRowsPerAction)
-        rows.push_back({kTexts[action][0], inspect::Printable(key), kTexts[action][1]});
+        rows.push_back(
+            {kTexts[action][0], inspect::Printable(key), kTexts[action][1] + past.why_left});
     }
     if (count > kMaxRowsPerAction)
       rows.push_back(
@@ -142,11 +137,12 @@ absl::Status PutPastKeys(Client& live, const PastKeys& keys) {
 }  // namespace
 
 absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client& live) {
-  const Target& target = request.target;
-  if (target.key().starts_with(kObjectsPrefix)) {
+  const Target& target = request.target();
+  if (target.key().starts_with(kObjectsPrefix) ||
+      target.key().starts_with(request.selection.keys.prefix())) {
     return Obstacle(
         target.text() + " belongs to Kubernetes objects, whose old UIDs must not return",
-        "Name the object instead, as in `pintle undo namespace/NAME`.");
+        "Name the object instead, as TYPE/NAME.");
   }
   uint64_t cluster_id = 0;
   const auto live_revision = [&]() -> absl::StatusOr<int64_t> {
@@ -156,31 +152,30 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
     cluster_id = now.cluster_id;
     return now.revision;
   };
-  PINTLE_ASSIGN_OR_RETURN(UndoMoment found, FindUndoMoment(past, request, {}, live_revision));
-  const auto keys = std::make_shared<PastKeys>();
-  EarlierDeletions earlier;
-  const auto visit = [&](const archive::Change& change) {
-    const kv::KeyValueView& pair = change.pair;
-    if (!target.Matches(pair.key)) return absl::OkStatus();
-    if (pair.key.starts_with(kObjectsPrefix))
-      return Obstacle(target.text() + " includes Kubernetes objects", "Use a longer prefix.");
-    const auto before = keys->extract(std::string(pair.key));
-    if (change.id.tombstone && before && !before.mapped().lease) earlier.Add(change);
-    if (!change.id.tombstone) keys->emplace(pair.key, PastKey{std::string(pair.value), pair.lease});
-    return absl::OkStatus();
-  };
-  PINTLE_ASSIGN_OR_RETURN(const archive::Replayed state, past.Replay(found.moment, false, visit));
-  if (keys->empty()) {
-    return absl::NotFoundError(absl::StrCat("at ", DescribeState(found.moment.revision, state.time),
-                                            ", nothing matches ", target.text()));
+  PINTLE_ASSIGN_OR_RETURN(UndoStart start, FindUndoStart(past, request, nullptr, live_revision));
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t past_id, past.ClusterId());
+  if (past_id != 0 && past_id != cluster_id) {
+    start.doubt = "the keys come from a cluster with another ID";
+    if (start.moment) start.has_later_changes = false;  // a copy takes the whole state
   }
-  if (state.origin.cluster_id != 0 && state.origin.cluster_id != cluster_id)
-    found.doubt = "the keys come from a cluster with another ID";
-  Plan plan;
-  PINTLE_RETURN_IF_ERROR(CheckDoubt(found.doubt, request, "--endpoint", plan));
-  WarnOfMissedKeys(earlier, *keys, state.time, plan);
+  PINTLE_ASSIGN_OR_RETURN(const UndoScope scope, ReadUndoScope(past, request, start, nullptr));
+  PINTLE_ASSIGN_OR_RETURN(const UndoChoices choices, ChooseVersions(request, scope));
+  Plan plan{.warnings = choices.warnings};
+  if (!scope.left_out.empty()) {
+    const std::string advice = "For those, pass --kubeconfig, and no --prefix.";
+    if (choices.all.empty()) return Obstacle("the selection has only Kubernetes objects", advice);
+    plan.warnings.push_back("Kubernetes objects are left out. " + advice);
+  }
+  PINTLE_RETURN_IF_ERROR(CheckDoubt(start.doubt, request, "--endpoint", plan.warnings));
+  const auto keys = std::make_shared<PastKeys>();
+  for (const UndoChoice& choice : choices.all) {
+    const auto action =
+        choice.why_left.empty() ? PastKey::Action::kCreate : PastKey::Action::kLeave;
+    (*keys)[choice.life->key] = {choice.version->value, choice.version->lease, action,
+                                 choice.why_left};
+  }
   PINTLE_RETURN_IF_ERROR(DecideKeys(request, live, *keys));
-  Say(absl::StrCat(found.Describe(target, state.time), "\n\n", KeyPlanTable(*keys)));
+  Say(absl::StrCat(start.Heading(request), "\n\n", KeyPlanTable(*keys)));
 
   const auto count =
       std::ranges::count_if(*keys, [](const auto& each) { return each.second.is_written(); });

@@ -4,7 +4,8 @@
 #include "absl/status/statusor.h"
 #include "server/cli/client/client.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/undo/deletion.h"
+#include "server/cli/past/past.h"
+#include "server/cli/undo/undo_request.h"
 
 namespace pintle::server::cli {
 

@@ -1,0 +1,209 @@
+#include "server/cli/undo/undo_start.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "object/text.h"
+#include "server/cli/core/plan.h"
+#include "server/cli/past/object_changes.h"
+#include "server/cli/undo/lives.h"
+
+namespace pintle::server::cli {
+namespace {
+
+// Finds the revision before the target's last deletion began.
+class LastLossFinder {
+ public:
+  LastLossFinder(const Past& past, const UndoRequest& request, const ObjectDecoder* decoder)
+      : past_(past), request_(request), target_(request.target()), decoder_(decoder) {}
+
+  absl::StatusOr<int64_t> Find(int64_t newest) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::Values existing,
+                            past_.changes().ValuesAt(newest, Filter()));
+    archive::KeySet keys;
+    for (const auto& [key, pair] : existing) keys.insert(key);
+    if (target_.is_single()) PINTLE_RETURN_IF_ERROR(CheckOneMatches(keys));
+    if (!keys.empty() && LifeVersion(existing.begin()->second, decoder_).IsBeingDeleted())
+      return BeforeTermination(keys, existing.begin()->second.mod_revision - 1);
+    // The deletion to undo then came after the backup.
+    if (past_.is_backup() && !keys.empty()) return newest;
+
+    const auto take = [&](const archive::Change& change) {
+      Take(change);
+      return false;
+    };
+    PINTLE_ASSIGN_OR_RETURN(
+        const archive::Extent extent,
+        past_.changes().ReadBackward({Filter()}, /*only_deletions=*/true, take));
+    PINTLE_RETURN_IF_ERROR(CheckNoGap(extent));
+    if (deleted_.empty()) return NoDeletion(/*exists=*/!keys.empty());
+    if (!target_.is_single()) return BeforeBurst();
+    keys.merge(deleted_);
+    PINTLE_RETURN_IF_ERROR(CheckOneMatches(keys));
+    return decoder_ == nullptr ? revision_ - 1 : BeforeTermination(keys, revision_ - 1);
+  }
+
+ private:
+  archive::KeyFilter Filter() const {
+    return [this](std::string_view key) { return target_.Matches(key); };
+  }
+
+  void Take(const archive::Change& deletion) {
+    deleted_.emplace(deletion.pair.key);
+    revision_ = deletion.id.revision.main;
+    time_ = deletion.time;
+  }
+
+  absl::StatusOr<int64_t> BeforeTermination(const archive::KeySet& key, int64_t revision) const {
+    while (true) {
+      PINTLE_ASSIGN_OR_RETURN(const archive::Values values,
+                              past_.changes().ValuesOf(revision, key));
+      if (values.empty() || !LifeVersion(values.begin()->second, decoder_).IsBeingDeleted())
+        return revision;
+      revision = std::min(revision, values.begin()->second.mod_revision) - 1;
+    }
+  }
+
+  // A minute at a time, because the write before the burst may be days old.
+  absl::StatusOr<int64_t> BeforeBurst() {
+    bool has_ended = false;
+    const auto extend = [&](const archive::Change& change) {
+      // Other keys may be written meanwhile. One that is then deleted must keep its last value.
+      has_ended = time_ > change.time + kMaxPauseInDeletion ||
+                  (!change.id.tombstone && deleted_.contains(change.pair.key));
+      if (!has_ended && change.id.tombstone) Take(change);
+      return !has_ended;
+    };
+    for (int64_t through = 0; !has_ended && through != revision_;) {
+      through = revision_;
+      const int64_t after = past_.RevisionAt({.time = time_ - absl::Minutes(1)}).value_or(0);
+      PINTLE_RETURN_IF_ERROR(
+          past_.changes()
+              .ReadBackward({Filter(), after < through ? after : 0, through}, false, extend)
+              .status());
+    }
+    return revision_ - 1;
+  }
+
+  absl::Status CheckNoGap(const archive::Extent& extent) const {
+    if (extent.gaps.empty()) return absl::OkStatus();
+    const int64_t after = std::ranges::max(extent.gaps, {}, &archive::Extent::Gap::after).after;
+    return Obstacle(
+        StrCat("the deletion may lie in the archive's gap after revision ", after),
+        "For the last state before the gap, run: " + request_.Again({}, StrCat("--at ", after)));
+  }
+
+  absl::Status NoDeletion(bool exists) const {
+    if (exists) {
+      std::string advice =
+          "Choose a time or a revision with --at. To see them, run: " + request_.History();
+      if (target_.is_namespace()) {
+        advice =
+            "For what was deleted inside it in the last hour, run: " +
+            request_.Again({"object", "--namespace"}, StrCat("-n ", target_.name(), " --since 1h"));
+      }
+      return Obstacle("found no deletion of " + target_.text(), advice);
+    }
+    const absl::Status error = absl::NotFoundError("found no version of " + target_.text());
+    for (const DroppedWrites& dropped : past_.Dropped()) {
+      const absl::StatusOr<archive::Moment> end = past_.Find({.revision = dropped.through});
+      if (!end.ok() || past_.ValuesAt(*end, Filter()).value_or(archive::Values()).empty()) continue;
+      return base::WithAdvice(error, "A restore or a recovery has dropped it. Run: " +
+                                         request_.Again({}, StrCat("--at ", dropped.through)));
+    }
+    return base::WithAdvice(
+        error, decoder_ == nullptr ? "" : OtherPrefixesAdvice(past_, request_.selection.keys));
+  }
+
+  const Past& past_;
+  const UndoRequest& request_;
+  const Target& target_;
+  const ObjectDecoder* const decoder_;
+  archive::KeySet deleted_;
+  int64_t revision_ = 0;  // of the earliest of those deletions
+  absl::Time time_;
+};
+
+absl::Status StartAt(const Past& past, const archive::When& when, UndoStart& start) {
+  PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past.Find(when));
+  start.moment = moment;
+  start.revision = moment.revision;
+  const bool is_dropped = std::ranges::any_of(past.Dropped(), [&](const DroppedWrites& each) {
+    return each.series == moment.series->name && moment.revision > each.after;
+  });
+  start.has_later_changes = !is_dropped && !past.is_backup();
+  if (is_dropped) return absl::OkStatus();
+  const auto extent = past.changes().ReadChanges(
+      {[](std::string_view) { return false; }, moment.revision - 1, moment.revision},
+      [](const archive::Change&) { return absl::OkStatus(); });
+  if (extent.ok()) start.time = extent->last_time;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string UndoStart::Heading(const UndoRequest& request) const {
+  if (moment) {
+    return StrCat("Restoring ", request.target().text(), " as of ", DescribeState(revision, time),
+                  is_before_deletion ? ", the last moment before its deletion began." : ".");
+  }
+  const std::vector<std::string>& authors = request.selection.authors;
+  return StrCat("Reversing the deletions", request.overwrites ? " and edits" : "",
+                authors.empty() ? "" : " by " + Join(authors, " and "), " since revision ",
+                revision + 1, until == INT64_MAX ? "" : StrCat(", until ", until), ".");
+}
+
+absl::StatusOr<UndoStart> FindUndoStart(Past& past, const UndoRequest& request,
+                                        const ObjectDecoder* decoder, const LiveRevision& live) {
+  PINTLE_ASSIGN_OR_RETURN(const int64_t before, live());
+  PINTLE_ASSIGN_OR_RETURN(const bool is_current, past.AwaitRevision(before));
+  PINTLE_ASSIGN_OR_RETURN(const int64_t after, live());
+  PINTLE_ASSIGN_OR_RETURN(const int64_t newest, past.RevisionAt({}));
+  // A restored copy of a cluster has the same UIDs, but other revisions.
+  UndoStart start;
+  if (!is_current)
+    start.doubt = StrCat("the archive does not reach the cluster's revision ", before);
+  if (newest > after)
+    start.doubt =
+        StrCat("the past is ahead of the cluster's revision ", after, ", so it is another's");
+  const Selection& selection = request.selection;
+  if (!is_current && !request.at && !selection.until.time && !selection.until.revision) {
+    return Obstacle(start.doubt + ", so it may lack the deletion",
+                    selection.since ? "For what it has, run: " +
+                                          request.Again({"--until"}, StrCat("--until ", newest))
+                                    : "Choose the state with --at, which also takes `latest`.");
+  }
+  if (selection.since) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery window, QueryOf(past, selection));
+    start.revision = window.after;
+    start.until = window.through;
+    return start;
+  }
+  archive::When when = request.at.value_or(archive::When());
+  if (!request.at) {
+    PINTLE_ASSIGN_OR_RETURN(when.revision, LastLossFinder(past, request, decoder).Find(newest));
+    start.is_before_deletion = when.revision != newest;
+  }
+  PINTLE_RETURN_IF_ERROR(StartAt(past, when, start));
+  return start;
+}
+
+absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,
+                        const std::string& flag, std::vector<std::string>& warnings) {
+  if (doubt.empty()) return absl::OkStatus();
+  if (!request.names_cluster)
+    return Obstacle(doubt, StrCat("To restore into this cluster anyway, name it with ", flag, "."));
+  warnings.push_back(doubt);
+  return absl::OkStatus();
+}
+
+absl::Status CheckOneMatches(const archive::KeySet& keys) {
+  if (keys.size() < 2) return absl::OkStatus();
+  return Obstacle("several objects match: " + Join(std::vector(keys.begin(), keys.end()), ", "),
+                  "Use PLURAL.GROUP/NAME.");
+}
+
+}  // namespace pintle::server::cli

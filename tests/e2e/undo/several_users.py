@@ -1,0 +1,56 @@
+"""An UndoTest in which several users write, and the objects of a small application."""
+
+import re
+import shlex
+from typing import Any
+
+from tests.e2e.undo.archived_cluster import put, run_pintle
+from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
+
+Object = dict[str, Any]
+RECORD = "sh.helm.release.v1.web.v1"
+
+
+def binding(kind: str, name: str, subject: Object) -> Object:
+    return item(kind, name, roleRef={"kind": "ClusterRole", "name": name}, subjects=[subject])
+
+
+class SeveralUsersTest(UndoTest):
+    def act(self, user: str, method: str, path: str, body: Object | None = None) -> Object:
+        return self.api.must(method, path, body, {"Impersonate-User": user, "Impersonate-Group": "system:masters"})
+
+    def revision(self) -> int:
+        return put(self.cluster, "compact_rev_key")  # no selection has this key
+
+    def new_namespace(self, name: str, *objects: Object) -> None:
+        self.create(None, item("Namespace", name))
+        self.api.wait_for(path_of(name, "ServiceAccount/default"))
+        for each in objects:
+            self.create(name, each)
+
+    def install(self, namespace: str) -> list[str]:
+        """Creates a Helm release. Returns its paths in the order in which Helm deletes them."""
+        name = f"{namespace}-web"
+        account = {"kind": "ServiceAccount", "name": "web", "namespace": namespace}
+        paths = []
+        for where, each in ((namespace, binding("RoleBinding", name, account)), (None, binding("ClusterRoleBinding", name, account)),
+                            (None, item("ClusterRole", name)), (namespace, item("ServiceAccount", "web"))):
+            each["metadata"]["annotations"] = {"meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": namespace}
+            self.create(where, each)
+            paths.append(path_of(where, f"{each['kind']}/{each['metadata']['name']}"))
+        record = item("Secret", RECORD, type="helm.sh/release.v1")
+        record["metadata"]["labels"] = {"owner": "helm", "name": "web", "status": "deployed"}
+        self.create(namespace, record)
+        return [*paths, path_of(namespace, f"Secret/{RECORD}")]
+
+    def uninstall(self, user: str, paths: list[str]) -> None:
+        self.act(user, "PATCH", paths[-1], {"metadata": {"labels": {"status": "uninstalling"}}})
+        for path in paths:
+            self.act(user, "DELETE", path)
+
+    def follow(self, output: str, lead: str) -> str:
+        """Runs the command that is advised after the pattern `lead`, exactly as printed."""
+        advice = re.search(lead + r".*[rR]un: pintle (.*)", output)
+        assert advice, output
+        self.archive_now()
+        return run_pintle(*shlex.split(advice[1]))

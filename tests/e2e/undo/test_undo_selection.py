@@ -1,0 +1,189 @@
+"""Which versions of which objects `pintle undo` chooses, and the commands that it advises for the rest."""
+
+import json
+
+from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put
+from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
+from tests.e2e.undo.undo_cluster import POD, item, path_of
+from tests.lib.processes import main
+
+GUEST = binding("RoleBinding", "guest", {"kind": "User", "name": "eve"})
+
+
+def config(name: str, value: str = "old", owner: Object | None = None) -> Object:
+    return item("ConfigMap", name, owner, data={"a": value})
+
+
+class Objects(SeveralUsersTest):
+    def remove(self, user: str, namespace: str | None, name: str) -> None:
+        self.act(user, "DELETE", path_of(namespace, name))
+        self.api.wait_gone(path_of(namespace, name))
+
+    def edit(self, user: str, namespace: str, name: str) -> None:
+        self.act(user, "PATCH", path_of(namespace, f"ConfigMap/{name}"), {"data": {"a": user}})
+
+    def values(self, namespace: str) -> dict[str, str]:
+        return {each["metadata"]["name"]: each["data"]["a"] for each in self.api.items(path_of(namespace, "ConfigMap"))
+                if "a" in each["data"]}
+
+    def test_a_release_returns_whole_without_what_was_revoked_later(self) -> None:
+        for namespace, revoker, form in (("helm1", "alice", "namespace/helm1 --at"), ("helm2", "bob", "namespace/helm2 --at"),
+                                         ("helm3", "bob", "-n helm3 --by alice --since")):
+            with self.subTest(form):
+                self.new_namespace(namespace, GUEST, config("obsolete"))
+                release, before = self.install(namespace), self.revision()
+                self.uninstall("alice", release)
+                self.remove(revoker, namespace, "RoleBinding/guest")
+                self.remove("bob", namespace, "ConfigMap/obsolete")
+                output = self.undo(*form.split(), str(before))
+                self.assertEqual({self.api.status(path) for path in release}, {200}, output)
+                self.assertEqual(self.api.get(release[-1])["metadata"]["labels"]["status"], "deployed")
+                self.assertEqual((self.api.status(path_of(namespace, "RoleBinding/guest")), self.values(namespace)), (404, {}))
+                if "--at" in form:
+                    self.assertRegex(output, f"leave .*RoleBinding/guest .*deleted separately by {revoker}")
+                    self.follow(output, "is left alone")
+                    self.assertEqual(self.values(namespace), {"obsolete": "old"})
+
+    def test_a_repeated_undo_respects_what_happened_after_the_first(self) -> None:
+        self.new_namespace("again", GUEST, config("app"))
+        self.remove("alice", None, "Namespace/again")
+        self.undo("namespace/again")
+        self.remove("alice", "again", "RoleBinding/guest")
+        self.edit("bob", "again", "app")
+        output = self.undo("namespace/again", "--overwrite")
+        for text in ("ConfigMap/app +changed later by bob", "RoleBinding/guest +deleted later by alice", "nothing to restore"):
+            self.assertRegex(output, text)
+        self.follow(output, "is left alone")
+        self.assertEqual(self.values("again"), {"app": "old"})
+
+    def test_edits_need_overwrite_and_end_with_the_window(self) -> None:
+        self.new_namespace("edits", *map(config, ("hers", "both", "late")))
+        since = self.revision()
+        for user, name in (("alice", "hers"), ("alice", "both"), ("bob", "both")):
+            self.edit(user, "edits", name)
+        command = ("--by=alice", f"--since={since}", f"--until={self.revision()}")
+        self.edit("alice", "edits", "late")
+        self.assertRegex(self.undo(*command), "(?s)ConfigMap/hers .*--overwrite.*nothing to restore")
+        self.assertRegex(self.undo(*command, "--overwrite"), "leave .*ConfigMap/both +changed later by bob")
+        self.assertEqual(self.values("edits"), {"hers": "old", "both": "bob", "late": "alice"})
+        self.assertIn("alice", self.follow(self.undo("--by=alcie", f"--since={since}", status=1), "what has changed"))
+
+    def test_a_change_without_an_author_is_listed(self) -> None:
+        self.new_namespace("unknown", config("hers"), config("whose"))
+        since = self.revision()
+        self.remove("alice", "unknown", "ConfigMap/hers")
+        self.cluster.etcdctl("del", "/registry/configmaps/unknown/whose")
+        output = self.undo("--by=alice", "-n", "unknown", f"--since={since}")
+        self.assertRegex(output, "leave .*ConfigMap/whose +deleted by an unknown author")
+        self.assertEqual(self.values("unknown"), {"hers": "old"})
+        self.follow(output, "authors are unknown")
+        self.assertEqual(self.values("unknown"), {"hers": "old", "whose": "old"})
+
+    def test_of_several_lives_the_latest_returns(self) -> None:
+        since = self.revision()
+        for life in ("first", "second"):
+            self.new_namespace("lives", config("app", life), config(life))
+            self.remove("alice", None, "Namespace/lives")
+        self.assertNotIn("create  ConfigMap/first", self.undo("namespace/lives", "--dry-run"))
+        output = self.undo("--by=alice", f"--since={since}")
+        self.assertEqual(self.values("lives"), {"app": "second", "second": "old"})
+        self.follow(output, "deleted more than once")
+        self.assertEqual(self.values("lives"), {"app": "first", "first": "old", "second": "old"})
+
+    def test_a_dependent_returns_as_it_was_before_its_own_deletion(self) -> None:
+        self.new_namespace("slow")
+        owner = config("owner")
+        owner["metadata"]["finalizers"] = ["example.com/slow"]
+        self.create("slow", config("child", owner=self.create("slow", owner)))
+        since = self.revision()
+        self.act("alice", "DELETE", path_of("slow", "ConfigMap/owner"))
+        self.assertIn("ConfigMap/child", self.undo("--by=alice", f"--since={since}", "--dry-run"))
+        for name in ("owner", "child"):
+            self.edit("bob", "slow", name)
+        self.api.patch(path_of("slow", "ConfigMap/owner"), {"metadata": {"finalizers": None}})
+        self.api.wait_gone(path_of("slow", "ConfigMap/child"))
+        self.undo("configmap/owner", "-n", "slow")
+        self.assertEqual(self.values("slow"), {"owner": "old", "child": "bob"})
+
+    def test_a_job_that_has_finished_since_stays_deleted(self) -> None:
+        self.new_namespace("jobs", config("app"), item("Job", "once", spec={"template": {"spec": {**POD, "restartPolicy": "Never"}}}))
+        before, time = self.revision(), "2026-05-01T09:00:00Z"
+        self.api.patch(path_of("jobs", "Job/once") + "/status", {"status": {
+            "succeeded": 1, "startTime": time, "completionTime": time,
+            "conditions": [{"type": each, "status": "True"} for each in ("SuccessCriteriaMet", "Complete")]}})
+        for name in ("ConfigMap/app", "Job/once"):
+            self.remove("alice", "jobs", name)
+        self.undo("namespace/jobs", f"--at={before}")
+        self.assertEqual((self.values("jobs"), self.api.status(path_of("jobs", "Job/once"))), ({"app": "old"}, 404))
+
+    def test_only_and_exclude_narrow_the_plan(self) -> None:
+        self.new_namespace("narrow", config("b"), config("c"), GUEST)
+        self.create("narrow", config("child", owner=self.create("narrow", config("a"))))
+        self.remove("alice", None, "Namespace/narrow")
+        self.assertIn("Namespace/narrow", self.follow(self.undo("cm/a", "-n", "narrow", "--dry-run", status=1), "Create it"))
+        self.assertIn("matches nothing", self.undo("namespace/narrow", "--only=cm/typo", status=1))
+        self.undo("namespace/narrow", "--only=cm/a")
+        self.assertEqual(self.values("narrow").keys(), {"a", "child"})
+        self.undo("namespace/narrow", "--exclude=rolebindings,ConfigMap/b")
+        self.assertEqual(self.values("narrow").keys(), {"a", "child", "c"})
+        self.assertEqual(self.api.status(path_of("narrow", "RoleBinding/guest")), 404)
+
+    def test_a_release_that_went_just_before_its_namespace_is_advised(self) -> None:
+        self.new_namespace("both")
+        release = self.install("both")
+        self.uninstall("alice", release)
+        self.remove("alice", None, "Namespace/both")
+        self.follow(self.undo("namespace/both"), "in the minute before")
+        self.assertEqual({self.api.status(path) for path in release}, {200})
+
+    def test_a_namespace_that_someone_else_deleted_later_stays_deleted(self) -> None:
+        self.new_namespace("ended", config("app"))
+        since = self.revision()
+        self.remove("alice", "ended", "ConfigMap/app")
+        self.remove("bob", None, "Namespace/ended")
+        self.assertRegex(self.undo("--by=alice", f"--since={since}"), "(?s)Namespace/ended was deleted by bob.*nothing to restore")
+
+    def test_a_backup_restores_a_namespace(self) -> None:
+        self.new_namespace("saved", config("app"))
+        self.pintle("snapshot", "save", f"{self.folder}/saved.db")
+        self.remove("alice", None, "Namespace/saved")
+        self.undo("namespace/saved", f"--from={self.folder}/saved.db")
+        self.assertEqual(self.values("saved"), {"app": "old"})
+
+    def test_a_selection_without_a_beginning_is_a_usage_error(self) -> None:
+        for line in ("--by=alice", "-n shop", "secrets", "--since=", "cm/a --until=5", "cm/a --at=5 --since=4", "cm/a --only=a/b/c"):
+            self.pintle("undo", *line.split(), status=2)
+
+
+class Keys(ArchiveTest):
+    def test_objects_are_refused_under_any_prefix(self) -> None:
+        self.start()
+        put(self.cluster, "/a/configmaps/shop/app", "k8s\0")
+        put(self.cluster, "/b/example.com/sites/shop/app", json.dumps(item("Site", "app")))
+        put(self.cluster, "/c/secrets/shop/app", "k8s:enc:aesgcm:v1:")
+        put(self.cluster, "/d/secrets/shop/app", "plain")
+        self.cluster.etcdctl("del", "/a", "/e")
+        compact(self.cluster, put(self.cluster, "tick"))
+        for flags in ("--prefix=/a/", "--prefix=/b/ --since=1h", "--etcd-key=/c/secrets/shop/app"):
+            self.assertRegex(self.pintle("undo", *flags.split(), status=1), "(?s)Kubernetes objects.*--etcd-prefix /[abc]")
+        self.assertIn("put 1 key", self.pintle("undo", "--prefix=/d/"))
+
+    def test_the_changes_of_an_etcd_user_are_reversed(self) -> None:
+        self.start()
+        for key in "abcd":
+            put(self.cluster, f"/app/{key}", "old")
+        for user in ("root", "alice"):
+            self.cluster.etcdctl("user", "add", f"{user}:secret")
+            self.cluster.etcdctl("user", "grant-role", user, "root")
+        self.cluster.etcdctl("auth", "enable")
+        for user, line in (("alice", "del /app/a /app/c"), ("alice", "put /app/c bad"), ("root", "put /app/b new"), ("root", "del /app/d")):
+            self.cluster.etcdctl(f"--user={user}:secret", *line.split())
+        output = self.pintle("undo", "--by=alice", "--since=1h", "--overwrite", "--user=root:secret")
+        self.assertRegex(output, "leave +/app/b +created again by root")
+        self.assertNotIn("secret", output)
+        self.assertEqual(self.cluster.etcdctl("--user=root:secret", "get", "--prefix", "/app/").stdout.split(),
+                         ["/app/a", "old", "/app/b", "new", "/app/c", "old"])
+
+
+if __name__ == "__main__":
+    main()
