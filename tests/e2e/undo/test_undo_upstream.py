@@ -6,6 +6,7 @@ from pathlib import Path
 
 import kube_apiserver
 from tests.e2e.undo.archived_cluster import Archived, put, run_pintle
+from tests.e2e.undo.undo_cluster import advised, item, run_advice
 from tests.lib.cluster import ClusterTest, EtcdCluster
 from tests.lib.processes import KUBECTL, main, run
 
@@ -27,10 +28,12 @@ class UnderKubeApiserver(Archived, ClusterTest):
             f"--token-auth-file={kube_apiserver.write_token_file(self.folder)}"], self.cluster.client_url(0))
         server.start(stack)
         server.wait_ready()
-        self.kubeconfig = Path(self.folder, "upstream.kubeconfig")
+        self.kubeconfig = Path(self.folder, "upstream's kubeconfig")
+        version = "client.authentication.k8s.io/v1beta1"
+        credential = json.dumps({"apiVersion": version, "kind": "ExecCredential", "status": {"token": kube_apiserver.TOKEN}})
         self.kubeconfig.write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "a",
-            "users": [{"name": "a", "user": {"token": kube_apiserver.TOKEN}}],
+            "users": [{"name": "a", "user": {"exec": {"apiVersion": version, "command": "echo", "args": [credential]}}}],
             "clusters": [{"name": "a", "cluster": {"server": server.url, "insecure-skip-tls-verify": True}}],
             "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}]}))
 
@@ -78,6 +81,38 @@ class UnderKubeApiserver(Archived, ClusterTest):
         other.start()
         self.assertIn("another cluster", run_pintle("undo", "namespace/shop", "--at=latest", f"--from={self.folder}/archive",
                                                     environment=other.environment(), status=1))
+
+    def test_a_deletion_that_has_not_ended_is_undone(self):
+        def create(content, **metadata):
+            content["metadata"].update(metadata)
+            return json.loads(self.kubectl("-n", "default", "create", "-f-", "-ojson", stdin=json.dumps(content)))
+
+        def get(name):
+            return json.loads(self.kubectl("-n", "default", "get", name, "-ojson"))
+
+        def undo(*arguments, status=0):
+            return self.pintle("undo", *arguments, f"--kubeconfig={self.kubeconfig}", status=status)
+        owner = create(item("ConfigMap", "owner"))
+        moment = create(item("ConfigMap", "uncollected", owner))["metadata"]["resourceVersion"]
+        size, modes = {"storage": "1Gi"}, {"accessModes": ["ReadWriteOnce"]}
+        claim = create(item("PersistentVolumeClaim", "data", owner, spec={
+            **modes, "volumeName": "disk", "resources": {"requests": size}}), finalizers=["example.com/hold"])
+        create(item("PersistentVolume", "disk", spec={
+            **modes, "capacity": size, "csi": {"driver": "example.com", "volumeHandle": "1"},
+            "persistentVolumeReclaimPolicy": "Delete",
+            "claimRef": {field: claim["metadata"][field] for field in ("namespace", "name", "uid")}}))
+        self.kubectl("-n", "default", "delete", "configmap/owner", "pvc/data", "--wait=false")
+
+        self.assertIn("the garbage collector will delete it", undo("configmap/uncollected", f"--at={moment}", status=1))
+        failed = undo("configmap/owner", "--timeout=0s", status=1)
+        self.assertRegex(failed, r"(?s)disk can still be saved.*adopt +ConfigMap/uncollected")
+        self.assertEqual(get("configmap/uncollected")["metadata"]["ownerReferences"][0]["uid"],
+                         get("configmap/owner")["metadata"]["uid"])
+        run_advice(advised(failed, "finalizers"), self.folder)
+        self.assertIn("Done", undo("configmap/owner"))
+        volume = get("pv/disk")["spec"]
+        self.assertEqual((volume["persistentVolumeReclaimPolicy"], volume["claimRef"].get("uid")), ("Retain", None))
+        self.assertEqual(get("pvc/data")["spec"]["volumeName"], "disk")
 
 
 if __name__ == "__main__":

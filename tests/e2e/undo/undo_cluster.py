@@ -2,11 +2,13 @@
 
 import base64
 import json
+import os
 from pathlib import Path
 
 from tests.e2e.undo.archived_cluster import Archived, compact, put
 from tests.lib.api import has_condition
 from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.processes import KUBECTL, run
 
 ENCRYPTION = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
     "resources": ["secrets"],
@@ -17,6 +19,11 @@ VERSION = {"name": "v1", "served": True, "storage": True,
 # Every other kind is a custom one of example.com/v1.
 API_VERSIONS = {
     **dict.fromkeys(("ConfigMap", "Namespace", "PersistentVolumeClaim", "Pod", "Secret", "Service", "ServiceAccount"), "v1"),
+    **dict.fromkeys(("LimitRange", "PersistentVolume", "ResourceQuota"), "v1"),
+    **dict.fromkeys(("ClusterRoleBinding", "Role", "RoleBinding"), "rbac.authorization.k8s.io/v1"),
+    **dict.fromkeys(("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"), "admissionregistration.k8s.io/v1"),
+    "CronJob": "batch/v1", "DaemonSet": "apps/v1", "StatefulSet": "apps/v1", "NetworkPolicy": "networking.k8s.io/v1",
+    "PriorityClass": "scheduling.k8s.io/v1",
     "ClusterRole": "rbac.authorization.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
     "Deployment": "apps/v1", "Job": "batch/v1", "ValidatingWebhookConfiguration": "admissionregistration.k8s.io/v1"}
 
@@ -29,13 +36,26 @@ def path_of(namespace, name):
     """`name` is Kind/name, or Kind for the collection. `namespace` is None for a cluster-scoped kind."""
     kind, slash, own = name.partition("/")
     prefix = "/api/v1" if api_version(kind) == "v1" else "/apis/" + api_version(kind)
-    return prefix + (f"/namespaces/{namespace}" if namespace else "") + f"/{kind.lower()}s{slash}{own}"
+    plural = f"{kind.lower()}s".replace("policys", "policies").replace("classs", "classes")
+    return prefix + (f"/namespaces/{namespace}" if namespace else "") + f"/{plural}{slash}{own}"
 
 
 def item(kind, name, owner=None, **fields):
     owners = [{"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": owner["metadata"]["name"],
                "uid": owner["metadata"]["uid"], "controller": True}] if owner else []
     return {"apiVersion": api_version(kind), "kind": kind, "metadata": {"name": name, "ownerReferences": owners}, **fields}
+
+
+def advised(output, word):
+    """The first advised kubectl command that contains `word`."""
+    commands = [line for line in output.splitlines() if line.startswith("  kubectl ") and word in line]
+    assert commands, f"no advice with {word}:\n{output}"
+    return commands[0]
+
+
+def run_advice(command, home, kubeconfig=os.devnull):
+    """As if it were pasted into a shell."""
+    run("sh", "-c", command.replace("kubectl", KUBECTL, 1), env={**os.environ, "HOME": home, "KUBECONFIG": kubeconfig})
 
 
 def encrypting_cluster(folder, members, extra, secure):
