@@ -15,11 +15,11 @@ namespace pintle::server::cli {
 namespace {
 
 // `plural` is empty for a custom resource, which any rule for its group may mean.
-bool FailsWritesOf(const Json& webhook, std::string_view group, std::string_view plural) {
+bool FailsWritesOf(const nlohmann::json& webhook, std::string_view group, std::string_view plural) {
   if (Str(webhook, "failurePolicy") == "Ignore") return false;
-  return std::ranges::any_of(Array(webhook, "rules"), [&](const Json& rule) {
+  return std::ranges::any_of(Array(webhook, "rules"), [&](const nlohmann::json& rule) {
     const auto lists = [&](const char* field, std::string_view value) {
-      return std::ranges::any_of(Array(rule, field), [&](const Json& each) {
+      return std::ranges::any_of(Array(rule, field), [&](const nlohmann::json& each) {
         return Str(each, "") == value || Str(each, "").starts_with('*');
       });
     };
@@ -27,19 +27,19 @@ bool FailsWritesOf(const Json& webhook, std::string_view group, std::string_view
   });
 }
 
-ObjectReference BackendPart(const char* kind, const Json& service_reference) {
+ObjectReference BackendPart(const char* kind, const nlohmann::json& service_reference) {
   return {"v1", kind, std::string(Str(service_reference, "namespace")),
           std::string(Str(service_reference, "name"))};
 }
 
-const Json& PodLabelsOf(const Json& workload) {
+const nlohmann::json& PodLabelsOf(const nlohmann::json& workload) {
   return At(workload,
             IsKind(workload, "Pod") ? "metadata.labels" : "spec.template.metadata.labels");
 }
 
 // The planned one whose pods a live Service selects.
-const PlannedObject* WorkloadBehind(const Json& service, const ObjectPlan& plan) {
-  const Json& selector = At(service, "spec.selector");
+const PlannedObject* WorkloadBehind(const nlohmann::json& service, const ObjectPlan& plan) {
+  const nlohmann::json& selector = At(service, "spec.selector");
   if (selector.empty()) return nullptr;
   for (const PlannedObject& each : plan.objects) {
     if (each.should_exist() &&
@@ -55,37 +55,40 @@ bool AwaitsService(const ObjectReference& service, const ObjectPlan& plan) {
   return planned != nullptr && planned->action == UndoAction::kCreate;
 }
 
-bool IsBackendReady(const Json& service_reference, const ObjectPlan& plan, LiveApi& api) {
+bool IsBackendReady(const nlohmann::json& service_reference, const ObjectPlan& plan, LiveApi& api) {
   const ObjectReference name = BackendPart("Service", service_reference);
-  const Json service = api.Get(name).value_or(Json());
+  const nlohmann::json service = api.Get(name).value_or(nlohmann::json());
   const PlannedObject* workload = WorkloadBehind(service, plan);
   if (service.is_null() || AwaitsService(name, plan) ||
       (workload != nullptr && workload->needs_write()))
     return false;
-  const Json endpoints = api.Get(BackendPart("Endpoints", service_reference)).value_or(Json());
-  return std::ranges::any_of(Array(endpoints, "subsets"), [](const Json& subset) {
+  const nlohmann::json endpoints =
+      api.Get(BackendPart("Endpoints", service_reference)).value_or(nlohmann::json());
+  return std::ranges::any_of(Array(endpoints, "subsets"), [](const nlohmann::json& subset) {
     return !Array(subset, "addresses").empty();
   });
 }
 
-absl::Status CheckWebhookSparesBackend(const Json& webhook, const ObjectPlan& plan, LiveApi& api) {
+absl::Status CheckWebhookSparesBackend(const nlohmann::json& webhook, const ObjectPlan& plan,
+                                       LiveApi& api) {
   const ObjectReference name = BackendPart("Service", At(webhook, "clientConfig.service"));
   if (name.name.empty() || Str(webhook, "failurePolicy") == "Ignore") return absl::OkStatus();
   if (AwaitsService(name, plan))
     return absl::FailedPreconditionError("it waits for its Service/" + name.name);
   if (!FailsWritesOf(webhook, "", "pods") && !FailsWritesOf(webhook, "apps", "replicasets"))
     return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const Json service, api.Get(name));
-  PINTLE_ASSIGN_OR_RETURN(const Json name_space, api.Get({"v1", "Namespace", "", name.name_space}));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json service, api.Get(name));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json name_space,
+                          api.Get({"v1", "Namespace", "", name.name_space}));
   const PlannedObject* workload = WorkloadBehind(service, plan);
   if (workload == nullptr ||
       !SelectorMatches(At(webhook, "objectSelector"), PodLabelsOf(workload->past)) ||
       !SelectorMatches(At(webhook, "namespaceSelector"), At(name_space, "metadata.labels")))
     return absl::OkStatus();
   // Not until one is ready: a server may need its configuration for that.
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<Json> pods,
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<nlohmann::json> pods,
                           api.List({"v1", "Pod", name.name_space, ""}));
-  for (const Json& pod : pods) {
+  for (const nlohmann::json& pod : pods) {
     if (!IsBeingDeleted(pod) && MatchesMap(At(service, "spec.selector"), PodLabelsOf(pod)))
       return absl::OkStatus();
   }
@@ -95,13 +98,13 @@ absl::Status CheckWebhookSparesBackend(const Json& webhook, const ObjectPlan& pl
 
 }  // namespace
 
-bool MayBlockPlan(const Json& object, const ObjectPlan& plan, LiveApi& api) {
+bool MayBlockPlan(const nlohmann::json& object, const ObjectPlan& plan, LiveApi& api) {
   if (!IsBuiltInObject(object)) return false;
   if (IsKind(object, "APIService"))
     return !At(object, "spec.service").is_null() &&
            !IsBackendReady(At(object, "spec.service"), plan, api);
-  return std::ranges::any_of(Array(object, "webhooks"), [&](const Json& webhook) {
-    if (const Json& service = At(webhook, "clientConfig.service"); !service.is_null())
+  return std::ranges::any_of(Array(object, "webhooks"), [&](const nlohmann::json& webhook) {
+    if (const nlohmann::json& service = At(webhook, "clientConfig.service"); !service.is_null())
       return Str(webhook, "failurePolicy") != "Ignore" && !IsBackendReady(service, plan, api);
     // The cluster does not show whether a URL responds.
     return std::ranges::any_of(plan.objects, [&](const PlannedObject& each) {
@@ -111,12 +114,13 @@ bool MayBlockPlan(const Json& object, const ObjectPlan& plan, LiveApi& api) {
   });
 }
 
-absl::Status CheckBackendHasReturned(const Json& object, const ObjectPlan& plan, LiveApi& api) {
+absl::Status CheckBackendHasReturned(const nlohmann::json& object, const ObjectPlan& plan,
+                                     LiveApi& api) {
   // An unavailable APIService would keep the namespace of its Service from ending its deletion.
   const ObjectReference name = BackendPart("Service", At(object, "spec.service"));
   if (AwaitsService(name, plan))
     return absl::FailedPreconditionError("it waits for its Service/" + name.name);
-  for (const Json& webhook : Array(object, "webhooks"))
+  for (const nlohmann::json& webhook : Array(object, "webhooks"))
     PINTLE_RETURN_IF_ERROR(CheckWebhookSparesBackend(webhook, plan, api));
   return absl::OkStatus();
 }
@@ -126,17 +130,18 @@ std::string AdviseOnWebhooks(const std::string& errors, LiveApi& api) {
   if (!Contains(errors, kUnreachable)) return "";
   std::vector<std::string> lines;
   for (const char* kind : {"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"}) {
-    for (const Json& configuration : api.List({"admissionregistration.k8s.io/v1", kind, "", ""})
-                                         .value_or(std::vector<Json>())) {
-      for (const Json& webhook : Array(configuration, "webhooks")) {
+    for (const nlohmann::json& configuration :
+         api.List({"admissionregistration.k8s.io/v1", kind, "", ""})
+             .value_or(std::vector<nlohmann::json>())) {
+      for (const nlohmann::json& webhook : Array(configuration, "webhooks")) {
         const std::string_view name = Str(webhook, "name");
         if (Str(webhook, "failurePolicy") == "Ignore" ||
             !Contains(errors, StrCat(kUnreachable, Quoted(name))))
           continue;
         const auto command = [&](const char* policy) {
-          const Json entry = {{"name", name}, {"failurePolicy", policy}};
-          return AdvisedPatch(api, ReferenceTo(configuration), {{"webhooks", Json::array({entry})}},
-                              "strategic");
+          const nlohmann::json entry = {{"name", name}, {"failurePolicy", policy}};
+          return AdvisedPatch(api, ReferenceTo(configuration),
+                              {{"webhooks", nlohmann::json::array({entry})}}, "strategic");
         };
         lines.push_back(
             StrCat("The webhook ", name, " does not respond. To admit all requests without it:",
@@ -144,7 +149,7 @@ std::string AdviseOnWebhooks(const std::string& errors, LiveApi& api) {
       }
     }
   }
-  return Join(lines, "\n");
+  return object::Join(lines, "\n");
 }
 
 }  // namespace pintle::server::cli

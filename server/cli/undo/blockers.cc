@@ -32,34 +32,36 @@ class BlockerList {
     for (const PlannedObject& each : plan_.objects) {
       if (each.action != UndoAction::kCreate || each.live.is_null()) continue;
       if (stuck_namespaces_.contains(Str(each.past, "metadata.namespace"))) continue;
-      const Json live = api_.Get(ReferenceTo(each.past)).value_or(Json());
+      const nlohmann::json live = api_.Get(ReferenceTo(each.past)).value_or(nlohmann::json());
       AddObject(live);
-      if (std::ranges::count(Array(live, "metadata.finalizers"), Json("foregroundDeletion")) > 0)
+      if (std::ranges::count(Array(live, "metadata.finalizers"),
+                             nlohmann::json("foregroundDeletion")) > 0)
         AddContents(std::string(Str(live, "metadata.namespace")));
     }
     if (named_.size() > kMaxNamed)
       lines_.push_back(StrCat(named_.size() - kMaxNamed, " more objects are still being deleted."));
-    return Join(lines_, "\n");
+    return object::Join(lines_, "\n");
   }
 
  private:
   static constexpr size_t kMaxNamed = 20;
 
   void AddNamespace(const std::string& name) {
-    const Json live = api_.Get({"v1", "Namespace", "", name}).value_or(Json());
+    const nlohmann::json live = api_.Get({"v1", "Namespace", "", name}).value_or(nlohmann::json());
     if (!IsBeingDeleted(live)) return;
     stuck_namespaces_.insert(name);
     AddObject(live);
-    for (const Json& finalizer : Array(live, "spec.finalizers")) {
+    for (const nlohmann::json& finalizer : Array(live, "spec.finalizers")) {
       if (finalizer != "kubernetes")
         lines_.push_back(StrCat("  Its spec has the finalizer ", Str(finalizer, "")));
     }
-    for (const Json& condition : Array(live, "status.conditions")) {
+    for (const nlohmann::json& condition : Array(live, "status.conditions")) {
       if (Str(condition, "status") == "True")
         lines_.push_back(StrCat("  ", Str(condition, "message")));
     }
     AddContents(name);
-    for (const Json& service : List({"apiregistration.k8s.io/v1", "APIService", "", ""})) {
+    for (const nlohmann::json& service :
+         List({"apiregistration.k8s.io/v1", "APIService", "", ""})) {
       if (At(service, "spec.service").is_null() || HasTrueCondition(service, "Available")) continue;
       lines_.push_back(LabelOf(service) + " is unavailable, so its objects cannot be deleted.");
     }
@@ -74,9 +76,9 @@ class BlockerList {
       if (Str(each.past, "metadata.namespace") == name_space)
         kinds.emplace(Str(each.past, "apiVersion"), Str(each.past, "kind"));
     }
-    std::vector<Json> others;
+    std::vector<nlohmann::json> others;
     for (const auto& [api_version, kind] : kinds) {
-      for (Json& live : List({api_version, kind, name_space, ""})) {
+      for (nlohmann::json& live : List({api_version, kind, name_space, ""})) {
         if (!Array(live, "metadata.finalizers").empty()) {
           AddObject(live);
         } else if (IsBeingDeleted(live)) {
@@ -84,18 +86,19 @@ class BlockerList {
         }
       }
     }
-    for (const Json& live : others) AddObject(live);
+    for (const nlohmann::json& live : others) AddObject(live);
   }
 
-  void AddObject(const Json& live) {
+  void AddObject(const nlohmann::json& live) {
     if (!IsBeingDeleted(live) || !named_.emplace(Str(live, "metadata.uid")).second ||
         named_.size() > kMaxNamed)
       return;
     std::vector<std::string> finalizers;
-    for (const Json& each : Array(live, "metadata.finalizers"))
+    for (const nlohmann::json& each : Array(live, "metadata.finalizers"))
       finalizers.emplace_back(Str(each, ""));
     std::string line = plan_.Label(live) + " is still being deleted.";
-    if (!finalizers.empty()) StrAppend(&line, " Its finalizers: ", Join(finalizers, ", "), ".");
+    if (!finalizers.empty())
+      StrAppend(&line, " Its finalizers: ", object::Join(finalizers, ", "), ".");
     if (const std::string user = UserOf(live); !user.empty()) {
       StrAppend(&line, " It is in use by ", user, ".");
     } else if (!std::ranges::all_of(finalizers, IsSystemFinalizer)) {
@@ -109,12 +112,12 @@ class BlockerList {
   }
 
   // Of a volume or a claim. Empty: it has none.
-  std::string UserOf(const Json& live) {
+  std::string UserOf(const nlohmann::json& live) {
     if (IsKind(live, "PersistentVolume") && Str(live, "status.phase") == "Bound")
       return StrCat("PersistentVolumeClaim/", Str(live, "spec.claimRef.name"));
     if (!IsKind(live, "PersistentVolumeClaim")) return "";
-    for (const Json& pod : List({"v1", "Pod", ReferenceTo(live).name_space, ""})) {
-      for (const Json& volume : Array(pod, "spec.volumes")) {
+    for (const nlohmann::json& pod : List({"v1", "Pod", ReferenceTo(live).name_space, ""})) {
+      for (const nlohmann::json& volume : Array(pod, "spec.volumes")) {
         if (At(volume, "persistentVolumeClaim.claimName") == At(live, "metadata.name"))
           return LabelOf(pod);
       }
@@ -122,8 +125,8 @@ class BlockerList {
     return "";
   }
 
-  std::vector<Json> List(const ObjectReference& collection) {
-    return api_.List(collection).value_or(std::vector<Json>());
+  std::vector<nlohmann::json> List(const ObjectReference& collection) {
+    return api_.List(collection).value_or(std::vector<nlohmann::json>());
   }
 
   const ObjectPlan& plan_;

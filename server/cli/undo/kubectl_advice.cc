@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "object/json.h"
 #include "object/text.h"
 #include "server/cli/undo/undo_request.h"
 
@@ -15,8 +14,8 @@ std::string AdvisedKubectl(const LiveApi& api, std::vector<std::string> argument
   return line;
 }
 
-std::string AdvisedPatch(const LiveApi& api, const ObjectReference& object, const Json& patch,
-                         const std::string& type) {
+std::string AdvisedPatch(const LiveApi& api, const ObjectReference& object,
+                         const nlohmann::json& patch, const std::string& type) {
   // A CRD's singular need not be its kind in lower case, but kubectl also takes the kind.
   const size_t slash = object.api_version.find('/');
   const std::string kind = slash == std::string::npos

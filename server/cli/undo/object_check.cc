@@ -10,10 +10,10 @@
 
 namespace pintle::server::cli {
 
-const absl::StatusOr<Json>& ObjectCheck::Read(const ObjectReference& reference) {
-  const auto [entry, is_new] = read_.try_emplace(
-      Join({reference.api_version, reference.kind, reference.name_space, reference.name}, " "));
-  absl::StatusOr<Json>& object = entry->second;
+const absl::StatusOr<nlohmann::json>& ObjectCheck::Read(const ObjectReference& reference) {
+  const auto [entry, is_new] = read_.try_emplace(object::Join(
+      {reference.api_version, reference.kind, reference.name_space, reference.name}, " "));
+  absl::StatusOr<nlohmann::json>& object = entry->second;
   if (!is_new) return object;
   object = api_.Get(reference);
   if (object.ok() && !object->is_null()) *object = {{"metadata", At(*object, "metadata")}};
@@ -21,30 +21,30 @@ const absl::StatusOr<Json>& ObjectCheck::Read(const ObjectReference& reference) 
 }
 
 bool ObjectCheck::IsGoneOrGoing(const ObjectReference& reference) {
-  const absl::StatusOr<Json>& live = Read(reference);
+  const absl::StatusOr<nlohmann::json>& live = Read(reference);
   return live.ok() && (live->is_null() || IsBeingDeleted(*live));
 }
 
-bool ObjectCheck::IsGarbage(const Json& live) {
+bool ObjectCheck::IsGarbage(const nlohmann::json& live) {
   // The early entry ends a cycle of owners.
   const auto [entry, is_new] = is_garbage_.emplace(Str(live, "metadata.uid"), false);
-  const Json& owners = Array(live, "metadata.ownerReferences");
+  const nlohmann::json& owners = Array(live, "metadata.ownerReferences");
   if (!is_new || owners.empty()) return entry->second;
-  entry->second = std::ranges::all_of(owners, [&](const Json& reference) {
+  entry->second = std::ranges::all_of(owners, [&](const nlohmann::json& reference) {
     const ObjectReference name = ReferenceToOwner(reference, live);
-    const absl::StatusOr<Json>& owner = Read(name);
+    const absl::StatusOr<nlohmann::json>& owner = Read(name);
     // The garbage collector leaves an object alone whose owner's kind it does not know.
     if (!owner.ok() || !api_.Serves(name)) return false;
     if (At(*owner, "metadata.uid") != At(reference, "uid")) return true;
     if (!IsBeingDeleted(*owner)) return IsGarbage(*owner);
-    return std::ranges::count(Array(*owner, "metadata.finalizers"), Json("orphan")) == 0;
+    return std::ranges::count(Array(*owner, "metadata.finalizers"), nlohmann::json("orphan")) == 0;
   });
   return entry->second;
 }
 
 absl::Status ObjectCheck::Verify(const PlannedObject& planned) {
   const ObjectReference reference = ReferenceTo(planned.past);
-  const absl::StatusOr<Json>& live = Read(reference);
+  const absl::StatusOr<nlohmann::json>& live = Read(reference);
   PINTLE_RETURN_IF_ERROR(live.status());
   if (WasBeingDeletedAllAlong(*live, planned.past)) return absl::OkStatus();
   if (IsGoneOrGoing(reference)) return absl::NotFoundError("it was deleted meanwhile");

@@ -16,7 +16,7 @@
 namespace pintle::server::cli {
 namespace {
 
-UndoStage StageOfCustomKind(const Json& object) {
+UndoStage StageOfCustomKind(const nlohmann::json& object) {
   for (const char* ending : {"Policy", "Class", "Quota", "Authentication", "ConstraintTemplate"}) {
     if (Str(object, "kind").ends_with(ending)) return UndoStage::kCustomPolicy;
   }
@@ -24,7 +24,7 @@ UndoStage StageOfCustomKind(const Json& object) {
                                                        : UndoStage::kCustom;
 }
 
-UndoStage StageOfKind(const Json& object) {
+UndoStage StageOfKind(const nlohmann::json& object) {
   if (!IsBuiltInObject(object)) return StageOfCustomKind(object);
   const std::string_view kind = Str(object, "kind");
   if (kind == "CustomResourceDefinition" || kind == "APIService") return UndoStage::kDefinition;
@@ -47,9 +47,10 @@ UndoStage StageOfKind(const Json& object) {
   return runs_pods ? UndoStage::kWorkload : UndoStage::kOther;
 }
 
-bool IsParameterOf(const Json& policy, const Json& binding, const Json& object) {
-  const Json& kind = At(policy, "spec.paramKind");
-  const Json& reference = At(binding, "spec.paramRef");
+bool IsParameterOf(const nlohmann::json& policy, const nlohmann::json& binding,
+                   const nlohmann::json& object) {
+  const nlohmann::json& kind = At(policy, "spec.paramKind");
+  const nlohmann::json& reference = At(binding, "spec.paramRef");
   if (At(kind, "kind") != At(object, "kind") || ApiGroupOf(kind) != ApiGroupOf(object))
     return false;
   const std::string_view name_space = Str(reference, "namespace");
@@ -59,9 +60,10 @@ bool IsParameterOf(const Json& policy, const Json& binding, const Json& object) 
 }
 
 // Those that exist, as far as the user may see, and those that will.
-std::vector<Json> AdmissionObjects(const std::string& kind, const ObjectPlan& plan, LiveApi& api) {
-  std::vector<Json> all =
-      api.List({"admissionregistration.k8s.io/v1", kind, "", ""}).value_or(std::vector<Json>());
+std::vector<nlohmann::json> AdmissionObjects(const std::string& kind, const ObjectPlan& plan,
+                                             LiveApi& api) {
+  std::vector<nlohmann::json> all = api.List({"admissionregistration.k8s.io/v1", kind, "", ""})
+                                        .value_or(std::vector<nlohmann::json>());
   for (const PlannedObject& each : plan.objects) {
     if (each.needs_write() && IsKind(each.past, kind)) all.push_back(each.past);
   }
@@ -69,9 +71,9 @@ std::vector<Json> AdmissionObjects(const std::string& kind, const ObjectPlan& pl
 }
 
 void MoveParametersFirst(const std::string& policy_kind, ObjectPlan& plan, LiveApi& api) {
-  const std::vector<Json> bindings = AdmissionObjects(policy_kind + "Binding", plan, api);
-  for (const Json& policy : AdmissionObjects(policy_kind, plan, api)) {
-    for (const Json& binding : bindings) {
+  const std::vector<nlohmann::json> bindings = AdmissionObjects(policy_kind + "Binding", plan, api);
+  for (const nlohmann::json& policy : AdmissionObjects(policy_kind, plan, api)) {
+    for (const nlohmann::json& binding : bindings) {
       if (At(binding, "spec.policyName") != At(policy, "metadata.name")) continue;
       for (PlannedObject& each : plan.objects) {
         if (!IsParameterOf(policy, binding, each.past)) continue;
@@ -89,7 +91,7 @@ using OwnerDepths = std::map<const PlannedObject*, int>;
 int OwnerDepth(const PlannedObject& planned, const ObjectPlan& plan, OwnerDepths& depths) {
   const auto [entry, is_new] = depths.emplace(&planned, 0);
   if (!is_new) return entry->second;
-  for (const Json& reference : Array(planned.past, "metadata.ownerReferences")) {
+  for (const nlohmann::json& reference : Array(planned.past, "metadata.ownerReferences")) {
     if (const PlannedObject* owner = plan.OwnerOf(reference))
       entry->second = std::max(entry->second, 1 + OwnerDepth(*owner, plan, depths));
   }

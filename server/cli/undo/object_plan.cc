@@ -10,8 +10,8 @@
 
 namespace pintle::server::cli {
 
-bool IsPendingUndoOf(const Json& live, const Json& past) {
-  const Json& annotations = At(live, "metadata.annotations");
+bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past) {
+  const nlohmann::json& annotations = At(live, "metadata.annotations");
   return annotations.contains(kUndoPending) &&
          annotations[kUndoPending] == At(past, "metadata.uid");
 }
@@ -21,10 +21,10 @@ bool PlannedObject::is_replaced() const {
          (action == UndoAction::kCreate || At(live, "metadata.uid") != At(past, "metadata.uid"));
 }
 
-PlannedObject& ObjectPlan::Add(Json past) {
+PlannedObject& ObjectPlan::Add(nlohmann::json past) {
   objects.push_back({.past = std::move(past)});
   PlannedObject& added = objects.back();
-  const Json& object = added.past;
+  const nlohmann::json& object = added.past;
   by_uid_[std::string(Str(object, "metadata.uid"))] = &added;
   if (IsBuiltInObject(object)) {
     by_name_[StrCat(Str(object, "kind"), "/", Str(object, "metadata.namespace"), "/",
@@ -40,7 +40,7 @@ PlannedObject* ObjectPlan::Lookup(const Index& index, std::string_view key) {
   return found == index.end() ? nullptr : found->second;
 }
 
-const PlannedObject* ObjectPlan::OwnerOf(const Json& reference) const {
+const PlannedObject* ObjectPlan::OwnerOf(const nlohmann::json& reference) const {
   return Lookup(by_uid_, Str(reference, "uid"));
 }
 
@@ -49,7 +49,7 @@ PlannedObject* ObjectPlan::Find(std::string_view kind, std::string_view name_spa
   return Lookup(by_name_, StrCat(kind, "/", name_space, "/", name));
 }
 
-std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const Json& object) const {
+std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const nlohmann::json& object) const {
   std::vector<const PlannedObject*> containers = {
       Find("Namespace", "", Str(object, "metadata.namespace")),
       Lookup(definitions_, StrCat(ApiGroupOf(object), "/", Str(object, "kind")))};
@@ -57,7 +57,7 @@ std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const Json& object) c
   return containers;
 }
 
-std::string ObjectPlan::Label(const Json& object) const {
+std::string ObjectPlan::Label(const nlohmann::json& object) const {
   const std::string_view name_space = Str(object, "metadata.namespace");
   if (!spans_namespaces || name_space.empty()) return LabelOf(object);
   return StrCat(LabelOf(object), " in ", name_space);

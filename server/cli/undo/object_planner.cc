@@ -24,7 +24,7 @@ class ObjectPlanner {
       : past_(past), api_(api), overwrites_(overwrites) {}
 
   absl::StatusOr<ObjectPlan> Run() {
-    for (const Json& object : past_.objects) plan_.Add(object);
+    for (const nlohmann::json& object : past_.objects) plan_.Add(object);
     AddMissingDefinitions();
     ReadNamespaces();
     for (PlannedObject& each : plan_.objects) {
@@ -60,7 +60,7 @@ class ObjectPlanner {
     for (const auto& [name, definition] : past_.definitions) {
       if (plan_.Find("CustomResourceDefinition", "", name) != nullptr) continue;
       // A namespace's administrator may not read it, and could not create it either.
-      const absl::StatusOr<Json> live = api_.Get(ReferenceTo(definition));
+      const absl::StatusOr<nlohmann::json> live = api_.Get(ReferenceTo(definition));
       if (live.ok() &&
           (live->is_null() || IsBeingDeleted(*live) || IsPendingUndoOf(*live, definition)))
         plan_.Add(definition);
@@ -69,7 +69,7 @@ class ObjectPlanner {
 
   void ReadNamespaces() {
     std::set<std::string> names;
-    for (const Json& each : past_.objects)
+    for (const nlohmann::json& each : past_.objects)
       names.emplace(Str(each, IsKind(each, "Namespace") ? "metadata.name" : "metadata.namespace"));
     names.erase("");
     for (const std::string& name : names) {
@@ -81,7 +81,7 @@ class ObjectPlanner {
     plan_.spans_namespaces = names.size() - names.count("") > 1;
   }
 
-  std::string WhySkippedHere(const Json& object) const {
+  std::string WhySkippedHere(const nlohmann::json& object) const {
     // Older controllers do not label these.
     if (IsKind(object, "Endpoints")) {
       const PlannedObject* service =
@@ -99,7 +99,7 @@ class ObjectPlanner {
     const ObjectReference reference = ReferenceTo(planned.past);
     // Each request may wait for a conversion webhook that is gone.
     absl::Status& outage = outages_[StrCat(reference.api_version, " ", reference.kind)];
-    absl::StatusOr<Json> live = outage.ok() ? api_.Get(reference) : outage;
+    absl::StatusOr<nlohmann::json> live = outage.ok() ? api_.Get(reference) : outage;
     if (absl::IsUnauthenticated(live.status())) return live.status();
     if (absl::IsUnavailable(live.status())) outage = live.status();
     planned.is_unread = !live.ok();
@@ -111,12 +111,12 @@ class ObjectPlanner {
     return absl::OkStatus();
   }
 
-  const Json& LastVersionOf(const PlannedObject& planned) const {
+  const nlohmann::json& LastVersionOf(const PlannedObject& planned) const {
     const auto last = past_.last_versions.find(std::string(Str(planned.past, "metadata.uid")));
     return last == past_.last_versions.end() ? planned.past : last->second;
   }
 
-  bool LacksNamespace(const Json& object) const {
+  bool LacksNamespace(const nlohmann::json& object) const {
     const auto live = plan_.namespaces.find(Str(object, "metadata.namespace"));
     if (live == plan_.namespaces.end()) return false;
     const PlannedObject* planned = plan_.Find("Namespace", "", live->first);
@@ -172,8 +172,8 @@ class ObjectPlanner {
   }
 
   // A paused Deployment creates no ReplicaSet, and its template may never have been rolled out.
-  bool IsNeededByPausedDeployment(const Json& object) {
-    const Json& reference = ControllerReferenceOf(object);
+  bool IsNeededByPausedDeployment(const nlohmann::json& object) {
+    const nlohmann::json& reference = ControllerReferenceOf(object);
     if (!IsKind(object, "ReplicaSet") || Str(reference, "kind") != "Deployment" ||
         IsBeingDeleted(object))
       return false;
@@ -182,19 +182,20 @@ class ObjectPlanner {
              (owner->action == UndoAction::kCreate || owner->action == UndoAction::kFinish ||
               (owner->action == UndoAction::kKeep && ForCreation(owner->live) == owner->wanted));
     }
-    const Json owner = api_.Get(ReferenceToOwner(reference, object)).value_or(Json());
+    const nlohmann::json owner =
+        api_.Get(ReferenceToOwner(reference, object)).value_or(nlohmann::json());
     return Bool(owner, "spec.paused") && At(owner, "metadata.uid") == At(reference, "uid");
   }
 
   // True: it has skipped some.
   bool SkipDependentsOfSkipped() {
-    const auto is_skipped = [&](const Json& reference) {
+    const auto is_skipped = [&](const nlohmann::json& reference) {
       const PlannedObject* owner = plan_.OwnerOf(reference);
       return owner != nullptr && owner->action == UndoAction::kSkip;
     };
     bool has_skipped = false;
     for (PlannedObject& each : plan_.objects) {
-      const Json& owners = Array(each.past, "metadata.ownerReferences");
+      const nlohmann::json& owners = Array(each.past, "metadata.ownerReferences");
       if (each.action == UndoAction::kSkip || owners.empty() ||
           !std::ranges::all_of(owners, is_skipped))
         continue;
@@ -209,7 +210,7 @@ class ObjectPlanner {
   // It was orphaned, or has other owners, or the garbage collector has not reached it yet.
   void PlanAdoption(PlannedObject& planned) {
     if (IsBeingDeleted(planned.live)) return;
-    for (const Json& reference : Array(planned.past, "metadata.ownerReferences")) {
+    for (const nlohmann::json& reference : Array(planned.past, "metadata.ownerReferences")) {
       const PlannedObject* owner = plan_.OwnerOf(reference);
       if (owner == nullptr || !owner->is_replaced()) continue;
       const bool has_new_controller =

@@ -134,7 +134,7 @@ class ObjectSchedule {
     if (planned.action == UndoAction::kCreate) return absl::IsUnavailable(work.result);
     // kube-apiserver enforces a quota only once it is counted.
     if (IsKind(planned.past, "ResourceQuota") &&
-        At(api_.Get(ReferenceTo(planned.past)).value_or(Json()), "status.hard") ==
+        At(api_.Get(ReferenceTo(planned.past)).value_or(nlohmann::json()), "status.hard") ==
             At(planned.live, "spec.hard")) {
       work.leads_until = absl::InfinitePast();
       return false;
@@ -183,7 +183,7 @@ class ObjectSchedule {
 
   // False: the garbage collector has come further since the plan was made, so there is new work.
   bool VerifyAll() {
-    const auto is_replaced = [&](const Json& reference) {
+    const auto is_replaced = [&](const nlohmann::json& reference) {
       const PlannedObject* owner = plan_.OwnerOf(reference);
       return owner != nullptr && owner->is_replaced();
     };
@@ -209,7 +209,7 @@ class ObjectSchedule {
     std::set<std::string> missing_namespaces;
     for (const Work& work : work_) {
       if (work.result.ok()) continue;
-      const Json& object = work.planned->past;
+      const nlohmann::json& object = work.planned->past;
       StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
       if (work.planned->stage == UndoStage::kLimit && IsDenied(work))
         failures += ". The other objects have returned without it.";
@@ -226,7 +226,7 @@ class ObjectSchedule {
     }
     std::erase(advice, "");
     return base::WithAdvice(absl::AbortedError("some objects are not restored:" + failures),
-                            Join(advice, "\n"));
+                            object::Join(advice, "\n"));
   }
 
   ObjectPlan& plan_;

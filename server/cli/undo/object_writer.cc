@@ -26,16 +26,16 @@ absl::Status ObjectWriter::Create(PlannedObject& planned) {
   if (!planned.live.is_null()) return TakeExisting(planned);
   planned.is_unread = false;
   PINTLE_RETURN_IF_ERROR(PrepareVolumeOf(planned, plan_, api_));
-  Json object = planned.wanted;
+  nlohmann::json object = planned.wanted;
   CopyCustomStatus(planned.past, object);
   if (!planned.final_status.is_null()) object["status"] = planned.final_status;
   // At once where that is possible: a controller may ignore or replace what is not its own.
-  const absl::StatusOr<Json> owners = LiveOwners(planned, /*reports=*/false);
+  const absl::StatusOr<nlohmann::json> owners = LiveOwners(planned, /*reports=*/false);
   if (owners.ok() && !owners->empty()) object["metadata"]["ownerReferences"] = *owners;
   // A Deployment's annotations are copied to its ReplicaSet, where this one would stay.
   if (!IsKind(object, "Deployment") || !owners.ok())
     object["metadata"]["annotations"][kUndoPending] = At(planned.past, "metadata.uid");
-  absl::StatusOr<Json> created = api_.Create(object);
+  absl::StatusOr<nlohmann::json> created = api_.Create(object);
   while (!created.ok() && ReleaseTaken(object, created.status())) created = api_.Create(object);
   if (absl::IsAlreadyExists(created.status()))
     return absl::UnavailableError("it was created meanwhile");
@@ -44,7 +44,7 @@ absl::Status ObjectWriter::Create(PlannedObject& planned) {
   return absl::OkStatus();
 }
 
-bool ObjectWriter::ReleaseTaken(Json& object, const absl::Status& error) {
+bool ObjectWriter::ReleaseTaken(nlohmann::json& object, const absl::Status& error) {
   const std::string message(error.message());
   if (!IsKind(object, "Service")) return false;
   const bool is_address = Contains(message, "spec.clusterIP") && ReleaseClusterIps(object);
@@ -82,20 +82,21 @@ absl::Status ObjectWriter::Finish(PlannedObject& planned) {
                            " loses its status: ", std::string(patched.message())));
     planned.final_status = nullptr;
   }
-  PINTLE_ASSIGN_OR_RETURN(const Json owners, LiveOwners(planned, /*reports=*/true));
-  Json metadata = {{"annotations", {{kUndoPending, nullptr}}}};
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json owners, LiveOwners(planned, /*reports=*/true));
+  nlohmann::json metadata = {{"annotations", {{kUndoPending, nullptr}}}};
   if (!owners.empty()) metadata["ownerReferences"] = owners;
   PINTLE_RETURN_IF_ERROR(PatchMetadata(planned, std::move(metadata)));
   planned.action = UndoAction::kKeep;
   return absl::OkStatus();
 }
 
-absl::Status ObjectWriter::PatchMetadata(PlannedObject& planned, Json metadata) {
+absl::Status ObjectWriter::PatchMetadata(PlannedObject& planned, nlohmann::json metadata) {
   metadata["uid"] = At(planned.live, "metadata.uid");
   // Or the next server-side apply would conflict with this command.
-  if (const Json& managers = Array(planned.past, "metadata.managedFields"); !managers.empty())
+  if (const nlohmann::json& managers = Array(planned.past, "metadata.managedFields");
+      !managers.empty())
     metadata["managedFields"] = managers;
-  absl::StatusOr<Json> patched =
+  absl::StatusOr<nlohmann::json> patched =
       api_.MergePatch(ReferenceTo(planned.past), {{"metadata", metadata}});
   if (!patched.ok() && api_.Get(ReferenceTo(planned.past)).value_or(planned.live).is_null())
     return absl::AbortedError("it was deleted meanwhile");
@@ -105,12 +106,12 @@ absl::Status ObjectWriter::PatchMetadata(PlannedObject& planned, Json metadata) 
 
 absl::Status ObjectWriter::Overwrite(PlannedObject& planned) {
   // Its status may have changed since the plan; nothing else may.
-  PINTLE_ASSIGN_OR_RETURN(const Json live, api_.Get(ReferenceTo(planned.past)));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json live, api_.Get(ReferenceTo(planned.past)));
   if (planned.needs_adoption && (live.is_null() || IsBeingDeleted(live))) return Adopt(planned);
   if (live.is_null() ||
       (ForCreation(live) != ForCreation(planned.live) && ForCreation(live) != planned.wanted))
     return absl::AbortedError("it has changed since the plan was made");
-  Json object = planned.wanted;
+  nlohmann::json object = planned.wanted;
   CopyCustomStatus(live, object);
   if (IsKind(object, "Service")) ReleaseClusterIps(object);  // it keeps those that it has
   for (const char* field : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
@@ -118,7 +119,7 @@ absl::Status ObjectWriter::Overwrite(PlannedObject& planned) {
     if (live["metadata"].contains(field)) object["metadata"][field] = live["metadata"][field];
   }
   PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Replace(object));
-  PINTLE_RETURN_IF_ERROR(PatchMetadata(planned, Json::object()));
+  PINTLE_RETURN_IF_ERROR(PatchMetadata(planned, nlohmann::json::object()));
   planned.action = planned.needs_adoption ? UndoAction::kAdopt : UndoAction::kKeep;
   return absl::OkStatus();
 }
@@ -131,12 +132,12 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
     planned.action = UndoAction::kCreate;
     return Advance(planned);
   }
-  Json owners = Json::array();
-  for (const Json& reference : Array(planned.live, "metadata.ownerReferences")) {
+  nlohmann::json owners = nlohmann::json::array();
+  for (const nlohmann::json& reference : Array(planned.live, "metadata.ownerReferences")) {
     const PlannedObject* owner = plan_.OwnerOf(reference);
     if (owner == nullptr || !owner->is_replaced()) owners.push_back(reference);
   }
-  for (Json reference : Array(planned.past, "metadata.ownerReferences")) {
+  for (nlohmann::json reference : Array(planned.past, "metadata.ownerReferences")) {
     const PlannedObject* owner = plan_.OwnerOf(reference);
     if (owner == nullptr || !owner->is_replaced()) continue;
     if (owner->action == UndoAction::kCreate)
@@ -145,8 +146,9 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
     if (!HasOwnerWithUid(planned.live, Str(reference, "uid")))
       owners.push_back(std::move(reference));
   }
-  const Json metadata = {{"resourceVersion", At(planned.live, "metadata.resourceVersion")},
-                         {"ownerReferences", owners}};
+  const nlohmann::json metadata = {
+      {"resourceVersion", At(planned.live, "metadata.resourceVersion")},
+      {"ownerReferences", owners}};
   PINTLE_ASSIGN_OR_RETURN(planned.live,
                           api_.MergePatch(ReferenceTo(planned.past), {{"metadata", metadata}}));
   planned.action = UndoAction::kKeep;
@@ -154,12 +156,13 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
 }
 
 // A reference to an owner that is gone would make the garbage collector delete the object.
-absl::StatusOr<Json> ObjectWriter::LiveOwners(const PlannedObject& planned, bool reports) {
-  Json owners = Json::array();
-  for (Json reference : Array(planned.past, "metadata.ownerReferences")) {
+absl::StatusOr<nlohmann::json> ObjectWriter::LiveOwners(const PlannedObject& planned,
+                                                        bool reports) {
+  nlohmann::json owners = nlohmann::json::array();
+  for (nlohmann::json reference : Array(planned.past, "metadata.ownerReferences")) {
     const ObjectReference name = ReferenceToOwner(reference, planned.past);
     const PlannedObject* restored = plan_.OwnerOf(reference);
-    Json owner;
+    nlohmann::json owner;
     if (restored == nullptr || !restored->should_exist()) {
       PINTLE_ASSIGN_OR_RETURN(owner, api_.Get(name));
     } else if (restored->action == UndoAction::kCreate) {

@@ -19,26 +19,26 @@ ObjectReference VolumeNamed(std::string_view name) {
   return {"v1", "PersistentVolume", "", std::string(name)};
 }
 
-Json RetainPatch() { return {{"spec", {{"persistentVolumeReclaimPolicy", "Retain"}}}}; }
+nlohmann::json RetainPatch() { return {{"spec", {{"persistentVolumeReclaimPolicy", "Retain"}}}}; }
 
-bool IsRetained(const Json& volume) { return Str(volume, kReclaimPolicy) == "Retain"; }
+bool IsRetained(const nlohmann::json& volume) { return Str(volume, kReclaimPolicy) == "Retain"; }
 
-bool WasProvisioned(const Json& volume) {
+bool WasProvisioned(const nlohmann::json& volume) {
   return At(volume, "metadata.annotations").contains("pv.kubernetes.io/provisioned-by");
 }
 
-bool GoesWithClaim(const Json& volume) {
+bool GoesWithClaim(const nlohmann::json& volume) {
   return !IsRetained(volume) && !Str(volume, "spec.claimRef.uid").empty();
 }
 
-bool IsForClaim(const Json& volume, const Json& claim) {
-  const Json& holder = At(volume, "spec.claimRef");
+bool IsForClaim(const nlohmann::json& volume, const nlohmann::json& claim) {
+  const nlohmann::json& holder = At(volume, "spec.claimRef");
   return holder.is_null() || (At(holder, "name") == At(claim, "metadata.name") &&
                               At(holder, "namespace") == At(claim, "metadata.namespace"));
 }
 
 // Empty: it is not.
-std::string WhyVolumeIsLost(const Json& volume, const Json& claim) {
+std::string WhyVolumeIsLost(const nlohmann::json& volume, const nlohmann::json& claim) {
   if (volume.is_null()) return "was deleted";
   if (!IsForClaim(volume, claim)) return "belongs to another claim";
   return IsBeingDeleted(volume) ? "is being deleted" : "";
@@ -81,11 +81,12 @@ class VolumePlanner {
  private:
   void PlanClaim(PlannedObject& claim) {
     // It may have been bound after the chosen moment.
-    const Json& bound = Str(claim.past, "spec.volumeName").empty() ? claim.live : claim.past;
+    const nlohmann::json& bound =
+        Str(claim.past, "spec.volumeName").empty() ? claim.live : claim.past;
     const std::string name(Str(bound, "spec.volumeName"));
     if (name.empty()) return;
     claim.wanted["spec"]["volumeName"] = name;
-    const absl::StatusOr<Json> live = api_.Get(VolumeNamed(name));
+    const absl::StatusOr<nlohmann::json> live = api_.Get(VolumeNamed(name));
     if (!live.ok()) {
       claim.AddNote("pending, until an administrator removes spec.claimRef.uid of its volume " +
                     name);
@@ -94,7 +95,7 @@ class VolumePlanner {
       if (!claim.live.is_null()) plan_.endangered_volumes[name] = {plan_.Label(claim.past), ""};
       return;
     }
-    const Json last = live->is_null() ? LastVersionOf(name) : *live;
+    const nlohmann::json last = live->is_null() ? LastVersionOf(name) : *live;
     // A claim that named its volume itself must not get somebody else's.
     claim.is_pinned =
         !WasProvisioned(last) &&
@@ -120,13 +121,13 @@ class VolumePlanner {
     }
   }
 
-  Json LastVersionOf(const std::string& volume) const {
+  nlohmann::json LastVersionOf(const std::string& volume) const {
     if (past_.volumes.contains(volume)) return past_.volumes.at(volume);
     const PlannedObject* planned = plan_.Find("PersistentVolume", "", volume);
-    return planned == nullptr ? Json() : planned->past;
+    return planned == nullptr ? nlohmann::json() : planned->past;
   }
 
-  void RestoreVolume(const Json& last, const Json& live) {
+  void RestoreVolume(const nlohmann::json& last, const nlohmann::json& live) {
     PlannedObject* volume = plan_.Find("PersistentVolume", "", Str(last, "metadata.name"));
     if (volume == nullptr) volume = &plan_.Add(last);
     *volume = {.past = last, .wanted = ForCreation(last), .live = live};
@@ -144,19 +145,19 @@ class VolumePlanner {
   }
 
   void NoteOtherClaims(const std::string& name_space) {
-    for (const Json& claim :
-         api_.List({"v1", "PersistentVolumeClaim", name_space, ""}).value_or(std::vector<Json>())) {
+    for (const nlohmann::json& claim : api_.List({"v1", "PersistentVolumeClaim", name_space, ""})
+                                           .value_or(std::vector<nlohmann::json>())) {
       NoteVolumeOf(claim, false);
     }
   }
 
-  void NoteVolumeOf(const Json& claim, bool is_planned) {
+  void NoteVolumeOf(const nlohmann::json& claim, bool is_planned) {
     const std::string name(Str(claim, "spec.volumeName"));
     if (!name.empty() && !plan_.endangered_volumes.contains(name))
-      NoteIfEndangered(api_.Get(VolumeNamed(name)).value_or(Json()), is_planned);
+      NoteIfEndangered(api_.Get(VolumeNamed(name)).value_or(nlohmann::json()), is_planned);
   }
 
-  void NoteIfEndangered(const Json& volume, bool is_planned) {
+  void NoteIfEndangered(const nlohmann::json& volume, bool is_planned) {
     if (!GoesWithClaim(volume)) return;
     plan_.endangered_volumes[std::string(Str(volume, "metadata.name"))] = {
         StrCat("PersistentVolumeClaim/", Str(volume, "spec.claimRef.name"), " in ",
@@ -188,15 +189,16 @@ absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveA
   const ObjectReference reference = VolumeNamed(Str(claim.wanted, "spec.volumeName"));
   const PlannedObject* planned = plan.Find("PersistentVolume", "", reference.name);
   if (planned != nullptr && planned->action == UndoAction::kCreate) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const Json volume, api.Get(reference));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json volume, api.Get(reference));
   if (const std::string why = WhyVolumeIsLost(volume, claim.past); !why.empty()) {
     PrintProgress("warning: " + GiveUpVolume(claim, why, plan));
     return absl::OkStatus();
   }
   if (Str(volume, "spec.claimRef.uid").empty()) return absl::OkStatus();
   // The volume stays reserved for the claim's name, and the binder then writes the new UID.
-  const Json patch = {{"metadata", {{"resourceVersion", At(volume, "metadata.resourceVersion")}}},
-                      {"spec", {{"claimRef", {{"uid", nullptr}, {"resourceVersion", nullptr}}}}}};
+  const nlohmann::json patch = {
+      {"metadata", {{"resourceVersion", At(volume, "metadata.resourceVersion")}}},
+      {"spec", {{"claimRef", {{"uid", nullptr}, {"resourceVersion", nullptr}}}}}};
   return api.MergePatch(reference, patch).status();
 }
 

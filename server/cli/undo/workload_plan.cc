@@ -12,8 +12,8 @@
 namespace pintle::server::cli {
 namespace {
 
-bool IsHook(const Json& object) {
-  const Json& annotations = At(object, "metadata.annotations");
+bool IsHook(const nlohmann::json& object) {
+  const nlohmann::json& annotations = At(object, "metadata.annotations");
   return annotations.contains("helm.sh/hook") || annotations.contains("argocd.argoproj.io/hook");
 }
 
@@ -25,19 +25,19 @@ bool IsFinalPhase(std::string_view phase) {
 }
 
 // There is no convention, only habits.
-bool LooksFinished(const Json& custom) {
-  const Json& status = At(custom, "status");
+bool LooksFinished(const nlohmann::json& custom) {
+  const nlohmann::json& status = At(custom, "status");
   for (const char* field : {"completionTime", "completionTimestamp", "completedAt", "finishedAt"}) {
     if (!Str(status, field).empty()) return true;
   }
   return IsFinalPhase(Str(status, "phase")) || IsFinalPhase(Str(status, "state")) ||
-         std::ranges::any_of(Array(status, "conditions"), [](const Json& each) {
+         std::ranges::any_of(Array(status, "conditions"), [](const nlohmann::json& each) {
            return IsFinalPhase(Str(each, "type")) && Str(each, "status") == "True";
          });
 }
 
 // Why some of its pods may have had an older template. Empty: none had.
-std::string WhyRolloutWasHeld(const Json& set) {
+std::string WhyRolloutWasHeld(const nlohmann::json& set) {
   const int64_t pods = Int(set, "spec.replicas", Int(set, "status.desiredNumberScheduled"));
   const int64_t updated =
       Int(set, "status.updatedReplicas", Int(set, "status.updatedNumberScheduled"));
@@ -52,11 +52,11 @@ void PlanHeldRollout(PlannedObject& set, ObjectPlan& plan) {
   const std::string reason = WhyRolloutWasHeld(set.past);
   if (reason.empty()) return;
   std::vector<std::string> images;
-  for (const Json& container : Array(set.past, "spec.template.spec.containers"))
+  for (const nlohmann::json& container : Array(set.past, "spec.template.spec.containers"))
     images.emplace_back(Str(container, "image"));
   set.AddNote("all of its pods get the newest template");
   plan.warnings.push_back(StrCat(plan.Label(set.past), " returns wholly upgraded, to ",
-                                 Join(images, ", "), ", although ", reason,
+                                 object::Join(images, ", "), ", although ", reason,
                                  " may have kept pods at an older revision"));
 }
 
@@ -72,7 +72,8 @@ void PlanPausedDeployment(PlannedObject& deployment, ObjectPlan& plan, const Liv
              AdvisedPatch(api, ReferenceTo(deployment.past), {{"spec", {{"paused", false}}}})));
 }
 
-void PlanUnfinishedJob(PlannedObject& job, const Json& last, ObjectPlan& plan, const LiveApi& api) {
+void PlanUnfinishedJob(PlannedObject& job, const nlohmann::json& last, ObjectPlan& plan,
+                       const LiveApi& api) {
   const int64_t succeeded = std::max(SucceededPodsOf(last), SucceededPodsOf(job.live));
   if (succeeded == 0 && !IsHook(job.past)) {
     job.AddNote(Bool(job.past, "spec.suspend") ? "suspended, as it was"
@@ -90,8 +91,9 @@ void PlanUnfinishedJob(PlannedObject& job, const Json& last, ObjectPlan& plan, c
 
 }  // namespace
 
-void PlanWorkload(PlannedObject& planned, const Json& last, ObjectPlan& plan, const LiveApi& api) {
-  const Json& object = planned.past;
+void PlanWorkload(PlannedObject& planned, const nlohmann::json& last, ObjectPlan& plan,
+                  const LiveApi& api) {
+  const nlohmann::json& object = planned.past;
   if (IsKind(object, "Job")) {
     PlanUnfinishedJob(planned, last, plan, api);
   } else if (IsKind(object, "Pod") &&
