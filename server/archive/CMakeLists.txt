@@ -34,6 +34,7 @@ pintle_sources(pintle_archive
     reader/cluster_series.cc
     reader/in_parallel.cc
     reader/index_reader.cc
+    reader/lead.cc
     reader/read_ahead.cc
     reader/same_history.cc
     reader/series.cc

@@ -40,6 +40,7 @@ pintle_sources(pintle_server
     inspect/inspect_snapshot.cc
     inspect/inspect_store.cc
     inspect/inspect_wal.cc
+    member/archive_lead.cc
     member/cluster_changes.cc
     member/downgrade_command.cc
     member/join.cc

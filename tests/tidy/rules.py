@@ -81,7 +81,7 @@ LAYERS = {
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
-    "server/cli/": ["core", "host", "client", "command", "inspect", "member", "status", "migrate", "past", "backup", "undo",
+    "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "status", "migrate", "backup", "undo",
                     "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.

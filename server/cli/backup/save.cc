@@ -48,15 +48,6 @@ absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
 
 }  // namespace
 
-std::string LocalClientUrl(const Config& config) {
-  for (const Url& url : config.listen_client_urls) {
-    const bool loopback =
-        url.host == "0.0.0.0" || url.host == "127.0.0.1" || url.host == "localhost";
-    if (loopback && !url.tls()) return absl::StrCat("http://127.0.0.1:", url.port);
-  }
-  return config.advertise_client_urls.front();
-}
-
 absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
   if (dry_run) {
     PINTLE_ASSIGN_OR_RETURN(const std::string description, CheckSave(client, path));

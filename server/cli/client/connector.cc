@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
@@ -105,6 +106,15 @@ absl::Status Connector::Keep(const std::string& pem, std::string& path) {
   if (file == nullptr) return absl::ResourceExhaustedError("cannot create a file in memory");
   path = file->path();
   return absl::OkStatus();
+}
+
+std::string LocalClientUrl(const Config& config) {
+  for (const Url& url : config.listen_client_urls) {
+    const bool loopback =
+        url.host == "0.0.0.0" || url.host == "127.0.0.1" || url.host == "localhost";
+    if (loopback && !url.tls()) return absl::StrCat("http://127.0.0.1:", url.port);
+  }
+  return config.advertise_client_urls.front();
 }
 
 }  // namespace pintle::server::cli

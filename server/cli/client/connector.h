@@ -52,4 +52,7 @@ class Connector {
   std::optional<Credentials> credentials_;
 };
 
+// Where a client on this machine reaches the member.
+std::string LocalClientUrl(const Config& config);
+
 }  // namespace pintle::server::cli

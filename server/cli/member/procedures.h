@@ -45,8 +45,6 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
 // needed. Removes the request.
 absl::Status TakeRecoveryRequest(Config& config);
 
-// Where a client on this machine reaches the member.
-std::string LocalClientUrl(const Config& config);
 // A dry run checks the member and the directory, and describes the backup.
 absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run);
 

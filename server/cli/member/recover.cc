@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/cli/host/data_files.h"
+#include "server/cli/member/archive_lead.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
 #include "server/health/quorum_rules.h"
@@ -66,13 +67,25 @@ bool HasFreshRequest(const Config& config) {
          absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
 }
 
-absl::Status NotRunning(const Installation& installation) {
+// Empty: the archive has nothing that this member lacks.
+std::string ArchiveWarning(const Installation& installation, const Survey& survey, uint64_t self) {
+  const std::optional<health::Finding> lead =
+      DiagnoseArchiveLead(installation, survey, survey.Find(self));
+  return lead ? absl::StrCat(lead->text, ". ", lead->advice) : "";
+}
+
+absl::Status CheckMayRecoverStopped(const Installation& installation, const Survey& survey,
+                                    uint64_t self) {
+  // An interrupted run has stopped the member after the checks.
+  if (HasFreshRequest(installation.config)) return absl::OkStatus();
+  const std::string warning = ArchiveWarning(installation, survey, self);
   return Obstacle(
       "this member is not running, so the state of the cluster is unknown",
       absl::StrCat(
           "Start it",
           installation.supervisor == nullptr ? "" : " with " + installation.supervisor->name(),
-          ", without waiting until it is ready, and run this command again."));
+          ", without waiting until it is ready, and run this command again.",
+          warning.empty() ? "" : "\nAlso, ", warning));
 }
 
 // The member that responds is not the process of this data directory. Another advertised URL alone
@@ -89,12 +102,9 @@ bool RunsElsewhere(const Config& config, const Survey& survey, const MemberRepor
 
 absl::Status CheckMayRecover(const Installation& installation, const absl::StatusOr<Survey>& survey,
                              uint64_t self) {
-  // An interrupted run has stopped the member after these checks.
-  absl::Status if_stopped =
-      HasFreshRequest(installation.config) ? absl::OkStatus() : NotRunning(installation);
-  if (!survey.ok()) return if_stopped;
+  if (!survey.ok()) return CheckMayRecoverStopped(installation, Survey(), self);
   PINTLE_ASSIGN_OR_RETURN(const MemberReport* own, health::FindSurvivor(*survey, self));
-  if (!own->responds) return if_stopped;
+  if (!own->responds) return CheckMayRecoverStopped(installation, *survey, self);
   if (RunsElsewhere(installation.config, *survey, *own)) {
     return Obstacle(
         absl::StrCat("this data directory is a copy: ", own->label(), " runs at ", own->url),
@@ -170,6 +180,8 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
                    ") starts a new timeline, without the writes that only "
                    "the other members have. If those are merely cut off and keep serving, ",
                    config.name, " stops when it meets them again."));
+  const std::string of_archive = ArchiveWarning(installation, survey.value_or(Survey()), self);
+  if (!of_archive.empty()) plan.warnings.push_back(of_archive);
   plan.steps.push_back(
       {"ask the member to drop all others at its next start",
        [&config, keeps_revisions] { return WriteRequest(config, keeps_revisions); }});

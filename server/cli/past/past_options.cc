@@ -13,7 +13,7 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/cli/client/survey.h"
-#include "server/cli/member/procedures.h"
+#include "server/cli/core/plan.h"
 #include "server/cli/past/member_credentials.h"
 #include "server/logging/logging.h"
 

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <iostream>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/member/archive_lead.h"
 #include "server/cli/status/status_output.h"
 #include "server/cli/status/trials.h"
 #include "server/health/gathering.h"
@@ -24,6 +27,20 @@ absl::StatusOr<Connector> ConnectorForStatus(const Installation& installation,
   return Connector::ForMember(installation, anonymous);
 }
 
+// Wherever a recovery is advised.
+void AddArchiveLead(const Installation& installation, StatusReport& report) {
+  const auto advises_recovery = [](const Finding& each) {
+    return absl::StrContains(each.advice, "`pintle member recover`");
+  };
+  const auto recovery = std::ranges::find_if(report.findings, advises_recovery);
+  const MemberReport* survivor = report.survey.BestSurvivor();
+  if (recovery == report.findings.end() || survivor == nullptr || report.survey.HasQuorum()) return;
+  const std::optional<Finding> lead = DiagnoseArchiveLead(installation, report.survey, survivor);
+  if (!lead) return;
+  if (lead->is_problem()) recovery->advice += " Before that, restore the archive, which is ahead.";
+  report.findings.insert(lead->is_problem() ? recovery + 1 : report.findings.end(), *lead);
+}
+
 absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Installation installation, FindInstallation(context.member));
   PINTLE_ASSIGN_OR_RETURN(const Connector connector,
@@ -34,6 +51,7 @@ absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
   report.findings = DiagnoseWithMachine(report.survey, report.machine, absl::Now());
   if (!survey.ok() && !report.machine.yielded)
     report.findings.insert(report.findings.begin(), health::SurveyFailure(survey.status()));
+  AddArchiveLead(installation, report);
   return report;
 }
 

@@ -1,0 +1,68 @@
+#include "server/archive/reader/lead.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "server/archive/format/lineage.h"
+#include "server/archive/format/listing.h"
+#include "server/archive/reader/catalog.h"
+
+namespace pintle::server::archive {
+namespace {
+
+// Without listing the whole series, which may be another cluster's. nullopt: it has no base.
+absl::StatusOr<std::optional<Origin>> RecentOrigin(const ArchiveFiles& files,
+                                                   const std::string& series) {
+  PINTLE_ASSIGN_OR_RETURN(ListedFiles listed, ListBases(files.bucket(), series));
+  if (listed.files.empty()) return std::nullopt;
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> segment,
+                          FindNewestSegment(files.bucket(), series));
+  if (segment) listed.files.push_back(*segment);
+  absl::Status failure;
+  for (; !listed.files.empty(); listed.files.pop_back()) {
+    absl::StatusOr<Contents> contents = files.Read(PathOf(series, listed.files.back()));
+    if (contents.ok()) return std::move(contents->origin);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+    failure.Update(contents.status());
+  }
+  return failure;
+}
+
+// nullopt: the series does not continue the survivor's past.
+absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
+                                                 const std::string& series,
+                                                 const Survivor& survivor) {
+  const replica::Timeline::Ancestor& own = survivor.lineage.front();
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<Origin> origin, RecentOrigin(files, series));
+  if (!origin || !origin->SharesDataWith({.data_dirs = survivor.data_dirs}) ||
+      (origin->timeline.id != own.id && !DescendsFrom(*origin, own.id)))
+    return std::nullopt;
+  PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, series));
+  const FileName& end = catalog.series().newest();
+  // The end of the survivor's log counts as committed, as it does in a recovery.
+  const std::vector<replica::Timeline::Ancestor> kept = {
+      {own.id, own.first_revision, own.last_revision}};
+  return Lead{series, PointOf(end), own.last_revision,
+              WritesOnlyIn(origin->timeline.LineageAt(end.last), kept)};
+}
+
+}  // namespace
+
+absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivor) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListSeries(files.bucket()));
+  absl::StatusOr<Lead> largest = absl::NotFoundError("it has no base of this cluster");
+  for (const std::string& series : names) {
+    const bool is_own_timeline = TimelineOfSeries(series) == survivor.lineage.front().id;
+    // A rolled-back machine leaves another history behind. The catalog joins those that agree.
+    if (is_own_timeline && !survivor.series.empty() && series != survivor.series) continue;
+    const absl::StatusOr<std::optional<Lead>> found = LeadOfSeries(files, series, survivor);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(found.status()));
+    if (!found.ok() && is_own_timeline && !largest.ok()) largest = found.status();
+    const std::optional<Lead> lead = found.value_or(std::nullopt);
+    if (lead && (!largest.ok() || lead->count.writes > largest->count.writes)) largest = *lead;
+  }
+  return largest;
+}
+
+}  // namespace pintle::server::archive

@@ -1,0 +1,32 @@
+// Lead: how far an archive is ahead of a member that has lost its quorum. Finding it blocks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/archive/format/archive_files.h"
+#include "server/archive/report.h"
+#include "server/replica/membership/timeline.h"
+
+namespace pintle::server::archive {
+
+struct Survivor {
+  std::vector<replica::Timeline::Ancestor> lineage;  // not empty
+  std::vector<uint64_t> data_dirs;                   // of its cluster, as in an Origin
+  std::string series;                                // empty: it does not know
+};
+
+struct Lead {
+  std::string series;
+  Point end;  // the newest state that can be restored, by the files' names
+  int64_t survivors_revision = 0;
+  replica::WriteCount count;
+};
+
+// The largest among the series of the survivor's timeline, and of later recoveries of it.
+// NOT_FOUND: there is no such series.
+absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivor);
+
+}  // namespace pintle::server::archive

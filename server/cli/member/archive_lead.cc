@@ -1,0 +1,137 @@
+#include "server/cli/member/archive_lead.h"
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/mutex.h"
+#include "base/status_macros.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/reader/lead.h"
+#include "server/cli/host/data_files.h"
+#include "server/cli/member/own_writes.h"
+#include "server/cli/past/member_credentials.h"
+
+namespace pintle::server::cli {
+namespace {
+
+// On a thread that can be left behind: nothing ends a call to a network file system that hangs.
+class LeadSearch {
+ public:
+  static absl::StatusOr<archive::Lead> Run(const PastSource& source,
+                                           const archive::Survivor& survivor) {
+    constexpr std::chrono::seconds kTimeout(10);
+    constexpr std::chrono::seconds kCancellationTakes(2);
+    const auto search = std::make_shared<LeadSearch>();
+    std::packaged_task<absl::StatusOr<archive::Lead>()> task(
+        [search, source, survivor] { return search->Find(source, survivor); });
+    auto result = task.get_future();
+    std::thread thread(std::move(task));
+    if (result.wait_for(kTimeout) == std::future_status::ready) {
+      thread.join();
+      return result.get();
+    }
+    search->Cancel();
+    result.wait_for(kCancellationTakes) == std::future_status::ready ? thread.join()
+                                                                     : thread.detach();
+    return absl::DeadlineExceededError(
+        absl::StrCat("it could not be read within ", kTimeout.count(), " s"));
+  }
+
+ private:
+  absl::StatusOr<archive::Lead> Find(const PastSource& source, const archive::Survivor& survivor) {
+    PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(source.key_file));
+    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<archive::Bucket> bucket,
+                            archive::OpenBucket({.url = source.from,
+                                                 .credentials_file = source.credentials_file,
+                                                 .environment = source.environment,
+                                                 .settings_owner = source.settings_owner}));
+    {
+      const base::MutexLock lock(mutex_);
+      bucket_ = bucket;
+    }
+    return FindLead({bucket, std::move(keys), [](const std::string& /*warning*/) {}}, survivor);
+  }
+
+  void Cancel() {
+    const base::MutexLock lock(mutex_);
+    if (bucket_ != nullptr) bucket_->Cancel();
+  }
+
+  base::Mutex mutex_;
+  std::shared_ptr<archive::Bucket> bucket_ ABSL_GUARDED_BY(mutex_);
+};
+
+absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
+                                       const health::Survey& survey,
+                                       const health::MemberReport* running) {
+  const Config& config = installation.config;
+  archive::Survivor survivor;
+  if (running == nullptr) {
+    PINTLE_ASSIGN_OR_RETURN(const health::OwnHistory own, ReadStoppedHistory(config));
+    survivor.lineage = own.lineage;
+  } else if (const health::Details* details = running->details();
+             details != nullptr && details->standing.is_complete) {
+    survivor.lineage = details->standing.lineage();
+    if (details->archive) survivor.series = details->archive->series;
+  }
+  if (survivor.lineage.empty()) return absl::UnavailableError("the member's revision is unknown");
+  if (const std::optional<storage::DataDirIdentity> identity = IdentityOf(config))
+    survivor.data_dirs.push_back(identity->id.low);
+  for (const health::MemberReport& each : survey.members)
+    survivor.data_dirs.push_back(each.member.data_dir.low);
+
+  PastSource source{.from = config.archive.url,
+                    .key_file = config.archive.key_file,
+                    .environment = ProcessEnvironment()};
+  AddMemberCredentials(installation, /*is_own=*/true, source);
+  PINTLE_ASSIGN_OR_RETURN(archive::Lead lead, LeadSearch::Run(source, survivor));
+  // A recovery also applies the rest of its log.
+  if (running != nullptr &&
+      (running->progress() == nullptr || running->progress()->last.index > running->applied))
+    lead.count.is_exact = false;
+  return lead;
+}
+
+}  // namespace
+
+std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installation,
+                                                   const health::Survey& survey,
+                                                   const health::MemberReport* survivor) {
+  if (!installation.config.archive.is_enabled()) return std::nullopt;
+  if (survivor != nullptr && !survivor->responds) survivor = nullptr;
+  // The operator has chosen that state.
+  if (survivor == nullptr
+          ? StoredTimeline(installation.config).value_or(replica::Timeline()).is_pending()
+          : survivor->awaits_restore())
+    return std::nullopt;
+  const std::string name = survivor == nullptr ? installation.config.name : survivor->label();
+  const absl::StatusOr<archive::Lead> lead = LeadOver(installation, survey, survivor);
+  if (!lead.ok()) {
+    return health::Warning(
+        "archive",
+        absl::StrCat("the archive was not checked (", lead.status().message(),
+                     "), so it may have writes that ", name, " lacks"),
+        "A recovery leaves those in the archive. `pintle archive list` shows where it ends.");
+  }
+  if (lead->count.writes == 0) return std::nullopt;
+  return health::Problem(
+      "archive",
+      absl::StrCat("the archive is ahead of ", name, " by ", lead->count.Text(),
+                   ", which a recovery would lose: it reaches revision ", lead->end.revision, " (",
+                   replica::UtcText(lead->end.time), "), and ", name, " has revision ",
+                   lead->survivors_revision),
+      absl::StrCat(
+          "To keep them without the lost members, stop all members, and run `pintle snapshot "
+          "restore --series ",
+          lead->series, " --at ", lead->end.revision, "` on this machine",
+          installation.supervisor == nullptr ? ", followed by -- and the member's flags" : "",
+          ". Then start this member, and run `pintle member recover`."));
+}
+
+}  // namespace pintle::server::cli
