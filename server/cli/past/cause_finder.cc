@@ -44,12 +44,11 @@ void CauseFinder::Link(const Step& step) {
   if (chain.first == nullptr) {
     chain = TriggerBehind(step);
   } else if (change.author != chain.first->author && roles_.RoleOf(change) == AuthorRole::kPerson) {
-    if (change.kind == ChangeKind::kDeleted) change.doomed_by = chain.first;
-    chain = {.is_in_scope = chain.is_in_scope && change.doomed_by != nullptr};
+    chain = {};
   }
   change.cause = chain.first;
   if (chain.first == nullptr) chain.first = std::make_shared<const ChangeHeader>(change);
-  chain.is_in_scope |= chain.first->revision <= until_ && selection_.MatchesKey(change.key);
+  chain.is_in_scope |= selection_.MatchesKey(change.key);
   change.is_in_scope = chain.is_in_scope;
   Remember(step, chain);
 }

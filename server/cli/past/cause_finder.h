@@ -27,11 +27,10 @@ class CauseFinder {
     const ObjectFacts& after;
   };
 
-  // `until`: the selection's last revision.
-  CauseFinder(const Selection& selection, int64_t until, AuthorRoles& roles)
-      : selection_(selection), until_(until), roles_(roles) {}
+  CauseFinder(const Selection& selection, AuthorRoles& roles)
+      : selection_(selection), roles_(roles) {}
 
-  // Sets `cause`, `doomed_by` and `is_in_scope`. Call it in order, for all changes but noise.
+  // Sets `cause` and `is_in_scope`. Call it in order, for all changes but noise.
   void Link(const Step& step);
 
  private:
@@ -60,7 +59,6 @@ class CauseFinder {
   void Remember(const Step& step, const Chain& chain);
 
   const Selection& selection_;
-  const int64_t until_;
   AuthorRoles& roles_;
   // Both by UID. What others refer to by name is also there by its key.
   RecentMap<Deletion> deletions_;

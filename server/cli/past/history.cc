@@ -76,7 +76,7 @@ absl::Status CheckTargetsExist(const Past& past, const Selection& selection) {
         past, [&](std::string_view key) { exists = exists || selection.MatchesKey(key); }));
   }
   if (exists) return absl::OkStatus();
-  return absl::NotFoundError(StrCat("found no version of ", Join(names, " or "),
+  return absl::NotFoundError(StrCat("found no version of ", object::Join(names, " or "),
                                     selection.since ? " in this window" : ""));
 }
 
@@ -126,7 +126,7 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
   std::ranges::for_each(missing, note);
   std::ranges::for_each(read.notes, note);
   const absl::Status exists = has_matched ? absl::OkStatus() : CheckTargetsExist(past, selection);
-  if (!exists.ok()) return base::WithAdvice(exists, Join(history.notes, "\n"));
+  if (!exists.ok()) return base::WithAdvice(exists, object::Join(history.notes, "\n"));
   return history;
 }
 

@@ -44,7 +44,7 @@ class HistoryTable {
     if (form_ == History::Form::kChanges) cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
     for (const HistoryRow* const row : rows) cells.push_back(Cells(*row));
     const std::string aligned = Aligned(cells);
-    const std::vector<std::string_view> lines = Split(aligned, '\n');
+    const std::vector<std::string_view> lines = object::Split(aligned, '\n');
     std::string text = StrCat(lines[0], "\n");
     for (size_t i = 0; i < rows.size(); ++i) {
       StrAppend(&text, lines[i + 1], "\n");
@@ -127,7 +127,7 @@ class HistoryTable {
     for (const auto& [what, count] : row.consequence_counts)
       counts[what.first].push_back(StrCat(inspect::Printable(what.second), " (", count, ")"));
     for (const auto& [kind, types] : counts)
-      lines.push_back(StrCat("then ", WordForChange(kind), ": ", Join(types, ", ")));
+      lines.push_back(StrCat("then ", WordForChange(kind), ": ", object::Join(types, ", ")));
     return lines;
   }
 

@@ -43,20 +43,18 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
   if (write.id.tombstone) return change;
   change.kind = write.pair.version == 1 ? ChangeKind::kCreated : ChangeKind::kEdited;
   change.after = write.pair.value;
-  change.lease = write.pair.lease.value();
   return change;
 }
 
 class ObjectChangeReader {
  public:
   ObjectChangeReader(const Past& past, const Selection& selection, const ObjectDecoder& decoder,
-                     const ChangeReading& reading, int64_t until)
+                     const ChangeReading& reading)
       : selection_(selection),
         decoder_(decoder),
         reading_(reading),
-        until_(until),
         roles_(past, selection.keys),
-        causes_(selection, until, roles_) {}
+        causes_(selection, roles_) {}
 
   bool Wants(std::string_view key) const {
     const bool has_targets = !selection_.targets.empty();
@@ -74,7 +72,7 @@ class ObjectChangeReader {
   // False: it is left out.
   bool Explain(ObjectChange& change) {
     change.id = ++last_id_;
-    change.is_in_scope = change.revision <= until_ && selection_.MatchesKey(change.key);
+    change.is_in_scope = selection_.MatchesKey(change.key);
     bool is_named = selection_.names_keys();
     if (const auto object = is_named ? std::nullopt : selection_.keys.Parse(change.key)) {
       ExplainObject(*object, change);
@@ -143,7 +141,6 @@ class ObjectChangeReader {
   const Selection& selection_;
   const ObjectDecoder& decoder_;
   const ChangeReading& reading_;
-  const int64_t until_;
   AuthorRoles roles_;
   CauseFinder causes_;
   RecentMap<ObjectFacts> last_facts_;  // by key; it saves decoding each version twice
@@ -154,6 +151,9 @@ class ObjectChangeReader {
 std::vector<std::string> NotesOnWindow(const Past& past, const Selection& selection,
                                        const archive::Extent& extent, bool reaches_end) {
   std::vector<std::string> notes = NotesOnMissingChanges(extent);
+  if (!extent.earlier.ok())
+    notes.push_back(StrCat(
+        "Some earlier versions cannot be read: ", std::string(extent.earlier.message()), "."));
   for (const DroppedWrites& dropped : past.Dropped()) {
     if (selection.since && selection.since->time > dropped.last_time) continue;
     notes.push_back(StrCat("A restore or a recovery dropped the revisions ", dropped.after + 1,
@@ -203,9 +203,8 @@ absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection&
                                               const ChangeReading& reading,
                                               const VisitObjectChange& visit) {
   PINTLE_ASSIGN_OR_RETURN(archive::ChangeQuery query, QueryOf(past, selection));
-  ObjectChangeReader reader(past, selection, decoder, reading, query.through);
+  ObjectChangeReader reader(past, selection, decoder, reading);
   query.keys = [&reader](std::string_view key) { return reader.Wants(key); };
-  if (reading.reads_past_until) query.through = INT64_MAX;
   const auto explain = [&](const archive::Change& write, const kv::KeyValue* before = nullptr) {
     ObjectChange change = UndecodedChange(write, before);
     return reader.Explain(change) ? visit(change) : absl::OkStatus();
@@ -237,7 +236,8 @@ std::string OtherPrefixesAdvice(const std::set<std::string>& prefixes) {
   }
   if (prefixes.size() > kMaxNamed)
     named.push_back(StrCat("and ", prefixes.size() - kMaxNamed, " more"));
-  return StrCat("There are objects under ", Join(named, ", "), ". Select them with --etcd-prefix.");
+  return StrCat("There are objects under ", object::Join(named, ", "),
+                ". Select them with --etcd-prefix.");
 }
 
 std::string OtherPrefixesAdvice(const Past& past, const ObjectKeys& keys) {

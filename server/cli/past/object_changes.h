@@ -42,7 +42,6 @@ struct ObjectChange : ChangeHeader {
   // As stored, for ObjectDecoder. For kDeleted, `before` is the last version before the deletion.
   std::optional<std::string> before;  // nullopt: created, or the past does not have it
   std::optional<std::string> after;   // nullopt: the key is gone
-  int64_t lease = 0;                  // of `after`
   std::string uid;                    // empty: a plain key, or not decoded
   absl::Status problem;  // a version cannot be decoded, so `kind` follows from the key alone
   bool is_noise = false;
@@ -50,11 +49,8 @@ struct ObjectChange : ChangeHeader {
 
   // The first change of the chain that led to this one. Null: it is no consequence.
   std::shared_ptr<const ChangeHeader> cause;
-  // Instead of `cause`, for a deletion by another person: its owner, namespace or CRD was being
-  // deleted, so it would have gone anyway.
-  std::shared_ptr<const ChangeHeader> doomed_by;
 
-  // Its chain began by `until`, and its key or an earlier one in the chain matches the selection.
+  // Its key or an earlier one in the chain matches the selection.
   bool is_in_scope = false;
   // Also, its author or that of its cause matches.
   bool is_selected = false;
@@ -63,8 +59,6 @@ struct ObjectChange : ChangeHeader {
 struct ChangeReading {
   // Heartbeats, Events and writes of status alone. Naming Leases or Events as a kind has them too.
   bool includes_noise = false;
-  // Goes on to the end of the past, for late consequences and for what others have changed since.
-  bool reads_past_until = false;
   // False: only the selection's own keys are read, and no change has a cause.
   bool finds_causes = true;
   // False saves looking up `before`, which only plain keys can do without.
