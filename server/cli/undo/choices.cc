@@ -298,7 +298,7 @@ absl::StatusOr<UndoChoices> ChooseVersions(const UndoRequest& request, const Und
     }
     choices.warnings.push_back("To see what has changed, run: " + request.History());
     return base::WithAdvice(absl::NotFoundError("found no deletion or edit that matches"),
-                            Join(choices.warnings, "\n"));
+                            object::Join(choices.warnings, "\n"));
   }
   PINTLE_RETURN_IF_ERROR(Narrow(request, cascade, choices));
   for (std::string& advice : chooser.Advice(choices.all))

@@ -49,7 +49,7 @@ absl::Status Narrow(const UndoRequest& request, const Cascade& cascade, UndoChoi
                           LivesMatching(request.excluded, selection, cascade, choices));
   if (!request.only.empty() && only.empty())
     return absl::NotFoundError(
-        StrCat("--only ", Join(request.only, ","), " matches nothing in the plan"));
+        StrCat("--only ", object::Join(request.only, ","), " matches nothing in the plan"));
   archive::KeySet needed;
   for (const Life* life : only) {
     if (excluded.contains(life)) continue;

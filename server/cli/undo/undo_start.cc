@@ -152,7 +152,7 @@ std::string UndoStart::Heading(const UndoRequest& request) const {
   }
   const std::vector<std::string>& authors = request.selection.authors;
   return StrCat("Reversing the deletions", request.overwrites ? " and edits" : "",
-                authors.empty() ? "" : " by " + Join(authors, " and "), " since revision ",
+                authors.empty() ? "" : " by " + object::Join(authors, " and "), " since revision ",
                 revision + 1, until == INT64_MAX ? "" : StrCat(", until ", until), ".");
 }
 
@@ -202,8 +202,9 @@ absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,
 
 absl::Status CheckOneMatches(const archive::KeySet& keys) {
   if (keys.size() < 2) return absl::OkStatus();
-  return Obstacle("several objects match: " + Join(std::vector(keys.begin(), keys.end()), ", "),
-                  "Use PLURAL.GROUP/NAME.");
+  return Obstacle(
+      "several objects match: " + object::Join(std::vector(keys.begin(), keys.end()), ", "),
+      "Use PLURAL.GROUP/NAME.");
 }
 
 }  // namespace pintle::server::cli
