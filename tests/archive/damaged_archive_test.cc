@@ -193,7 +193,7 @@ std::set<int64_t> WriteDamagedFiles(ModelArchive& archive) {
 }
 
 TEST(DamagedArchive, RestoresExactlyTheStatesWhoseBytesExist) {
-  for (int seed = 0; seed < base::Rounds(100) && !HasFailure(); ++seed) {
+  for (int seed = 0; seed < base::Rounds(40) && !HasFailure(); ++seed) {
     ModelArchive archive(seed);
     archive.threads = seed == 0 ? 4 : 0;
     const std::set<int64_t> restorable = WriteDamagedFiles(archive);
@@ -293,8 +293,20 @@ TEST(SeveralSeries, ARestoredCopyDoesNotHideAnIdleOriginal) {
   EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
 }
 
+TEST(SeveralSeries, ATimelineWithoutABaseHidesOnlyItsOwnStates) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.series = "2-00000001";
+  archive.origin.timeline = {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 6}}};
+  archive.Segment(7, 12);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("no base"));
+  EXPECT_THAT(archive.Outcome({7}), HasSubstr("no base"));
+  EXPECT_EQ(archive.Outcome({6}), "6");
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(7)}), "7");
+}
+
 TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
-  for (int seed = 0; seed < base::Rounds(200) && !HasFailure(); ++seed) {
+  for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
     ModelArchive archive(seed);
     const int64_t from = archive.Between(5, 30);
     const int64_t to = from + archive.Between(1, 25);

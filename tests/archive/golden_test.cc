@@ -93,9 +93,9 @@ TEST_F(GoldenArchive, HasTimesAndAuthors) {
 TEST_F(GoldenArchive, KeysRejectItsUnencryptedFiles) {
   const ArchiveFiles strict(GoldenBucket(), GoldenKeys(false));
   const auto replay = [&](int64_t revision) {
-    return Replay(strict, catalog_.Find({.revision = revision}).value(), {},
-                  [](const Change&) { return absl::OkStatus(); })
-        .status();
+    Moment moment = catalog_.Find({.revision = revision}).value();
+    moment.keeps_base = true;
+    return Replay(strict, moment, {}, [](const Change&) { return absl::OkStatus(); }).status();
   };
   EXPECT_EQ(replay(6), absl::OkStatus());
   EXPECT_THAT(std::string(replay(2).message()), testing::HasSubstr("is not encrypted"));

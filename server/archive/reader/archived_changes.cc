@@ -81,6 +81,7 @@ absl::StatusOr<Extent> ArchivedChanges::ReadChanges(const ChangeQuery& query,
   const Series& series = *previous->series;
   if (!extent.rest.ok() && reached == series.newest().last)  // this names the missing file
     extent.rest = catalog_.CheckNothingFollows(series, series.newest());
+  if (reached < query.through) extent.rest.Update(catalog_.rest());
   return extent;
 }
 

@@ -71,7 +71,8 @@ absl::Status Catalog::CheckNothingFollows(const Series& series, const FileName& 
   const FileName* const next = SegmentFrom(series, end.last + 1);
   const auto base = std::ranges::upper_bound(series.bases, end.last, {}, &FileName::last);
   const bool has_base = base != series.bases.end();
-  if (next == nullptr && !has_base) return absl::OkStatus();
+  if (next == nullptr && !has_base)
+    return &series == &this->series() ? cluster_.rest : absl::OkStatus();
   if (next == nullptr || (has_base && base->last < next->first)) {
     return base::WithAdvice(
         absl::DataLossError(absl::StrCat("the archive has a gap between ", PointText(end), " and ",
@@ -105,6 +106,8 @@ absl::Status Catalog::NotReached(const Series& series, int64_t revision) const {
 }
 
 absl::StatusOr<Moment> Catalog::Find(const When& when) const {
+  if (when.revision > lineage().back().last_revision || when.time >= cluster_.until)
+    PINTLE_RETURN_IF_ERROR(cluster_.rest);
   if (when.revision) return FindRevision(*when.revision);
   if (when.time) return FindTime(*when.time, when.now);
   PINTLE_RETURN_IF_ERROR(CheckNothingFollows(series(), series().newest()));
@@ -173,6 +176,7 @@ absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now) const 
 }
 
 absl::StatusOr<Moment> Catalog::FindSince(const When& when) const {
+  PINTLE_RETURN_IF_ERROR(cluster_.rest);
   if (!when.time) {
     const int64_t revision = when.revision.value_or(INT64_MAX);
     const auto part =
@@ -213,7 +217,7 @@ absl::Status WithLastState(const absl::Status& fault, const Series& series, int6
 
 std::vector<Moment> Catalog::Generations() const {
   std::vector<Moment> generations;
-  for (const auto& [series, last_revision, may_have_gone_on] : lineage()) {
+  for (const auto& [series, last_revision, parallel_from] : lineage()) {
     for (auto base = series.bases.begin(); base != series.bases.end(); ++base) {
       if (base->last > last_revision) break;
       int64_t last = std::min(IntervalAtOrBefore(series, base->last)->end.last, last_revision);

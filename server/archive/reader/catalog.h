@@ -47,7 +47,9 @@ class Catalog {
   // Lists the end of the chosen series again, usually in three requests. Moments stay valid.
   absl::Status Refresh();
 
-  // The chosen series.
+  // Not OK: the chosen series has no base, and only the states before it can be found.
+  const absl::Status& rest() const { return cluster_.rest; }
+  // The chosen series, or else its predecessor.
   const Series& series() const { return cluster_.lineage.back().series; }
   const std::vector<ClusterSeries::Part>& lineage() const { return cluster_.lineage; }
 

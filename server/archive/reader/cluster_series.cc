@@ -57,14 +57,17 @@ class ClusterFinder {
     PINTLE_RETURN_IF_ERROR(ListRelated());
     PINTLE_RETURN_IF_ERROR(JoinHistories());
     PINTLE_ASSIGN_OR_RETURN(const SeriesGroup* own, Choose());
+    ClusterSeries cluster = own->origin.ok() ? SeriesOf(*own) : ClusterSeries();
     if (!own->has_base()) {
-      return base::WithAdvice(absl::DataLossError(absl::StrCat(
-                                  "the archive has no base in ", BaseDirectory(own->series.name),
-                                  ": it is missing, or is still being written")),
-                              absl::StrCat("--series chooses an earlier series. ", kSeeList));
+      cluster.until = own->series.segments.front().time;
+      cluster.rest =
+          base::WithAdvice(absl::DataLossError(absl::StrCat(
+                               "the archive has no base in ", BaseDirectory(own->series.name),
+                               ": it is missing, or is still being written")),
+                           absl::StrCat("--series chooses an earlier series. ", kSeeList));
     }
-    PINTLE_RETURN_IF_ERROR(own->origin.status());
-    return SeriesOf(*own);
+    if (!cluster.lineage.empty()) return cluster;
+    return own->has_base() ? own->origin.status() : cluster.rest;
   }
 
  private:
@@ -213,12 +216,12 @@ class ClusterFinder {
 
   ClusterSeries SeriesOf(const SeriesGroup& own) const {
     ClusterSeries cluster;
-    const auto add = [&](const SeriesGroup& group, int64_t last_revision, bool may_have_gone_on) {
-      cluster.lineage.push_back({group.series, last_revision, may_have_gone_on});
+    const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
+      if (group.has_base()) cluster.lineage.push_back({group.series, last_revision, parallel_from});
       for (const Series& series : group.earlier)
         cluster.lineage.push_back({series, std::min(last_revision, series.last_file().last)});
     };
-    add(own, INT64_MAX, false);
+    add(own, INT64_MAX, INT64_MAX);
     Origin successor = *own.origin;
     for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
       // Several histories of one timeline are told apart by the revision at which it was left.
@@ -230,9 +233,10 @@ class ClusterFinder {
       }
       if (found.size() != 1) continue;
       const Origin origin = found.front()->origin.value_or(Origin());
+      const bool may_have_gone_on = origin.cluster_id != successor.cluster_id ||
+                                    successor.timeline.kind == replica::Timeline::Kind::kRecovered;
       add(*found.front(), ancestor.last_revision,
-          origin.cluster_id != successor.cluster_id ||
-              successor.timeline.kind == replica::Timeline::Kind::kRecovered);
+          may_have_gone_on ? ancestor.last_revision - ancestor.unconfirmed : INT64_MAX);
       successor = origin;
     }
     std::ranges::reverse(cluster.lineage);

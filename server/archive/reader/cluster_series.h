@@ -18,11 +18,14 @@ struct ClusterSeries {
   struct Part {
     Series series;
     int64_t last_revision = INT64_MAX;  // that its successor continues
-    bool may_have_gone_on = false;      // at the same time as its successor
+    int64_t parallel_from = INT64_MAX;  // from here, it may have gone on beside its successor
   };
 
   std::vector<Part> lineage;     // oldest first; the last is the chosen one
   std::vector<Series> replaced;  // earlier restores, which the lineage does not continue
+  // Not OK: the chosen series has no base, so the lineage has only its ancestors, until this time.
+  absl::Status rest;
+  absl::Time until = absl::InfiniteFuture();
 };
 
 // `choice`: as for Catalog::Open. NOT_FOUND: the location has no archive.

@@ -39,6 +39,7 @@ absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
       (origin->timeline.id != own.id && !DescendsFrom(*origin, own.id)))
     return std::nullopt;
   PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, series));
+  PINTLE_RETURN_IF_ERROR(catalog.rest());
   const FileName& end = catalog.series().newest();
   // The end of the survivor's log counts as committed, as it does in a recovery.
   const std::vector<replica::Timeline::Ancestor> kept = {

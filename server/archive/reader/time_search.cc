@@ -58,11 +58,12 @@ class TimeSearch {
   void Add(const ClockReading& reading) {
     // From its beginning on, a time means the successor's state.
     const ClusterSeries::Part& part = parts_[reading.part];
-    if (part.may_have_gone_on && reading.revision >= part.last_revision) {
-      const absl::Time replaced = parts_[reading.part + 1].series.bases.front().time;
-      const bool is_continued =
-          reading.revision == part.last_revision && reading.file->has_records();
-      if (!is_continued && time_ >= replaced && reading.time > replaced) return;
+    if (reading.revision >= part.parallel_from && reading.part + 1 < parts_.size()) {
+      const Series& successor = parts_[reading.part + 1].series;
+      absl::Time replaced = successor.bases.front().time;
+      if (!successor.segments.empty())
+        replaced = std::min(replaced, successor.segments.front().time);
+      if (time_ >= replaced && reading.time > replaced) return;
     }
     readings_.push_back(reading);
   }
@@ -106,7 +107,7 @@ class TimeSearch {
   absl::Status Open(size_t part, const FileName& file) {
     if (opened_.contains(&file)) return absl::OkStatus();
     const absl::StatusOr<Contents> contents = files_.Read(parts_[part].series.Path(file));
-    opened_[&file] = contents.status();
+    if (!contents.ok()) opened_[&file] = contents.status();
     const auto forget_name = [&] {
       std::erase_if(readings_, [&](const ClockReading& each) { return each.file == &file; });
     };
@@ -116,6 +117,7 @@ class TimeSearch {
     std::erase_if(marks, [&](const replica::TimeMark& mark) {
       return mark.revision < file.first || mark.revision > file.last;
     });
+    opened_[&file] = marks;
     // Such a name only repeats the highest mark, which need not be the last.
     if (std::ranges::count(marks, file.time, &replica::TimeMark::time) > 0 &&
         marks.back().revision == file.last)
@@ -128,24 +130,48 @@ class TimeSearch {
     return absl::OkStatus();
   }
 
+  // Whether a later reading shows the store still at the same revision. A mark does not.
+  bool IsIdleAfter(size_t count) const {
+    const ClockReading& last = readings_[count - 1];
+    const auto segments = std::ranges::equal_range(parts_[last.part].series.segments, last.revision,
+                                                   {}, &FileName::last);
+    for (; count < readings_.size(); ++count) {
+      const ClockReading& next = readings_[count];
+      if (next.part != last.part || next.revision != last.revision) break;
+      const auto opened = opened_.find(next.file);
+      const bool may_be_mark = next.is_mark || (next.file->has_records() &&
+                                                (opened == opened_.end() || !opened->second.ok()));
+      // A base of a past revision takes its time from that revision's segment.
+      const bool is_borrowed =
+          next.file->is_base() &&
+          std::ranges::count(segments, next.time - absl::Milliseconds(1), &FileName::time) > 0;
+      if (!may_be_mark && !is_borrowed) return true;
+    }
+    return false;
+  }
+
   StateAtTime StateAfter(size_t count) const {
     if (count == 0) return {};
     const ClockReading& last = readings_[count - 1];
-    StateAtTime state{&parts_[last.part].series, last.revision, last.time, last.time == time_};
-    if (count == readings_.size() || readings_[count].part != last.part) return state;
-    const ClockReading& next = readings_[count];
-    state.is_bounded |= next.revision == last.revision;
-    if (next.is_late && !state.is_bounded) {
-      state.warning = absl::StrCat("revisions ", last.revision + 1, " to ", next.revision,
-                                   " are left out, but may be older than ", TimeText(time_),
-                                   ": the member that archived them did not know their time");
-    }
+    StateAtTime state{&parts_[last.part].series, last.revision, last.time, IsIdleAfter(count)};
+    if (state.is_bounded) return state;
+    state.is_bounded = last.time == time_;
+    int64_t undated = INT64_MAX;  // up to this revision
     for (const FileName* file : Successors(last)) {
       const auto opened = opened_.find(file);
       if (opened == opened_.end()) continue;
-      state.is_bounded |= opened->second.ok();
-      state.unreadable.Update(opened->second);
+      state.unreadable.Update(opened->second.status());
+      if (!opened->second.ok()) continue;
+      state.is_bounded = true;
+      const auto mark = std::ranges::upper_bound(*opened->second, last.revision, {},
+                                                 &replica::TimeMark::revision);
+      if (mark == opened->second->end() || !mark->is_late) return state;
+      undated = std::min(undated, mark->revision);
     }
+    if (undated == INT64_MAX) return state;
+    state.warning = absl::StrCat("revisions ", last.revision + 1, " to ", undated,
+                                 " are left out, but may be older than ", TimeText(time_),
+                                 ": the member that archived them did not know their time");
     return state;
   }
 
@@ -169,7 +195,7 @@ class TimeSearch {
   const std::vector<ClusterSeries::Part>& parts_;
   const absl::Time time_;
   std::vector<ClockReading> readings_;  // sorted
-  std::map<const FileName*, absl::Status> opened_;
+  std::map<const FileName*, absl::StatusOr<std::vector<replica::TimeMark>>> opened_;
 };
 
 }  // namespace

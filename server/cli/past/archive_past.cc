@@ -49,6 +49,7 @@ class ArchivePast final : public Past {
   }
 
   absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
+    PINTLE_RETURN_IF_ERROR(catalog_.rest());
     if (!when.time)
       return std::min(when.revision.value_or(INT64_MAX), catalog_.series().last_file().last);
     PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, catalog_.FindSince(when));
@@ -96,6 +97,7 @@ class ArchivePast final : public Past {
   }
 
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {
+    PINTLE_RETURN_IF_ERROR(catalog_.rest());
     const absl::Time end = base::MonotonicNow() + absl::Seconds(15);
     while (catalog_.series().last_file().last < revision && base::MonotonicNow() < end &&
            !Interrupted()) {

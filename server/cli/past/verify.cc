@@ -236,6 +236,7 @@ absl::Status VerifyArchive(const PastSource& source, Client* live) {
     PINTLE_RETURN_IF_ERROR(catalog.Refresh());
   }
   ArchiveFaults faults;
+  faults.Add(catalog.rest());
   PINTLE_ASSIGN_OR_RETURN(const StateDigest last, VerifyGenerations(files, catalog, faults));
   for (const archive::ClusterSeries::Part& part : catalog.lineage())
     PINTLE_RETURN_IF_ERROR(VerifySegments(files, part.series, faults));
