@@ -353,6 +353,16 @@ TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
   }
 }
 
+TEST(WrongClock, ThatLooksLikeAShutdownGetsAWarning) {
+  ModelArchive archive;
+  archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};
+  archive.Chain(1, 20);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  EXPECT_THAT(catalog.Find({.time = ModelArchive::TrueTime(5)})->warning,
+              HasSubstr("clock jumped"));
+  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(15)})->warning, "");
+}
+
 TEST(CatalogRefresh, ListsOnlyTheEnd) {
   ModelArchive archive;
   for (int64_t revision = 1; revision <= 42; ++revision)

@@ -183,10 +183,18 @@ class TimeSearch {
           states.back().revision != state.revision)
         states.push_back(state);
     }
-    if (std::string& warning = states.front().warning; places.is_contradicted) {
-      absl::StrAppend(&warning, warning.empty() ? "" : "; ",
+    std::string& warning = states.front().warning;
+    const char* const separator = warning.empty() ? "" : "; ";
+    const size_t count = *places.counts.begin();
+    if (places.is_contradicted) {
+      absl::StrAppend(&warning, separator,
                       "a wrong clock has dated some of the archive's files; without those, ",
                       TimeText(time_), " means revision ", states.front().revision);
+    } else if (count > 0 && count < readings_.size() &&
+               readings_[count].time - readings_[count - 1].time > kLongestPause) {
+      absl::StrAppend(&warning, separator, "the archive has no times between ",
+                      TimeText(readings_[count - 1].time), " and ", TimeText(readings_[count].time),
+                      "; if a clock jumped then, use a revision");
     }
     return states;
   }

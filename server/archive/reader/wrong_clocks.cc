@@ -7,8 +7,6 @@ namespace {
 
 // Members' clocks differ, and they apply a write at different times.
 constexpr absl::Duration kHarmlessStep = absl::Seconds(1);
-// After a longer one, the cluster was down or its clock has jumped.
-constexpr absl::Duration kLongestPause = absl::Minutes(3);
 
 // Idle segments have no order but their times, which can make a jump seem a little short.
 bool CanUndoStep(absl::Duration jump, absl::Duration step) {

@@ -13,6 +13,9 @@
 
 namespace pintle::server::archive {
 
+// Between two readings. After a longer one, the cluster was down or its clock has jumped.
+inline constexpr absl::Duration kLongestPause = absl::Minutes(3);
+
 struct TimePlaces {
   // How many of the readings may have been taken by that time. Not empty.
   std::set<size_t> counts;
