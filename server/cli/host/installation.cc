@@ -6,9 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
-#include <future>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -18,7 +16,6 @@
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
 #include "server/cli/host/data_files.h"
-#include "server/cli/host/proc.h"
 #include "server/cli/host/systemd_unit.h"
 
 namespace pintle::server::cli {
@@ -32,40 +29,16 @@ using Installations = std::vector<Installation>;
 
 using PathResolver = absl::FunctionRef<std::string(const std::string&)>;
 
-ArchiveConfig WithResolvedPaths(ArchiveConfig archive, PathResolver resolve) {
-  std::vector<std::string*> paths = {&archive.key_file, &archive.credentials_file};
-  if (const auto directory = archive::DirectoryOf(archive.url); directory && archive.is_enabled())
-    paths.push_back(&(archive.url = *directory));
+void ResolvePaths(Config& config, PathResolver resolve, PathResolver resolve_for_archive) {
+  std::vector<std::string*> paths = {&config.archive.key_file, &config.archive.credentials_file};
+  if (const auto directory = archive::DirectoryOf(config.archive.url);
+      directory && config.archive.is_enabled())
+    paths.push_back(&(config.archive.url = *directory));
   for (std::string* path : paths) {
-    if (!path->empty()) *path = resolve(*path);
+    if (!path->empty()) *path = resolve_for_archive(*path);
   }
-  return archive;
-}
-
-// The archive's mount may hang, which must not hold up a command that does not read it.
-ArchiveConfig ArchiveOfProcess(const ArchiveConfig& archive,
-                               const std::shared_ptr<const MemberProcess>& process) {
-  constexpr std::chrono::seconds kTimeout(2);
-  const auto resolve = [archive, process] {
-    return WithResolvedPaths(archive, std::bind_front(&MemberProcess::Resolve, process));
-  };
-  if (!archive.is_enabled()) return resolve();
-  std::packaged_task<ArchiveConfig()> task(resolve);
-  std::future<ArchiveConfig> resolved = task.get_future();
-  std::thread thread(std::move(task));
-  if (resolved.wait_for(kTimeout) == std::future_status::ready) {
-    thread.join();
-    return resolved.get();
-  }
-  thread.detach();
-  const std::filesystem::path directory = LinkTarget(ProcPath(process->pid, "cwd"));
-  return WithResolvedPaths(archive, [&](const std::string& path) { return directory / path; });
-}
-
-// All but the archive's.
-void ResolvePaths(Config& config, PathResolver resolve) {
-  std::vector<std::string*> paths = {&config.data_dir, &config.wal_dir, &config.keyring,
-                                     &config.api.encryption_provider_config};
+  paths = {&config.data_dir, &config.wal_dir, &config.keyring,
+           &config.api.encryption_provider_config};
   for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls}) {
     paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
                                &tls->client_key_file, &tls->trusted_ca_file});
@@ -91,8 +64,7 @@ absl::StatusOr<Installation> OfLaunch(Launch launch) {
                             .launch = std::move(launch)};
   const std::filesystem::path directory = installation.launch.directory;
   const auto resolve = [&](const std::string& path) { return directory / path; };
-  ResolvePaths(installation.config, resolve);
-  installation.config.archive = WithResolvedPaths(installation.config.archive, resolve);
+  ResolvePaths(installation.config, resolve, resolve);
   PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
   return installation;
 }
@@ -273,11 +245,12 @@ absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
   PINTLE_ASSIGN_OR_RETURN(installation.launch, process.ReadLaunch());
   PINTLE_ASSIGN_OR_RETURN(installation.config, process.ReadConfig());
   installation.config_file = ConfigFileIn(installation.launch);
-  ResolvePaths(installation.config, [&](const std::string& path) { return process.Resolve(path); });
+  ResolvePaths(
+      installation.config, [&](const std::string& path) { return process.Resolve(path); },
+      [&](const std::string& path) { return process.ResolveOnMount(path); });
   PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
   installation.supervisor = SupervisorOf(process);
   installation.process = std::make_shared<const MemberProcess>(std::move(process));
-  installation.config.archive = ArchiveOfProcess(installation.config.archive, installation.process);
   return installation;
 }
 

@@ -13,9 +13,11 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/cli/host/proc.h"
 #include "server/storage/layout.h"
@@ -53,6 +55,25 @@ void VisitValues(Launch& launch, const std::string& flag, const std::string& var
     if (std::exchange(is_value, item == "-" + flag || item == "--" + flag)) item = visit(item);
     for (const char* dashes : {"-", "--"}) visit_after(absl::StrCat(dashes, flag, "="), item);
   }
+}
+
+// The device, and the path within it, at which that process finds `path`. Empty: unknown.
+std::string PlaceInMounts(pid_t pid, const std::string& path) {
+  constexpr size_t kDevice = 2, kRoot = 3, kMountPoint = 4;  // proc_pid_mountinfo(5)
+  const auto with_slash = [](const std::string& text) { return text == "/" ? text : text + "/"; };
+  const std::vector<std::string> lines = absl::StrSplit(ProcText(pid, "mountinfo"), '\n');
+  std::string place;
+  size_t longest = 0;
+  for (const std::string& line : lines) {
+    const std::vector<std::string> fields = absl::StrSplit(line, ' ');
+    std::string point;
+    if (fields.size() <= kMountPoint || !absl::CUnescape(with_slash(fields[kMountPoint]), &point) ||
+        point.size() < longest || !with_slash(path).starts_with(point))
+      continue;
+    longest = point.size();
+    place = fields[kDevice] + with_slash(fields[kRoot]) + with_slash(path).substr(longest);
+  }
+  return place;
 }
 
 int SocketOption(const storage::Descriptor& socket, int name) {
@@ -155,6 +176,13 @@ std::string MemberProcess::Resolve(const std::string& path) const {
   const bool is_same = access(through_proc.c_str(), F_OK) == 0 ? IsSameFile(own, through_proc)
                                                                : access(own.c_str(), F_OK) != 0;
   return is_same ? own : through_proc;
+}
+
+std::string MemberProcess::ResolveOnMount(const std::string& path) const {
+  const std::filesystem::path own = std::filesystem::path(LinkTarget(ProcPath(pid, "cwd"))) / path;
+  const std::string place = PlaceInMounts(pid, own.lexically_normal());
+  const bool is_same = !place.empty() && place == PlaceInMounts(getpid(), own.lexically_normal());
+  return is_same ? own.string() : Resolve(path);
 }
 
 std::string MemberProcess::Program() const {

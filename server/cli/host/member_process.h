@@ -41,6 +41,8 @@ struct MemberProcess {
   // Where this process finds a file that the member calls `path`. It leads through /proc only if
   // the file is elsewhere in the member's container. Empty stays empty.
   std::string Resolve(const std::string& path) const;
+  // For a mount that may hang: it does not touch one that both processes have. `path` is not empty.
+  std::string ResolveOnMount(const std::string& path) const;
   std::string Program() const;
   std::string Cgroup() const;
   // Duplicates of its listening TCP sockets.
