@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -53,6 +54,7 @@ std::optional<S3Failure> S3Failure::OfResponse(const CurlClient::Response& respo
   const std::string said = absl::StrCat(code, " ", XmlTextAt(xml, "/Error/Message"));
   S3Failure failure{
       absl::StrCat("status ", response.status, " ", absl::CEscape(said.substr(0, kQuotedBytes)))};
+  absl::RemoveExtraAsciiWhitespace(&failure.text);
   if (IsTransientS3Error(response.status, code)) failure.retry = Retry::kAlways;
   failure.is_absent = code == "NoSuchKey" && failure.retry == Retry::kNever;
   if (uint32_t seconds = 0; absl::SimpleAtoi(response.Header("retry-after"), &seconds))

@@ -47,19 +47,30 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   }
 
   Report report() const {
+    constexpr absl::Duration kFirstResponseWithin = absl::Seconds(15);
     const base::MutexLock lock(report_mutex_);
-    if (archiver_ == nullptr) return opening_;
-    Report report = archiver_->report();
-    report.failures += opening_.failures;
+    Report report = archiver_ == nullptr ? opening_ : archiver_->report();
+    if (archiver_ != nullptr) report.failures += opening_.failures;
+    // Later, a hang shows as the archive's age, and a long step may be a large upload.
+    if (report.series.empty() && report.error.empty() &&
+        clock_.Now() - busy_since_ > kFirstResponseWithin)
+      report.error = "still waiting for the location, the key or the credentials";
     return report;
   }
 
  private:
+  void SetBusy(bool is_busy) {
+    const base::MutexLock lock(report_mutex_);
+    busy_since_ = is_busy ? clock_.Now() : absl::InfiniteFuture();
+  }
+
   // Null: the member stops first.
   Archiver* AwaitArchiver() {
     constexpr std::chrono::seconds kPause(2);
     for (;;) {
+      SetBusy(true);
       absl::StatusOr<Destination> destination = open_();
+      SetBusy(false);
       if (destination.ok()) return MakeArchiver(*std::move(destination));
       ReportUnopened(destination.status());
       const base::MutexLock lock(mutex_);
@@ -93,7 +104,9 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   void Archive(Archiver& archiver) {
     for (bool pauses = false; AwaitWork(archiver, pauses);) {
       const std::optional<Capture> capture = AwaitCapture(/*is_last=*/false);
+      SetBusy(true);
       if (capture) archiver.Step(*capture);
+      SetBusy(false);
       pauses = !capture;
     }
     for (bool more = true; more;) {
@@ -143,6 +156,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
   const std::shared_ptr<replica::ArchiveFeed> feed_;
 
   mutable base::Mutex report_mutex_;
+  absl::Time busy_since_ ABSL_GUARDED_BY(report_mutex_) = absl::InfiniteFuture();
   Report opening_ ABSL_GUARDED_BY(report_mutex_);
   std::unique_ptr<Archiver> archiver_ ABSL_GUARDED_BY(report_mutex_);  // set once
 

@@ -135,7 +135,7 @@ class Trouble(Archived, unittest.TestCase):
         run_until("the process", Path(self.folder, "started").exists)
         self.credentials.unlink()
         os.mkfifo(self.credentials)
-        run_until("the start", lambda: True)
+        run_until("a finding", lambda: "still waiting" in json.dumps(self.status()["findings"]))
 
 
 if __name__ == "__main__":
