@@ -121,7 +121,12 @@ bool PrecedesRestore(const Config& config, const Survey& survey) {
   if (timelines.empty() || timelines.front().timeline.kind != replica::Timeline::Kind::kRestored)
     return false;
   const std::optional<replica::Timeline> own = StoredTimeline(config);
-  return own && !own->is_pending() && own->id != timelines.front().timeline.id;
+  // The others never admit a member that has restored another state.
+  if (own && own->is_pending()) {
+    const MemberReport* listed = survey.FindByUrls(config.initial_advertise_peer_urls);
+    return listed != nullptr && !listed->has_started();
+  }
+  return own && own->id != timelines.front().timeline.id;
 }
 
 health::Joiner JoinerOf(const Config& config, const NewMember& self, const Survey& survey,
