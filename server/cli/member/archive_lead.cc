@@ -14,8 +14,9 @@
 #include "server/archive/bucket/location.h"
 #include "server/archive/reader/lead.h"
 #include "server/cli/host/data_files.h"
-#include "server/cli/member/own_writes.h"
 #include "server/cli/past/member_credentials.h"
+#include "server/logging/logging.h"
+#include "server/replica/member/member.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -67,14 +68,23 @@ class LeadSearch {
   std::shared_ptr<archive::Bucket> bucket_ ABSL_GUARDED_BY(mutex_);
 };
 
+// What a recovery would continue.
+absl::StatusOr<std::vector<replica::Timeline::Ancestor>> LineageOfStopped(const Config& config) {
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+  QuietenLog();
+  PINTLE_ASSIGN_OR_RETURN(const replica::Member* recovered,
+                          data->Replay(offline::StoppedMember::Extent::kWholeLog));
+  return recovered->timelines().standing().timeline.ancestors;
+}
+
 absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
                                        const health::Survey& survey,
                                        const health::MemberReport* running) {
   const Config& config = installation.config;
   archive::Survivor survivor;
   if (running == nullptr) {
-    PINTLE_ASSIGN_OR_RETURN(const health::OwnHistory own, ReadStoppedHistory(config));
-    survivor.lineage = own.lineage;
+    PINTLE_ASSIGN_OR_RETURN(survivor.lineage, LineageOfStopped(config));
   } else if (const health::Details* details = running->details();
              details != nullptr && details->standing.is_complete) {
     survivor.lineage = details->standing.lineage();
@@ -106,10 +116,7 @@ std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installat
   if (!installation.config.archive.is_enabled()) return std::nullopt;
   if (survivor != nullptr && !survivor->responds) survivor = nullptr;
   // The operator has chosen that state.
-  if (survivor == nullptr
-          ? StoredTimeline(installation.config).value_or(replica::Timeline()).is_pending()
-          : survivor->awaits_restore())
-    return std::nullopt;
+  if (survivor != nullptr && survivor->awaits_restore()) return std::nullopt;
   const std::string name = survivor == nullptr ? installation.config.name : survivor->label();
   const absl::StatusOr<archive::Lead> lead = LeadOver(installation, survey, survivor);
   if (!lead.ok()) {

@@ -39,7 +39,11 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
     }
     return OwnHistory();
   }
-  return ReadStoppedHistory(config);
+  const std::optional<replica::Timeline> stored = StoredTimeline(config);
+  PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+  const auto opened = ReplayOwnData(*data);
+  if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
+  return health::HistoryOf(**opened, stored);
 }
 
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
@@ -87,15 +91,6 @@ absl::Status SaveIfNeeded(const Config& config, const Connector& connector,
 std::optional<replica::Timeline> StoredTimeline(const Config& config) {
   const auto data = OpenStopped(config).value_or(nullptr);
   return data == nullptr ? std::nullopt : health::StoredTimeline(*data);
-}
-
-absl::StatusOr<OwnHistory> ReadStoppedHistory(const Config& config) {
-  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  const std::optional<replica::Timeline> stored = StoredTimeline(config);
-  PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
-  const auto opened = ReplayOwnData(*data);
-  if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
-  return health::HistoryOf(**opened, stored);
 }
 
 absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,

@@ -18,8 +18,6 @@ using health::Successor;
 
 // As of the stopped member's store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(const Config& config);
-// With its whole log.
-absl::StatusOr<health::OwnHistory> ReadStoppedHistory(const Config& config);
 
 // PlanStop, with the warning and the backup if the successor may lack writes. Returns the data's
 // revision; 0: there is none, or it cannot be read.
