@@ -2,12 +2,13 @@
 pintle_library(pintle_sim_disk SOURCES disk.cc disk_damage.cc DEPS pintle_member)
 
 pintle_library(pintle_sim_cluster
-  SOURCES archive_checks.cc archive_simulation.cc scripted_cluster.cc
+  SOURCES archive_location.cc archive_model.cc scripted_cluster.cc
     damage_clients.cc damage_simulation.cc record_copies.cc reference_store.cc
     auditor.cc changed_values.cc clients.cc fault_atlas.cc freshness.cc lease_users.cc network.cc operator.cc
     peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc store_checks.cc
     timeline_simulation.cc watchers.cc
-  COLD advised_operator.cc commands.cc diagnosis_simulation.cc site.cc
+  COLD advised_operator.cc archive_change_checks.cc archive_checks.cc archive_simulation.cc
+    commands.cc diagnosis_simulation.cc site.cc
   DEPS pintle_sim_disk pintle_history pintle_health pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
 
 pintle_program(pintle-sim

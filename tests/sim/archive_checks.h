@@ -1,46 +1,57 @@
-// ArchiveChecks: compares what an archive restores with what the members' stores held.
+// ArchiveChecks: compares what the readers make of a location with the model.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "server/archive/reader/catalog.h"
-#include "tests/sim/random.h"
-#include "tests/sim/sim_member.h"
+#include "tests/sim/archive_location.h"
+#include "tests/sim/archive_model.h"
+#include "tests/sim/simulation.h"
 
 namespace pintle::sim {
 
 class ArchiveChecks {
  public:
-  // Notes every revision of the member that is new, and can be read.
-  absl::Status Observe(const SimMember& machine);
+  // The location must not change meanwhile. `outcome` counts the comparisons.
+  ArchiveChecks(const ArchiveModel& model, ArchiveLocation& location, absl::Time now,
+                SimRandom& random, Outcome& outcome)
+      : model_(model), location_(location), now_(now), random_(random), outcome_(outcome) {}
 
-  // Of a sample of revisions and times, each must give the noted state, or lie outside the
-  // series' intervals.
-  absl::Status CheckSeries(const server::archive::ArchiveFiles& files, const std::string& series,
-                           SimRandom& random);
-  // The newest state must be the member's, with its users.
-  static absl::Status CheckNewest(const server::archive::ArchiveFiles& files,
-                                  const std::string& series, const kv::ReadView& view);
-
-  uint64_t compared() const { return compared_; }
+  // A sample of revisions, times and changes. `is_split`: two timelines have gone on, so a reader
+  // has to name one.
+  absl::Status CheckSample(bool is_split);
 
  private:
-  struct State {
-    std::string pairs;
-    absl::Time earliest;  // it did not exist before this
-  };
+  using Catalog = server::archive::Catalog;
 
-  absl::Status CheckMoment(const server::archive::ArchiveFiles& files,
-                           const server::archive::Moment& moment);
+  absl::Status CheckTimeline(const Catalog& catalog, uint64_t timeline);
+  absl::Status CheckRevision(const Catalog& catalog, uint64_t timeline, int64_t revision);
+  absl::Status CheckTime(const Catalog& catalog, uint64_t timeline, absl::Time time);
+  bool MayFail(uint64_t timeline, absl::Time time, const absl::Status& failure) const;
+  bool LooksLikeShutdown(uint64_t timeline, absl::Time time) const;
+  absl::Status CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run);
+  absl::Status CheckMoment(const server::archive::Moment& moment);
 
-  std::map<std::pair<uint64_t, int64_t>, State> states_;  // by timeline and revision
-  std::map<std::pair<uint64_t, SimMember::Place>, int64_t> observed_;
-  uint64_t compared_ = 0;
+  const ArchiveModel& model_;
+  ArchiveLocation& location_;
+  const absl::Time now_;
+  SimRandom& random_;
+  Outcome& outcome_;
+  const server::archive::ArchiveFiles files_ = location_.Open();
+  const std::vector<ArchiveLocation::Run> runs_ = location_.Runs();
 };
+
+// The newest state must be the member's, with its users and leases.
+absl::Status CheckNewestArchived(const server::archive::ArchiveFiles& files,
+                                 const std::string& series, const kv::ReadView& view);
+
+// Whatever was the current state after `kept_since` must still be there.
+absl::Status CheckRemovals(const ArchiveModel& model,
+                           const std::vector<ArchiveLocation::Run>& before,
+                           const std::vector<ArchiveLocation::Run>& after, absl::Time kept_since);
 
 }  // namespace pintle::sim

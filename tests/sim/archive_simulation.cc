@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +17,7 @@
 #include "server/archive/writer/archiver.h"
 #include "tests/archive/memory_bucket.h"
 #include "tests/sim/archive_checks.h"
+#include "tests/sim/archive_client.h"
 #include "tests/sim/scripted_cluster.h"
 
 namespace pintle::sim {
@@ -35,15 +35,19 @@ Settings ArchiveSettings(uint64_t seed) {
   return settings;
 }
 
+server::archive::Keys DrawKeys(SimRandom& random) {
+  server::archive::Keys keys;
+  if (random.Below(2) == 0) keys.Add(std::string(32, 'k'));
+  return keys;
+}
+
 class ArchiveSimulation final : public ScriptedCluster {
  public:
   ArchiveSimulation(uint64_t seed, const Plan& plan)
-      : ScriptedCluster(ArchiveSettings(seed), plan, seed ^ 0xa2c),
-        is_gentle_(random_.Below(4) == 0) {
-    if (random_.Below(2) == 0) keys_.Add(std::string(32, 'k'));
+      : ScriptedCluster(ArchiveSettings(seed), plan, seed ^ 0xa2c) {
     options_.retention = random_.Below(3) == 0 ? absl::Seconds(6) : absl::ZeroDuration();
     for (size_t i = 0; i < settings_.members; ++i)
-      buckets_.push_back(std::make_shared<MemoryBucket>(files_));
+      buckets_.push_back(std::make_shared<ArchiveClient>(location_.files()));
     processes_.resize(settings_.members);
   }
 
@@ -53,34 +57,84 @@ class ArchiveSimulation final : public ScriptedCluster {
     bool is_capturing = false;
     bool is_stopping = false;
     std::optional<server::archive::Capture> capture;
+    absl::Time uploads_until = absl::InfinitePast();
   };
 
   absl::Status Play() override {
     Places all = AllPlaces();
+    if (has_wrong_clocks_ && random_.Below(6) == 0) SetClocksWrong();
     Boot(all);
     PollLater();
     PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
-    PINTLE_RETURN_IF_ERROR(Await("the first base", [&] { return IsArchived(all); }));
+    if (slow_uploads_ == 0)
+      PINTLE_RETURN_IF_ERROR(Await("the first base", [&] { return IsArchived(all); }));
     WriteLater();
     for (int i = 0; i < 10; ++i) InjectFault();
     std::vector<Places> clusters = {all};
     if (!is_gentle_ && random_.Below(2) == 0) clusters = Recover(all);
-    for (const auto& bucket : buckets_) bucket->fault = MemoryBucket::Fault::kNone;
+    for (const auto& bucket : buckets_) bucket->SetFault(MemoryBucket::Fault::kNone);
+    const absl::Time healed = Now();
     Pass(absl::Seconds(4));
     writes_ = false;
     Pass(absl::Seconds(4));
     for (const Places& cluster : clusters) PINTLE_RETURN_IF_ERROR(CheckCluster(cluster));
-    PINTLE_ASSIGN_OR_RETURN(const auto listed,
-                            server::archive::ListArchive(reader_files().bucket()));
-    for (const server::archive::Series& series : listed) {
-      if (series.intervals.empty()) continue;  // its cluster ended before its first base
-      PINTLE_RETURN_IF_ERROR(checks_.CheckSeries(reader_files(), series.name, random_));
+    PINTLE_RETURN_IF_ERROR(CheckReaders(/*is_split=*/clusters.size() > 1));
+    if (options_.retention == absl::ZeroDuration()) return absl::OkStatus();
+    const uint64_t timeline =
+        machines_[clusters.back()[0]]->member().timelines().standing().timeline.id;
+    const int64_t outdated = model_.RevisionsDuring(timeline, healed, healed).first;
+    // Files of one revision have no order but their times, so only a write ends the doubt.
+    writes_ = !model_.wrong_clocks.empty();
+    WriteLater();
+    return Await("retention", [&] {
+      Pass(absl::Seconds(1));
+      return std::ranges::none_of(location_.Runs(), [&](const ArchiveLocation::Run& run) {
+        return run.timeline == timeline && run.first < outdated;
+      });
+    });
+  }
+
+  absl::Time Now() const { return VirtualClock(events_, absl::ZeroDuration(), 1).WallTime(); }
+
+  // Also after damage that no member has seen.
+  absl::Status CheckReaders(bool is_split) {
+    ArchiveLocation copy = location_;
+    for (int round = 0; round < 3; ++round) {
+      for (int i = 0; i < 2 * round; ++i) Tell(copy.Damage(random_, absl::InfinitePast()));
+      PINTLE_RETURN_IF_ERROR(
+          ArchiveChecks(model_, copy, Now(), random_, outcome_).CheckSample(is_split));
     }
-    outcome_.faults["archived-states-compared"] += checks_.compared();
     return absl::OkStatus();
   }
 
+  void SetClocksWrong() {
+    constexpr std::array kErrors = {absl::Seconds(3), absl::Minutes(20), absl::Hours(2),
+                                    absl::Hours(72), absl::Hours(24 * 400)};
+    const int sign = random_.Below(2) == 0 ? 1 : -1;
+    const absl::Duration error = sign * kErrors[random_.Below(kErrors.size())];
+    Places rest = AllPlaces();
+    const Places some = Take(rest, random_.Below(2) == 0 ? rest.size() : 1);
+    const auto step = [this, some](absl::Duration by) {
+      Tell(absl::StrCat("clock of ", absl::StrJoin(some, ","), ": ", absl::FormatDuration(by)));
+      for (const Place place : some) machines_[place]->StepWallClock(by);
+    };
+    ++outcome_.faults["archive-clock"];
+    step(error);
+    model_.wrong_clocks.push_back({error, Now()});
+    if (random_.Below(4) == 0) return;
+    const absl::Duration lasts =
+        absl::Milliseconds(random_.Between(50, random_.Below(2) == 0 ? 1000 : 12000));
+    model_.wrong_clocks.back().to = Now() + lasts;
+    events_.After(lasts, [step, error] { step(-error); });
+  }
+
   void InjectFault() {
+    if (has_wrong_clocks_ && random_.Below(6) == 0) SetClocksWrong();
+    // Only new files: retention cannot know of damage after it has read a base back.
+    if (has_damage_ && random_.Below(3) == 0) {
+      ++outcome_.faults["archive-damage"];
+      Tell(location_.Damage(random_, Now() - absl::Seconds(2)));
+    }
     Places rest = AllPlaces();
     const Places some = Take(rest, random_.Below(3) == 0 && !is_gentle_ ? rest.size() : 1);
     const uint64_t kind = random_.Below(is_gentle_ ? 2 : 5);
@@ -95,7 +149,7 @@ class ArchiveSimulation final : public ScriptedCluster {
     if (kind == 2 && random_.Below(2) == 0) Flush(some);
     if (kind == 2) Kill(some, /*power=*/random_.Below(2) == 0);
     const auto fault = static_cast<MemoryBucket::Fault>(random_.Below(MemoryBucket::kFaults));
-    for (const Place place : kind >= 3 ? some : Places()) buckets_[place]->fault = fault;
+    for (const Place place : kind >= 3 ? some : Places()) buckets_[place]->SetFault(fault);
     Pass(absl::Milliseconds(random_.Between(100, 3000)));
     network_.Heal();
     Boot(AllPlaces());
@@ -135,8 +189,8 @@ class ArchiveSimulation final : public ScriptedCluster {
     const std::string series = processes_[leader].archiver->report().series;
     absl::Status found;
     const auto is_settled = [&] {  // leases still expire, and members close gaps
-      found =
-          ArchiveChecks::CheckNewest(reader_files(), series, *machines_[leader]->member().view());
+      Pass(absl::Milliseconds(200));
+      found = CheckNewestArchived(location_.Open(), series, *machines_[leader]->member().view());
       found.Update(CheckGaps(series, cluster));
       return found.ok();
     };
@@ -144,8 +198,9 @@ class ArchiveSimulation final : public ScriptedCluster {
   }
 
   absl::Status CheckGaps(const std::string& series, const Places& cluster) {
-    PINTLE_ASSIGN_OR_RETURN(const auto catalog,
-                            server::archive::Catalog::Open(reader_files(), series));
+    if (location_.is_damaged()) return absl::OkStatus();  // the names no longer tell
+    const server::archive::ArchiveFiles files = location_.Open();
+    PINTLE_ASSIGN_OR_RETURN(const auto catalog, server::archive::Catalog::Open(files, series));
     const std::vector<server::archive::Interval>& intervals = catalog.series().intervals;
     const std::vector<server::archive::Gap> gaps = GapsBetween(intervals);
     const std::optional<Place> leader = LeaderOf(cluster);
@@ -156,11 +211,6 @@ class ArchiveSimulation final : public ScriptedCluster {
       return absl::InternalError("the leader reports other gaps than the archive has");
     if (is_gentle_ && !gaps.empty())
       return absl::InternalError("elections and compactions have left a gap");
-    const absl::Time kept = options_.retention == absl::ZeroDuration()
-                                ? absl::InfinitePast()
-                                : machines_[0]->clock().WallTime() - options_.retention;
-    if (intervals.front().base.time > std::max(kept, first_times_[series]))
-      return absl::InternalError("retention has removed a kept time");
     outcome_.faults["archive-gaps"] += gaps.size();
     return absl::OkStatus();
   }
@@ -186,7 +236,7 @@ class ArchiveSimulation final : public ScriptedCluster {
   }
   void Stopping(SimMember& machine) override { processes_[machine.place()] = {}; }
   void Turned(SimMember& machine) override {
-    if (machine.up()) outcome_.violation.Update(checks_.Observe(machine));
+    if (machine.up()) outcome_.violation.Update(model_.Observe(machine, Now()));
   }
 
   void PollLater() {
@@ -203,21 +253,51 @@ class ArchiveSimulation final : public ScriptedCluster {
       const server::archive::Capture capture = *std::exchange(process.capture, std::nullopt);
       if (process.is_stopping) process.archiver->Flush(capture);
       if (!process.is_stopping) process.archiver->Step(capture);
-      const server::archive::Report report = process.archiver->report();
-      if (report.oldest) first_times_.try_emplace(report.series, report.oldest->time);
-      Mix(files_.size());
+      Deliver(machine.place(), buckets_[machine.place()]->TakeBack());
+      Mix(location_.files().size());
     }
-    if (process.is_capturing ||
+    if (process.is_capturing || Now() <= process.uploads_until ||
         !(process.is_stopping || process.archiver->IsDue(machine.member().status().is_leader)))
       return;
     process.is_capturing = true;
-    server::archive::TakeCapture(machine.member(), machine.clock().WallTime(),
+    server::archive::TakeCapture(machine.member(), machine.clock(),
                                  /*asks_quorum=*/!process.is_stopping,
                                  [&process](std::optional<server::archive::Capture> capture) {
                                    process.is_capturing = false;
                                    process.capture = std::move(capture);
                                  });
     machine.Wake();
+  }
+
+  // A slow upload holds up its archiver, and arrives even if the member crashes.
+  void Deliver(Place place, ArchiveClient::Effects effects) {
+    Remove(effects.removed);
+    if (effects.written.empty()) return;
+    const auto arrive = [this, written = std::move(effects.written)] {
+      for (const auto& [path, bytes] : written) {
+        Tell("uploaded " + path);
+        location_.Add(path, bytes, Now());
+      }
+    };
+    if (slow_uploads_ == 0) return arrive();
+    --slow_uploads_;
+    ++outcome_.faults["archive-slow-upload"];
+    const absl::Duration takes = absl::Milliseconds(random_.Between(500, 5000));
+    processes_[place].uploads_until = Now() + takes;
+    events_.After(takes, arrive);
+  }
+
+  void Remove(const std::vector<std::string>& paths) {
+    if (paths.empty()) return;
+    const std::vector<ArchiveLocation::Run> before = location_.Runs();
+    for (const std::string& path : paths) {
+      Tell("removed " + path);
+      location_.files().erase(path);
+    }
+    const bool keeps_all = options_.retention == absl::ZeroDuration();
+    outcome_.violation.Update(
+        CheckRemovals(model_, before, location_.Runs(),
+                      keeps_all ? absl::InfinitePast() : Now() - options_.retention));
   }
 
   void WriteLater() {
@@ -261,29 +341,27 @@ class ArchiveSimulation final : public ScriptedCluster {
       return {RequestKind::kDeleteRange, removal.SerializeAsString()};
     }
     etcdserverpb::PutRequest put;
-    put.set_key(key());
+    // Some keys change so rarely that their last values are in a base or an index.
+    put.set_key(draw % 16 == 0 ? absl::StrCat("rare", random_.Below(10)) : key());
     put.set_value(absl::StrCat("value", outcome_.calls));
     if (draw < 45) put.set_lease(last_lease_);
     return {RequestKind::kPut, put.SerializeAsString()};
   }
 
-  const server::archive::ArchiveFiles& reader_files() {
-    if (!reader_) reader_.emplace(std::make_shared<MemoryBucket>(files_), keys_);
-    return *reader_;
-  }
-
-  const bool is_gentle_;  // only elections, partitions and compactions
+  const bool is_gentle_ = random_.Below(4) == 0;  // only elections, partitions and clocks
+  const bool has_wrong_clocks_ = random_.Below(2) == 0;
+  const bool has_damage_ = !is_gentle_ && random_.Below(3) == 0;
+  uint64_t slow_uploads_ = !is_gentle_ && random_.Below(3) == 0 ? random_.Between(1, 5) : 0;
   server::archive::ArchiverOptions options_{.segment_interval = absl::Milliseconds(400),
                                             .look_interval = absl::Seconds(2),
                                             .base_interval = absl::Seconds(9),
-                                            .file_bytes = 200};
-  server::archive::Keys keys_;
-  MemoryBucket::Files files_;
-  std::vector<std::shared_ptr<MemoryBucket>> buckets_;
-  std::optional<server::archive::ArchiveFiles> reader_;
+                                            .file_bytes = 200,
+                                            .index = {.segments_per_run = 4, .runs_per_group = 3}};
+  const server::archive::Keys keys_ = DrawKeys(random_);
+  ArchiveLocation location_{keys_};
+  std::vector<std::shared_ptr<ArchiveClient>> buckets_;
   std::vector<Process> processes_;
-  ArchiveChecks checks_;
-  std::map<std::string, absl::Time> first_times_;  // that each series could restore
+  ArchiveModel model_;
   int64_t last_lease_ = 0;
   bool writes_ = true;
 };

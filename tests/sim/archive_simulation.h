@@ -1,7 +1,9 @@
-// A cluster that archives, under elections, compactions, crashes, bucket faults and a recovery.
+// A cluster that archives, under elections, compactions, crashes, bucket faults, wrong clocks, slow
+// first uploads, damaged files and a recovery.
 //
-// Every state that the archive gives must be the one that the members had. What it cannot give must
-// be a gap that the leader reports, and elections and compactions alone may cause none.
+// Every state whose bytes exist must be restored as the members had it. A time gives the state of
+// that time, or fails for a reason. Retention must remove what is old in true time, and nothing
+// else. The leader must report every gap, and elections and compactions alone may cause none.
 #pragma once
 
 #include <cstdint>

@@ -139,7 +139,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
     const auto slot = std::make_shared<Slot>();
     const base::MutexLock lock(mutex_);
     if (member_ == nullptr) return std::nullopt;
-    TakeCapture(*member_, clock_.WallTime(), /*asks_quorum=*/!is_last,
+    TakeCapture(*member_, clock_, /*asks_quorum=*/!is_last,
                 [self = shared_from_this(), slot](std::optional<Capture> capture) {
                   const base::MutexLock held(self->mutex_);
                   *slot = {true, std::move(capture)};

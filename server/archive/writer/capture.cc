@@ -23,26 +23,40 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
   return capture;
 }
 
-void FreezeForCapture(replica::Member& member, absl::Time time, bool is_current, Captured done) {
-  member.FreezeForArchive(
-      [&member, time, is_current, done = std::move(done)](std::optional<replica::HeldStore> store) {
-        std::optional<Capture> capture;
-        if (store) capture = CaptureOf(member, *std::move(store));
-        if (capture) {
-          capture->time = absl::FromUnixMillis(absl::ToUnixMillis(time));
-          capture->is_current = is_current;
-        }
-        done(std::move(capture));
-      });
+struct CaptureStart {
+  const replica::Clock& clock;
+  int64_t revision = 0;
+  absl::Time time;
+
+  // A quorum can take seconds, and no revision may be dated before it was written.
+  absl::Time TimeOf(const replica::HeldStore& store) const {
+    return store.revision == revision ? time : clock.WallTime();
+  }
+};
+
+void FreezeForCapture(replica::Member& member, const CaptureStart& start, bool is_current,
+                      Captured done) {
+  member.FreezeForArchive([&member, start, is_current,
+                           done = std::move(done)](std::optional<replica::HeldStore> store) {
+    std::optional<Capture> capture;
+    if (store) capture = CaptureOf(member, *std::move(store));
+    if (capture) {
+      capture->time = absl::FromUnixMillis(absl::ToUnixMillis(start.TimeOf(capture->store)));
+      capture->is_current = is_current;
+    }
+    done(std::move(capture));
+  });
 }
 
 }  // namespace
 
-void TakeCapture(replica::Member& member, absl::Time now, bool asks_quorum, Captured done) {
+void TakeCapture(replica::Member& member, const replica::Clock& clock, bool asks_quorum,
+                 Captured done) {
+  const CaptureStart start{clock, member.view()->revision(), clock.WallTime()};
   if (!asks_quorum || !member.has_leader())
-    return FreezeForCapture(member, now, /*is_current=*/false, std::move(done));
-  member.LinearizableRead([&member, now, done = std::move(done)](const auto& view) {
-    FreezeForCapture(member, now, view.ok(), done);
+    return FreezeForCapture(member, start, /*is_current=*/false, std::move(done));
+  member.LinearizableRead([&member, start, done = std::move(done)](const auto& view) {
+    FreezeForCapture(member, start, view.ok(), done);
   });
 }
 

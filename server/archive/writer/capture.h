@@ -15,13 +15,14 @@ struct Capture {
   Origin origin;
   replica::MemberStatus status;
   absl::Time time;
-  bool is_current = false;  // a quorum has confirmed that `store` has every write up to `time`
+  bool is_current = false;        // a quorum has confirmed that `store` is not behind
   bool has_all_data_dirs = true;  // `origin` names that of every member
 };
 
 // nullopt: the store is under repair, or has yet to reach the member's timeline. `done` runs on a
-// thread of the member; never, if that stops first.
+// thread of the member; never, if that stops first. `clock` outlives `done`.
 using Captured = std::function<void(std::optional<Capture>)>;
-void TakeCapture(replica::Member& member, absl::Time now, bool asks_quorum, Captured done);
+void TakeCapture(replica::Member& member, const replica::Clock& clock, bool asks_quorum,
+                 Captured done);
 
 }  // namespace pintle::server::archive

@@ -1,0 +1,92 @@
+#include "tests/sim/archive_location.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <tuple>
+
+#include "absl/strings/match.h"
+
+namespace pintle::sim {
+
+void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time now) {
+  files_[path] = std::move(bytes);
+  damaged_.erase(path);
+  Upload& upload = uploads_[path] = {.time = now};
+  const std::string series = path.substr(0, path.find('/'));
+  const std::optional<server::archive::FileName> name =
+      server::archive::ParseFileName(path.substr(path.rfind('/') + 1));
+  if (!name || PathOf(series, *name) != path) return;
+  upload.timeline = server::archive::TimelineOfSeries(series).value_or(0);
+  upload.name = *name;
+  const uint64_t pieces = name->is_base() ? Open().Read(path).value().pieces : 0;
+  for (uint64_t piece = 0; piece < pieces; ++piece)
+    upload.pieces.push_back(PiecePath(series, *name, piece));
+}
+
+std::string ArchiveLocation::Damage(SimRandom& random, absl::Time since) {
+  const bool only_bases = random.Below(3) == 0;
+  std::vector<std::string> paths;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.time > since && IsIntact(path) && (!only_bases || absl::StrContains(path, "/base/")))
+      paths.push_back(path);
+  }
+  if (paths.empty()) return "no file to damage";
+  const std::string& path = paths[random.Below(paths.size())];
+  const uint64_t kind = random.Below(5);
+  if (kind == 0) return "stray " + AddStray(random, path);
+  if (uploads_.at(path).timeline != 0) has_lost_users_ |= Open().Read(path).value().has_users;
+  damaged_.insert(path);
+  std::string& bytes = files_.at(path);
+  if (kind == 1) bytes[random.Below(bytes.size())] ^= 0x10;
+  if (kind == 2) bytes.resize(random.Below(2) * random.Below(bytes.size()));
+  if (kind <= 2) return "corrupt " + path;
+  files_.erase(path);
+  return "missing " + path;
+}
+
+// As synchronization tools and file managers leave them.
+std::string ArchiveLocation::AddStray(SimRandom& random, const std::string& beside) {
+  const std::string directory = beside.substr(0, beside.rfind('/'));
+  const std::array paths = {
+      beside + ".partial", directory + "/Thumbs.db", directory + "/@eaDir/index",
+      directory + " (copy)" + beside.substr(directory.size()), "lost+found/" + beside};
+  const std::string& path = paths[random.Below(paths.size())];
+  files_[path] = files_.at(beside);
+  return path;
+}
+
+std::vector<ArchiveLocation::Run> ArchiveLocation::Runs() const {
+  const auto is_intact = [this](const std::string& path) { return IsIntact(path); };
+  std::vector<const Upload*> whole;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.timeline != 0 && IsIntact(path) && std::ranges::all_of(upload.pieces, is_intact))
+      whole.push_back(&upload);
+  }
+  std::ranges::stable_sort(whole, {}, [](const Upload* each) {
+    return std::tuple(each->timeline, each->name.first, each->name.last, each->time);
+  });
+  std::vector<Run> runs;
+  for (const Upload* base : whole) {
+    const int64_t first = base->name.last;
+    if (!base->name.is_base() || RunWith(runs, base->timeline, first, first) != nullptr) continue;
+    Run run{base->timeline, first, first, base->time, base->name.time};
+    for (const Upload* next : whole) {
+      if (next->timeline == run.timeline && next->name.has_records() &&
+          next->name.first <= run.last + 1)
+        run.last = std::max(run.last, next->name.last);
+    }
+    runs.push_back(run);
+  }
+  return runs;
+}
+
+const ArchiveLocation::Run* RunWith(const std::vector<ArchiveLocation::Run>& runs,
+                                    uint64_t timeline, int64_t first, int64_t last) {
+  const auto found = std::ranges::find_if(runs, [&](const ArchiveLocation::Run& run) {
+    return run.timeline == timeline && run.first <= first && last <= run.last;
+  });
+  return found == runs.end() ? nullptr : &*found;
+}
+
+}  // namespace pintle::sim

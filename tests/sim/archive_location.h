@@ -1,0 +1,74 @@
+// ArchiveLocation: the files of a simulated archive, their damage, and the revisions whose bytes
+// exist. It works those out from the uploads, without the readers' code. A copy is independent.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "server/archive/format/archive_files.h"
+#include "server/archive/format/names.h"
+#include "tests/archive/memory_bucket.h"
+#include "tests/sim/random.h"
+
+namespace pintle::sim {
+
+class ArchiveLocation {
+ public:
+  // From a whole base, as far as intact segments continue it.
+  struct Run {
+    uint64_t timeline = 0;
+    int64_t first = 0;
+    int64_t last = 0;
+    absl::Time uploaded;  // its base, in true time
+    absl::Time dated;     // likewise, by the writer's clock
+  };
+  using Files = server::archive::MemoryBucket::Files;
+
+  explicit ArchiveLocation(server::archive::Keys keys) : keys_(std::move(keys)) {}
+
+  void Add(const std::string& path, std::string bytes, absl::Time now);
+  // Corrupts, truncates or removes a file that was added after `since`, or puts a stray beside it.
+  // Says what it has done.
+  std::string Damage(SimRandom& random, absl::Time since);
+
+  // By timeline and revision.
+  std::vector<Run> Runs() const;
+  bool is_damaged() const { return !damaged_.empty(); }
+  bool has_lost_users() const { return has_lost_users_; }
+
+  Files& files() { return files_; }
+  server::archive::ArchiveFiles Open() {
+    return {std::make_shared<server::archive::MemoryBucket>(files_), keys_};
+  }
+
+ private:
+  struct Upload {
+    absl::Time time;
+    uint64_t timeline = 0;  // 0: neither a base nor a segment
+    server::archive::FileName name{};
+    std::vector<std::string> pieces{};
+  };
+
+  bool IsIntact(const std::string& path) const {
+    return files_.contains(path) && !damaged_.contains(path);
+  }
+  std::string AddStray(SimRandom& random, const std::string& beside);
+
+  server::archive::Keys keys_;
+  Files files_;
+  std::map<std::string, Upload> uploads_;
+  std::set<std::string> damaged_;
+  bool has_lost_users_ = false;
+};
+
+// Null: no one run has all of these revisions.
+const ArchiveLocation::Run* RunWith(const std::vector<ArchiveLocation::Run>& runs,
+                                    uint64_t timeline, int64_t first, int64_t last);
+
+}  // namespace pintle::sim
