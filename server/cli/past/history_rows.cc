@@ -32,7 +32,7 @@ void HistoryRows::Add(const ObjectChange& change) {
     }
   } else if (change.cause != nullptr && !options_.unfolds &&
              selection_.MatchesAuthor(change.cause->author)) {
-    if (ends_deletion || FoldIntoCause(change)) return;
+    if (ends_deletion || FoldIntoCause(change) || !selection_.MatchesKey(change.key)) return;
   }
   HistoryRow& row = rows_[change.id];
   row.change = static_cast<const ChangeHeader&>(change);

@@ -6,7 +6,7 @@ from typing import Any
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import POD, UndoTest, item, path_of
-from tests.lib.processes import main
+from tests.lib.processes import main, run
 
 Json = dict[str, Any]
 COLLECTOR = "system:serviceaccount:kube-system:generic-garbage-collector"
@@ -24,6 +24,7 @@ def briefly(rows: list[Json]) -> list[str]:
 class HistoryTest(UndoTest):
     def setUp(self) -> None:
         super().setUp()
+        self.wait_archived(1)  # the first base has no authors
         self.begin()
 
     def begin(self) -> None:
@@ -68,8 +69,8 @@ class WithControllers(HistoryTest):
                                          f"carol deleted {pod}", "dave deleted shop"])
         self.assertEqual([(folded(row)["created Pod"], folded(row)["deleted Pod"]) for row in rows[2:]],
                          [(2, 0), (2, 2), (1, 0), (0, 2)])
-        self.assertRegex(self.history("deployments"), r'(?s)bob +shop +Deployment/web\n[^\n]*"nginx" -> "web:2"\n +then created'
-                                                      r".*because Namespace/shop was deleted by dave")
+        self.assertRegex(self.history("deployments"), r'(?s)bob +shop +Deployment/web\n[^\n]*"nginx" -> "web:2".*then created'
+                                                      r".*because Namespace/shop was deleted by dave[^\n]*\nThe archive")
         self.assertEqual(briefly(self.rows("--by=bob", "--by=dave")), ["bob changed web", "dave deleted shop"])
         self.assertEqual(briefly(self.rows("--kind=ns,svc", "-n", "shop", f"--until={rows[1]['revision']}")), briefly(rows[:2]))
         self.assertIn("Pod/", self.history("--by=bob", "--unfold"))
@@ -161,6 +162,36 @@ class PlainKeys(ArchiveTest):
         self.assertIn("found no version", self.pintle("history", "deplyments", "--since=1h", status=1))
         for wrong in ("--by=alice", "--since=1h --until=2h", "--since=latest", "--since=1h --kind=a/b", "--since=1h -o yaml"):
             self.pintle("history", *wrong.split(), status=2)
+
+    def test_a_gap_is_named(self) -> None:
+        self.start()
+        self.put_archived("a")
+        member = self.cluster.members[0]
+        archiving = member.arguments
+        for member.arguments in ([flag for flag in archiving if not flag.startswith("--archive=")], archiving):
+            self.cluster.stop()
+            self.cluster.start()
+            last = [put(self.cluster, "a", value) for value in "123"][-1]
+            compact(self.cluster, last)
+        self.wait_archived(last)
+        for form in ("--since=1h", "--etcd-key=a"):
+            self.assertEqual(self.pintle("history", form).count("The archive has a gap"), 1)
+            self.assertTrue(json.loads(self.pintle("history", form, "--json"))["gap"])
+
+    def test_the_etcd_user_of_an_api_server_is_no_author(self) -> None:
+        self.start()
+        etcdctl = ("etcdctl", f"--endpoints={self.cluster.client_url(0)}")
+        for command in ("user add root:secret", "user grant-role root root", "auth enable"):
+            run(*etcdctl, *command.split())
+        site = "/registry/example.com/sites/shop/blog"
+        # kube-apiserver ends its JSON with a line feed.
+        for words in (("put", site, json.dumps(item("Site", "blog")) + "\n"), ("put", "/registry/masterleases/10.0.0.1"),
+                      ("del", site), ("put", "plain", "v"), ("auth", "disable")):
+            run(*etcdctl, "--user=root:secret", *words, stdin="k8s\0")
+        self.put_archived("tick")
+        rows = json.loads(self.pintle("history", "--since=1h", "--json"))["changes"]
+        self.assertEqual(briefly(rows[:3]), ["None created blog", "None deleted blog", "root created plain"])
+        self.assertNotIn("blog", self.pintle("history", f"--since={rows[1]['revision']}", "--by=root"))
 
     def test_it_says_where_dropped_writes_are(self) -> None:
         self.start()
