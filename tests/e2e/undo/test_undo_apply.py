@@ -98,6 +98,31 @@ class Apply(UndoTest):
         self.undo_namespace()
         self.assertEqual({name: self.wait_bound(name) for name in volumes}, volumes)
 
+    def test_a_volume_that_is_being_deleted_too_returns_retained(self):
+        self.enter("both")
+        self.add(with_metadata(item("PersistentVolumeClaim", "data", spec=CLAIM), finalizers=["example.com/hold"]))
+        volume = self.wait_bound("data")
+        for path in (self.path("PersistentVolumeClaim/data"), path_of(None, f"PersistentVolume/{volume}")):
+            self.api.delete(path)
+        self.follow(self.undo("pvc/data", "-n", "both", NO_WAIT, status=1), "/data")
+        self.api.wait_gone(path_of(None, f"PersistentVolume/{volume}"))
+        self.undo("pvc/data", "-n", "both")
+        self.assertEqual(self.wait_bound("data"), volume)
+
+    def test_a_replaced_claim_gets_its_old_volume_as_advised(self):
+        self.enter("again")
+        self.add(item("PersistentVolumeClaim", "data", spec=CLAIM))
+        volume = self.wait_bound("data")
+        self.api.patch(path_of(None, f"PersistentVolume/{volume}"), {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
+        self.delete_namespace()
+        self.enter("again")
+        self.add(item("PersistentVolumeClaim", "data", spec=CLAIM))
+        self.wait_bound("data")
+        print(self.undo_namespace())
+        self.delete("again", "PersistentVolumeClaim/data")
+        print(self.undo_namespace())
+        self.assertEqual(self.wait_bound("data"), volume)
+
     def wait_bound(self, claim):
         return self.api.wait_for(self.path(f"PersistentVolumeClaim/{claim}"),
                                  lambda found: found["status"].get("phase") == "Bound")["spec"]["volumeName"]
@@ -250,11 +275,39 @@ class Apply(UndoTest):
         output = self.undo_namespace()
         self.assertRegex(output, "warning: StatefulSet/canary returns wholly upgraded.*partition 2")
         self.assertRegex(output, "warning: DaemonSet/agent returns wholly upgraded.*OnDelete")
-        self.assertNotIn("warning: StatefulSet/updated", output)
+        self.assertNotIn("StatefulSet/updated returns", output)
         wait_for("the old pods", lambda: self.images("web") == ["nginx"] * 2)
         self.assertTrue(self.get("held", "Deployment/web")["spec"]["paused"])
         self.follow(output, "/never")
         wait_for("the resumed Deployment's pod", lambda: self.images("never"))
+
+    def test_a_half_finished_rollout_keeps_its_proportions(self):
+        self.enter("half")
+        self.add(workload("Deployment", "web", replicas=3, minReadySeconds=3600, progressDeadlineSeconds=7200))
+        wait_for("the pods", lambda: len(self.images("web")) == 3)
+        self.api.patch(self.path("Deployment/web"), {"spec": {"template": {"spec": {
+            "containers": [{"name": "main", "image": "canary"}]}}}})
+        expected = ["canary", *["nginx"] * 3]
+        wait_for("the canary", lambda: sorted(self.images("web")) == expected)
+        self.api.patch(self.path("Deployment/web"), {"spec": {"paused": True}})
+        self.delete("half", "Deployment/web", propagationPolicy="Foreground")
+        self.undo("deployment/web", "-n", "half")
+        self.api.wait_for(self.path("Deployment/web"), lambda found: found["status"].get("replicas") == len(expected))
+        wait_for("the same pods", lambda: sorted(self.images("web")) == expected)
+
+    def test_an_api_service_returns_after_its_backend(self):
+        self.enter("extension")
+        owner = self.create(None, item("ClusterRole", "extension"))
+        self.add(item("Service", "api", owner, spec={"clusterIP": "None", "ports": [{"port": 443}]}))
+        self.create(None, item("APIService", "v1.extension.example.com", owner, spec={
+            "group": "extension.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
+            "service": {"namespace": "extension", "name": "api"}}))
+        name = "APIService/v1.extension.example.com"
+        self.delete(None, "ClusterRole/extension")
+        for path in (path_of(None, name), self.path("Service/api")):
+            self.api.wait_gone(path)
+        self.addCleanup(self.delete, None, name)
+        self.assertRegex(self.undo("clusterrole/extension"), rf"(?s)create +Service/api.*create +{name} +last")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""`pintle undo` with a kubeconfig's exec plugin. kubectl shows what a plugin must be given."""
+"""`pintle undo` with a kubeconfig's exec plugin. kubectl shows what a plugin must be given. Exit status 77: no conda."""
 
 import json
 import os
@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
 from tests.lib.deadline import DEADLINE
-from tests.lib.processes import BINARY, KUBECTL, main, run
+from tests.lib.processes import BINARY, fetch_conda, main, run
 
 V1, V1BETA1 = (f"client.authentication.k8s.io/{version}" for version in ("v1", "v1beta1"))
 PLUGIN = """#!/bin/sh
@@ -23,6 +23,7 @@ if test -e first; then cat first; rm first; else cat response; fi
 
 class ExecPlugin(UndoTest):
     controllers = False
+    kubectl = ""
 
     def setUp(self):
         super().setUp()
@@ -61,7 +62,7 @@ class ExecPlugin(UndoTest):
         for version, fields in ((V1, {"provideClusterInfo": True}), (V1BETA1, {"interactiveMode": None})):
             self.configure(apiVersion=version, args=["a b", "", "c"], env=[{"name": "HOME", "value": "/x"}], **fields)
             self.respond(self.certificate, version)
-            run(KUBECTL, self.kubeconfig, "get", "--raw=/api")
+            run(self.kubectl, self.kubeconfig, "get", "--raw=/api")
             expected = self.take_calls()[:1]
             self.assertIn("log in, please", self.restore())
             self.assertEqual(self.take_calls(), expected)
@@ -100,7 +101,6 @@ class ExecPlugin(UndoTest):
                 ({"command": "no-such-plugin", "installHint": "Ask Jane."}, token, "was not found\nAsk Jane."),
                 ({"command": "false"}, token, "plugin failed"),
                 ({"command": "echo", "args": ["hunter2"]}, token, "no ExecCredential"),
-                ({"args": "a"}, token, "args is not a list"),
                 ({"apiVersion": V1BETA1}, token, "another apiVersion"),
                 ({"apiVersion": f"{V1}alpha1"}, token, "invalid apiVersion"),
                 ({"interactiveMode": None}, token, "needs interactiveMode"),
@@ -112,7 +112,10 @@ class ExecPlugin(UndoTest):
             output = self.restore(status=1)
             self.assertIn(error, output)
             self.assertNotIn("hunter2", output)
+        self.configure(args="a")
+        self.assertIn("args is not a list", self.restore(status=2))
 
 
 if __name__ == "__main__":
+    ExecPlugin.kubectl = fetch_conda("kubernetes-client", "1.34.3") + "/kubectl"  # Debian's lacks v1
     main()

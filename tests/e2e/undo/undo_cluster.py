@@ -23,7 +23,7 @@ API_VERSIONS = {
     **dict.fromkeys(("ClusterRoleBinding", "Role", "RoleBinding"), "rbac.authorization.k8s.io/v1"),
     **dict.fromkeys(("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"), "admissionregistration.k8s.io/v1"),
     "CronJob": "batch/v1", "DaemonSet": "apps/v1", "StatefulSet": "apps/v1", "NetworkPolicy": "networking.k8s.io/v1",
-    "PriorityClass": "scheduling.k8s.io/v1",
+    "PriorityClass": "scheduling.k8s.io/v1", "APIService": "apiregistration.k8s.io/v1",
     "ClusterRole": "rbac.authorization.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
     "Deployment": "apps/v1", "Job": "batch/v1", "ValidatingWebhookConfiguration": "admissionregistration.k8s.io/v1"}
 
