@@ -38,7 +38,8 @@ void PrintServerWarnings(const nlohmann::json& object, const net::Headers& heade
     if (name != "warning") continue;
     const std::string text =
         absl::StrReplaceAll(value.substr(value.find('"') + 1), {{"\\\"", ""}, {"\"", ""}});
-    PrintProgress(absl::StrCat("warning: ", LabelOf(object), ": ", absl::StrReplaceAll(absl::CHexEscape(text), {{"\\'", "'"}})));
+    PrintProgress(absl::StrCat("warning: ", LabelOf(object), ": ",
+                               absl::StrReplaceAll(absl::CHexEscape(text), {{"\\'", "'"}})));
   }
 }
 

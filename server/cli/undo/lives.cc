@@ -46,6 +46,16 @@ void AddEditToLife(Life::Write write, std::shared_ptr<const LifeVersion> version
   life.last = std::move(version);
 }
 
+// A volume can be saved while it is being deleted.
+void TakeReclaimPolicy(const LifeVersion& version, Life& life) {
+  constexpr std::string_view kPolicy = "spec.persistentVolumeReclaimPolicy";
+  if (!life.last->problem.ok() || At(life.last->object, kPolicy) == At(version.object, kPolicy))
+    return;
+  auto changed = std::make_shared<LifeVersion>(*life.last);
+  Set(changed->object, kPolicy, At(version.object, kPolicy));
+  life.last = std::move(changed);
+}
+
 }  // namespace
 
 LifeVersion::LifeVersion(const kv::KeyValue& pair, const ObjectDecoder* decoder)
@@ -129,6 +139,7 @@ void Lives::Add(const archive::Change& change) {
     by_key_[key].push_back({key, version, version, std::move(write)});
   } else if (version->IsBeingDeleted()) {
     if (!life->deletion) life->deletion = std::move(write);
+    if (IsKind(version->object, "PersistentVolume")) TakeReclaimPolicy(*version, *life);
   } else {
     if (life->deletion)  // of a Helm release whose record was kept
       life->edits.push_back({*life->deletion, life->last});

@@ -160,10 +160,6 @@ class ObjectPlanner {
       planned.note = "exists, unchanged";
     } else if (IsImmutable(planned.past)) {
       planned.note = "exists, and differs; this kind is never overwritten";
-      const std::string_view volume = Str(planned.past, "spec.volumeName");
-      if (!volume.empty() && volume != Str(planned.live, "spec.volumeName"))
-        plan_.warnings.push_back(
-            StrCat(plan_.Label(planned.past), " no longer uses the volume ", volume));
     } else if (overwrites_ || (IsUntouchedDefaultAccount(planned.live) && planned.is_replaced())) {
       planned.action = UndoAction::kOverwrite;
     } else {

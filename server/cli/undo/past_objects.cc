@@ -75,7 +75,7 @@ absl::Status CheckNamedCanReturn(const Life& life, const UndoRequest& request, L
 class PastObjectsBuilder {
  public:
   PastObjectsBuilder(const UndoRequest& request, const UndoScope& scope, PastObjects& found)
-      : keys_(request.selection.keys), scope_(scope), found_(found) {}
+      : request_(request), keys_(request.selection.keys), scope_(scope), found_(found) {}
 
   absl::Status AddRestored(const UndoChoice& choice) {
     const Life& life = *choice.life;
@@ -97,6 +97,10 @@ class PastObjectsBuilder {
     nlohmann::json& object = found_.objects.emplace_back(version.object);
     if (life.last != choice.version && life.last->problem.ok())
       found_.last_versions[std::string(Str(object, "metadata.uid"))] = life.last->object;
+    if (life.deletion && IsKind(object, "PersistentVolumeClaim")) {
+      found_.claim_commands[std::string(Str(object, "metadata.uid"))] =
+          request_.Undo(StrCat(request_.WordsFor(life.key), " --at ", life.deletion->revision - 1));
+    }
     AddNeeded(VolumeKeyOf(keys_, object), life, found_.volumes);
     const std::string crd = key.CrdName();
     AddNeeded(keys_.KeyOf({kCrdResource, "", crd}), life, found_.definitions);
@@ -126,6 +130,7 @@ class PastObjectsBuilder {
     }
   }
 
+  const UndoRequest& request_;
   const ObjectKeys& keys_;
   const UndoScope& scope_;
   PastObjects& found_;

@@ -19,6 +19,8 @@ struct PastObjects {
   std::vector<nlohmann::json> objects;
   // By UID: the last version of one of them before its deletion began, if that is a later one.
   std::map<std::string, nlohmann::json> last_versions;
+  // By UID: the command that restores a deleted claim, whatever has had its name since.
+  std::map<std::string, std::string> claim_commands;
   // These are only named in the plan.
   struct Named {
     nlohmann::json object;

@@ -64,6 +64,8 @@ class VolumePlanner {
     for (PlannedObject& each : plan_.objects) {
       if (each.action == UndoAction::kCreate && IsKind(each.past, "PersistentVolumeClaim"))
         PlanClaim(each);
+      if (each.action == UndoAction::kKeep && IsKind(each.past, "PersistentVolumeClaim"))
+        WarnIfRebound(each);
       // The garbage collector may be faster than the adoption.
       if (each.action == UndoAction::kAdopt && IsKind(each.past, "PersistentVolumeClaim") &&
           !Array(each.live, "metadata.ownerReferences").empty())
@@ -121,6 +123,19 @@ class VolumePlanner {
     }
   }
 
+  void WarnIfRebound(const PlannedObject& claim) {
+    const std::string name(Str(claim.past, "spec.volumeName"));
+    if (name.empty() || name == Str(claim.live, "spec.volumeName")) return;
+    plan_.warnings.push_back(StrCat(plan_.Label(claim.past), " no longer uses the volume ", name));
+    const nlohmann::json volume = api_.Get(VolumeNamed(name)).value_or(nlohmann::json());
+    if (!WhyVolumeIsLost(volume, claim.past).empty()) return;
+    NoteIfEndangered(volume, false);
+    const auto command = past_.claim_commands.find(std::string(Str(claim.past, "metadata.uid")));
+    StrAppend(
+        &plan_.warnings.back(), ". To get that back, stop its pods, delete the claim and run",
+        command == past_.claim_commands.end() ? " the command again." : ": " + command->second);
+  }
+
   nlohmann::json LastVersionOf(const std::string& volume) const {
     if (past_.volumes.contains(volume)) return past_.volumes.at(volume);
     const PlannedObject* planned = plan_.Find("PersistentVolume", "", volume);
@@ -134,6 +149,12 @@ class VolumePlanner {
   }
 
   void PlanVolume(PlannedObject& volume) {
+    const auto last = past_.last_versions.find(std::string(Str(volume.past, "metadata.uid")));
+    if (IsRetained(volume.live) ||
+        (volume.live.is_null() && last != past_.last_versions.end() && IsRetained(last->second))) {
+      Set(volume.wanted, kReclaimPolicy, "Retain");
+      return;
+    }
     if (volume.live.is_null() && GoesWithClaim(volume.past)) {
       plan_.warnings.push_back(
           LabelOf(volume.past) +

@@ -1,6 +1,9 @@
 """How `pintle undo` writes its plan: the order, what it waits for, what it warns of, and its advice."""
 
-from tests.e2e.undo.archived_cluster import put
+import re
+import shlex
+
+from tests.e2e.undo.archived_cluster import put, run_pintle
 from tests.e2e.undo.undo_cluster import POD, VERSION, UndoTest, advised, item, path_of, run_advice
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
@@ -118,9 +121,10 @@ class Apply(UndoTest):
         self.enter("again")
         self.add(item("PersistentVolumeClaim", "data", spec=CLAIM))
         self.wait_bound("data")
-        print(self.undo_namespace())
+        command = re.search("delete the claim and run: pintle (.*)", self.undo_namespace())[1]
         self.delete("again", "PersistentVolumeClaim/data")
-        print(self.undo_namespace())
+        self.archive_now()
+        run_pintle(*shlex.split(command))
         self.assertEqual(self.wait_bound("data"), volume)
 
     def wait_bound(self, claim):
