@@ -29,6 +29,7 @@ bool WentTogether(const Life& grant, const Life& other) {
            At(subject, "name") == At(object, "metadata.name");
   };
   const nlohmann::json& subjects = Array(grant.last->object, "subjects");
+  if (IsKind(object, "Namespace")) return false;
   return grant.deletion->revision < other.deletion->revision || subjects.empty() ||
          std::ranges::any_of(subjects, is_other);
 }

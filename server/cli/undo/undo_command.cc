@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
@@ -51,8 +52,22 @@ absl::StatusOr<LiveApi> ApiOfMember(const Installation& member) {
   return LiveApi(std::move(api), "");
 }
 
+bool IsAgeArgument(const std::string& text) {
+  const auto at = [&](absl::Time now) {
+    return ParseWhen(text, now).value_or(archive::When()).time;
+  };
+  return at(absl::UnixEpoch()) != at(absl::UnixEpoch() + absl::Hours(1));
+}
+
+std::string ValueToRepeat(const std::string& name, const std::string& value, absl::Time now) {
+  if (name == "--user") return value.substr(0, value.find(':'));
+  if ((name != "--since" && name != "--until" && name != "--at") || !IsAgeArgument(value))
+    return value;
+  return archive::TimeText(ParseWhen(value, now).value_or(archive::When()).time.value_or(now));
+}
+
 // Without passwords, and without --yes: another plan needs another look.
-std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app) {
+std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::Time now) {
   std::vector<UndoRequest::Argument> repeated;
   for (const CLI::Option* option : app.get_options()) {
     const std::string name = option->get_name();
@@ -60,7 +75,7 @@ std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app) {
     for (const std::string& value : option->results()) {
       const std::string& variable = option->get_envname();
       if (!variable.empty() && VariableOrEmpty(variable.c_str()) == value) continue;
-      std::string text = ShellWord(name == "--user" ? value.substr(0, value.find(':')) : value);
+      std::string text = ShellWord(ValueToRepeat(name, value, now));
       if (option->get_expected_min() == 0) {
         text = value == "true" ? name : absl::StrCat(name, "=", text);
       } else if (option->nonpositional()) {
@@ -83,15 +98,16 @@ absl::Status SplitObjectPatterns(std::vector<std::string>& patterns) {
 }
 
 absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments, const CLI::App& app) {
+  const absl::Time now = absl::Now();
   UndoRequest request{.only = arguments.only,
                       .excluded = arguments.excluded,
                       .overwrites = arguments.overwrites,
-                      .arguments = ArgumentsToRepeat(app),
+                      .arguments = ArgumentsToRepeat(app, now),
                       .member_flags = arguments.past.context.member.member_flags};
-  PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, absl::Now()));
+  PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, now));
   const Selection& selection = request.selection;
   if (!arguments.past.at.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(request.at, ParseWhen(arguments.past.at, absl::Now()));
+    PINTLE_ASSIGN_OR_RETURN(request.at, ParseWhen(arguments.past.at, now));
   }
   if (!selection.names_keys()) {
     PINTLE_RETURN_IF_ERROR(SplitObjectPatterns(request.only));
@@ -133,6 +149,10 @@ class UndoRun {
                                       : LiveApi::OfKubeconfig(arguments_.kubeconfig);
     if (!api.ok())
       return may_be_keys && VariableOrEmpty("KUBECONFIG").empty() ? OfKeys() : api.status();
+    // With etcd's passwords, an API without authentication serves no one.
+    if (may_be_keys && reaches_member &&
+        absl::IsPermissionDenied(api->Revision("default").status()))
+      return OfKeys();
     PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
                             ObjectDecoder::Open(options_.encryption_file, selection.keys));
     PINTLE_ASSIGN_OR_RETURN(const PastObjects objects,
@@ -207,7 +227,14 @@ absl::Status UndoCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past));
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
-  return UndoRun(arguments, std::move(request), member, *source).Run(patience);
+  absl::Status done = UndoRun(arguments, request, member, *source).Run(patience);
+  const bool has_age =
+      IsAgeArgument(past.since) || IsAgeArgument(past.until) || IsAgeArgument(past.at);
+  if (!absl::IsAborted(done) || !has_age) return done;
+  return base::WithAdvice(
+      done, absl::StrCat(base::AdviceOf(done),
+                         "\nAn age moves with the clock. For the same selection, run: ",
+                         request.Again({}, "")));
 }
 
 }  // namespace pintle::server::cli

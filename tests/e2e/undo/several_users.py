@@ -1,10 +1,11 @@
 """An UndoTest in which several users write, and the objects of a small application."""
 
+import concurrent.futures
 import re
 import shlex
 from typing import Any
 
-from tests.e2e.undo.archived_cluster import put, run_pintle
+from tests.e2e.undo.archived_cluster import compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
 
 Object = dict[str, Any]
@@ -52,5 +53,18 @@ class SeveralUsersTest(UndoTest):
         """Runs the command that is advised after the pattern `lead`, exactly as printed."""
         advice = re.search(lead + r".*[rR]un: pintle (.*)", output)
         assert advice, output
-        self.archive_now()
-        return run_pintle(*shlex.split(advice[1]))
+        return self.run_while_archiving(shlex.split(advice[1]), 0)
+
+    def undo(self, *arguments: str, status: int = 0) -> str:
+        return self.run_while_archiving(["undo", *arguments, "--", *self.cluster.members[0].arguments[1:]], status)
+
+    def run_while_archiving(self, arguments: list[str], status: int) -> str:
+        """Otherwise, the command waits five seconds for a controller's last write."""
+        def archive() -> None:
+            compact(self.cluster, self.revision())
+        archive()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(run_pintle, *arguments, status=status)
+            while concurrent.futures.wait([command], timeout=0.4).not_done:
+                archive()
+        return command.result()

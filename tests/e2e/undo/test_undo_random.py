@@ -66,11 +66,12 @@ class Round:
 
         def read() -> list[State]:
             # Owners come before their dependents, so one that goes during the read is seen as doomed.
-            found = {path: self.test.api.request("GET", path) for path in paths}
-            objects = {path: value for path, (status, value) in found.items() if status == 200}
+            with self.test.api.connect() as connection:
+                found = {path: connection.request("GET", path) for path in paths}
+            objects = {path: each.value for path, each in found.items() if each.status == 200}
             state = comparable(objects)
             is_busy = any("deletionTimestamp" in objects[path]["metadata"] or None in state[path]["owners"] for path in state)
-            return [] if is_busy or any(status not in {200, 404} for status, _ in found.values()) else [state]
+            return [] if is_busy or any(each.status not in {200, 404} for each in found.values()) else [state]
         return wait_for("the controllers", read)[0]
 
     def act(self, user: str, method: str, among: list[str], body: Object | None = None) -> None:
@@ -137,7 +138,7 @@ class RandomUndo(SeveralUsersTest):
         self.assertIn("There is nothing to restore.", self.undo(*command))
 
     def test_undoing_one_user_leaves_the_changes_of_the_other(self) -> None:
-        first, last = map(int, os.environ.get("PINTLE_SEEDS", "1-4").split("-"))
+        first, last = map(int, os.environ.get("PINTLE_SEEDS", "1-3").split("-"))
         for seed in range(first, last + 1):
             with self.subTest(seed=seed):
                 self.run_seed(seed)

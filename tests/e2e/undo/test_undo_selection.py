@@ -44,6 +44,27 @@ class Objects(SeveralUsersTest):
                     self.follow(output, "is left alone")
                     self.assertEqual(self.values(namespace), {"obsolete": "old"})
 
+    def test_a_binding_that_was_revoked_before_its_namespace_went_stays_deleted(self) -> None:
+        self.new_namespace("revoked", GUEST, config("app"))
+        before = self.revision()
+        self.edit("bob", "revoked", "app")
+        self.remove("alice", "revoked", "RoleBinding/guest")
+        self.remove("alice", None, "Namespace/revoked")
+        self.assertRegex(self.undo("namespace/revoked", f"--at={before}"), "leave .*RoleBinding/guest")
+        self.assertEqual((self.api.status(path_of("revoked", "RoleBinding/guest")), self.values("revoked")), (404, {"app": "bob"}))
+
+    def test_a_failed_undo_is_continued_with_a_time_for_its_age(self) -> None:
+        held = config("held")
+        held["metadata"]["finalizers"] = ["example.com/slow"]
+        self.new_namespace("aged", held, config("free"))
+        for name in ("held", "free"):
+            self.act("carol", "DELETE", path_of("aged", f"ConfigMap/{name}"))
+        output = self.undo("--by=carol", "--since=1h", "--timeout=1s", status=1)
+        self.assertRegex(output, r"--since \S+Z")
+        self.api.patch(path_of("aged", "ConfigMap/held"), {"metadata": {"finalizers": None}})
+        self.follow(output, "An age moves")
+        self.assertEqual(self.values("aged").keys(), {"held", "free"})
+
     def test_a_repeated_undo_respects_what_happened_after_the_first(self) -> None:
         self.new_namespace("again", GUEST, config("app"))
         self.remove("alice", None, "Namespace/again")
@@ -84,7 +105,7 @@ class Objects(SeveralUsersTest):
         for life in ("first", "second"):
             self.new_namespace("lives", config("app", life), config(life))
             self.remove("alice", None, "Namespace/lives")
-        self.assertNotIn("create  ConfigMap/first", self.undo("namespace/lives", "--dry-run"))
+        self.assertNotIn("ConfigMap/first", self.undo("namespace/lives", "--dry-run"))
         output = self.undo("--by=alice", f"--since={since}")
         self.assertEqual(self.values("lives"), {"app": "second", "second": "old"})
         self.follow(output, "deleted more than once")
