@@ -145,7 +145,7 @@ class TimeSearch {
       const bool is_borrowed =
           next.file->is_base() &&
           std::ranges::count(segments, next.time - absl::Milliseconds(1), &FileName::time) > 0;
-      if (!may_be_mark && !is_borrowed) return true;
+      if (next.time >= time_ && !may_be_mark && !is_borrowed) return true;
     }
     return false;
   }

@@ -30,7 +30,10 @@ class RightReadings {
       const Extent ahead = IfAhead(i);
       const Extent behind = IfBehind(i);
       const bool was_ahead = ahead.has_jump == behind.has_jump ? suspects_earlier : ahead.has_jump;
-      if (was_ahead || (last() > future_ && readings[i] <= future_)) {
+      if (last() > future_ && readings[i] <= future_) {
+        // The clock may have gone from ahead to behind, which the next round finds.
+        right_.resize(ahead.has_jump ? ahead.bound : CountUpTo(future_));
+      } else if (was_ahead) {
         right_.resize(ahead.bound);
       } else {
         i = behind.bound;

@@ -1,0 +1,41 @@
+#include "server/archive/reader/wrong_clocks.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace pintle::server::archive {
+namespace {
+
+TEST(WrongClock, SeveralInARowLeaveTheTruthAmongTheCandidates) {
+  constexpr std::array kErrorMinutes = {0, 0, 0, -20, 20, -100, 120, -4320, 4320};
+  const auto true_time = [](size_t reading) {
+    return absl::UnixEpoch() + absl::Seconds(5 * reading);
+  };
+  for (int seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
+    std::vector<absl::Time> readings;
+    std::string errors;
+    for (int period = 0; period < 7; ++period) {
+      const int error = period == 0 ? 0 : kErrorMinutes[random() % kErrorMinutes.size()];
+      absl::StrAppend(&errors, " ", error);
+      for (int i = 0; i < 3; ++i)
+        readings.push_back(true_time(readings.size()) + absl::Minutes(error));
+    }
+    readings.push_back(true_time(readings.size()));
+    const absl::Time now = seed % 2 == 0 ? readings.back() : absl::InfiniteFuture();
+    for (size_t count = 1; count < readings.size(); ++count) {
+      const TimePlaces places = PlaceTime(readings, true_time(count) - absl::Seconds(2), now);
+      ASSERT_TRUE(*places.counts.begin() <= count && count <= *places.counts.rbegin())
+          << "seed " << seed << ", count " << count << ", errors" << errors;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace pintle::server::archive
