@@ -96,7 +96,7 @@ class ArchiverTest : public testing::Test {
     if (!machine.archiver) return;
     const auto store = std::make_shared<OneKeyStore>();
     store->revision = revision_;
-    store->compacted = std::max<int64_t>(revision_ - 30, 0);
+    store->compacted = std::max<int64_t>(revision_ - kept_revisions_, 0);
     const Capture capture{
         .store = {store, store->compacted, revision_},
         .origin = {1, timeline_, data_dirs_},
@@ -146,6 +146,7 @@ class ArchiverTest : public testing::Test {
 
   absl::Time now_ = absl::FromUnixSeconds(1'800'000'600);
   int64_t revision_ = 1;
+  int64_t kept_revisions_ = 30;
   bool writes_ = true;
   bool has_reported_gap_ = false;
   std::vector<uint64_t> data_dirs_ = {7, 8};
@@ -157,8 +158,7 @@ class ArchiverTest : public testing::Test {
 };
 
 TEST_F(ArchiverTest, StartsWithFewRequestsOnAWeeksArchive) {
-  FillDays(7, absl::Seconds(5));
-  ASSERT_GT(stored_.size(), 120'000U);
+  FillDays(7, absl::Minutes(10));  // a full hour's 720 segments take one listing too
   const std::string series = report().series;
   stored_[series + "/log/lost+found/x"];
   Start(0);
@@ -176,7 +176,7 @@ TEST_F(ArchiverTest, StartsWithFewRequestsOnAWeeksArchive) {
 }
 
 TEST_F(ArchiverTest, WritesABaseOnceItFindsAnOlderSegmentMissing) {
-  FillDays(1, absl::Minutes(1));
+  FillDays(1, absl::Minutes(10));
   stored_.erase(stored_.lower_bound(report().series + "/log/" + HourOf(now_ - absl::Hours(5))));
   Start(0);
   Pass(absl::Minutes(15));
@@ -185,14 +185,15 @@ TEST_F(ArchiverTest, WritesABaseOnceItFindsAnOlderSegmentMissing) {
 }
 
 TEST_F(ArchiverTest, FindsTheEndOfTheLogInAnEarlierHour) {
-  FillDays(1, absl::Minutes(1));
+  const absl::Duration tick = options_.look_interval = absl::Minutes(10);
+  FillDays(1, tick);
   Start(0, -absl::Hours(8));
   const Machine& follower = Start(1);
-  Pass(absl::Hours(3));
+  Pass(absl::Hours(3), tick);
   EXPECT_EQ(follower.bucket->put_paths.size(), 0U);
   const size_t bases = Bases().size();
   Start(0);
-  Pass(absl::Minutes(15));
+  Pass(15 * tick, tick);
   EXPECT_EQ(Bases().size(), bases);
   EXPECT_FALSE(has_reported_gap_);
 }
@@ -228,6 +229,49 @@ TEST_F(ArchiverTest, AllMembersAndAttemptsBeginTheSameSeries) {
     for (const std::string& path : machine.bucket->put_paths)
       EXPECT_TRUE(path.starts_with(report().series)) << path;
   }
+}
+
+TEST_F(ArchiverTest, DoesNotReturnToTheSeriesThatARollbackHasAbandoned) {
+  options_.base_interval = absl::Minutes(2);
+  Start(0);
+  Pass(absl::Minutes(5));
+  const std::string abandoned = report().series;
+  revision_ -= 2;
+  Start(0);
+  Pass(absl::Minutes(2));  // both series now end with the same revision
+  const std::string current = report().series;
+  ASSERT_NE(current, abandoned);
+  kept_revisions_ = 0;
+  Start(0);
+  Work(0);
+  EXPECT_EQ(report().series, current);
+}
+
+TEST_F(ArchiverTest, ReusesNoOldNameWhileTheLocationSeemsEmpty) {
+  Start(0);
+  Work(0);
+  const std::string hidden = report().series;
+  stored_.clear();
+  now_ += absl::Hours(24);
+  Start(0);
+  Work(0);
+  EXPECT_TRUE(report().newest);
+  EXPECT_NE(report().series, hidden);
+}
+
+TEST_F(ArchiverTest, FilesExpireWhileTheLocationIsFull) {
+  options_.retention = absl::Minutes(30);  // and as much as a margin
+  options_.base_interval = absl::Minutes(10);
+  const absl::Duration tick = options_.look_interval = absl::Minutes(5);
+  Machine& leader = Start(0);
+  Pass(absl::Minutes(50), tick);
+  const std::vector<FileName> before = Bases();
+  leader.bucket->memory.fault = MemoryBucket::Fault::kFull;
+  leader.error = absl::Hours(9000);
+  Pass(absl::Minutes(15), tick);
+  EXPECT_EQ(Bases().front().last, before[0].last);
+  Pass(absl::Minutes(20), tick);
+  EXPECT_EQ(Bases().front().last, before[1].last);
 }
 
 TEST_F(ArchiverTest, LetsAllSeriesOfAnEarlierTimelineExpire) {
@@ -277,6 +321,7 @@ TEST_F(ArchiverTest, StepsOverCorruptFilesAndWritesABase) {
 TEST_F(ArchiverTest, RetentionFollowsTheTimeThatHasPassedWhateverTheClockSays) {
   options_.retention = absl::Minutes(30);  // and as much as a margin
   options_.base_interval = absl::Minutes(10);
+  const absl::Duration tick = options_.look_interval = absl::Minutes(5);
   // The clock's error in hours, for 25 minutes each.
   const std::vector<std::vector<int>> errors = {
       {0, 0, 0, 0}, {0, 0, 9000, 0},    {0, 0, -9000, 0},  {9000, 0, 0, 0}, {-9000, 0, 0, 0},
@@ -288,12 +333,12 @@ TEST_F(ArchiverTest, RetentionFollowsTheTimeThatHasPassedWhateverTheClockSays) {
     for (size_t phase = 0; phase < 7; ++phase) {
       if (phase == 0 || round % 2 == 0) Start(0);
       machines_[0].error = absl::Hours(errors[round / 2][std::min<size_t>(phase, 3)]);
-      for (int minute = 0; minute < 25; ++minute) {  // one revision each
-        Pass(absl::Minutes(1));
-        ASSERT_LE(Bases().front().last, std::max(first, revision_ - 60));
+      for (int ticks = 0; ticks < 5; ++ticks) {  // one revision each
+        Pass(tick, tick);
+        ASSERT_LE(Bases().front().last, std::max(first, revision_ - 12));
       }
     }
-    EXPECT_GE(Bases().front().last, revision_ - 75);
+    EXPECT_GE(Bases().front().last, revision_ - 16);
     EXPECT_FALSE(has_reported_gap_);
   }
 }

@@ -157,14 +157,24 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture, /*max_files=*/IsStarting() ? 2 : 8));
   if (finder_.TakeCorruption()) wanted_base_ = capture.store.revision;
   PINTLE_RETURN_IF_ERROR(CheckCurrentBase(capture.time));
+  const absl::Duration stalled = MeasureStall();
   if (clock_.Now() < next_retention_) return absl::OkStatus();
-  if (const FileName* kept = OldestKeptBase(*index, options_.retention, capture.time))
+  if (const FileName* kept = OldestKeptBase(*index, options_.retention, capture.time, stalled))
     retention_.PlanBefore(*kept, *index, finder_.others());
   // The base that verifies a series may get the name of an earlier attempt.
   if (!finder_.unverified_head())
     retention_.PlanUnfinishedBases(capture.status.member_id, base_ ? &base_->name() : nullptr,
                                    *index);
   return absl::OkStatus();
+}
+
+// How long uploads have failed. No segment shows that time, so a full location would stay full.
+absl::Duration Archiver::MeasureStall() {
+  const SeriesIndex& index = *finder_.own();
+  std::string head = PathOf(index.series(), index.Head().value_or(FileName()));
+  if (failures_in_a_row_ == 0 || head != stalled_head_) stall_began_ = clock_.Now();
+  stalled_head_ = std::move(head);
+  return clock_.Now() - stall_began_;
 }
 
 // Another member's retention may soon remove the pieces of the base that is under way.
@@ -220,7 +230,7 @@ bool Archiver::MayBeginSeries(const Capture& capture) {
 
 // An empty segment first, so that the other members recognize the series while its base is written.
 absl::Status Archiver::BeginSeries(const Capture& capture) {
-  const std::string series = finder_.NameOfNewSeries(capture.origin);
+  const std::string series = finder_.NameOfNewSeries(capture.origin, capture.time);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> first,
                           segments_.WriteAfter(series, {.last = capture.store.revision}, capture,
                                                /*is_wanted=*/true));

@@ -62,6 +62,7 @@ class Archiver {
   bool IsLookDue(bool is_leader) const;
   absl::Status Look(const Capture& capture);
   absl::Status ChooseSeries(const Capture& capture);
+  absl::Duration MeasureStall();
   bool IsBaseOutdated(absl::Time now) const;
   bool MustStandIn(const Capture& capture) const;
   absl::Status CheckCurrentBase(absl::Time now);
@@ -101,6 +102,7 @@ class Archiver {
   absl::Time series_wanted_ = absl::InfiniteFuture();
   absl::Time lost_ = absl::InfinitePast();  // when last nothing could be restored
   absl::Time next_retention_ = absl::InfinitePast();
+  absl::Time stall_began_ = started_;
 
   bool has_chosen_ = false;  // since the last look
   bool was_leader_ = false;  // at the last look
@@ -110,6 +112,7 @@ class Archiver {
   std::optional<int64_t> wanted_base_;
   std::optional<int64_t> revision_at_last_look_;
   std::string dated_base_;
+  std::string stalled_head_;
   FileName last_segment_;            // that this member has written
   std::string damaged_piece_;        // where the last base failed
   std::optional<Point> lost_since_;  // the location has lost this cluster's files

@@ -16,13 +16,14 @@
 
 namespace pintle::server::archive {
 
-const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now) {
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now,
+                               absl::Duration stalled) {
   if (retention <= absl::ZeroDuration() || !index.is_complete()) return nullptr;
   // The margin lets a restore of the oldest kept time finish.
   const absl::Duration age = retention + std::min(retention, absl::Hours(1));
   const std::vector<FileName>& bases = index.bases();
   for (int64_t i = std::ssize(bases) - 2; i >= 0; --i) {  // two bases always stay
-    if (now - bases[i].time >= age && index.ProvenAge(bases[i]) >= age) return &bases[i];
+    if (now - bases[i].time >= age && index.ProvenAge(bases[i]) + stalled >= age) return &bases[i];
   }
   return nullptr;
 }

@@ -18,8 +18,10 @@
 namespace pintle::server::archive {
 
 // The newest base that is old enough for `retention`, which is 0 for ever; null: there is none.
-// Both the clock and the segments after the base must show its age.
-const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now);
+// Both the clock and the segments after the base must show its age. `stalled` has passed since the
+// last segment.
+const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now,
+                               absl::Duration stalled = {});
 
 class Retention {
  public:

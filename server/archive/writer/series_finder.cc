@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/hash64.h"
 #include "base/log.h"
@@ -131,12 +132,14 @@ absl::Status SeriesFinder::Compare(Candidate& candidate, const Capture& capture,
 absl::StatusOr<bool> SeriesFinder::Choose(const Capture& capture,
                                           const replica::ArchiveFeed& feed) {
   // Where the cluster has several series, the leader takes the one that is furthest, and the others
-  // follow it. No clock has a say, and all members break a tie alike.
+  // follow it. All members break a tie alike.
   const auto rank = [&](const Candidate& each) {
     const bool has_leader =
         !capture.status.is_leader && revision_at_last_choice_ > 0 &&
         each.index.NewestRevisions()[capture.status.leader_id] >= revision_at_last_choice_;
-    return std::tuple(has_leader, each.head->last, each.index.bases().size());
+    // Once the evidence is compacted, only the time tells which one a rollback has abandoned.
+    const absl::Time used = each.is_verified ? absl::InfiniteFuture() : each.head->time;
+    return std::tuple(has_leader, each.head->last, used, each.index.bases().size());
   };
   std::shared_ptr<Candidate> best;
   for (const auto& [series, candidate] : candidates_) {
@@ -209,9 +212,12 @@ absl::Status SeriesFinder::CheckOthersFiles(const Capture& capture, size_t max_f
   return absl::OkStatus();
 }
 
-std::string SeriesFinder::NameOfNewSeries(const Origin& origin) const {
+// Without the day, a location that seems empty, as before it is mounted, would get the name of a
+// series from before a rollback or a lost key.
+std::string SeriesFinder::NameOfNewSeries(const Origin& origin, absl::Time now) const {
+  const int64_t day = (now - absl::UnixEpoch()) / absl::Hours(24);
   for (uint64_t attempt = 0;; ++attempt) {
-    const uint64_t suffix = base::Hash64(std::to_string(attempt), origin.data_dirs.front());
+    const uint64_t suffix = base::Hash64(absl::StrCat(day, " ", attempt), origin.data_dirs.front());
     std::string series = SeriesName(origin.timeline.id, static_cast<uint32_t>(suffix));
     const auto found = candidates_.find(series);
     if (found == candidates_.end() || !found->second->is_foreign) return series;
