@@ -78,10 +78,19 @@ absl::StatusOr<std::vector<replica::Timeline::Ancestor>> LineageOfStopped(const 
   return recovered->timelines().standing().timeline.ancestors;
 }
 
+// A second lookup of a path that hangs can keep even a killed process from exiting.
+bool HangsOnDirectory(const Config& config, const health::Survey& survey) {
+  const health::MemberReport* own = survey.FindByUrls(config.initial_advertise_peer_urls);
+  const health::Details* details = own == nullptr ? nullptr : own->details();
+  return archive::DirectoryOf(config.archive.url) && details != nullptr && details->archive &&
+         details->archive->error.starts_with("still waiting");
+}
+
 absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
                                        const health::Survey& survey,
                                        const health::MemberReport* running) {
   const Config& config = installation.config;
+  if (HangsOnDirectory(config, survey)) return absl::UnavailableError("its directory hangs");
   archive::Survivor survivor;
   if (running == nullptr) {
     PINTLE_ASSIGN_OR_RETURN(survivor.lineage, LineageOfStopped(config));
