@@ -115,7 +115,7 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
   // A member that was catching up has only upper bounds for its times.
   const bool is_too_old =
       moment->revision < first && !absl::StrContains(moment->warning, "left out");
-  if (is_too_old || (moment->revision > last && !LooksLikeShutdown(TimelineOf(*moment), time))) {
+  if (is_too_old || (moment->revision > last && !LooksLikeShutdown(*moment, time))) {
     return absl::InternalError(absl::StrCat(subject, " gives revision ", moment->revision,
                                             ", not one of ", first, " to ", last));
   }
@@ -130,6 +130,15 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   if (run == nullptr || time - slack < run->uploaded) return true;
   const absl::Time from = model_.StatesOf(timeline).at(first).earliest - slack;
   const absl::Time to = model_.StatesOf(timeline).at(last + 1).latest + slack;
+  // A member that applies writes late dates them as a clock would that is ahead.
+  const auto is_applied_late = [&](const auto& each) {
+    const ArchiveModel::State& state = each.second;
+    return state.earliest <= time + slack && time - slack <= state.latest &&
+           state.latest - state.earliest > absl::Seconds(1) - kTimeSlack;
+  };
+  if (absl::IsFailedPrecondition(failure) &&
+      std::ranges::any_of(model_.StatesOf(timeline), is_applied_late))
+    return true;
   // The steps of several wrong clocks can have more than one explanation.
   if (model_.wrong_clocks.size() > 1 && absl::IsFailedPrecondition(failure)) return true;
   return std::ranges::any_of(model_.wrong_clocks, [&](const ArchiveModel::WrongClock& clock) {
@@ -137,10 +146,12 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   });
 }
 
-// The oldest files were dated by a clock that was behind, so no time goes back.
-bool ArchiveChecks::LooksLikeShutdown(uint64_t timeline, absl::Time time) const {
-  const auto run = std::ranges::find(runs_, timeline, &ArchiveLocation::Run::timeline);
-  return run != runs_.end() && run->dated < time - kObviousClockError;
+// The oldest files that are left were dated by a clock that was behind, so no time goes back.
+bool ArchiveChecks::LooksLikeShutdown(const archive::Moment& moment, absl::Time time) const {
+  return absl::StrContains(moment.warning, "clock") &&
+         std::ranges::none_of(runs_, [&](const ArchiveLocation::Run& run) {
+           return run.uploaded < time && absl::AbsDuration(run.dated - time) < kObviousClockError;
+         });
 }
 
 absl::Status ArchiveChecks::CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run) {

@@ -32,7 +32,7 @@ class ArchiveChecks {
   absl::Status CheckRevision(const Catalog& catalog, uint64_t timeline, int64_t revision);
   absl::Status CheckTime(const Catalog& catalog, uint64_t timeline, absl::Time time);
   bool MayFail(uint64_t timeline, absl::Time time, const absl::Status& failure) const;
-  bool LooksLikeShutdown(uint64_t timeline, absl::Time time) const;
+  bool LooksLikeShutdown(const server::archive::Moment& moment, absl::Time time) const;
   absl::Status CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run);
   absl::Status CheckMoment(const server::archive::Moment& moment);
 
