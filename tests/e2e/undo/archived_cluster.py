@@ -55,6 +55,12 @@ def start_etcd(cluster, arguments):
     wait_ready(cluster.members[0], cluster.client_url(0))
 
 
+class StoreAlone(EtcdCluster):
+    def member_arguments(self, i):
+        return [*(flag for flag in super().member_arguments(i) if not flag.startswith("--api-listen-url")),
+                f"--archive={self.archive()}"]
+
+
 class Archived:
     """For a TestCase with `folder` and `cluster`."""
 

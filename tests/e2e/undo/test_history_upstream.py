@@ -5,8 +5,7 @@ import json
 from pathlib import Path
 
 import kube_apiserver
-from tests.e2e.undo.archived_cluster import Archived, put
-from tests.e2e.undo.test_undo_upstream import StoreAlone
+from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put
 from tests.e2e.undo.undo_cluster import ENCRYPTION, item
 from tests.lib.cluster import ClusterTest
 from tests.lib.processes import KUBECTL, main, run

@@ -5,16 +5,10 @@ import json
 from pathlib import Path
 
 import kube_apiserver
-from tests.e2e.undo.archived_cluster import Archived, put, run_pintle
+from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put, run_pintle
 from tests.e2e.undo.undo_cluster import advised, item, run_advice
-from tests.lib.cluster import ClusterTest, EtcdCluster
+from tests.lib.cluster import ClusterTest
 from tests.lib.processes import KUBECTL, main, run
-
-
-class StoreAlone(EtcdCluster):
-    def member_arguments(self, i):
-        return [*(flag for flag in super().member_arguments(i) if not flag.startswith("--api-listen-url")),
-                f"--archive={self.archive()}"]
 
 
 class UnderKubeApiserver(Archived, ClusterTest):
