@@ -139,6 +139,10 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   if (absl::IsFailedPrecondition(failure) &&
       std::ranges::any_of(model_.StatesOf(timeline), is_applied_late))
     return true;
+  // The time may belong to a timeline that has lost its bases, and was dated too early.
+  if (location_.is_damaged() && !model_.wrong_clocks.empty() &&
+      absl::StrContains(failure.message(), "has no base"))
+    return true;
   // The steps of several wrong clocks can have more than one explanation.
   if (model_.wrong_clocks.size() > 1 && absl::IsFailedPrecondition(failure)) return true;
   return std::ranges::any_of(model_.wrong_clocks, [&](const ArchiveModel::WrongClock& clock) {
