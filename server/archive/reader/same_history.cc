@@ -88,8 +88,9 @@ absl::StatusOr<Kinship> CompareHistories(const ArchiveFiles& files, const Series
   const FileName& end = shorter.last_file();
   const FileName& longer_end = longer.last_file();
   const bool is_behind = end.last < longer_end.last;
-  // It was rolled back, and has not written since.
-  if (is_behind && BeginningOf(shorter).time > longer_end.time) return Kinship::kOther;
+  // It was rolled back, and has not written since. Without a base, it offers nothing to choose.
+  if (is_behind && !shorter.bases.empty() && BeginningOf(shorter).time > longer_end.time)
+    return Kinship::kOther;
   bool agrees = end.last == first_revision;
   if (!agrees) {
     PINTLE_ASSIGN_OR_RETURN(const uint64_t one, WitnessInSeries(files, shorter, end.last));
