@@ -105,6 +105,10 @@ class Subprocess {
   absl::Status Start() {
     if (!output_.Open() || !errors_.Open() || !start_error_.Open())
       return absl::ErrnoToStatus(errno, "cannot run " + name());
+    // An ignored SIGCHLD, which a process inherits, would discard the exit status.
+    struct sigaction on_child {};
+    if (sigaction(SIGCHLD, nullptr, &on_child) == 0 && on_child.sa_handler == SIG_IGN)
+      signal(SIGCHLD, SIG_DFL);
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);

@@ -35,6 +35,11 @@ TEST(RunProgram, DoesNotWaitForADaemonThatKeepsItsOutput) {
             0);
 }
 
+TEST(RunProgram, GetsTheExitStatusWhenSigchldWasIgnored) {
+  signal(SIGCHLD, SIG_IGN);
+  EXPECT_TRUE(RunProgram({{"true"}}).ok());
+}
+
 TEST(RunProgram, PassesOnNoOtherFiles) {
   ASSERT_EQ(dup2(STDERR_FILENO, 200), 200);
   EXPECT_TRUE(RunProgram({{"test", "!", "-e", "/proc/self/fd/200"}}).ok());
