@@ -21,7 +21,7 @@ constexpr std::string_view kExecV1 = "client.authentication.k8s.io/v1";
 constexpr std::string_view kExecV1Beta1 = "client.authentication.k8s.io/v1beta1";
 
 absl::Status PluginError(const std::string& text) {
-  return absl::FailedPreconditionError("the kubeconfig's exec plugin " + text);
+  return absl::UnauthenticatedError("the kubeconfig's exec plugin " + text);
 }
 
 absl::StatusOr<bool> IsInteractivePlugin(const Kubeconfig::Exec& plugin) {

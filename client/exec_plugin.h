@@ -31,6 +31,7 @@ struct ExpiringConfig {
 
 // The configuration with the credential of its plugin, if it has one. Call it again after the
 // expiry or a 401, and use new connections then: the certificate may be another.
+// UNAUTHENTICATED: the plugin gave none.
 absl::StatusOr<ExpiringConfig> RunExecPlugin(const ConfigWithPlugin& config);
 
 }  // namespace pintle::client

@@ -147,6 +147,7 @@ class UndoRun {
     absl::StatusOr<LiveApi> api = reaches_member && member_
                                       ? ApiOfMember(*member_)
                                       : LiveApi::OfKubeconfig(arguments_.kubeconfig);
+    if (absl::IsUnauthenticated(api.status())) return api.status();
     if (!api.ok())
       return may_be_keys && VariableOrEmpty("KUBECONFIG").empty() ? OfKeys() : api.status();
     // With etcd's passwords, an API without authentication serves no one.

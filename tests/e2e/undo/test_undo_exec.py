@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from tests.e2e.undo.archived_cluster import run_pintle
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
 from tests.lib.deadline import DEADLINE
 from tests.lib.processes import BINARY, fetch_conda, main, run
@@ -94,6 +95,16 @@ class ExecPlugin(UndoTest):
                            stdin=ends[1], capture_output=True, timeout=DEADLINE, check=True)
             _, _, has_terminal, request = self.take_calls()[0]
             self.assertEqual((has_terminal, request["spec"]["interactive"]), (shared, shared))
+
+    def test_a_failed_login_with_the_default_kubeconfig_is_reported(self) -> None:
+        self.archive_now()
+        self.configure(command="no-such-plugin", installHint="Ask Jane.")
+        (self.home / ".kube").symlink_to(".")
+        environment = {**os.environ, "HOME": str(self.home), "KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": ""}
+        self.assertIn("Ask Jane.", run_pintle("undo", "--by=jane", "--since=1h", "--dry-run", f"--from={self.folder}/archive", "--",
+                                              f"--data-dir={self.home}/none", f"--listen-client-urls={self.cluster.client_url(0)}",
+                                              f"--advertise-client-urls={self.cluster.client_url(0)}",
+                                              status=1, environment=environment))
 
     def test_errors_say_why_and_quote_no_credential(self):
         token = {"token": "hunter2"}
