@@ -26,7 +26,7 @@ storage:                 # of each member; Kubernetes does not let an upgrade ch
 archive:
   url: ""                # s3://BUCKET/PREFIX?endpoint=URL&region=REGION, or a directory in one of extraVolumeMounts
   retention: ""          # default: 168h
-  credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+  credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; read when a pod starts
   keySecret: ""          # with the key "key", from `openssl rand -base64 32`; without it, the archive is not encrypted
 
 # While bootstrap is true, members with empty volumes start from this. It uses the archive's two Secrets.

@@ -78,6 +78,34 @@ TEST_F(AwsFiles, CredentialsComeWholeFromTheFirstSource) {
               testing::HasSubstr("control character"));
 }
 
+TEST_F(AwsFiles, AKeyDoesNotGetTheTokenOfAnother) {
+  Write("[default]\naws_access_key_id=a\naws_secret_access_key=b");
+  Write("[default]\naws_access_key_id=c\naws_secret_access_key=d\naws_session_token=t", "config");
+  EXPECT_EQ(Read("", {"HOME=" + home_}), "a b ");
+}
+
+TEST_F(AwsFiles, AServicesSectionNamesTheEndpoint) {
+  const std::string file = Write(
+      "[default]\ncredential_process = p\nendpoint_url = any\nservices = own\n"
+      "[services own]\ns3 =\n  endpoint_url = right\nsts =\n  endpoint_url = other");
+  EXPECT_EQ(AwsProfile::Read(file, {}).value().Get("endpoint_url"), "right");
+}
+
+TEST_F(AwsFiles, ACommandMayBeQuotedWholeOrBeginWithVariables) {
+  const std::string output = Printing("a", "null");
+  EXPECT_EQ(Read(Write("credential_process = \"cat '" + output + "'\"")), "a s ");
+  EXPECT_EQ(Read(Write("credential_process = F='" + output + "' sh -c 'cat \"$F\"'")), "a s ");
+}
+
+TEST_F(AwsFiles, RootRunsNoCommandOfAFileThatWasReplaced) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  const std::string file = Write("credential_process = true");
+  // It keeps the profile, as that of a pipe.
+  CredentialSource source({"", "/dev/null"}, AwsProfile::Read(file, {}).value(), is_cancelled_);
+  Write("another = true");
+  EXPECT_THAT(TextAt(source, 0), testing::EndsWith("was replaced"));
+}
+
 TEST_F(AwsFiles, AProcessRunsAgainBeforeExpiryAndAfterARejection) {
   const std::string output = Printing("first", R"("1970-01-01T01:00:00Z")");
   CredentialSource source({"", Write("credential_process = \"cat\" '" + output + "' # comment")},
@@ -99,10 +127,11 @@ TEST_F(AwsFiles, AProcessRunsAgainBeforeExpiryAndAfterARejection) {
 }
 
 TEST_F(AwsFiles, TheErrorsOfAProcessQuoteNeitherItsArgumentsNorItsOutput) {
-  for (const std::string& command : std::vector<std::string>{
-           "echo hunter2", "yes hunter2", "false hunter2", "echo 'hunter2", "# hunter2",
-           R"(echo '{"Version": 1, "SecretAccessKey": "hunter2"}')",
-           "cat '" + Printing("hunter2", "5") + "'"}) {
+  for (const std::string& command :
+       std::vector<std::string>{"echo hunter2", "yes hunter2", "false hunter2", "echo 'hunter2",
+                                "# hunter2", "A=hunter2 /missing", "'/missing hunter2'",
+                                R"(echo '{"Version": 1, "SecretAccessKey": "hunter2"}')",
+                                "cat '" + Printing("hunter2", "5") + "'"}) {
     EXPECT_THAT(Read(Write("credential_process = " + command)),
                 testing::AllOf(testing::StartsWith("the credential_process of"),
                                testing::Not(testing::HasSubstr("hunter2"))));

@@ -69,6 +69,18 @@ TEST(S3Address, PrefersTheUrlToVariablesAndThoseToTheProfile) {
   EXPECT_EQ(S3Address::Parse("s3://b", {}, profile).value().region, "c");
 }
 
+TEST(S3Address, FollowsTheProfilesStyleOnlyWhereItCan) {
+  AwsProfile profile;
+  profile.settings["addressing_style"] = {"virtual"};
+  EXPECT_TRUE(
+      S3Address::Parse("s3://b?endpoint=http://host", {}, profile).value().has_bucket_in_host);
+  for (const char* url :
+       {"s3://a.b", "s3://b?endpoint=http://127.0.0.1:1", "s3://b?addressing=path"})
+    EXPECT_FALSE(S3Address::Parse(url, {}, profile).value().has_bucket_in_host) << url;
+  profile.settings["addressing_style"] = {"path"};
+  EXPECT_FALSE(S3Address::Parse("s3://b", {}, profile).value().has_bucket_in_host);
+}
+
 S3Failure FailureWithCode(const CurlClient::Response& response, const std::string& code) {
   const XmlTexts xml = ParseXml(" \n<?xml version='1.0'?><Error><Code>" + code + "</Code></Error>");
   return S3Failure::OfResponse(response, xml, kExampleDate).value();

@@ -52,12 +52,17 @@ absl::StatusOr<AwsSections> ReadAwsSections(const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSettingLines(path));
   AwsSections sections;
   std::string section;
+  std::string service;  // in [services NAME], a line such as "s3 =" begins one's settings
   for (const std::string& line : lines) {
     if (line.starts_with('[')) section = AwsSectionName(line);
     const size_t separator = line.find_first_of(line.starts_with('$') ? "=" : "=:");
     if (line.find_first_of("[#;") == 0 || separator == std::string::npos) continue;
     const std::string name = AwsSettingName(line.substr(0, separator));
     const std::string value = line.substr(separator + 1);
+    if (section.starts_with("services ")) {
+      if (BareAwsValue(value).empty()) service = name;
+      if (service != "s3") continue;
+    }
     // The quotes of a command belong to its words.
     sections[section].settings[name] = {name == "credential_process" ? value : BareAwsValue(value),
                                         path};
@@ -66,14 +71,21 @@ absl::StatusOr<AwsSections> ReadAwsSections(const std::string& path) {
 }
 
 // Adds what `profile` lacks.
+void MergeAwsSettings(AwsProfile section, AwsProfile& profile) {
+  if (profile.HasKey()) section.settings.erase("session_token");  // it belongs to another key
+  profile.settings.merge(section.settings);
+}
+
 void MergeAwsSection(AwsSections& sections, const std::string& wanted, AwsProfile& profile) {
   const bool is_default = wanted.empty() || wanted == "default";
   const bool has_headers = sections.size() > sections.count("");
-  profile.settings.merge(sections[is_default ? "default" : wanted].settings);
+  MergeAwsSettings(sections[is_default ? "default" : wanted], profile);
+  AwsProfile& s3 = sections["services " + profile.Get("services")];
+  if (!s3.Get("endpoint_url").empty())
+    profile.settings["endpoint_url"] = s3.settings["endpoint_url"];
   if (!is_default && has_headers) return;
   for (auto& [name, section] : sections) {
-    if (name.empty() || absl::EqualsIgnoreCase(name, "default"))
-      profile.settings.merge(section.settings);
+    if (name.empty() || absl::EqualsIgnoreCase(name, "default")) MergeAwsSettings(section, profile);
   }
 }
 

@@ -45,7 +45,7 @@ S3Parameters DefaultS3Parameters(const std::vector<std::string>& environment,
   return {{"endpoint", first({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "endpoint_url")},
           {"region", first({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region")},
           {"ca-file", first({"AWS_CA_BUNDLE"}, "ca_bundle")},
-          {"addressing", profile.Get("addressing_style")},
+          {"addressing", ""},
           {"sse", ""},
           {"sse-kms-key-id", ""}};
 }
@@ -80,17 +80,23 @@ absl::Status SetEndpoint(std::string url, S3Address::Root& endpoint) {
   return BadArchiveUrl("the endpoint must be a host and a port");
 }
 
-absl::Status SetAddressing(const std::string& style, S3Address& address) {
+// A profile also serves other buckets, so its style applies only where it can, as in AWS's SDKs.
+absl::Status SetAddressing(const std::string& style, const AwsProfile& profile,
+                           S3Address& address) {
   const std::string& host = address.endpoint.host;
+  const bool is_ip =
+      host.starts_with('[') || (!host.empty() && std::ranges::none_of(host, absl::ascii_isalpha));
   if (style.empty() || style == "auto") {
-    // Amazon's certificates match no name with a dot, and its oldest buckets are no host names.
-    address.has_bucket_in_host = host.empty() && HasOnly(address.bucket, "-") &&
+    const std::string preferred = style.empty() ? profile.Get("addressing_style") : "";
+    const bool is_wanted = host.empty() ? preferred != "path" : preferred == "virtual";
+    // Certificates match no name with a dot, and Amazon's oldest buckets are no host names.
+    address.has_bucket_in_host = is_wanted && !is_ip && HasOnly(address.bucket, "-") &&
                                  std::ranges::none_of(address.bucket, absl::ascii_isupper);
     return absl::OkStatus();
   }
   if (style == "path") return absl::OkStatus();
   if (style != "virtual") return BadArchiveUrl("addressing must be virtual, path or auto");
-  if (host.starts_with('[') || (!host.empty() && std::ranges::none_of(host, absl::ascii_isalpha)))
+  if (is_ip)
     return BadArchiveUrl("virtual addressing needs a host name as the endpoint, not an IP address");
   address.has_bucket_in_host = true;
   return absl::OkStatus();
@@ -140,7 +146,7 @@ absl::StatusOr<S3Address> S3Address::Parse(const std::string& url,
   if (!IsRegionName(address.region)) return BadArchiveUrl("the region is malformed");
   address.ca_file = parameters["ca-file"];
   PINTLE_RETURN_IF_ERROR(SetEndpoint(parameters["endpoint"], address.endpoint));
-  PINTLE_RETURN_IF_ERROR(SetAddressing(parameters["addressing"], address));
+  PINTLE_RETURN_IF_ERROR(SetAddressing(parameters["addressing"], profile, address));
   PINTLE_RETURN_IF_ERROR(
       SetServerSideEncryption(parameters["sse"], parameters["sse-kms-key-id"], address));
   return address;

@@ -1,5 +1,6 @@
 #include "server/archive/bucket/s3_credentials.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,11 +10,14 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/archive/setting_lines.h"
+#include "server/storage/descriptor.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -41,6 +45,40 @@ absl::StatusOr<std::vector<std::string>> WordsOfCommand(const std::string& text)
   }
   if (quote != 0) return absl::InvalidArgumentError("a quote is not closed");
   return words;
+}
+
+// AWS's SDK for Go also accepts quotes around the whole command, and NAME=value before it. Taken
+// for the program's name, these would put secrets into errors.
+absl::Status SetCredentialCommand(const std::string& text, base::Program& program) {
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> words, WordsOfCommand(text));
+  if (words.size() == 1 && access(words.front().c_str(), F_OK) != 0) {
+    PINTLE_ASSIGN_OR_RETURN(words, WordsOfCommand(words.front()));
+  }
+  for (std::string& word : words) {
+    const bool is_variable = program.arguments.empty() && word.find('=') < word.find('/');
+    (is_variable ? *program.environment : program.arguments).push_back(std::move(word));
+  }
+  return absl::OkStatus();
+}
+
+// The owner of its file. The directory's owner may have put one of root's there since it was read.
+absl::StatusOr<uid_t> AuthorOfCommand(const AwsProfile::Setting& command) {
+  const storage::Descriptor opened(open(command.file.c_str(), O_PATH | O_CLOEXEC));
+  struct stat file {};
+  if (!opened.valid() || fstat(opened.get(), &file) != 0)
+    return absl::ErrnoToStatus(errno, command.file);
+  // A shell passes its pipes as /dev/stdin or /dev/fd/N, which no one else can replace.
+  const bool is_inherited = command.file == "/dev/stdin" || command.file.starts_with("/dev/fd/") ||
+                            command.file.starts_with("/proc/self/fd/");
+  if (is_inherited) return file.st_uid;
+  if (!S_ISREG(file.st_mode)) return absl::FailedPreconditionError("it is not in a regular file");
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSettingLines(opened.path()));
+  for (const std::string& line : lines) {
+    if (absl::StrContains(absl::AsciiStrToLower(line), "credential_process") &&
+        line.substr(line.find_first_of("=:") + 1) == command.value)
+      return file.st_uid;
+  }
+  return absl::AbortedError("the file was replaced");
 }
 
 // They become headers.
@@ -136,14 +174,15 @@ absl::StatusOr<std::string> CredentialSource::RunProcess(const AwsProfile::Setti
   base::Program program{.environment = location_.environment,
                         .max_output_bytes = size_t{64} << 10,
                         .is_cancelled = &is_cancelled_};
-  PINTLE_ASSIGN_OR_RETURN(program.arguments, WordsOfCommand(command.value));
+  PINTLE_RETURN_IF_ERROR(SetCredentialCommand(command.value, program));
   // The program must not take the member's place with systemd.
   std::erase_if(*program.environment,
                 [](const std::string& each) { return each.starts_with("NOTIFY_SOCKET="); });
   // Whoever can edit the file or set the variables must not become root through them.
-  struct stat file {};
-  if (stat(command.file.c_str(), &file) != 0) return absl::ErrnoToStatus(errno, command.file);
-  const uid_t user = location_.settings_owner != 0 ? location_.settings_owner : file.st_uid;
+  uid_t user = location_.settings_owner;
+  if (geteuid() == 0 && user == 0) {
+    PINTLE_ASSIGN_OR_RETURN(user, AuthorOfCommand(command));
+  }
   if (geteuid() == 0 && user != 0) program.user = user;
   program.is_interactive = location_.may_prompt && !program.user;  // not at root's terminal
   program.timeout = absl::Seconds(program.is_interactive ? 120 : 30);

@@ -77,6 +77,7 @@ void AddMemberCredentials(const Installation& member, bool is_own, PastSource& s
   }
   const std::optional<MemberEnvironment> own = EnvironmentOfMember(member);
   if (!own) return;
+  if (!has_flag && !file.empty()) source.settings_owner = own->user;  // whoever's variables apply
 
   const std::vector<std::string> shell = source.environment;
   // A new machine's member may have none yet.

@@ -11,7 +11,7 @@ from unittest import mock
 from tests.e2e.undo.archived_cluster import Archived, compact, new_key, put
 from tests.e2e.undo.faulty_s3 import CUT, DROPPED, HANGING, FaultyS3
 from tests.lib.deadline import wait_for
-from tests.lib.processes import main, temporary_directory
+from tests.lib.processes import main, pintle, temporary_directory
 
 KEY = "[default]\naws_access_key_id = id\naws_secret_access_key = secret\n"
 
@@ -90,6 +90,12 @@ class Trouble(Archived, unittest.TestCase):
             self.cluster.start()
         with mock.patch.dict(os.environ, shell, AWS_REGION="not a region"):
             self.assertIn(series, self.pintle("archive", "list"))
+
+    def test_a_command_takes_a_credential_process_from_a_pipe(self) -> None:
+        series = self.start()
+        text = """credential_process = echo '{"Version": 1, "AccessKeyId": "id", "SecretAccessKey": "secret"}'"""
+        flags = self.cluster.members[0].arguments[1:]
+        self.assertIn(series, pintle("archive", "list", "--archive-credentials-file=/dev/stdin", "--", *flags, stdin=text).stdout)
 
     def test_a_member_with_data_starts_without_its_key_and_credentials(self) -> None:
         key = Path(new_key(self.folder))
