@@ -97,12 +97,12 @@ class ArchiverTest : public testing::Test {
     const auto store = std::make_shared<OneKeyStore>();
     store->revision = revision_;
     store->compacted = std::max<int64_t>(revision_ - kept_revisions_, 0);
-    const Capture capture{
-        .store = {store, store->compacted, revision_},
-        .origin = {1, timeline_, data_dirs_},
-        .status = {.member_id = place + 1, .leader_id = 1, .is_leader = place == 0},
-        .time = machine.WallTime(),
-        .is_current = true};
+    Capture capture{.store = {store, store->compacted, revision_},
+                    .origin = {1, timeline_, data_dirs_},
+                    .status = {.member_id = place + 1, .leader_id = 1, .is_leader = place == 0},
+                    .time = machine.WallTime(),
+                    .is_current = true};
+    capture.status.raft_term = term_;
     for (int steps = 0; machine.archiver->IsDue(place == 0); ++steps) {
       ASSERT_LT(steps, 1000);
       machine.archiver->Step(capture);
@@ -149,6 +149,7 @@ class ArchiverTest : public testing::Test {
   int64_t kept_revisions_ = 30;
   bool writes_ = true;
   bool has_reported_gap_ = false;
+  uint64_t term_ = 1;
   std::vector<uint64_t> data_dirs_ = {7, 8};
   replica::Timeline timeline_ = replica::FirstTimeline(1);
   ArchiverOptions options_;
@@ -250,13 +251,19 @@ TEST_F(ArchiverTest, DoesNotReturnToTheSeriesThatARollbackHasAbandoned) {
 TEST_F(ArchiverTest, ReusesNoOldNameWhileTheLocationSeemsEmpty) {
   Start(0);
   Work(0);
-  const std::string hidden = report().series;
-  stored_.clear();
-  now_ += absl::Hours(24);
-  Start(0);
-  Work(0);
-  EXPECT_TRUE(report().newest);
-  EXPECT_NE(report().series, hidden);
+  for (const bool is_same_day : {true, false}) {
+    const std::string hidden = report().series;
+    stored_.clear();
+    if (is_same_day) {
+      ++term_;
+    } else {
+      now_ += absl::Hours(24);
+    }
+    Start(0);
+    Work(0);
+    EXPECT_TRUE(report().newest);
+    EXPECT_NE(report().series, hidden);
+  }
 }
 
 TEST_F(ArchiverTest, FilesExpireWhileTheLocationIsFull) {

@@ -230,7 +230,7 @@ bool Archiver::MayBeginSeries(const Capture& capture) {
 
 // An empty segment first, so that the other members recognize the series while its base is written.
 absl::Status Archiver::BeginSeries(const Capture& capture) {
-  const std::string series = finder_.NameOfNewSeries(capture.origin, capture.time);
+  const std::string series = finder_.NameOfNewSeries(capture);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> first,
                           segments_.WriteAfter(series, {.last = capture.store.revision}, capture,
                                                /*is_wanted=*/true));

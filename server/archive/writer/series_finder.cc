@@ -212,12 +212,14 @@ absl::Status SeriesFinder::CheckOthersFiles(const Capture& capture, size_t max_f
   return absl::OkStatus();
 }
 
-// Without the day, a location that seems empty, as before it is mounted, would get the name of a
-// series from before a rollback or a lost key.
-std::string SeriesFinder::NameOfNewSeries(const Origin& origin, absl::Time now) const {
-  const int64_t day = (now - absl::UnixEpoch()) / absl::Hours(24);
+// Without the term and the day, a location that seems empty, as before it is mounted, would get the
+// name of a series from before a rollback or a lost key.
+std::string SeriesFinder::NameOfNewSeries(const Capture& capture) const {
+  const Origin& origin = capture.origin;
+  const int64_t day = (capture.time - absl::UnixEpoch()) / absl::Hours(24);
   for (uint64_t attempt = 0;; ++attempt) {
-    const uint64_t suffix = base::Hash64(absl::StrCat(day, " ", attempt), origin.data_dirs.front());
+    const uint64_t suffix = base::Hash64(
+        absl::StrCat(capture.status.raft_term, " ", day, " ", attempt), origin.data_dirs.front());
     std::string series = SeriesName(origin.timeline.id, static_cast<uint32_t>(suffix));
     const auto found = candidates_.find(series);
     if (found == candidates_.end() || !found->second->is_foreign) return series;

@@ -45,8 +45,8 @@ class SeriesFinder {
   absl::Status Look(const Capture& capture, LookOptions options);
   // With a capture from after the Look. False: it cannot tell without a quorum.
   absl::StatusOr<bool> Choose(const Capture& capture, const replica::ArchiveFeed& feed);
-  // The same for all members and attempts of a day, so that no slow upload splits the archive.
-  std::string NameOfNewSeries(const Origin& origin, absl::Time now) const;
+  // The same for all members and attempts of a term, so that no slow upload splits the archive.
+  std::string NameOfNewSeries(const Capture& capture) const;
   // Makes a new series this member's, once its first file is written.
   void Adopt(const std::string& series, const FileName& first_file);
 
