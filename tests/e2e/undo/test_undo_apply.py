@@ -4,11 +4,11 @@ import re
 import shlex
 
 from tests.e2e.undo.archived_cluster import put, run_pintle
-from tests.e2e.undo.undo_cluster import POD, VERSION, UndoTest, advised, item, path_of, run_advice
-from tests.lib.deadline import wait_for
+from tests.e2e.undo.undo_cluster import NO_WAIT, POD, VERSION, UndoTest, advised, item, path_of, run_advice
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.processes import main
 
-NO_WAIT = "--timeout=0s"  # for a command that cannot succeed
+LONG_WAIT = f"--timeout={2 * DEADLINE}s"  # the test fails if the command waits for it
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 JOB = {"template": {"spec": {**POD, "restartPolicy": "Never"}}}
 
@@ -90,7 +90,7 @@ class Apply(UndoTest):
         for name in ("PersistentVolumeClaim/by-hand", "PersistentVolumeClaim/by-undo", "Lock/door"):
             self.api.wait_for(self.path(name), lambda found: "deletionTimestamp" in found["metadata"])
 
-        plan = self.undo_namespace("--dry-run", "--timeout=1h")
+        plan = self.undo_namespace("--dry-run", LONG_WAIT)
         self.assertRegex(plan, r"(?s)can still be saved.*create +Namespace/stuck.*Lock/door is still being .*example.com/door")
         self.follow(plan, volumes["by-hand"])
         failed = self.undo_namespace(NO_WAIT, status=1)
@@ -105,6 +105,7 @@ class Apply(UndoTest):
         self.enter("both")
         self.add(with_metadata(item("PersistentVolumeClaim", "data", spec=CLAIM), finalizers=["example.com/hold"]))
         volume = self.wait_bound("data")
+        self.api.patch(path_of(None, f"PersistentVolume/{volume}"), {"metadata": {"finalizers": ["kubernetes.io/pv-protection"]}})
         for path in (self.path("PersistentVolumeClaim/data"), path_of(None, f"PersistentVolume/{volume}")):
             self.api.delete(path)
         self.follow(self.undo("pvc/data", "-n", "both", NO_WAIT, status=1), "/data")
@@ -200,7 +201,7 @@ class Apply(UndoTest):
             self.create(namespace, item("Site", "s"))
         self.delete(None, f"CustomResourceDefinition/{sites}")
         self.delete_namespace()
-        failed = self.undo(f"crd/{sites}", "--timeout=1h", status=1)
+        failed = self.undo(f"crd/{sites}", LONG_WAIT, status=1)
         self.assertRegex(failed, r"fail +Site/s in preview")
         self.get("default", "Site/s")
         self.follow(self.undo(f"crd/{sites}", status=1), "create namespace")

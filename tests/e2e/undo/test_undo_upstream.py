@@ -6,7 +6,7 @@ from pathlib import Path
 
 import kube_apiserver
 from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put, run_pintle
-from tests.e2e.undo.undo_cluster import advised, item, run_advice
+from tests.e2e.undo.undo_cluster import NO_WAIT, advised, item, run_advice
 from tests.lib.cluster import ClusterTest
 from tests.lib.processes import KUBECTL, main, run
 
@@ -98,7 +98,7 @@ class UnderKubeApiserver(Archived, ClusterTest):
         self.kubectl("-n", "default", "delete", "configmap/owner", "pvc/data", "--wait=false")
 
         self.assertIn("the garbage collector will delete it", undo("configmap/uncollected", f"--at={moment}", status=1))
-        failed = undo("configmap/owner", "--timeout=0s", status=1)
+        failed = undo("configmap/owner", NO_WAIT, status=1)
         self.assertRegex(failed, r"(?s)disk can still be saved.*adopt +ConfigMap/uncollected")
         self.assertEqual(get("configmap/uncollected")["metadata"]["ownerReferences"][0]["uid"],
                          get("configmap/owner")["metadata"]["uid"])

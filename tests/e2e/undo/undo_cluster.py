@@ -13,6 +13,8 @@ from tests.lib.processes import KUBECTL, run
 ENCRYPTION = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
     "resources": ["secrets"],
     "providers": [{"aesgcm": {"keys": [{"name": "a", "secret": base64.b64encode(b"k" * 32).decode()}]}}]}]}
+NO_WAIT_SECONDS = 0  # for a command that cannot succeed
+NO_WAIT = f"--timeout={NO_WAIT_SECONDS}s"
 POD = {"containers": [{"name": "main", "image": "nginx"}]}
 VERSION = {"name": "v1", "served": True, "storage": True,
            "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
