@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "server/kube/document/path.h"
+#include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::cli {
 
@@ -48,6 +51,15 @@ void AuthorRoles::NoteStatusWrite(const std::string& author, const ObjectKey& ob
   if (is_evidence) controllers_.insert(author);
 }
 
+// People also edit Leases, as to force an election.
+bool AuthorRoles::RenewsLease(const archive::Change& write) {
+  const auto lease = kube::DecodeValue(write.pair.value);
+  if (!lease.ok()) return write.pair.version > 1;  // encrypted
+  const std::string time = kube::StringAt(lease->object, {"spec", "renewTime"});
+  const auto [last, is_first] = renew_times_.try_emplace(std::string(write.pair.key));
+  return std::exchange(last->second, time) != time && !is_first && !time.empty();
+}
+
 void AuthorRoles::ReadLeasesAround(const ChangeHeader& change) {
   // Leaders renew theirs every 2 seconds, and kube-apiserver every 10.
   constexpr absl::Duration kReach = absl::Seconds(15);
@@ -72,7 +84,7 @@ void AuthorRoles::ReadLeasesAround(const ChangeHeader& change) {
   const auto note = [this](const archive::Change& each) {
     if (each.pair.value.starts_with(std::string_view("k8s\0", 4))) {
       api_servers_.emplace(each.author);
-    } else if (!each.id.tombstone && each.pair.version > 1) {
+    } else if (!each.id.tombstone && RenewsLease(each)) {
       controllers_.emplace(each.author);
     }
     return absl::OkStatus();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,11 +36,13 @@ class AuthorRoles {
 
  private:
   void ReadLeasesAround(const ChangeHeader& change);
+  bool RenewsLease(const archive::Change& write);
 
   const Past& past_;
   const ObjectKeys& keys_;
   std::set<std::string> controllers_;
   std::set<std::string> api_servers_;
+  std::map<std::string, std::string> renew_times_;  // by key
   int64_t read_through_ = 0;
 };
 

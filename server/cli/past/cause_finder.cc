@@ -36,6 +36,19 @@ bool IsStepOfRollout(const CauseFinder::Step& step) {
          (resource == "pods" && step.change.kind != ChangeKind::kEdited);
 }
 
+bool EditsOnlyMetadata(const CauseFinder::Step& step) {
+  return step.change.kind == ChangeKind::kEdited && step.before.spec_hash == step.after.spec_hash &&
+         step.before.replicas == step.after.replicas;
+}
+
+// The object itself shows that its owner's controller did not do this.
+bool IsDoneFromOutside(const CauseFinder::Step& step) {
+  if (step.change.kind == ChangeKind::kCreated) return step.after.is_manual_job;
+  return step.change.kind == ChangeKind::kDeleted &&
+         (step.after.is_evicted ||
+          (step.object.resource == "replicasets" && step.before.replicas > 0));
+}
+
 }  // namespace
 
 void CauseFinder::Link(const Step& step) {
@@ -50,6 +63,8 @@ void CauseFinder::Link(const Step& step) {
   if (chain.first == nullptr) chain.first = std::make_shared<const ChangeHeader>(change);
   chain.is_in_scope |= selection_.MatchesKey(change.key);
   change.is_in_scope = chain.is_in_scope;
+  change.is_routine = change.cause == nullptr && !step.after.owners.empty() &&
+                      roles_.RoleOf(change) != AuthorRole::kPerson;
   Remember(step, chain);
 }
 
@@ -115,10 +130,11 @@ CauseFinder::Chain CauseFinder::DeletionOfOwners(const Step& step) {
 
 CauseFinder::Chain CauseFinder::TriggerBehind(const Step& step) {
   const ObjectChange& change = step.change;
-  if (change.kind == ChangeKind::kRemoved) return {};
+  if (change.kind == ChangeKind::kRemoved || IsDoneFromOutside(step)) return {};
   for (const std::string& owner : BindsPod(step) ? std::vector{change.uid} : OwnersOf(step)) {
     Trigger* const loss = change.kind == ChangeKind::kCreated ? losses_.Find(owner) : nullptr;
-    for (Trigger* const trigger : {loss, triggers_.Find(owner)}) {
+    Trigger* const copied = EditsOnlyMetadata(step) ? metadata_edits_.Find(owner) : nullptr;
+    for (Trigger* const trigger : {loss, copied, triggers_.Find(owner)}) {
       if (trigger == nullptr || !IsReaction(step, *trigger)) continue;
       if (change.kind == ChangeKind::kDeleted) --trigger->deletions_left;
       if (IsStepOfRollout(step)) trigger->time = change.time;
@@ -134,10 +150,35 @@ bool CauseFinder::IsReaction(const Step& step, const Trigger& trigger) {
   if (change.kind == ChangeKind::kDeleted && trigger.deletions_left <= 0) return false;
   const bool is_created = change.kind == ChangeKind::kCreated;
   // An operator that has not yet written a status.
-  if (is_created && !step.after.owners.empty() && IsServiceAccountUser(change.author)) return true;
+  if (is_created && trigger.is_custom && IsServiceAccountUser(change.author)) return true;
   const AuthorRole role = roles_.RoleOf(change);
   if (role != AuthorRole::kEither) return role == AuthorRole::kController;
   return is_created || BindsPod(step) || (trigger.is_edit && IsStepOfRollout(step));
+}
+
+void CauseFinder::RememberTrigger(const Step& step, const Chain& chain, const std::string& id) {
+  Trigger trigger{.chain = chain,
+                  .time = step.change.time,
+                  .is_edit = step.change.kind == ChangeKind::kEdited,
+                  .is_custom = !step.object.CrdName().empty()};
+  if (!trigger.is_custom && EditsOnlyMetadata(step)) {
+    metadata_edits_.Put(id, trigger);
+    return;
+  }
+  const bool only_scales =
+      step.object.resource == "replicasets" ||
+      (step.object.resource == "statefulsets" && step.before.spec_hash == step.after.spec_hash);
+  if (only_scales) {
+    const Trigger* const earlier = triggers_.Find(id);
+    const bool goes_on = earlier != nullptr && trigger.time <= earlier->time + kMaxPauseInRollout;
+    trigger.deletions_left = std::max<int64_t>(
+        0, (goes_on ? earlier->deletions_left : 0) + step.before.replicas - step.after.replicas);
+  } else if (trigger.is_edit) {
+    trigger.deletions_left = INT32_MAX;
+  }
+  triggers_.Put(id, trigger);
+  metadata_edits_.Erase(id);
+  losses_.Erase(id);
 }
 
 void CauseFinder::Remember(const Step& step, const Chain& chain) {
@@ -147,18 +188,8 @@ void CauseFinder::Remember(const Step& step, const Chain& chain) {
   if (IsReferredToByName(step.object)) ids.push_back(change.key);
   for (const std::string& id : ids) {
     if (change.after && !change.is_terminating) {
-      Trigger trigger{chain, change.time, /*is_edit=*/change.kind == ChangeKind::kEdited};
-      if (step.object.resource != "replicasets") {
-        trigger.deletions_left = trigger.is_edit ? INT64_MAX : 0;
-      } else {
-        const Trigger* const earlier = triggers_.Find(id);
-        trigger.deletions_left =
-            std::max<int64_t>(0, (earlier == nullptr ? 0 : earlier->deletions_left) +
-                                     step.before.replicas - step.after.replicas);
-      }
-      triggers_.Put(id, trigger);
+      RememberTrigger(step, chain, id);
       deletions_.Erase(id);
-      losses_.Erase(id);
       continue;
     }
     triggers_.Erase(id);

@@ -30,7 +30,7 @@ class CauseFinder {
   CauseFinder(const Selection& selection, AuthorRoles& roles)
       : selection_(selection), roles_(roles) {}
 
-  // Sets `cause` and `is_in_scope`. Call it in order, for all changes but noise.
+  // Sets `cause`, `is_routine` and `is_in_scope`. Call it in order, for all changes but noise.
   void Link(const Step& step);
 
  private:
@@ -47,6 +47,7 @@ class CauseFinder {
     Chain chain;
     absl::Time time;
     bool is_edit = false;
+    bool is_custom = false;  // the owner is a custom resource
     int64_t deletions_left = 0;
   };
 
@@ -56,6 +57,7 @@ class CauseFinder {
   Chain DeletionOfOwners(const Step& step);
   Chain TriggerBehind(const Step& step);
   bool IsReaction(const Step& step, const Trigger& trigger);
+  void RememberTrigger(const Step& step, const Chain& chain, const std::string& id);
   void Remember(const Step& step, const Chain& chain);
 
   const Selection& selection_;
@@ -65,6 +67,8 @@ class CauseFinder {
   RecentMap<Trigger> triggers_;
   // By an owner's UID: the deletion of a dependent that it has not yet replaced.
   RecentMap<Trigger> losses_;
+  // By UID: an edit of a built-in object's metadata alone, which its controller at most copies.
+  RecentMap<Trigger> metadata_edits_;
 };
 
 }  // namespace pintle::server::cli

@@ -27,17 +27,28 @@ void AddLeaves(const nlohmann::json& value, const std::string& path, Leaves& lea
   }
 }
 
+// The part of a long value in which it begins to differ from `other`.
+std::string ExcerptOfValue(const std::string& value, const std::string& other) {
+  constexpr size_t kMaxShownBytes = 100;
+  constexpr size_t kContextBytes = 30;
+  if (value.size() <= kMaxShownBytes) return value;
+  const auto same = static_cast<size_t>(
+      std::mismatch(value.begin(), value.end(), other.begin(), other.end()).first - value.begin());
+  const size_t begin = same + kContextBytes > kMaxShownBytes ? same - kContextBytes : 0;
+  return absl::StrCat(begin > 0 ? "..." : "", value.substr(begin, kMaxShownBytes),
+                      begin + kMaxShownBytes < value.size() ? "..." : "");
+}
+
 }  // namespace
 
 std::vector<FieldDifference> ObjectDifferences(const nlohmann::json& before,
                                                const nlohmann::json& after, bool shows_all) {
-  constexpr size_t kMaxShownBytes = 100;
   Leaves old_leaves;
   Leaves new_leaves;
   AddLeaves(before, "", old_leaves);
   AddLeaves(after, "", new_leaves);
   const bool is_secret = Str(after, "kind") == "Secret" && Str(after, "apiVersion") == "v1";
-  const auto shown = [&](const Leaves& leaves,
+  const auto shown = [&](const Leaves& leaves, const Leaves& others,
                          const std::string& path) -> std::optional<std::string> {
     const auto leaf = leaves.find(path);
     if (leaf == leaves.end()) return std::nullopt;
@@ -46,15 +57,15 @@ std::vector<FieldDifference> ObjectDifferences(const nlohmann::json& before,
     if (is_secret && (path.starts_with("data.") || path.starts_with("stringData.") ||
                       path.starts_with("metadata.annotations.")))
       return "(hidden)";
-    return leaf->second.size() > kMaxShownBytes ? leaf->second.substr(0, kMaxShownBytes) + "..."
-                                                : leaf->second;
+    return ExcerptOfValue(leaf->second, others.contains(path) ? others.at(path) : "");
   };
   Leaves changed;
   std::ranges::set_symmetric_difference(old_leaves, new_leaves,
                                         std::inserter(changed, changed.end()));
   std::vector<FieldDifference> fields;
   for (const auto& [path, value] : changed)
-    fields.push_back({path, shown(old_leaves, path), shown(new_leaves, path)});
+    fields.push_back(
+        {path, shown(old_leaves, new_leaves, path), shown(new_leaves, old_leaves, path)});
   return fields;
 }
 

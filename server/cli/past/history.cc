@@ -94,7 +94,9 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
   HistoryRows rows(form, selection, decoder, options);
   bool has_matched = false;
   int64_t without_author = 0;
+  std::vector<Target> unmatched = selection.targets;
   const auto visit = [&](const ObjectChange& change) {
+    std::erase_if(unmatched, [&change](const Target& each) { return each.Matches(change.key); });
     has_matched |= change.is_in_scope;
     if (change.is_selected) {
       rows.Add(change);
@@ -120,6 +122,10 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
   if (without_author > 0)
     note(StrCat("Changes whose author is unknown: ", without_author,
                 ". They are listed without --by."));
+  for (const Target& each : unmatched) {
+    if (selection.targets.size() > 1 && each.key().empty())
+      note(StrCat("Nothing matches ", each.text(), ". It is no built-in kind."));
+  }
   has_matched |= !history.rows.empty();
   note(has_matched || selection.names_keys() ? OtherPrefixesAdvice(read.other_prefixes)
                                              : OtherPrefixesAdvice(past, selection.keys));

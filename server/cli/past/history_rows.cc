@@ -39,7 +39,7 @@ void HistoryRows::Add(const ObjectChange& change) {
   row.is_terminating = change.is_terminating;
   row.cause = change.cause;
   if (form_ != History::Form::kLastChanges) AddDetails(change, row);
-  if (form_ == History::Form::kChanges && IsComponentUser(change.author))
+  if (form_ == History::Form::kChanges && (change.is_routine || IsComponentUser(change.author)))
     rows_of_components_.push_back(change.id);
   if (rows_.size() > options_.limit) DropOne();
 }
@@ -110,7 +110,8 @@ History HistoryRows::Take() {
   }
   if (cut_of_components_ > 0)
     history.notes.push_back(
-        StrCat(cut_of_components_, " changes by controllers and nodes need a higher --limit."));
+        StrCat(cut_of_components_,
+               " changes by controllers and nodes, or of their objects, need a higher --limit."));
   return history;
 }
 

@@ -45,6 +45,7 @@ struct ObjectChange : ChangeHeader {
   std::string uid;                    // empty: a plain key, or not decoded
   absl::Status problem;  // a version cannot be decoded, so `kind` follows from the key alone
   bool is_noise = false;
+  bool is_routine = false;      // of a dependent, with no cause and by no known person
   bool is_terminating = false;  // `after` has a deletionTimestamp
 
   // The first change of the chain that led to this one. Null: it is no consequence.

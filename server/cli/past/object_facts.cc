@@ -32,6 +32,9 @@ void EraseReportedState(const ObjectKey& key, kube::Json& object) {
   metadata.erase("managedFields");
   // Without the status subresource, a custom resource's status is data, and raises the generation.
   if (key.CrdName().empty()) metadata.erase("generation");
+  const kube::Json& finalizers = kube::At(metadata, {"finalizers"});
+  if (finalizers.size() == 1 && finalizers.front() == "batch.kubernetes.io/job-tracking")
+    metadata.erase("finalizers");
   if (!kube::At(metadata, {"annotations"}).is_object()) return;
   kube::Json& annotations = metadata["annotations"];
   annotations.erase("control-plane.alpha.kubernetes.io/leader");
@@ -52,6 +55,15 @@ bool ListsEndpoints(const ObjectKey& key, const kube::Json& object) {
   return false;
 }
 
+bool IsEvictedPod(const kube::Json& pod) {
+  if (kube::At(pod, {"metadata", "deletionTimestamp"}).is_null()) return false;
+  for (const kube::Json& condition : kube::At(pod, {"status", "conditions"})) {
+    if (kube::StringAt(condition, {"type"}) == "DisruptionTarget")
+      return kube::StringAt(condition, {"status"}) == "True";
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const std::string& key,
@@ -64,16 +76,22 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
   kube::Json& content = decoded->object;
   const bool is_busy = object.resource == "pods" || object.resource == "minions";
   const uint64_t status_hash = is_busy ? 0 : HashOfContent(kube::At(content, {"status"}));
+  const bool is_evicted = object.resource == "pods" && IsEvictedPod(content);
+  const bool counts_pods =
+      (object.resource == "replicasets" || object.resource == "statefulsets") &&
+      kube::At(content, {"spec"}).is_object();
   EraseReportedState(object, content);
   const kube::Json& metadata = kube::At(content, {"metadata"});
   ObjectFacts facts{
       .uid = kube::StringAt(metadata, {"uid"}),
-      .content_hash = HashOfContent(content),
+      .content_hash = HashOfContent(metadata),
       .status_hash = status_hash,
-      .replicas = object.resource == "replicasets"
-                      ? static_cast<int32_t>(kube::IntAt(content, {"spec", "replicas"}))
-                      : 0,
+      .replicas =
+          counts_pods ? static_cast<int32_t>(kube::IntAt(content, {"spec", "replicas"})) : 0,
       .is_terminating = !kube::At(metadata, {"deletionTimestamp"}).is_null(),
+      .is_evicted = is_evicted,
+      .is_manual_job = kube::StringAt(metadata, {"annotations",
+                                                 "cronjob.kubernetes.io/instantiate"}) == "manual",
       .has_node = !kube::StringAt(content, {"spec", "nodeName"}).empty(),
       .lists_endpoints = ListsEndpoints(object, content),
       .is_from_kube_apiserver = plaintext.starts_with("k8s") || plaintext.ends_with('\n')};
@@ -81,6 +99,10 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
     facts.owners.push_back(kube::StringAt(owner, {"uid"}));
   for (const kube::Json& finalizer : kube::At(metadata, {"finalizers"}))
     facts.orphans_dependents |= finalizer == "orphan";
+  content.erase("metadata");
+  if (counts_pods) content["spec"].erase("replicas");
+  facts.spec_hash = HashOfContent(content);
+  facts.content_hash += facts.spec_hash + static_cast<uint64_t>(facts.replicas);
   return facts;
 }
 

@@ -69,8 +69,13 @@ void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
 }
 
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
-  AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
-  AddOption(app, "-n,--namespace NAME", past.name_space, "Only this namespace")->check(NotEmpty());
+  const CLI::Option* const object =
+      AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
+  // As for kubectl, an object's may be empty. Otherwise, an unset variable would select everything.
+  AddOption(app, "-n,--namespace NAME", past.name_space, "Only this namespace")
+      ->check([object](const std::string& name) {
+        return object->count() > 0 ? std::string() : NotEmpty()(name);
+      });
   AddOption(app, "--etcd-key KEY", past.key, "An etcd key instead of an object")
       ->check(NotEmpty())
       ->excludes("object", "--namespace");

@@ -104,13 +104,22 @@ class WithoutControllers(HistoryTest):
         self.write("alice", "DELETE", path_of("default", "ConfigMap/held"))
         for user, name in ((COLLECTOR, "a"), ("bob", "b"), ("robot", "c")):
             self.write(user, "DELETE", path_of("default", f"Secret/{name}"))
-        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"holderIdentity": "robot"}})
+        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"renewTime": "2026-05-01T09:00:00.000000Z"}})
+        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"renewTime": "2026-05-01T09:00:02.000000Z"}})
+        self.write("bob", "PATCH", LEASES + "/leader", {"spec": {"holderIdentity": "nobody"}})
         self.write("bob", "PATCH", path_of("default", "ConfigMap/held"), {"metadata": {"finalizers": None}})
         rows = self.rows("-n", "default")
         self.assertEqual(briefly(rows), ["alice deleted held", "bob deleted b", "bob removed held"])
         self.assertEqual([each["name"] for each in rows[0]["consequences"]], ["a", "c"])
         self.assertNotIn("Lease/leader", self.history())
         self.assertIn("Lease/leader", self.history("leases"))
+
+    def test_a_long_value_is_shown_where_it_differs(self) -> None:
+        self.create("default", item("ConfigMap", "long", data={"a": "x" * 200 + "old"}))
+        self.write("bob", "PATCH", path_of("default", "ConfigMap/long"), {"data": {"a": "x" * 200 + "new"}})
+        self.assertRegex(self.history("cm/long", "-n", ""), r'xold" -> \.\.\.x+new"')
+        self.pintle("history", "--since=1h", "-n", "", status=2)
+        self.assertIn("Nothing matches secrts", self.history("--kind=cm,secrts"))
 
     def test_a_crd_takes_its_objects_along(self) -> None:
         crd = path_of(None, "CustomResourceDefinition/" + self.define("Site"))
@@ -162,6 +171,38 @@ class PlainKeys(ArchiveTest):
         self.assertIn("found no version", self.pintle("history", "deplyments", "--since=1h", status=1))
         for wrong in ("--by=alice", "--since=1h --until=2h", "--since=latest", "--since=1h --kind=a/b", "--since=1h -o yaml"):
             self.pintle("history", *wrong.split(), status=2)
+
+    def test_an_edit_hides_only_what_it_can_cause(self) -> None:
+        def store(kind: str, name: str, owner: Json | None = None, metadata: Json | None = None, **fields: Json) -> Json:
+            content = item(kind, name, owner, **fields)
+            content["metadata"].update(metadata or {}, uid=name)
+            put(self.cluster, f"/registry/{kind.lower()}s/shop/{name}", json.dumps(content))
+            return content
+
+        self.start()
+        self.put_archived("tick")
+        db, web = store("StatefulSet", "db", spec={"replicas": 4}), store("Deployment", "web")
+        store("ReplicaSet", "active", web, spec={"replicas": 1})
+        for name in "abcd":
+            store("Pod", name, db)
+        since = f"--since={self.put_archived('tick') + 1}"
+        deleted = {"deletionTimestamp": "2026-05-01T09:00:00Z"}
+        store("StatefulSet", "db", metadata={"labels": {"a": "b"}}, spec={"replicas": 4})
+        store("Pod", "a", db, deleted)
+        store("StatefulSet", "db", spec={"replicas": 5})
+        store("Pod", "b", db, deleted)
+        store("StatefulSet", "db", spec={"replicas": 5, "template": {"spec": POD}})
+        store("Pod", "c", db, deleted)
+        store("Pod", "d", db, deleted, status={"conditions": [{"type": "DisruptionTarget", "status": "True"}]})
+        store("Deployment", "web", spec={"replicas": 2})
+        store("ReplicaSet", "active", web, deleted, spec={"replicas": 1})
+        job = store("Job", "manual", store("CronJob", "daily"), {"annotations": {"cronjob.kubernetes.io/instantiate": "manual"}})
+        store("Pod", "run", job, {"finalizers": ["batch.kubernetes.io/job-tracking"]})
+        store("Pod", "run", job)
+        self.put_archived("tick")
+        for limit, names in ((100, "db a db b db d web active daily manual"), (5, "db db db web daily")):
+            rows = json.loads(self.pintle("history", since, "-n", "shop", f"--limit={limit}", "--json"))["changes"]
+            self.assertEqual([row["name"] for row in rows], names.split())
 
     def test_a_gap_is_named(self) -> None:
         self.start()
