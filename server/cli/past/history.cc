@@ -105,9 +105,10 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
     }
     return absl::OkStatus();
   };
-  const ChangeReading reading{.includes_noise = options.includes_noise || of_versions,
-                              .finds_causes = form == History::Form::kChanges,
-                              .needs_before = !selection.names_keys()};
+  const ChangeReading reading{
+      .includes_noise = options.includes_noise || of_versions,
+      .finds_causes = form == History::Form::kChanges,
+      .needs_before = !selection.names_keys() && form != History::Form::kLastChanges};
   PINTLE_ASSIGN_OR_RETURN(const ChangesRead read,
                           ReadObjectChanges(past, narrowed, decoder, reading, visit));
   if (of_versions && rows.empty() && selection.authors.empty())

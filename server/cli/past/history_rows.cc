@@ -25,11 +25,7 @@ void HistoryRows::Add(const ObjectChange& change) {
                              (change.kind == ChangeKind::kEdited && change.is_terminating);
   if (form_ == History::Form::kLastChanges) {
     const auto [last, is_new] = row_of_key_.try_emplace(change.key, change.id);
-    if (!is_new) {
-      // The row keeps naming the user who began the deletion.
-      if (ends_deletion && rows_.at(last->second).change.kind == ChangeKind::kDeleted) return;
-      rows_.erase(std::exchange(last->second, change.id));
-    }
+    if (!is_new) rows_.erase(std::exchange(last->second, change.id));
   } else if (change.cause != nullptr && !options_.unfolds &&
              selection_.MatchesAuthor(change.cause->author)) {
     if (ends_deletion || FoldIntoCause(change) || !selection_.MatchesKey(change.key)) return;

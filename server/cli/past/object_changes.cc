@@ -73,7 +73,7 @@ class ObjectChangeReader {
   bool Explain(ObjectChange& change) {
     change.id = ++last_id_;
     change.is_in_scope = selection_.MatchesKey(change.key);
-    bool is_named = selection_.names_keys();
+    bool is_named = selection_.names_keys() || !reading_.needs_before;
     if (const auto object = is_named ? std::nullopt : selection_.keys.Parse(change.key)) {
       ExplainObject(*object, change);
       is_named = IsNoiseByKey(*object) && !selection_.targets.empty();

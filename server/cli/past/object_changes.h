@@ -62,7 +62,7 @@ struct ChangeReading {
   bool includes_noise = false;
   // False: only the selection's own keys are read, and no change has a cause.
   bool finds_causes = true;
-  // False saves looking up `before`, which only plain keys can do without.
+  // False saves looking up `before` and decoding: objects count as plain keys.
   bool needs_before = true;
 };
 

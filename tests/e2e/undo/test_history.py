@@ -200,6 +200,7 @@ class PlainKeys(ArchiveTest):
         store("Pod", "run", job, {"finalizers": ["batch.kubernetes.io/job-tracking"]})
         store("Pod", "run", job)
         self.put_archived("tick")
+        self.assertRegex(self.pintle("history", "pods"), "changed +- +/registry/pods/shop/run")
         for limit, names in ((100, "db a db b db d web active daily manual"), (5, "db db db web daily")):
             rows = json.loads(self.pintle("history", since, "-n", "shop", f"--limit={limit}", "--json"))["changes"]
             self.assertEqual([row["name"] for row in rows], names.split())
