@@ -1,7 +1,10 @@
 #include "server/archive/reader/same_history.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -81,6 +84,54 @@ Point BeginningOf(const Series& series) {
   return {std::min(first.revision, segment.first - 1), std::min(first.time, segment.time)};
 }
 
+// The files with the writes around two revisions.
+absl::StatusOr<std::set<std::string>> FilesAround(const ArchiveFiles& files, const Series& series,
+                                                  int64_t first, int64_t last) {
+  constexpr ptrdiff_t kSegmentsOnEachSide = 4;
+  std::vector<FileName> segments = series.segments;
+  std::erase_if(segments, [](const FileName& each) { return !each.has_records(); });
+  std::set<std::string> paths;
+  for (const int64_t revision : {first, last}) {
+    const ptrdiff_t next =
+        std::ranges::upper_bound(segments, revision, {}, &FileName::last) - segments.begin();
+    const ptrdiff_t end = std::min(next + kSegmentsOnEachSide, std::ssize(segments));
+    for (ptrdiff_t i = next - std::min(next, kSegmentsOnEachSide); i < end; ++i) {
+      if (segments[i].first <= last) paths.insert(series.Path(segments[i]));
+    }
+  }
+  if (series.bases.empty()) return paths;
+  const FileName& name = series.bases.front();
+  PINTLE_ASSIGN_OR_RETURN(const Contents base, ContentsOrNone(files, series.Path(name)));
+  if (base.pieces > 0) paths.insert(PiecePath(series.HomeOf(name), name, base.pieces - 1));
+  return paths;
+}
+
+// One witness proves little: after a rollback, a client may repeat a write at the same revision.
+// Histories part about where the later series begins, so this looks there too.
+absl::StatusOr<bool> HaveDifferentRecords(const ArchiveFiles& files, const Series& shorter,
+                                          const Series& longer) {
+  const int64_t first = std::max(BeginningOf(shorter).revision, BeginningOf(longer).revision);
+  std::map<kv::Revision, uint64_t> hashes;
+  bool differs = false;
+  const auto compare = [&](std::string_view key, std::string_view value) {
+    const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+    if (!id) return false;
+    const uint64_t hash = WitnessOf(key, value);
+    differs = hashes.emplace(id->revision, hash).first->second != hash;
+    return !differs;
+  };
+  for (const Series* series : {&shorter, &longer}) {
+    PINTLE_ASSIGN_OR_RETURN(const std::set<std::string> paths,
+                            FilesAround(files, *series, first, shorter.last_file().last));
+    for (const std::string& path : paths) {
+      PINTLE_ASSIGN_OR_RETURN(const Contents contents, ContentsOrNone(files, path));
+      ForEachEntry(contents.entries, compare);
+      if (differs) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<Kinship> CompareHistories(const ArchiveFiles& files, const Series& shorter,
@@ -97,6 +148,8 @@ absl::StatusOr<Kinship> CompareHistories(const ArchiveFiles& files, const Series
     PINTLE_ASSIGN_OR_RETURN(const uint64_t other, WitnessInSeries(files, longer, end.last));
     agrees = one != 0 && other != 0;
     if (agrees ? one != other : end.time > longer_end.time) return Kinship::kOther;
+    PINTLE_ASSIGN_OR_RETURN(const bool differs, HaveDifferentRecords(files, shorter, longer));
+    if (differs) return Kinship::kOther;
   }
   const int64_t beginning = BeginningOf(longer).revision;
   if (agrees && end.last >= beginning) return Kinship::kSame;

@@ -11,7 +11,7 @@
 namespace pintle::server::archive {
 
 enum class Kinship : uint8_t {
-  kSame,       // they agree about the shorter one's last revision, so their files can be mixed
+  kSame,       // they agree where their overlap begins and ends, so their files can be mixed
   kEarlier,    // the shorter one ends before the other begins
   kOvertaken,  // nothing shows that they agree or differ, and the shorter one was given up
   kOther,
