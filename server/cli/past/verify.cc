@@ -16,6 +16,7 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
+#include "server/archive/format/key_index.h"
 #include "server/archive/reader/in_parallel.h"
 #include "server/backup/restore.h"
 #include "server/cli/client/live_keys.h"
@@ -116,6 +117,19 @@ absl::Status VerifySegments(const archive::ArchiveFiles& files, const archive::S
     const bool has_expired = EndsBefore(series.segments[i], series.bases.front()) &&
                              absl::IsNotFound(files.bucket().Get(paths[i]).status());
     if (!has_expired) faults.Add(results[i]);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status VerifyIndexes(const archive::ArchiveFiles& files, const archive::Series& series,
+                           ArchiveFaults& faults) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> paths,
+                          ListIndexFilesBefore(files.bucket(), series.name, INT64_MAX));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<absl::Status> results,
+                          CheckFiles(files, paths, archive::kParallelRequests));
+  for (size_t i = 0; i < paths.size(); ++i) {
+    if (absl::IsDataLoss(results[i]) && !absl::IsNotFound(files.bucket().Get(paths[i]).status()))
+      faults.Add(base::WithAdvice(results[i], "Remove it. It only speeds up history and undo."));
   }
   return absl::OkStatus();
 }
@@ -238,8 +252,10 @@ absl::Status VerifyArchive(const PastSource& source, Client* live) {
   ArchiveFaults faults;
   faults.Add(catalog.rest());
   PINTLE_ASSIGN_OR_RETURN(const StateDigest last, VerifyGenerations(files, catalog, faults));
-  for (const archive::ClusterSeries::Part& part : catalog.lineage())
+  for (const archive::ClusterSeries::Part& part : catalog.lineage()) {
     PINTLE_RETURN_IF_ERROR(VerifySegments(files, part.series, faults));
+    PINTLE_RETURN_IF_ERROR(VerifyIndexes(files, part.series, faults));
+  }
   if (const StateDigest wanted = expected.value_or(last); wanted.revision > 0)
     faults.Add(
         VerifyRestore(*past, wanted, expected ? "the running cluster" : "the archive's files"));

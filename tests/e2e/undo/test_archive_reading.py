@@ -38,6 +38,10 @@ class Reading(ArchiveTest):
         for output in (self.export(), self.pintle("archive", "verify", "--offline", status=1).partition("several faults")[2]):
             for path in (piece, stray):
                 self.assertIn(str(path.relative_to(self.archive)), output)
+        index = piece.parents[2] / "index" / piece.parent.with_suffix(".base").name
+        index.parent.mkdir(exist_ok=True)
+        index.write_text("x")
+        self.assertIn(index.name, self.pintle("archive", "verify", "--offline", status=1))
 
     def test_no_file_is_downloaded_twice_and_a_slow_read_shows_progress(self) -> None:
         self.start()
