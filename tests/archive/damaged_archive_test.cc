@@ -54,6 +54,12 @@ class ModelArchive {
     }
   }
 
+  // Later files have another value in this one write. `states` does not follow.
+  void Alter(int64_t revision) {
+    Record& record = records_[revision];
+    record.encoded = kv::EncodeKeyValue(kv::KeyValueView{record.key, "other", 2, revision, 1});
+  }
+
   std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
     FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
     for (int64_t revision = first; revision <= last; ++revision) {
@@ -240,6 +246,53 @@ TEST(DamagedArchive, TakesALostChangeOfUsersFromALaterBase) {
   EXPECT_EQ(archive.replayed.auth[kv::auth::UserKey("root")], "user");
 }
 
+Contents WithOnlyUser(const std::string& name, uint64_t index) {
+  Contents users{.index = index, .auth = kv::auth::EncodeSwitch({true, index}), .has_users = true};
+  AppendEntry(users.entries, kv::auth::UserKey(name), "user");
+  return users;
+}
+
+TEST(DamagedArchive, TakesOnlyTheKeysFromALaterBase) {
+  ModelArchive archive;
+  archive.Damage(archive.Base(1, 1, WithOnlyUser("early", 1)).front());
+  const std::string lease = kv::LeaseKey(kv::LeaseId(5));
+  Contents leases;
+  AppendEntry(leases.entries, lease, "lease");
+  archive.Segment(2, 4, leases);
+  archive.Base(9, 1, WithOnlyUser("late", 9));
+  EXPECT_EQ(archive.Outcome({3}), "3");
+  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("early")));
+  EXPECT_FALSE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+  EXPECT_TRUE(archive.replayed.leases.contains(lease));
+  EXPECT_EQ(archive.Outcome({7}), "7");
+  EXPECT_THAT(archive.warnings, HasSubstr("leases are those of revision 9"));
+}
+
+TEST(WrongClock, HidesNoChangeOfUsers) {
+  ModelArchive archive;
+  archive.Chain(1, 4);
+  archive.clock_errors[0] = absl::Hours(72);
+  archive.Base(4, 1, WithOnlyUser("early", 4));
+  archive.clock_errors[0] = {};
+  archive.Segment(5, 4, WithOnlyUser("late", 5));
+  EXPECT_EQ(archive.Outcome(), "4");
+  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+}
+
+TEST(SeveralSeries, ForksThatRepeatAWriteStayApart) {
+  for (const int64_t beginning : {4, 5, 8}) {
+    for (const int64_t end : {8, 30}) {
+      ModelArchive archive;
+      archive.Chain(1, end);
+      archive.series = ModelArchive::kTwo;
+      archive.Alter(5);
+      archive.Chain(beginning, 40);
+      EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters")) << beginning << " " << end;
+      EXPECT_EQ(archive.Restore({}, ModelArchive::kOne).value_or(0), end);
+    }
+  }
+}
+
 TEST(SeveralSeries, AreOneClusterOnlyWithOneHistory) {
   for (const int64_t beginning : {1, 5, 8, 12}) {
     for (const std::string difference : {"", "writes", "data directories"}) {
@@ -353,13 +406,15 @@ TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
   }
 }
 
-TEST(WrongClock, ThatLooksLikeAShutdownGetsAWarning) {
+TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};
   archive.Chain(1, 20);
   const Catalog catalog = Catalog::Open(archive.files, "").value();
-  EXPECT_THAT(catalog.Find({.time = ModelArchive::TrueTime(5)})->warning,
-              HasSubstr("clock jumped"));
+  const absl::Time time = ModelArchive::TrueTime(5);
+  EXPECT_THAT(archive.Outcome({.time = time}), HasSubstr("is ambiguous"));
+  EXPECT_EQ(catalog.FindSince({.time = time})->revision, 9);
+  EXPECT_THAT(catalog.Find({.time = time - absl::Minutes(30)})->warning, HasSubstr("clock jumped"));
   EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(15)})->warning, "");
 }
 

@@ -75,10 +75,8 @@ class BaseChooser {
   }
 
   FileName Announced(const FileName& base) const {
-    if (!fault_.ok()) {
-      files_.Warn(absl::StrCat(fault_.message(), "; using the base of ", PointText(base),
-                               EndsBefore(moment_.base, base) ? ", with its users and roles" : ""));
-    }
+    if (!fault_.ok())
+      files_.Warn(absl::StrCat(fault_.message(), "; using the base of ", PointText(base)));
     return base;
   }
 

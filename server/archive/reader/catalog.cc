@@ -53,6 +53,15 @@ absl::Status AmbiguousTime(absl::Time time, const std::vector<StateAtTime>& stat
                           "Choose a revision. `pintle history` shows what each has changed.");
 }
 
+absl::Status ShutdownOrWrongClock(absl::Time time, const StateAtTime& state) {
+  return base::WithAdvice(
+      absl::FailedPreconditionError(
+          absl::StrCat(TimeText(time), " is ambiguous: either the cluster was down after ",
+                       TimeText(state.time), ", or its clock was behind until then")),
+      absl::StrCat("If it was down, use ", FlagsFor(*state.series, state.revision),
+                   ". Otherwise, choose a revision with `pintle history`."));
+}
+
 // Within the series' files.
 Moment NearestMoment(const Series& series, int64_t revision) {
   return MomentIn(series, std::clamp(revision, series.bases.front().last, series.last_file().last));
@@ -159,6 +168,7 @@ absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now) const 
     PINTLE_RETURN_IF_ERROR(WithLastState(state.unreadable, series, state.revision));
     return NotReached(series, state.revision);
   }
+  if (state.may_be_too_new) return ShutdownOrWrongClock(time, state);
   PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(series, state.revision));
   if (!moment) return NotReached(series, state.revision);
   // A later base of the same revision may have later users.

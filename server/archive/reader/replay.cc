@@ -19,13 +19,11 @@ namespace {
 // Also those without records, which may have changed users and roles. By their first revision.
 std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& moment) {
   std::vector<FileName> found;
-  absl::Time before_revision = absl::InfinitePast();
+  // Only a clock says that an idle segment of the base's revision is older than the base.
+  const bool wants_all_idle = moment.revision > base.last || moment.until == absl::InfiniteFuture();
   for (const FileName& segment : moment.series->segments) {
-    if (segment.last < base.last) before_revision = segment.time;
-    // A clock that was behind has dated it, so it may be later than the base.
-    const bool is_misdated = segment.last == base.last && segment.time < before_revision &&
-                             !segment.has_records() && moment.until == absl::InfiniteFuture();
-    if ((EndsBefore(base, segment) || is_misdated) &&
+    const bool is_idle = segment.last == base.last && !segment.has_records();
+    if ((EndsBefore(base, segment) || (is_idle && wants_all_idle)) &&
         std::min(segment.first, segment.last) <= moment.revision)
       found.push_back(segment);
   }
@@ -41,13 +39,60 @@ class Replayer {
 
   absl::StatusOr<Replayed> RunFrom(const FileName& base) {
     PINTLE_RETURN_IF_ERROR(ReadBase(base));
-    if (moment_.revision >= base.last)
-      PINTLE_RETURN_IF_ERROR(ReadSegments(SegmentsAfterBase(base, moment_)));
+    if (moment_.revision >= base.last) PINTLE_RETURN_IF_ERROR(ReadSegmentsAfter(base));
     PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
+    const bool is_later = base.last > moment_.revision || EndsBefore(moment_.base, base);
+    if (is_later && !moment_.keeps_base && !options_.skips_base) {
+      PINTLE_ASSIGN_OR_RETURN(const bool has_users, ReadEarlierUsersAndLeases());
+      if (!has_users) files_.Warn("the users, roles and leases are those of " + PointText(base));
+    }
     return std::move(replayed_);
   }
 
  private:
+  // A later base has the history of the keys only. False: no files have the moment's users.
+  absl::StatusOr<bool> ReadEarlierUsersAndLeases() {
+    const auto base = std::find_if(series_.bases.rbegin(), series_.bases.rend(),
+                                   [&](const FileName& each) { return CountsForUsers(each); });
+    std::vector<FileName> names =
+        SegmentsAfterBase(base == series_.bases.rend() ? FileName() : *base, moment_);
+    if (base != series_.bases.rend()) names.insert(names.begin(), *base);
+    if (std::ranges::none_of(names,
+                             [&](const FileName& each) { return each.last >= moment_.revision; }))
+      return false;
+    ArchivedUsers users;
+    ReadAhead reads(files_, PathsOf(names), options_.parallel_reads);
+    for (const FileName& name : names) {
+      absl::StatusOr<Contents> contents = reads.Next();
+      if (CountsForUsers(name) && contents.ok()) users.Take(name, *contents);
+      if (CountsForUsers(name) && !contents.ok()) users.Miss(name, contents.status());
+      if (contents.ok() && contents->pieces > 0)  // its leases come last
+        contents = files_.Read(PiecePath(series_.HomeOf(name), name, contents->pieces - 1));
+      PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+      if (contents.ok()) TakeLeases(*contents);
+    }
+    auto auth = users.Finish(files_, series_);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(auth.status()));
+    if (!auth.ok() || auth->empty()) return false;
+    replayed_.auth = *std::move(auth);
+    return true;
+  }
+
+  void TakeLeases(const Contents& contents) {
+    const std::string end = kv::EndOfLeaseKeys();
+    ForEachEntry(contents.entries, [&](std::string_view key, std::string_view value) {
+      if (key >= kv::kFirstStateKey && key < end) replayed_.leases[std::string(key)] = value;
+      return true;
+    });
+  }
+
+  std::vector<std::string> PathsOf(const std::vector<FileName>& names) const {
+    std::vector<std::string> paths;
+    paths.reserve(names.size());
+    for (const FileName& name : names) paths.push_back(series_.Path(name));
+    return paths;
+  }
+
   absl::Status ReadBase(const FileName& name) {
     PINTLE_ASSIGN_OR_RETURN(const Contents base, files_.Read(series_.Path(name)));
     PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths, PiecesOf(series_, name, base));
@@ -67,16 +112,19 @@ class Replayer {
     return absl::OkStatus();
   }
 
-  absl::Status ReadSegments(const std::vector<FileName>& names) {
-    std::vector<std::string> paths;
-    paths.reserve(names.size());
-    for (const FileName& name : names) paths.push_back(series_.Path(name));
+  absl::Status ReadSegmentsAfter(const FileName& base) {
+    const std::vector<FileName> names = SegmentsAfterBase(base, moment_);
+    const std::vector<std::string> paths = PathsOf(names);
     ReadAhead segments(files_, paths, options_.parallel_reads);
     for (size_t i = 0; i < names.size(); ++i) {
       path_ = paths[i];
       const FileName& name = names[i];
       const absl::StatusOr<Contents> contents = segments.Next();
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+      if (!EndsBefore(base, name)) {  // it may have expired, or have a key that is gone
+        if (contents.ok()) users_.Take(name, *contents);
+        continue;
+      }
       if (!contents.ok()) {
         skipped_.emplace_back(name, contents.status());
         if (CountsForUsers(name)) users_.Miss(name, contents.status());
@@ -134,14 +182,11 @@ class Replayer {
 
   absl::Status TakeEntries(const Contents& contents, bool of_base) {
     const int64_t known = of_base ? 0 : revision_;
-    const std::string end_of_leases = kv::EndOfLeaseKeys();
+    TakeLeases(contents);
     int64_t current = 0;
     absl::Status taken;
     const bool is_whole = ForEachEntry(contents.entries, [&](auto key, auto value) {
-      if (key >= kv::kFirstStateKey) {
-        if (key < end_of_leases) replayed_.leases[std::string(key)] = value;
-        return true;
-      }
+      if (key >= kv::kFirstStateKey) return true;
       const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
       if (!id) return false;
       const int64_t revision = id->revision.main;

@@ -175,6 +175,19 @@ class TimeSearch {
     return state;
   }
 
+  // A first start with a clock that is behind leaves the same files as a shutdown. It is the
+  // likelier cause of a pause that is longer than all before it. Those files then belong at the
+  // pause's end.
+  bool MayHaveBegunBehind(size_t count) const {
+    const ClockReading& last = readings_[count - 1];
+    const absl::Duration before = last.time - readings_.front().time;
+    const absl::Time resumed = readings_[count].time;
+    const auto written = std::ranges::find(readings_, last.revision, &ClockReading::revision);
+    if (resumed - time_ <= last.time - written->time) return false;  // after the write either way
+    return readings_.front().revision < last.revision && resumed - last.time > before &&
+           resumed - time_ <= before + kLongestPause;
+  }
+
   std::vector<StateAtTime> StatesOf(const TimePlaces& places) const {
     std::vector<StateAtTime> states;
     for (const size_t count : places.counts) {
@@ -195,6 +208,7 @@ class TimeSearch {
       absl::StrAppend(&warning, separator, "the archive has no times between ",
                       TimeText(readings_[count - 1].time), " and ", TimeText(readings_[count].time),
                       "; if a clock jumped then, use a revision");
+      states.front().may_be_too_new = MayHaveBegunBehind(count);
     }
     return states;
   }

@@ -21,6 +21,7 @@ struct StateAtTime {
   bool is_bounded = false;    // a file shows that the next write came later
   absl::Status unreadable{};  // a file that might have shown it
   std::string warning{};
+  bool may_be_too_new = false;  // all files up to it may be from a clock that was behind
 };
 
 // Oldest first. There are several only after a wrong clock.
