@@ -9,6 +9,7 @@ from tests.e2e.undo.archived_cluster import compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
 
 Object = dict[str, Any]
+ARCHIVE_EVERY_SECONDS = 0.4
 RECORD = "sh.helm.release.v1.web.v1"
 
 
@@ -34,7 +35,8 @@ class SeveralUsersTest(UndoTest):
         name = f"{namespace}-web"
         account = {"kind": "ServiceAccount", "name": "web", "namespace": namespace}
         paths = []
-        for where, each in ((namespace, binding("RoleBinding", name, account)), (None, binding("ClusterRoleBinding", name, account)),
+        for where, each in ((namespace, binding("RoleBinding", name, account)),
+                            (None, binding("ClusterRoleBinding", name, account)),
                             (None, item("ClusterRole", name)), (namespace, item("ServiceAccount", "web"))):
             each["metadata"]["annotations"] = {"meta.helm.sh/release-name": "web", "meta.helm.sh/release-namespace": namespace}
             self.create(where, each)
@@ -65,6 +67,6 @@ class SeveralUsersTest(UndoTest):
         archive()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             command = pool.submit(run_pintle, *arguments, status=status)
-            while concurrent.futures.wait([command], timeout=0.4).not_done:
+            while concurrent.futures.wait([command], timeout=ARCHIVE_EVERY_SECONDS).not_done:
                 archive()
         return command.result()

@@ -56,7 +56,8 @@ class Round:
                              ("Deployment", {"spec": {"selector": {"matchLabels": labels},
                                                       "template": {"metadata": {"labels": labels}, "spec": POD}}})):
             parents.append(add(self.owned, item(kind, "web", self.random.choice(parents), **fields)))
-        for leaf in (item("ConfigMap", "leaf"), item("Secret", "leaf"), binding("RoleBinding", "leaf", {"kind": "User", "name": "eve"})):
+        for leaf in (item("ConfigMap", "leaf"), item("Secret", "leaf"),
+                     binding("RoleBinding", "leaf", {"kind": "User", "name": "eve"})):
             self.test.create(namespace, leaf)
             self.leaves[path_of(namespace, f"{leaf['kind']}/leaf")] = leaf
 
@@ -102,7 +103,8 @@ class Round:
         if path in self.live:
             self.act("bob", "DELETE", [path])
         elif path_of(None, "Namespace/" + path.split("/")[-3]) in self.live:
-            self.act("bob", "POST", [path.removesuffix("/leaf")], {**self.leaves[path], "metadata": {"name": "leaf", "labels": labels}})
+            self.act("bob", "POST", [path.removesuffix("/leaf")],
+                     {**self.leaves[path], "metadata": {"name": "leaf", "labels": labels}})
 
     def step(self, number: int) -> None:
         user = self.random.choice(["alice", "bob"]) if number else "alice"

@@ -7,6 +7,7 @@ from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
 from tests.e2e.undo.undo_cluster import POD, item, path_of
 from tests.lib.processes import main
 
+GIVES_UP_SECONDS = 1  # for a command that cannot succeed
 GUEST = binding("RoleBinding", "guest", {"kind": "User", "name": "eve"})
 
 
@@ -51,7 +52,8 @@ class Objects(SeveralUsersTest):
         self.remove("alice", "revoked", "RoleBinding/guest")
         self.remove("alice", None, "Namespace/revoked")
         self.assertRegex(self.undo("namespace/revoked", f"--at={before}"), "leave .*RoleBinding/guest")
-        self.assertEqual((self.api.status(path_of("revoked", "RoleBinding/guest")), self.values("revoked")), (404, {"app": "bob"}))
+        self.assertEqual((self.api.status(path_of("revoked", "RoleBinding/guest")), self.values("revoked")),
+                         (404, {"app": "bob"}))
 
     def test_a_failed_undo_is_continued_with_a_time_for_its_age(self) -> None:
         held = config("held")
@@ -59,7 +61,7 @@ class Objects(SeveralUsersTest):
         self.new_namespace("aged", held, config("free"))
         for name in ("held", "free"):
             self.act("carol", "DELETE", path_of("aged", f"ConfigMap/{name}"))
-        output = self.undo("--by=carol", "--since=1h", "--timeout=1s", status=1)
+        output = self.undo("--by=carol", "--since=1h", f"--timeout={GIVES_UP_SECONDS}s", status=1)
         self.assertRegex(output, r"--since \S+Z")
         self.api.patch(path_of("aged", "ConfigMap/held"), {"metadata": {"finalizers": None}})
         self.follow(output, "An age moves")
@@ -127,7 +129,8 @@ class Objects(SeveralUsersTest):
         self.assertEqual(self.values("slow"), {"owner": "old", "child": "bob"})
 
     def test_a_job_that_has_finished_since_stays_deleted(self) -> None:
-        self.new_namespace("jobs", config("app"), item("Job", "once", spec={"template": {"spec": {**POD, "restartPolicy": "Never"}}}))
+        self.new_namespace("jobs", config("app"),
+                           item("Job", "once", spec={"template": {"spec": {**POD, "restartPolicy": "Never"}}}))
         before, time = self.revision(), "2026-05-01T09:00:00Z"
         self.api.patch(path_of("jobs", "Job/once") + "/status", {"status": {
             "succeeded": 1, "startTime": time, "completionTime": time,
@@ -162,7 +165,8 @@ class Objects(SeveralUsersTest):
         since = self.revision()
         self.remove("alice", "ended", "ConfigMap/app")
         self.remove("bob", None, "Namespace/ended")
-        self.assertRegex(self.undo("--by=alice", f"--since={since}"), "(?s)Namespace/ended was deleted by bob.*nothing to restore")
+        self.assertRegex(self.undo("--by=alice", f"--since={since}"),
+                         "(?s)Namespace/ended was deleted by bob.*nothing to restore")
 
     def test_a_backup_restores_a_namespace(self) -> None:
         self.new_namespace("saved", config("app"))
@@ -172,7 +176,8 @@ class Objects(SeveralUsersTest):
         self.assertEqual(self.values("saved"), {"app": "old"})
 
     def test_a_selection_without_a_beginning_is_a_usage_error(self) -> None:
-        for line in ("--by=alice", "-n shop", "secrets", "--since=", "cm/a --until=5", "cm/a --at=5 --since=4", "cm/a --only=a/b/c"):
+        for line in ("--by=alice", "-n shop", "secrets", "--since=", "cm/a --until=5", "cm/a --at=5 --since=4",
+                     "cm/a --only=a/b/c"):
             self.pintle("undo", *line.split(), status=2)
 
 
@@ -189,6 +194,18 @@ class Keys(ArchiveTest):
             self.assertRegex(self.pintle("undo", *flags.split(), status=1), "(?s)Kubernetes objects.*--etcd-prefix /[abc]")
         self.assertIn("put 1 key", self.pintle("undo", "--prefix=/d/"))
 
+    def test_a_key_that_a_restore_has_dropped_returns(self) -> None:
+        self.start()
+        before, written = put(self.cluster, "earlier"), put(self.cluster, "order", "paid")
+        self.wait_archived(written)
+        self.cluster.stop()
+        self.pintle("snapshot", "restore", f"--at={before}")
+        self.cluster.start()
+        self.wait_archived(put(self.cluster, "later"))
+        self.assertRegex(self.pintle("undo", "--etcd-key=order", status=1), r"has dropped it.*--at \d+")
+        self.pintle("undo", "--etcd-key=order", f"--at={written}")
+        self.assertEqual(self.cluster.etcdctl("get", "order").stdout.split(), ["order", "paid"])
+
     def test_the_changes_of_an_etcd_user_are_reversed(self) -> None:
         self.start()
         for key in "abcd":
@@ -197,7 +214,8 @@ class Keys(ArchiveTest):
             self.cluster.etcdctl("user", "add", f"{user}:secret")
             self.cluster.etcdctl("user", "grant-role", user, "root")
         self.cluster.etcdctl("auth", "enable")
-        for user, line in (("alice", "del /app/a /app/c"), ("alice", "put /app/c bad"), ("root", "put /app/b new"), ("root", "del /app/d")):
+        for user, line in (("alice", "del /app/a /app/c"), ("alice", "put /app/c bad"),
+                           ("root", "put /app/b new"), ("root", "del /app/d")):
             self.cluster.etcdctl(f"--user={user}:secret", *line.split())
         output = self.pintle("undo", "--by=alice", "--since=1h", "--overwrite", "--user=root:secret")
         self.assertRegex(output, "leave +/app/b +created again by root")
