@@ -320,6 +320,58 @@ TEST_F(ChangesTest, RetentionRemovesOldIndexesAndValues) {
   for (const std::string& path : early) EXPECT_FALSE(stored_.contains(path)) << path;
 }
 
+TEST_F(ChangesTest, RetentionRemovesTheIndexesOfItsClustersRemovedSeries) {
+  options_.retention = absl::Minutes(2);
+  const IndexName run{IndexKind::kRun, {2, 9000, member_.Now(), 1}};
+  for (const char* series : {"1-00000007", "2-00000007"})
+    stored_[IndexPath(series, run)] = stored_[ValuesPath(series, run)] = "left";
+  Begin();
+  Heartbeats(200);
+  EXPECT_THAT(PathsWith("1-00000007/"), testing::IsEmpty());
+  EXPECT_EQ(PathsWith("2-00000007/").size(), 2U);
+}
+
+TEST_F(ChangesTest, ComeFromTheIndexedSegmentWhenACopyOfTheClusterWroteAnother) {
+  options_.index = {8, 2};
+  Begin();
+  MemoryBucket::Files copied = stored_;
+  ArchivedMember copy(std::make_shared<MemoryBucket>(copied), member_.Now());
+  copy.Start(options_, 2);
+  for (int i = 0; i < 2; ++i) copy.Apply({{"a", "copy"}}, "u");
+  copy.Tick();
+  Archive({{"a", "own"}});
+  Heartbeats(10);
+  stored_.merge(copied);
+  ASSERT_EQ(PathsWith("/00000000000002-00000000000003-").size(), 1U);
+  const OpenedChanges opened(bucket_);
+  EXPECT_EQ(ValuesText(opened.changes.ValuesOf(5, {"a"})), "a=own ");
+  EXPECT_EQ(EditsText(opened.changes, {KeysUnder("a")}), "2 a=own by u\n");
+}
+
+TEST_F(ChangesTest, OfAMistypedNameAreNotSoughtInOldSegmentsWithoutAnIndex) {
+  options_.base_interval = absl::Minutes(10);
+  Begin();
+  Archive({{"old", "v"}});
+  Heartbeats(200);
+  Archive({{"old"}});
+  member_.Compact();
+  Heartbeats(1200);
+  Archive({{"recent", "v"}});
+  Archive({{"recent"}});
+  member_.Compact();
+  Heartbeats(200);
+  const auto check = [](const OpenedChanges& opened, const char* key) {
+    return opened.changes.CheckWorthSearching(KeysUnder(key), INT64_MAX);
+  };
+  EXPECT_TRUE(check(OpenedChanges(bucket_), "mistyped").ok());
+  for (const std::string& path : PathsWith("/index/")) stored_.erase(path);
+  const OpenedChanges opened(bucket_);
+  EXPECT_TRUE(absl::IsNotFound(check(opened, "mistyped")));
+  EXPECT_LE(opened.bucket->downloads.size(), 900U);
+  EXPECT_TRUE(check(opened, "old").ok());
+  EXPECT_TRUE(check(opened, "recent").ok());
+}
+
 TEST_F(ChangesTest, IndexesDoNotVouchForUnencryptedSegments) {
   const Keys keys = Keys::Read(PINTLE_SOURCE_DIR "/tests/archive/testdata/archive.key").value();
   options_.index = {4, 2};

@@ -159,6 +159,46 @@ absl::Status ArchivedChanges::ReadLogBackward(SeriesWalk& walk, Revisions range,
   }
 }
 
+absl::Status ArchivedChanges::CheckWorthSearching(const KeyFilter& keys, int64_t through) const {
+  std::vector<Moment> generations = Generations();
+  std::erase_if(generations, [&](const Moment& each) { return each.base.last > through; });
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> costly, NewestCostlySegment(generations));
+  if (!costly) return absl::OkStatus();
+  bool has_found = false;
+  const auto stop = [&](const Change&) {
+    has_found = true;
+    return false;
+  };
+  const auto wants = [&](const ListedKey& listed) { return keys(listed.key); };
+  PINTLE_RETURN_IF_ERROR(
+      ReadBackward({keys, costly->last, through}, /*only_deletions=*/false, stop).status());
+  for (auto each = generations.rbegin(); each != generations.rend() && !has_found; ++each) {
+    SeriesWalk walk(Of(*each->series), SeriesWalk::Order::kBackward, wants, stop);
+    PINTLE_RETURN_IF_ERROR(walk.ReadBase(each->base, {0, through}).status());
+    if (!walk.damage().ok()) return absl::OkStatus();  // it may have had the key
+  }
+  if (has_found) return absl::OkStatus();
+  return absl::NotFoundError(
+      absl::StrCat("Up to ", PointText(*costly),
+                   ", the archive lacks an index, so only its bases were searched."));
+}
+
+// The last generation does not count: only all of it tells which keys exist.
+absl::StatusOr<std::optional<FileName>> ArchivedChanges::NewestCostlySegment(
+    const std::vector<Moment>& generations) const {
+  constexpr size_t kMaxUnindexedSegments = 720;  // an hour
+  size_t allowed = kMaxUnindexedSegments;
+  for (int64_t i = std::ssize(generations) - 2; i >= 0; --i) {
+    const Moment& each = generations[i];
+    PINTLE_ASSIGN_OR_RETURN(
+        const std::vector<FileName> segments,
+        Of(*each.series).indexes.UnindexedSegments({each.base.last, each.revision}));
+    if (segments.size() > allowed) return segments[segments.size() - allowed - 1];
+    allowed -= segments.size();
+  }
+  return std::nullopt;
+}
+
 absl::StatusOr<Values> ArchivedChanges::ValuesAt(int64_t revision, const KeyFilter& keys) const {
   Search search{keys};
   PINTLE_RETURN_IF_ERROR(SearchAt(revision, search));

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,6 +28,7 @@ class ArchivedChanges final : public ChangeSource {
                                      const VisitChange& visit) const override;
   absl::StatusOr<Extent> ReadBackward(const ChangeQuery& query, bool only_deletions,
                                       const VisitEarlier& visit) const override;
+  absl::Status CheckWorthSearching(const KeyFilter& keys, int64_t through) const override;
   absl::StatusOr<Values> ValuesAt(int64_t revision, const KeyFilter& keys) const override;
   // The moment may lie among dropped writes.
   absl::StatusOr<Values> ValuesIn(const Moment& moment, const KeyFilter& keys) const;
@@ -35,6 +37,8 @@ class ArchivedChanges final : public ChangeSource {
   struct Search;
 
   absl::Status AddValuesOf(int64_t revision, const KeySet& keys, Values& values) const override;
+  absl::StatusOr<std::optional<FileName>> NewestCostlySegment(
+      const std::vector<Moment>& generations) const;
   absl::Status SearchAt(int64_t revision, Search& search) const;
   absl::Status SearchIn(const Series& series, int64_t revision, Search& search) const;
   absl::Status CrossToBase(const Moment* previous, const Moment& next, const ChangeQuery& query,

@@ -68,6 +68,13 @@ class ChangeSource {
   virtual absl::StatusOr<Extent> ReadBackward(const ChangeQuery& query, bool only_deletions,
                                               const VisitEarlier& visit) const = 0;
 
+  // Call it before a search of the whole past, so that a mistyped name does not read every file.
+  // NOT_FOUND, with a sentence on what was left out: only old files without an index may have a
+  // key.
+  virtual absl::Status CheckWorthSearching(const KeyFilter& /*keys*/, int64_t /*through*/) const {
+    return absl::OkStatus();
+  }
+
   // The keys that existed at `revision`; inside a gap, their last known versions.
   virtual absl::StatusOr<Values> ValuesAt(int64_t revision, const KeyFilter& keys) const = 0;
   // Cheaper: it ends once it has found them all.

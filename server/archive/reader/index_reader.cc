@@ -21,7 +21,10 @@ bool AddMatchingParts(const Contents& contents, const ListedKeyFilter& wants,
   const auto add = [&](std::string_view name, std::string_view list) {
     const std::optional<FileName> part = ParseFileName(std::string(name));
     if (!part || part->first > reached + 1 || part->last <= reached) return false;
-    if (MayHaveWantedKey(list, wants)) index.matching.push_back({reached, part->last});
+    if (MayHaveWantedKey(list, wants)) {
+      index.matching.push_back({reached, part->last});
+      index.names.push_back(*part);
+    }
     reached = part->last;
     return true;
   };
@@ -55,6 +58,20 @@ Revisions IndexReader::Unindexed(IndexKind kind, int64_t revision) const {
     if (name.kind != kind) continue;
     if (name.range.last < revision) found.after = std::max(found.after, name.range.last);
     if (name.range.first > revision) found.last = std::min(found.last, name.range.first - 1);
+  }
+  return found;
+}
+
+absl::StatusOr<std::vector<FileName>> IndexReader::UnindexedSegments(Revisions range) {
+  PINTLE_RETURN_IF_ERROR(ListOnce());
+  std::vector<FileName> found;
+  auto next = listed_.begin();
+  int64_t indexed = 0;
+  for (const FileName& segment : series_.SegmentsOf(range.after, range.last)) {
+    for (; next != listed_.end() && next->name.range.first <= segment.first; ++next) {
+      if (next->name.kind == IndexKind::kRun) indexed = std::max(indexed, next->name.range.last);
+    }
+    if (segment.first > indexed) found.push_back(segment);
   }
   return found;
 }
@@ -111,6 +128,7 @@ absl::Status IndexReader::ListOnce() {
     PINTLE_ASSIGN_OR_RETURN(const auto names, ListIndexes(files_.bucket(), home));
     for (const IndexName& name : names) listed_.push_back({home, name});
   }
+  std::ranges::stable_sort(listed_, {}, [](const Listed& each) { return each.name.range.first; });
   has_listed_ = true;
   return absl::OkStatus();
 }

@@ -35,6 +35,7 @@ class IndexReader {
   struct Index {
     Revisions range{};
     std::vector<Revisions> matching{};  // the parts with a wanted key, ascending
+    std::vector<FileName> names{};      // of those parts
     std::string values_path{};
   };
 
@@ -45,6 +46,8 @@ class IndexReader {
                                             const ListedKeyFilter& wants);
   // After Find has found none: the revisions around this one that have none either.
   Revisions Unindexed(IndexKind kind, int64_t revision) const;
+  // Those that no run has, by their first revisions. Reads no file.
+  absl::StatusOr<std::vector<FileName>> UnindexedSegments(Revisions range);
   absl::StatusOr<std::optional<Contents>> ReadValues(const Index& index);
   // The paths of the pieces that may have a wanted key.
   absl::StatusOr<std::vector<std::string>> FindPieces(const FileName& base, uint64_t pieces,

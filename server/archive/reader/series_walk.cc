@@ -54,20 +54,22 @@ absl::Status SeriesWalk::ReadIndexed(IndexKind kind, Revisions range) {
     if (!is_done && index && order_ == Order::kLastRecords && index->range.last <= last_) {
       PINTLE_ASSIGN_OR_RETURN(is_done, ReadValues(*index, step));
     }
-    if (!is_done) PINTLE_RETURN_IF_ERROR(ReadParts(kind, std::move(parts)));
+    const std::vector<FileName> names = index ? index->names : std::vector<FileName>();
+    if (!is_done) PINTLE_RETURN_IF_ERROR(ReadParts(kind, std::move(parts), names));
     if (GoesOn()) Pass(step);
   }
   return absl::OkStatus();
 }
 
-absl::Status SeriesWalk::ReadParts(IndexKind kind, std::vector<Revisions> parts) {
+absl::Status SeriesWalk::ReadParts(IndexKind kind, std::vector<Revisions> parts,
+                                   const std::vector<FileName>& names) {
   if (kind == IndexKind::kGroup) {
     if (!is_forward()) std::ranges::reverse(parts);
     for (const Revisions part : parts) PINTLE_RETURN_IF_ERROR(ReadIndexed(IndexKind::kRun, part));
     return absl::OkStatus();
   }
   for (bool is_done = false; !is_done;) {
-    PINTLE_ASSIGN_OR_RETURN(is_done, ReadSlices(SlicesOf(parts)));
+    PINTLE_ASSIGN_OR_RETURN(is_done, ReadSlices(SlicesOf(parts, names)));
   }
   return absl::OkStatus();
 }
@@ -81,11 +83,28 @@ absl::StatusOr<bool> SeriesWalk::ReadValues(const IndexReader::Index& index, Rev
   return records.has_value();
 }
 
+// Another segment of these revisions may come from a copy of the cluster. Only its neighbors would
+// show that, and the index skips them.
+const FileName* SeriesWalk::NamedSegment(Revisions part, const std::vector<FileName>& names) const {
+  const auto name = std::ranges::lower_bound(names, part.last, {}, &FileName::last);
+  if (part.empty() || name == names.end()) return nullptr;
+  for (auto each = std::ranges::lower_bound(segments_, name->first, {}, &FileName::first);
+       each != segments_.end() && each->first == name->first; ++each) {
+    if (PartName(*each) == PartName(*name)) return &*each;
+  }
+  return nullptr;
+}
+
 // In the order of the walk.
-std::vector<SeriesWalk::Slice> SeriesWalk::SlicesOf(const std::vector<Revisions>& parts) const {
+std::vector<SeriesWalk::Slice> SeriesWalk::SlicesOf(const std::vector<Revisions>& parts,
+                                                    const std::vector<FileName>& names) const {
   std::vector<Slice> found;
   for (Revisions part : parts) {
     part = part.Within(rest_);
+    if (const FileName* named = NamedSegment(part, names)) {
+      found.push_back({part, named});
+      continue;
+    }
     for (auto slice = std::ranges::upper_bound(slices_, part.after, {},
                                                [](const Slice& each) { return each.range.last; });
          slice != slices_.end() && !part.Within(slice->range).empty(); ++slice)

@@ -55,9 +55,12 @@ class SeriesWalk {
   void Pass(Revisions range);
   void ChooseSegments();
   absl::Status ReadIndexed(IndexKind kind, Revisions range);
-  absl::Status ReadParts(IndexKind kind, std::vector<Revisions> parts);
+  absl::Status ReadParts(IndexKind kind, std::vector<Revisions> parts,
+                         const std::vector<FileName>& names);
   absl::StatusOr<bool> ReadValues(const IndexReader::Index& index, Revisions range);
-  std::vector<Slice> SlicesOf(const std::vector<Revisions>& parts) const;
+  std::vector<Slice> SlicesOf(const std::vector<Revisions>& parts,
+                              const std::vector<FileName>& names) const;
+  const FileName* NamedSegment(Revisions part, const std::vector<FileName>& names) const;
   absl::StatusOr<bool> ReadSlices(const std::vector<Slice>& slices);
   absl::StatusOr<std::vector<StoredRecord>> CheckSegment(const FileName& name,
                                                          const absl::StatusOr<Contents>& contents);

@@ -80,10 +80,23 @@ absl::Status CheckTargetsExist(const Past& past, const Selection& selection) {
                                     selection.since ? " in this window" : ""));
 }
 
+absl::Status CheckTargetsWorthSearching(const Past& past, const Selection& selection) {
+  if (selection.since || selection.targets.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery query, QueryOf(past, selection));
+  absl::Status worth = past.changes().CheckWorthSearching(query.keys, query.through);
+  if (!absl::IsNotFound(worth)) return worth;
+  const std::string others =
+      selection.names_keys() ? "" : OtherPrefixesAdvice(past, selection.keys);
+  return base::WithAdvice(CheckTargetsExist(past, selection),
+                          StrCat(others, others.empty() ? "" : "\n", std::string(worth.message()),
+                                 " To read every file, add --since 1."));
+}
+
 }  // namespace
 
 absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection,
                                     const ObjectDecoder& decoder, const HistoryOptions& options) {
+  PINTLE_RETURN_IF_ERROR(CheckTargetsWorthSearching(past, selection));
   const History::Form form = HistoryFormOf(selection);
   const bool of_versions = form == History::Form::kVersions;
   Selection narrowed = selection;

@@ -31,6 +31,7 @@ class LastLossFinder {
     // The deletion to undo then came after the backup.
     if (past_.is_backup() && !keys.empty()) return newest;
 
+    if (keys.empty()) PINTLE_RETURN_IF_ERROR(CheckWorthSearching(newest));
     const auto take = [&](const archive::Change& change) {
       Take(change);
       return false;
@@ -86,6 +87,16 @@ class LastLossFinder {
               .status());
     }
     return revision_ - 1;
+  }
+
+  absl::Status CheckWorthSearching(int64_t newest) const {
+    absl::Status worth = past_.changes().CheckWorthSearching(Filter(), newest);
+    if (!absl::IsNotFound(worth)) return worth;
+    const absl::Status error = NoDeletion(/*exists=*/false);
+    const std::string advice = base::AdviceOf(error);
+    return base::WithAdvice(error,
+                            StrCat(advice, advice.empty() ? "" : "\n", std::string(worth.message()),
+                                   " To read every file, run: ", request_.Again({}, "--since 1")));
   }
 
   absl::Status CheckNoGap(const archive::Extent& extent) const {
