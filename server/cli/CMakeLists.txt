@@ -123,6 +123,7 @@ pintle_sources(pintle_server
     undo/object_rules.cc
     undo/object_schedule.cc
     undo/object_writer.cc
+    undo/partitioned_set.cc
     undo/past_objects.cc
     undo/undo_command.cc
     undo/undo_keys.cc

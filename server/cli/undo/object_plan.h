@@ -57,11 +57,13 @@ struct PlannedObject {
   UndoAction action = UndoAction::kCreate;  // kKeep once it is written
   UndoStage stage = UndoStage::kOther;
   std::string note{};
-  bool is_unread = false;         // `live` is unknown
-  bool needs_adoption = false;    // after it is overwritten
-  bool expects_volume = false;    // a claim that returns with its data
-  bool is_pinned = false;         // a claim that takes no other volume
-  nlohmann::json final_status{};  // of a custom resource that looks finished
+  bool is_unread = false;          // `live` is unknown
+  bool needs_adoption = false;     // after it is overwritten
+  bool expects_volume = false;     // a claim that returns with its data
+  bool is_pinned = false;          // a claim that takes no other volume
+  nlohmann::json final_status{};   // of a custom resource that looks finished
+  nlohmann::json held_revision{};  // of a StatefulSet's pods below its partition
+  std::string rebinding_advice{};  // for a claim, in case an empty one takes its name
 
   bool needs_write() const { return action < UndoAction::kKeep; }
   bool should_exist() const { return action <= UndoAction::kKeep; }

@@ -74,11 +74,18 @@ class ObjectSchedule {
     bool has_written = false;
     bool has_open_work = false;
     std::map<std::string_view, UndoStage> leading{};  // by namespace; "" stands for all
+    std::set<std::string_view> denied_policies{};     // their namespaces, likewise
     std::vector<const Work*> missing_data{};
   };
 
   static bool IsLate(const PlannedObject& planned) {
     return planned.stage >= UndoStage::kLateApiService;
+  }
+
+  static bool IsMissingPolicy(const PlannedObject& planned) {
+    return planned.action == UndoAction::kCreate &&
+           (planned.stage == UndoStage::kPolicy || planned.stage == UndoStage::kAdmission ||
+            planned.stage == UndoStage::kLimit || planned.stage == UndoStage::kCustomPolicy);
   }
 
   static bool IsDenied(const Work& work) {
@@ -106,6 +113,8 @@ class ObjectSchedule {
       if (Leads(work))
         pass.leading.emplace(governs_all ? "" : Str(planned.past, "metadata.namespace"),
                              planned.stage);
+      if (IsMissingPolicy(planned) && IsDenied(work) && MaySucceed(work))
+        pass.denied_policies.insert(Str(planned.past, "metadata.namespace"));
       if (!IsLate(planned) && MaySucceed(work)) pass.has_open_work = true;
       if (planned.stage == UndoStage::kData && planned.action == UndoAction::kCreate)
         pass.missing_data.push_back(&work);
@@ -120,6 +129,8 @@ class ObjectSchedule {
     for (const std::string_view scope :
          {std::string_view(), Str(planned.past, "metadata.namespace")}) {
       if (pass.leading.contains(scope) && pass.leading.at(scope) < planned.stage) return true;
+      // Any other object may be what the policy lacks.
+      if (planned.stage > UndoStage::kCustom && pass.denied_policies.contains(scope)) return true;
     }
     // An operator would make up a Secret that it does not find.
     return planned.stage > UndoStage::kOther &&
@@ -211,14 +222,19 @@ class ObjectSchedule {
       if (work.result.ok()) continue;
       const nlohmann::json& object = work.planned->past;
       StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
-      if (work.planned->stage == UndoStage::kLimit && IsDenied(work))
-        failures += ". The other objects have returned without it.";
+      if (IsMissingPolicy(*work.planned) && !absl::IsFailedPrecondition(work.result))
+        failures += ". The other objects do not wait for it.";
       if (work.planned->action == UndoAction::kFail)
         missing_namespaces.emplace(Str(object, "metadata.namespace"));
     }
     if (failures.empty()) return absl::OkStatus();
     const std::string blockers = DescribeBlockers(plan_, api_);
     std::vector<std::string> advice = {blockers, AdviseOnWebhooks(failures + blockers, api_)};
+    if (std::ranges::any_of(work_, IsDenied)) {
+      advice.emplace_back(
+          "Change the quota, policy or permission that rejects an object, or leave the object out "
+          "with --exclude.");
+    }
     for (const std::string& name : missing_namespaces) {
       if (!plan_.namespaces.at(name).is_null()) continue;
       advice.push_back(StrCat("Undo the deletion of the namespace ", name, ", or create it empty:",

@@ -8,6 +8,7 @@
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/undo/object_rules.h"
+#include "server/cli/undo/partitioned_set.h"
 #include "server/cli/undo/volume_plan.h"
 
 namespace pintle::server::cli {
@@ -27,6 +28,9 @@ absl::Status ObjectWriter::Create(PlannedObject& planned) {
   planned.is_unread = false;
   PINTLE_RETURN_IF_ERROR(PrepareVolumeOf(planned, plan_, api_));
   nlohmann::json object = planned.wanted;
+  if (!planned.held_revision.is_null()) {
+    PINTLE_ASSIGN_OR_RETURN(object["spec"], SpecBeforeRollout(planned, api_));
+  }
   CopyCustomStatus(planned.past, object);
   if (!planned.final_status.is_null()) object["status"] = planned.final_status;
   // At once where that is possible: a controller may ignore or replace what is not its own.
@@ -62,6 +66,11 @@ absl::Status ObjectWriter::TakeExisting(PlannedObject& planned) {
     planned.action = UndoAction::kKeep;
   } else if (planned.is_unread) {
     return absl::AbortedError("it exists and differs, which the plan could not show");
+  } else if (planned.expects_volume &&
+             At(planned.live, "spec.volumeName") != At(planned.wanted, "spec.volumeName")) {
+    return absl::AbortedError(StrCat("it was created again meanwhile, without its volume ",
+                                     Str(planned.wanted, "spec.volumeName"),
+                                     planned.rebinding_advice));
   } else if (IsUntouchedDefaultAccount(planned.live)) {
     planned.action = UndoAction::kOverwrite;
   } else {
@@ -74,6 +83,7 @@ absl::Status ObjectWriter::TakeExisting(PlannedObject& planned) {
 }
 
 absl::Status ObjectWriter::Finish(PlannedObject& planned) {
+  if (!planned.held_revision.is_null()) PINTLE_RETURN_IF_ERROR(RepeatRollout(planned, api_));
   if (!planned.final_status.is_null() && At(planned.live, "status") != planned.final_status) {
     const absl::Status patched = api_.PatchStatus(ReferenceTo(planned.past), planned.final_status);
     if (absl::IsUnavailable(patched)) return patched;

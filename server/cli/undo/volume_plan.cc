@@ -88,12 +88,18 @@ class VolumePlanner {
     const std::string name(Str(bound, "spec.volumeName"));
     if (name.empty()) return;
     claim.wanted["spec"]["volumeName"] = name;
+    claim.expects_volume = true;
+    claim.rebinding_advice = RebindingAdvice(claim);
     const absl::StatusOr<nlohmann::json> live = api_.Get(VolumeNamed(name));
     if (!live.ok()) {
       claim.AddNote("pending, until an administrator removes spec.claimRef.uid of its volume " +
                     name);
+      const nlohmann::json release = {{"op", "remove"}, {"path", "/spec/claimRef/uid"}};
       plan_.warnings.push_back(
-          StrCat("cannot tell whether the volume of ", plan_.Label(claim.past), " still exists"));
+          StrCat("cannot tell whether the volume of ", plan_.Label(claim.past),
+                 " still exists. If the claim stays Pending, an administrator has to run:",
+                 "\n  kubectl patch persistentvolume ", ShellWord(name), " --type=json -p ",
+                 ShellWord(nlohmann::json::array({release}).dump())));
       if (!claim.live.is_null()) plan_.endangered_volumes[name] = {plan_.Label(claim.past), ""};
       return;
     }
@@ -102,7 +108,6 @@ class VolumePlanner {
     claim.is_pinned =
         !WasProvisioned(last) &&
         !At(bound, "metadata.annotations").contains("pv.kubernetes.io/bound-by-controller");
-    claim.expects_volume = true;
     const std::string why = WhyVolumeIsLost(*live, claim.past);
     if (why.empty()) {
       const bool is_reclaimed = GoesWithClaim(*live) && claim.live.is_null();
@@ -130,9 +135,13 @@ class VolumePlanner {
     const nlohmann::json volume = api_.Get(VolumeNamed(name)).value_or(nlohmann::json());
     if (!WhyVolumeIsLost(volume, claim.past).empty()) return;
     NoteIfEndangered(volume, false);
+    plan_.warnings.back() += RebindingAdvice(claim);
+  }
+
+  std::string RebindingAdvice(const PlannedObject& claim) const {
     const auto command = past_.claim_commands.find(std::string(Str(claim.past, "metadata.uid")));
-    StrAppend(
-        &plan_.warnings.back(), ". To get that back, stop its pods, delete the claim and run",
+    return StrCat(
+        ". To get that back, stop its pods, delete the claim and run",
         command == past_.claim_commands.end() ? " the command again." : ": " + command->second);
   }
 
@@ -210,7 +219,10 @@ absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveA
   const ObjectReference reference = VolumeNamed(Str(claim.wanted, "spec.volumeName"));
   const PlannedObject* planned = plan.Find("PersistentVolume", "", reference.name);
   if (planned != nullptr && planned->action == UndoAction::kCreate) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json volume, api.Get(reference));
+  const absl::StatusOr<nlohmann::json> live = api.Get(reference);
+  if (absl::IsPermissionDenied(live.status())) return absl::OkStatus();  // as the plan has said
+  PINTLE_RETURN_IF_ERROR(live.status());
+  const nlohmann::json& volume = *live;
   if (const std::string why = WhyVolumeIsLost(volume, claim.past); !why.empty()) {
     PrintProgress("warning: " + GiveUpVolume(claim, why, plan));
     return absl::OkStatus();

@@ -51,6 +51,15 @@ std::string WhyRolloutWasHeld(const nlohmann::json& set) {
 void PlanHeldRollout(PlannedObject& set, ObjectPlan& plan) {
   const std::string reason = WhyRolloutWasHeld(set.past);
   if (reason.empty()) return;
+  const PlannedObject* revision =
+      plan.Find("ControllerRevision", Str(set.past, "metadata.namespace"),
+                Str(set.past, "status.currentRevision"));
+  if (Str(set.past, "spec.updateStrategy.type") != "OnDelete" && revision != nullptr &&
+      At(revision->past, "data.spec.template").is_object()) {
+    set.held_revision = revision->past;
+    set.AddNote(StrCat("its pods below ", reason, " keep their older template"));
+    return;
+  }
   std::vector<std::string> images;
   for (const nlohmann::json& container : Array(set.past, "spec.template.spec.containers"))
     images.emplace_back(Str(container, "image"));

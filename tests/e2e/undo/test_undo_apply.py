@@ -2,11 +2,13 @@
 
 import re
 import shlex
+import signal
+import subprocess
 
 from tests.e2e.undo.archived_cluster import put, run_pintle
 from tests.e2e.undo.undo_cluster import NO_WAIT, POD, VERSION, UndoTest, advised, item, path_of, run_advice
 from tests.lib.deadline import DEADLINE, wait_for
-from tests.lib.processes import main
+from tests.lib.processes import BINARY, main
 
 LONG_WAIT = f"--timeout={2 * DEADLINE}s"  # the test fails if the command waits for it
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
@@ -29,6 +31,7 @@ def rules(*resources):
 class Apply(UndoTest):
     def enter(self, namespace):
         self.namespace = namespace
+        self.kinds = {"ConfigMap", "Pod", "ReplicaSet", "ServiceAccount"}
         self.selector = {"matchLabels": {"kubernetes.io/metadata.name": namespace}}
         created = self.create(None, item("Namespace", namespace))
         self.api.wait_for(self.path("ServiceAccount/default"))
@@ -38,10 +41,20 @@ class Apply(UndoTest):
         return path_of(self.namespace, name)
 
     def add(self, content):
+        self.kinds.add(content["kind"])
         return self.create(self.namespace, content)
 
     def delete_namespace(self):
-        self.delete(None, f"Namespace/{self.namespace}")
+        """Does the work of the namespace controller, which would first wait five seconds."""
+        def is_swept():
+            for kind in sorted(self.kinds):
+                self.api.must("DELETE", self.path(kind), {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
+            return not any(self.api.items(self.path(kind)) for kind in self.kinds)
+        path = path_of(None, f"Namespace/{self.namespace}")
+        terminating = self.api.must("DELETE", path)
+        wait_for("an empty namespace", is_swept)
+        self.api.request("PUT", f"{path}/finalize", {**terminating, "spec": {}})
+        self.api.wait_gone(path)
 
     def undo_namespace(self, *flags, status=0):
         return self.undo(f"namespace/{self.namespace}", *flags, status=status)
@@ -128,6 +141,30 @@ class Apply(UndoTest):
         run_pintle(*shlex.split(command))
         self.assertEqual(self.wait_bound("data"), volume)
 
+    def test_a_claim_that_is_replaced_during_the_undo_fails_it(self):
+        self.enter("race")
+        self.add(with_metadata(item("PersistentVolumeClaim", "data", spec=CLAIM), finalizers=["example.com/hold"]))
+        volume, claim = self.wait_bound("data"), self.path("PersistentVolumeClaim/data")
+        self.api.delete(claim)
+        self.archive_now()
+        with subprocess.Popen([BINARY, "undo", "pvc/data", "-n", "race", LONG_WAIT, "--", *self.cluster.members[0].arguments[1:]],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as undo:
+            try:
+                self.assertTrue(any("Waiting for PersistentVolumeClaim" in line for line in undo.stdout))
+                undo.send_signal(signal.SIGSTOP)
+                self.api.patch(claim, {"metadata": {"finalizers": None}})
+                self.api.wait_gone(claim)
+                self.add(item("PersistentVolumeClaim", "data", spec=CLAIM))
+                self.wait_bound("data")
+            finally:
+                undo.send_signal(signal.SIGCONT)
+            output = undo.stdout.read()
+        self.assertEqual(undo.returncode, 1, output)
+        self.delete("race", "PersistentVolumeClaim/data")
+        self.archive_now()
+        run_pintle(*shlex.split(re.search("delete the claim and run: pintle (.*)", output)[1]))
+        self.assertEqual(self.wait_bound("data"), volume)
+
     def wait_bound(self, claim):
         return self.api.wait_for(self.path(f"PersistentVolumeClaim/{claim}"),
                                  lambda found: found["status"].get("phase") == "Bound")["spec"]["volumeName"]
@@ -157,11 +194,13 @@ class Apply(UndoTest):
         self.add(item("NetworkPolicy", "n", spec={"podSelector": {}}))
         self.add(item("RoleBinding", "r", roleRef={"kind": "ClusterRole", "name": "cluster-admin"},
                       subjects=[{"kind": "ServiceAccount", "name": "default", "namespace": "later"}]))
+        self.add(item("Pod", "app", spec=POD))
         self.add_policy("networkpolicies", "authorizer.serviceAccount('later', 'default').group('').resource('pods')"
                                            ".namespace('later').check('get').allowed()")
         self.delete_namespace()
         self.undo_namespace()
         self.assertGreater(self.creation_revision("networkpolicies/later/n"), self.creation_revision("rolebindings/later/r"))
+        self.assertLess(self.creation_revision("networkpolicies/later/n"), self.creation_revision("pods/later/app"))
 
     def test_a_denied_object_holds_up_no_other(self):
         self.enter("partly")
@@ -285,6 +324,19 @@ class Apply(UndoTest):
         self.assertTrue(self.get("held", "Deployment/web")["spec"]["paused"])
         self.follow(output, "/never")
         wait_for("the resumed Deployment's pod", lambda: self.images("never"))
+
+    def test_a_partition_keeps_its_revision_without_a_controller(self):
+        self.enter("parted")
+        before = self.add(workload("StatefulSet", "db", replicas=3, updateStrategy={"rollingUpdate": {"partition": 2}}))
+        older = {**before["spec"]["template"], "$patch": "replace", "spec": {"containers": [{"name": "main", "image": "old"}]}}
+        self.add(item("ControllerRevision", "db-1", before, revision=1, data={"spec": {"template": older}}))
+        self.api.patch(self.path("StatefulSet/db/status"), {"status": {"currentRevision": "db-1"}})
+        self.delete_namespace()
+        self.assertIn("wholly upgraded", self.undo_namespace("--dry-run", "--exclude=controllerrevisions"))
+        self.undo_namespace()
+        after = self.get("parted", "StatefulSet/db")
+        self.assertEqual((after["spec"], after["status"].get("currentRevision")), (before["spec"], "db-1"))
+        self.assertEqual(self.get("parted", "ControllerRevision/db-1")["data"]["spec"]["template"], older)
 
     def test_a_half_finished_rollout_keeps_its_proportions(self):
         self.enter("half")

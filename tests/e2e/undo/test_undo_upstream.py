@@ -1,4 +1,4 @@
-"""`pintle undo` and `pintle history` when upstream's kube-apiserver uses Pintle as its etcd. Exit status 77: no conda."""
+"""`pintle undo` and `pintle history` with upstream's kube-apiserver, or its controllers. Exit status 77: no conda."""
 
 import contextlib
 import json
@@ -6,9 +6,11 @@ from pathlib import Path
 
 import kube_apiserver
 from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put, run_pintle
-from tests.e2e.undo.undo_cluster import NO_WAIT, advised, item, run_advice
+from tests.e2e.undo.undo_cluster import NO_WAIT, POD, UndoTest, advised, item, path_of, run_advice
 from tests.lib.cluster import ClusterTest
+from tests.lib.deadline import wait_for
 from tests.lib.processes import KUBECTL, main, run
+from upstream_controllers import UpstreamControllers, find_programs
 
 
 class UnderKubeApiserver(Archived, ClusterTest):
@@ -107,6 +109,36 @@ class UnderKubeApiserver(Archived, ClusterTest):
         volume = get("pv/disk")["spec"]
         self.assertEqual((volume["persistentVolumeReclaimPolicy"], volume["claimRef"].get("uid")), ("Retain", None))
         self.assertEqual(get("pvc/data")["spec"]["volumeName"], "disk")
+
+
+class WithUpstreamControllers(UndoTest):
+    controllers = False
+
+    def wait_pods(self, *images):
+        """Returns their UIDs."""
+        def settled():
+            found, pods = self.get("default", "StatefulSet/db"), self.api.items(path_of("default", "Pod"))
+            return (found["status"].get("observedGeneration") == found["metadata"]["generation"]
+                    and found["status"].get("readyReplicas") == len(images)
+                    and tuple(pod["spec"]["containers"][0]["image"] for pod in pods) == images
+                    and [pod["metadata"]["uid"] for pod in pods])
+        return wait_for(f"pods with {images}", settled)
+
+    def test_a_partitioned_stateful_set_returns_partly_upgraded(self):
+        controllers = UpstreamControllers(self.cluster)
+        self.addCleanup(controllers.stop)
+        controllers.start(find_programs(None))
+        self.create("default", item("StatefulSet", "db", spec={
+            "replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 1}}, "selector": {"matchLabels": {"app": "db"}},
+            "template": {"metadata": {"labels": {"app": "db"}}, "spec": POD}}))
+        self.wait_pods("nginx", "nginx")
+        self.api.patch(path_of("default", "StatefulSet/db"),
+                       {"spec": {"template": {"spec": {"containers": [{"name": "main", "image": "canary"}]}}}})
+        for policy in ("Foreground", "Orphan"):
+            pods = self.wait_pods("nginx", "canary")
+            self.delete("default", "StatefulSet/db", propagationPolicy=policy)
+            self.assertIn("keep their older template", self.undo("statefulset/db"))
+            self.assertEqual(self.wait_pods("nginx", "canary") == pods, policy == "Orphan")
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ API_VERSIONS = {
     **dict.fromkeys(("LimitRange", "PersistentVolume", "ResourceQuota"), "v1"),
     **dict.fromkeys(("ClusterRoleBinding", "Role", "RoleBinding"), "rbac.authorization.k8s.io/v1"),
     **dict.fromkeys(("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"), "admissionregistration.k8s.io/v1"),
+    **dict.fromkeys(("ControllerRevision", "ReplicaSet"), "apps/v1"),
     "CronJob": "batch/v1", "DaemonSet": "apps/v1", "StatefulSet": "apps/v1", "NetworkPolicy": "networking.k8s.io/v1",
     "PriorityClass": "scheduling.k8s.io/v1", "APIService": "apiregistration.k8s.io/v1",
     "ClusterRole": "rbac.authorization.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
