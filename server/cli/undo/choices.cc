@@ -49,6 +49,7 @@ class VersionChooser {
       UndoChoice choice = lost != lost_.end() ? ForLost(*lost->second) : ForSurvivor(lives);
       if (choice.life == nullptr) choice = ForUnselected(lives);
       if (choice.life == nullptr) continue;
+      choice.is_lost = mistake_.HasTaken(*choice.life);
       choice.version = WithFormerOwners(*choice.life, choice.version);
       const bool is_irrelevant = IsReclaimedVolume(choice.life->last->object) ||
                                  (!choice.why_left.empty() && choice.version->IsSkipped());
@@ -81,6 +82,12 @@ class VersionChooser {
       };
       if (life.last->IsSkipped() || !choice.version->problem.ok()) continue;
       if (choice.why_left.empty()) {
+        if (request_.at && !request_.overwrites && life.deletion && choice.version == life.first &&
+            !life.edits.empty() && !life.edits.front().is_automatic && !advice.contains("edits")) {
+          advice["edits"] =
+              StrCat(LabelOfLife(life), DoneBy(" returns without the edit", life.edits.front()),
+                     ". For its last version, run: ", undo_at(life.deletion->revision - 1, true));
+        }
         const Life* const earlier = &life == lives.data() ? nullptr : &life - 1;
         if (earlier != nullptr && earlier->deletion && !advice.contains("lives") &&
             mistake_.Includes(*earlier->deletion) && cascade_.Chain(*earlier).size() == 1) {
@@ -151,7 +158,8 @@ class VersionChooser {
     if (life.key == scope_.named_key) return {&life, life.first};
     const Life::Edit* const edit = request_.overwrites ? FirstOfLastEdits(life) : nullptr;
     if (request_.at && !life.creation && life.first->problem.ok() &&
-        ForeignEditAfter(life, 0) == nullptr && (request_.overwrites || !GrantsAccess(life))) {
+        !life.last->IsBoundUnlike(*life.first) && ForeignEditAfter(life, 0) == nullptr &&
+        (request_.overwrites || !GrantsAccess(life))) {
       choice.version = life.first;
     } else if (edit != nullptr && edit->before->problem.ok() &&
                ForeignEditAfter(life, edit->revision) == nullptr) {

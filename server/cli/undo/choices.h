@@ -18,6 +18,7 @@ struct UndoChoice {
   std::shared_ptr<const LifeVersion> version{};
   std::string why_left{};  // empty: it is restored
   int64_t revision = 0;    // if it is left alone: one at which it had this version
+  bool is_lost = false;    // the mistake has deleted it, or is about to
 };
 
 struct UndoChoices {

@@ -37,11 +37,18 @@ void AddEditToLife(Life::Write write, std::shared_ptr<const LifeVersion> version
     if (!HasOwnerWithUid(version->object, Str(owner, "uid")))
       life.former_owners.push_back({owner, write.revision});
   }
-  write.is_automatic |= !AnnotationIn(life.last->object, kUndoPending).empty();
+  if (version->IsBoundUnlike(*life.last)) {
+    life.edits.clear();
+    life.last = std::move(version);
+    return;
+  }
+  // The version before is then a step of an unfinished command. Helm would wait for that for ever.
+  const bool is_bookkeeping =
+      IsHelmRecord(version->object) || !AnnotationIn(life.last->object, kUndoPending).empty();
   const bool continues = !life.edits.empty() && life.edits.back().author == write.author &&
                          life.edits.back().mark == write.mark &&
                          life.edits.back().is_automatic == write.is_automatic;
-  if (!continues && !version->HasContentOf(*life.last))
+  if (!continues && !is_bookkeeping && !version->HasContentOf(*life.last))
     life.edits.push_back({std::move(write), life.last});
   life.last = std::move(version);
 }
@@ -74,6 +81,15 @@ LifeVersion::LifeVersion(const kv::KeyValue& pair, const ObjectDecoder* decoder)
 bool LifeVersion::HasContentOf(const LifeVersion& other) const {
   if (object.is_null() || other.object.is_null()) return value == other.value;
   return ForCreation(object) == ForCreation(other.object);
+}
+
+bool LifeVersion::IsBoundUnlike(const LifeVersion& earlier) const {
+  const auto has_gained = [&](const char* kind, std::string_view field) {
+    return IsKind(object, kind) && !Str(object, field).empty() &&
+           Str(earlier.object, field).empty();
+  };
+  return has_gained("PersistentVolumeClaim", "spec.volumeName") ||
+         has_gained("PersistentVolume", "spec.claimRef.uid") || has_gained("Pod", "spec.nodeName");
 }
 
 bool LifeVersion::IsBeingDeleted() const {

@@ -25,6 +25,8 @@ struct LifeVersion {
 
   // Apart from the status and the identity.
   bool HasContentOf(const LifeVersion& other) const;
+  // It has got its volume, claim or node since. Reversing that would lose data, or be rejected.
+  bool IsBoundUnlike(const LifeVersion& earlier) const;
   // Helm marks a release's record before it deletes anything else.
   bool IsBeingDeleted() const;
   // No undo creates it, so it does not matter who changed it.

@@ -1,6 +1,7 @@
 #include "server/cli/undo/mistake.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 #include "object/dotted_path.h"
@@ -19,6 +20,7 @@ auto RankAsMistake(const Life::Write& write) {
 bool WentTogether(const Life& grant, const Life& other) {
   if (!grant.deletion || !other.deletion || grant.deletion->author != other.deletion->author)
     return false;
+  if (grant.creation && grant.creation->revision > other.deletion->revision) return false;
   const nlohmann::json& object = other.last->object;
   if (const std::string release = HelmReleaseOf(object); !release.empty())
     return release == HelmReleaseOf(grant.last->object);
@@ -52,7 +54,7 @@ Mistake::Mistake(const UndoRequest& request, const UndoScope& scope, const Casca
   }
   if (!request.selection.since) {
     std::vector<Loss> losses = LossesOfMembers();
-    if (authors_.empty()) FindAuthors(losses);
+    if (!request.at) FindAuthors(losses);
     if (request.at || scope.named_key.empty()) AddLosses(std::move(losses));
   }
   AddRestOfReleases();
@@ -60,7 +62,7 @@ Mistake::Mistake(const UndoRequest& request, const UndoScope& scope, const Casca
 
 bool Mistake::Includes(const Life::Write& write) const {
   return request_.selection.since ? write.mark == WriteMark::kSelected
-                                  : authors_.contains(write.author);
+                                  : authors_.empty() || authors_.contains(write.author);
 }
 
 bool Mistake::HasTaken(const Life& life) const {
@@ -100,58 +102,57 @@ void Mistake::FindAuthors(const std::vector<Loss>& losses) {
     if (const auto& deletion = cascade_.Chain(*named).back()->deletion)
       authors_.insert(deletion->author);
   }
-  std::vector<Life::Write> writes;
-  std::vector<Life::Write> revocations;
-  for (const auto& [life, deletion] : losses) {
-    if (!request_.at && scope_.named_key.empty()) authors_.insert(deletion.author);
-    if (life->last->IsSkipped() || life->last->lease) continue;
-    (GrantsAccess(*life) ? revocations : writes).push_back(deletion);
-  }
-  if (!request_.at) return;
-  const auto add_first = [&](const std::vector<Life::Write>& among) {
-    if (!among.empty()) authors_.insert(std::ranges::min(among, {}, RankAsMistake).author);
-  };
-  add_first(writes);
-  if (!writes.empty() && !request_.overwrites) return;
-  if (writes.empty()) writes = revocations;
-  if (!request_.overwrites) add_first(writes);
-  for (const std::string& key : scope_.members) {
-    const std::vector<Life::Edit>& edits = scope_.lives->Of(key).front().edits;
-    writes.insert(writes.end(), edits.begin(), edits.end());
-  }
-  add_first(writes);
+  if (!scope_.named_key.empty()) return;
+  for (const auto& [life, deletion] : losses) authors_.insert(deletion.author);
 }
 
 // One user may be several people, and under kube-apiserver all are one. So unless the user is
 // named, a role or a binding needs evidence that it was not revoked on purpose.
 void Mistake::AddLosses(std::vector<Loss> losses) {
   std::erase_if(losses, [&](const Loss& each) { return !Includes(each.second); });
-  std::vector<const Life*> others;
-  for (const auto& [life, deletion] : losses) {
-    if (!GrantsAccess(*life) && !life->last->IsSkipped()) others.push_back(life);
-  }
+  std::vector<Loss> grants;
+  std::vector<Loss> others;
   for (const Loss& loss : losses) {
-    const auto went_with = [&](const Life* other) { return WentTogether(*loss.first, *other); };
-    if (!GrantsAccess(*loss.first) || !request_.selection.authors.empty() || others.empty() ||
-        std::ranges::any_of(others, went_with))
-      deleted_.insert(loss.first);
+    if (GrantsAccess(*loss.first) && request_.selection.authors.empty()) {
+      grants.push_back(loss);
+      continue;
+    }
+    deleted_.insert(loss.first);
+    if (!loss.first->last->IsSkipped()) others.push_back(loss);
+  }
+  if (grants.empty()) return;
+  const auto rank = [](const Loss& each) { return RankAsMistake(each.second); };
+  const Life::Write first = std::ranges::min(others.empty() ? grants : others, {}, rank).second;
+  std::erase_if(others, [&](const Loss& each) {
+    return each.second.author != first.author && HelmReleaseOf(each.first->last->object).empty();
+  });
+  for (const Loss& grant : grants) {
+    const auto went_with = [&](const Loss& other) {
+      return WentTogether(*grant.first, *other.first);
+    };
+    if (others.empty() ? grant.second.author == first.author && !grant.first->creation
+                       : std::ranges::any_of(others, went_with))
+      deleted_.insert(grant.first);
   }
 }
 
 void Mistake::AddRestOfReleases() {
-  std::set<std::pair<std::string, std::string>> releases;  // with the user who deleted them
+  std::map<std::pair<std::string, std::string>, int64_t> last_deletions;  // by release and user
   for (const auto& [key, lives] : scope_.lives->by_key()) {
     for (const Life& life : lives) {
       const std::string release = HelmReleaseOf(life.last->object);
       if (release.empty() || !HasTaken(life)) continue;
-      if (const auto& deletion = cascade_.Chain(life).back()->deletion)
-        releases.emplace(release, deletion->author);
+      if (const auto& deletion = cascade_.Chain(life).back()->deletion) {
+        int64_t& last = last_deletions[{release, deletion->author}];
+        last = std::max(last, deletion->revision);
+      }
     }
   }
   for (const std::string& key : scope_.neighbors) {
     for (const Life& life : scope_.lives->Of(key)) {
       if (life.deletion &&
-          releases.contains({HelmReleaseOf(life.last->object), life.deletion->author}))
+          last_deletions[{HelmReleaseOf(life.last->object), life.deletion->author}] >
+              (life.creation ? life.creation->revision : 0))
         deleted_.insert(&life);
     }
   }

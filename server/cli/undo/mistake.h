@@ -1,7 +1,7 @@
 // Mistake: the writes that an undo reverses, as opposed to those that it respects. Pure.
 //
-// With --since, the selection tells. Otherwise they are those of the user who deleted the target,
-// and with --at also of the first user who deleted or edited anything of it.
+// With --since, the selection tells. With --at, they are all later ones except revocations, or
+// those of --by. Otherwise they are those of the user who deleted the target.
 #pragma once
 
 #include <set>
@@ -36,7 +36,7 @@ class Mistake {
   const UndoRequest& request_;
   const UndoScope& scope_;
   const Cascade& cascade_;
-  std::set<std::string> authors_;
+  std::set<std::string> authors_;  // empty: everyone
   std::set<const Life*> deleted_;
 };
 

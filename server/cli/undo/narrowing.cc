@@ -33,8 +33,12 @@ absl::StatusOr<std::set<const Life*>> LivesMatching(const std::vector<std::strin
       found.insert(choice.life);
       is_used = true;
     }
-    if (!is_used)
-      choices.warnings.push_back(StrCat(Quoted(pattern), " matches nothing in the plan"));
+    if (is_used) continue;
+    // Only a built-in type is surely no typo, and undo cannot take back what it has created.
+    std::string problem = StrCat(Quoted(pattern), " matches nothing in the plan");
+    if (selection.names_keys() || !suffix.empty() || type.key().empty())
+      return absl::NotFoundError(problem);
+    choices.warnings.push_back(std::move(problem));
   }
   return found;
 }

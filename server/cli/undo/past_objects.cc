@@ -77,20 +77,13 @@ class PastObjectsBuilder {
   PastObjectsBuilder(const UndoRequest& request, const UndoScope& scope, PastObjects& found)
       : request_(request), keys_(request.selection.keys), scope_(scope), found_(found) {}
 
-  absl::Status AddRestored(const UndoChoice& choice) {
+  void AddRestored(const UndoChoice& choice) {
     const Life& life = *choice.life;
     const LifeVersion& version = *choice.version;
     const ObjectKey key = keys_.Parse(life.key).value_or(ObjectKey());
-    // Its application would start without it, or an operator would make up another.
-    if (absl::IsPermissionDenied(version.problem) && (life.deletion || life.last == life.first)) {
-      return base::WithAdvice(
-          version.problem,
-          StrCat(base::AdviceOf(version.problem), " To do without it, add --exclude ",
-                 ShellWord(StrCat(Lower(key.Type()), "/", key.name))));
-    }
     if (!version.problem.ok()) {
-      Note("left out: " + std::string(version.problem.message()));
-      return absl::OkStatus();
+      AddUnreadable(choice, key);
+      return;
     }
     if (!version.lost_field.empty())
       Note(StrCat(life.key, " loses a field that is unknown here: ", version.lost_field));
@@ -105,7 +98,6 @@ class PastObjectsBuilder {
     const std::string crd = key.CrdName();
     AddNeeded(keys_.KeyOf({kCrdResource, "", crd}), life, found_.definitions);
     if (found_.definitions.contains(crd)) UseServedVersion(found_.definitions[crd], object);
-    return absl::OkStatus();
   }
 
   void AddLeftAlone(const UndoChoice& choice) {
@@ -117,6 +109,25 @@ class PastObjectsBuilder {
   }
 
  private:
+  void AddUnreadable(const UndoChoice& choice, const ObjectKey& key) {
+    const absl::Status& problem = choice.version->problem;
+    Note("left out: " + std::string(problem.message()));
+    const bool is_overwritten = request_.overwrites && choice.version != choice.life->last;
+    if (!choice.is_lost && !is_overwritten && scope_.start.has_later_changes) return;
+    const std::string advice = base::AdviceOf(problem);
+    if (++unreadable_ == 1) {
+      found_.warnings.push_back(
+          StrCat("the other objects return without what cannot be read, and an operator may "
+                 "replace that with new contents. ",
+                 advice));
+    }
+    found_.unreadable =
+        Obstacle(StrCat(unreadable_, unreadable_ == 1 ? " object" : " objects",
+                        " cannot return: ", std::string(problem.message())),
+                 StrCat(advice, advice.empty() ? "" : " ", "To do without it, add --exclude ",
+                        ShellWord(StrCat(Lower(key.Type()), "/", key.name))));
+  }
+
   void Note(std::string warning) {
     constexpr int kMaxNotes = 20;
     if (++notes_ <= kMaxNotes) found_.warnings.push_back(std::move(warning));
@@ -135,6 +146,7 @@ class PastObjectsBuilder {
   const UndoScope& scope_;
   PastObjects& found_;
   int notes_ = 0;
+  int unreadable_ = 0;
 };
 
 }  // namespace
@@ -168,7 +180,7 @@ absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& reque
   PastObjectsBuilder builder(request, scope, found);
   for (const UndoChoice& choice : choices.all) {
     if (choice.why_left.empty()) {
-      PINTLE_RETURN_IF_ERROR(builder.AddRestored(choice));
+      builder.AddRestored(choice);
     } else {
       builder.AddLeftAlone(choice);
     }

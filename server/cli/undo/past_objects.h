@@ -31,10 +31,11 @@ struct PastObjects {
   std::map<std::string, nlohmann::json> definitions;
   std::map<std::string, nlohmann::json> volumes;
   std::vector<std::string> warnings;
+  absl::Status unreadable{};       // not OK: the undo fails, after it has restored the others
   bool selects_only_keys = false;  // the selected changes are all of plain keys
 };
 
-// Fails if they belong to another cluster than that of `api`, or if a lost one cannot be decrypted.
+// Fails if they belong to another cluster than that of `api`, or if the named one cannot be read.
 absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& request,
                                             const ObjectDecoder& decoder, LiveApi& api);
 

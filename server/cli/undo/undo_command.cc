@@ -159,9 +159,14 @@ class UndoRun {
     PINTLE_ASSIGN_OR_RETURN(const PastObjects objects,
                             FindPastObjects(past_, request_, decoder, *api));
     if (objects.selects_only_keys && may_be_keys) return OfKeys();
-    PINTLE_ASSIGN_OR_RETURN(const Plan plan,
+    PINTLE_ASSIGN_OR_RETURN(Plan plan,
                             PlanObjectUndo(objects, {request_.overwrites, patience}, *api));
-    return Execute(plan, options_.context.run);
+    if (!objects.unreadable.ok()) plan.notes.clear();
+    if (const size_t left = objects.left_alone.size(); left > 0)
+      plan.notes.push_back(absl::StrCat(left, left == 1 ? " object was" : " objects were",
+                                        " left alone, as listed above."));
+    PINTLE_RETURN_IF_ERROR(Execute(plan, options_.context.run));
+    return objects.unreadable;
   }
 
  private:

@@ -289,13 +289,8 @@ class UndoScopeReader {
     }
     if (missed.empty()) return absl::OkStatus();
     const int64_t first = missed.begin()->first;
-    // --at takes only one user's deletions, and no revocations.
-    const auto needs_window = [&](const auto& each) {
-      const auto author = [&](const Life* life) {
-        return cascade.Chain(*life).back()->deletion.value_or(Life::Write()).author;
-      };
-      return GrantsAccess(*each.second) || author(each.second) != author(missed.begin()->second);
-    };
+    // --at reverses no revocations.
+    const auto needs_window = [](const auto& each) { return GrantsAccess(*each.second); };
     std::string command = request_.Again({"--at", "--by"}, StrCat("--at ", first - 1));
     if (std::ranges::any_of(missed, needs_window)) {
       command = request_.Again({"object", "--namespace", "--at", "--by"},

@@ -39,11 +39,55 @@ class Objects(SeveralUsersTest):
                 output = self.undo(*form.split(), str(before))
                 self.assertEqual({self.api.status(path) for path in release}, {200}, output)
                 self.assertEqual(self.api.get(release[-1])["metadata"]["labels"]["status"], "deployed")
-                self.assertEqual((self.api.status(path_of(namespace, "RoleBinding/guest")), self.values(namespace)), (404, {}))
+                self.assertEqual(self.api.status(path_of(namespace, "RoleBinding/guest")), 404)
+                self.assertEqual(self.values(namespace), {"obsolete": "old"} if "--at" in form else {})
                 if "--at" in form:
-                    self.assertRegex(output, f"leave .*RoleBinding/guest .*deleted separately by {revoker}")
-                    self.follow(output, "is left alone")
-                    self.assertEqual(self.values(namespace), {"obsolete": "old"})
+                    self.assertRegex(output, f"(?s)RoleBinding/guest .*deleted separately by {revoker}.*1 object was left")
+
+    def test_a_binding_of_a_release_that_is_revoked_after_an_undo_stays_deleted(self) -> None:
+        self.new_namespace("twice")
+        release, before = self.install("twice"), self.revision()
+        self.uninstall("alice", release)
+        self.undo("namespace/twice", f"--at={before}")
+        for path in release[:2]:
+            self.act("alice", "DELETE", path)
+        self.assertIn("nothing to restore", self.undo("namespace/twice", f"--at={before}"))
+
+    def test_at_reverses_the_changes_of_every_user(self) -> None:
+        names = ("his", "hers", "edited")
+        self.new_namespace("everyone", *map(config, names))
+        before = self.revision()
+        for user, name in (("bob", "his"), ("alice", "hers")):
+            self.remove(user, "everyone", f"ConfigMap/{name}")
+            self.edit(user, "everyone", "edited")
+        self.undo("namespace/everyone", f"--at={before}", "--overwrite")
+        self.assertEqual(self.values("everyone"), dict.fromkeys(names, "old"))
+
+    def test_overwrite_leaves_no_release_pending_and_no_claim_unbound(self) -> None:
+        self.new_namespace("steps", item("PersistentVolumeClaim", "data", spec={
+            "accessModes": ["ReadWriteOnce"], "storageClassName": "", "resources": {"requests": {"storage": "1Gi"}}}))
+        release, claim = self.install("steps"), path_of("steps", "PersistentVolumeClaim/data")
+        self.api.patch(release[-1], {"metadata": {"labels": {"status": "pending-install"}}})
+        since = self.revision()
+        self.act("alice", "PATCH", release[-1], {"metadata": {"labels": {"status": "deployed"}}})
+        self.act("alice", "PATCH", claim, {"spec": {"volumeName": "disk"}})
+        self.uninstall("alice", release)
+        self.remove("alice", "steps", "PersistentVolumeClaim/data")
+        self.undo("--by=alice", f"--since={since}", "--overwrite")
+        self.assertEqual(self.api.get(release[-1])["metadata"]["labels"]["status"], "deployed")
+        self.assertEqual(self.api.get(claim)["spec"].get("volumeName"), "disk")
+
+    def test_a_secret_without_its_key_holds_up_no_other_object(self) -> None:
+        self.new_namespace("sealed", config("app"), item("Secret", "db"))
+        flags = [each for each in self.cluster.members[0].arguments[1:] if "encryption-provider" not in each]
+        command = ["undo", "namespace/sealed", f"--at={self.revision()}", "--", *flags]
+        self.assertIn("nothing to restore", self.run_while_archiving(command, 0))
+        for name in ("Secret/db", "ConfigMap/app"):
+            self.remove("alice", "sealed", name)
+        output = self.run_while_archiving(command, 1)
+        self.assertRegex(output, "1 object cannot return: .*sealed/db is encrypted")
+        self.assertNotIn("Done", output)
+        self.assertEqual(self.values("sealed"), {"app": "old"})
 
     def test_a_binding_that_was_revoked_before_its_namespace_went_stays_deleted(self) -> None:
         self.new_namespace("revoked", GUEST, config("app"))
@@ -51,7 +95,10 @@ class Objects(SeveralUsersTest):
         self.edit("bob", "revoked", "app")
         self.remove("alice", "revoked", "RoleBinding/guest")
         self.remove("alice", None, "Namespace/revoked")
-        self.assertRegex(self.undo("namespace/revoked", f"--at={before}"), "leave .*RoleBinding/guest")
+        output = self.undo("namespace/revoked", f"--at={before}")
+        self.assertRegex(output, "leave .*RoleBinding/guest")
+        self.assertEqual(self.values("revoked"), {"app": "old"})
+        self.follow(output, "without the edit by bob")
         self.assertEqual((self.api.status(path_of("revoked", "RoleBinding/guest")), self.values("revoked")),
                          (404, {"app": "bob"}))
 
@@ -145,10 +192,11 @@ class Objects(SeveralUsersTest):
         self.create("narrow", config("child", owner=self.create("narrow", config("a"))))
         self.remove("alice", None, "Namespace/narrow")
         self.assertIn("Namespace/narrow", self.follow(self.undo("cm/a", "-n", "narrow", "--dry-run", status=1), "Create it"))
-        self.assertIn("matches nothing", self.undo("namespace/narrow", "--only=cm/typo", status=1))
+        for typo in ("--only=cm/a,cm/typo", "--exclude=rolebindngs"):
+            self.assertIn("matches nothing", self.undo("namespace/narrow", typo, status=1))
         self.undo("namespace/narrow", "--only=cm/a")
         self.assertEqual(self.values("narrow").keys(), {"a", "child"})
-        self.undo("namespace/narrow", "--exclude=rolebindings,ConfigMap/b")
+        self.undo("namespace/narrow", "--exclude=rolebindings,jobs,ConfigMap/b")
         self.assertEqual(self.values("narrow").keys(), {"a", "child", "c"})
         self.assertEqual(self.api.status(path_of("narrow", "RoleBinding/guest")), 404)
 
@@ -209,7 +257,7 @@ class Keys(ArchiveTest):
     def test_the_changes_of_an_etcd_user_are_reversed(self) -> None:
         self.start()
         for key in "abcd":
-            put(self.cluster, f"/app/{key}", "old")
+            before = put(self.cluster, f"/app/{key}", "old")
         for user in ("root", "alice"):
             self.cluster.etcdctl("user", "add", f"{user}:secret")
             self.cluster.etcdctl("user", "grant-role", user, "root")
@@ -222,6 +270,8 @@ class Keys(ArchiveTest):
         self.assertNotIn("secret", output)
         self.assertEqual(self.cluster.etcdctl("--user=root:secret", "get", "--prefix", "/app/").stdout.split(),
                          ["/app/a", "old", "/app/b", "new", "/app/c", "old"])
+        self.pintle("undo", "--prefix=/app/", f"--at={before}", "--overwrite", "--user=root:secret")
+        self.assertEqual(self.cluster.etcdctl("--user=root:secret", "get", "--prefix", "/app/").stdout.split()[1::2], ["old"] * 4)
 
 
 if __name__ == "__main__":
