@@ -84,7 +84,7 @@ class ExecPlugin(UndoTest):
         self.restore()
 
     def test_the_terminal_is_shared_as_the_mode_says(self):
-        self.archive_now()
+        self.wait_archived(self.archive_now())
         self.respond(self.certificate)
         ends = pty.openpty()
         for end in ends:
@@ -97,7 +97,7 @@ class ExecPlugin(UndoTest):
             self.assertEqual((has_terminal, request["spec"]["interactive"]), (shared, shared))
 
     def test_a_failed_login_with_the_default_kubeconfig_is_reported(self) -> None:
-        self.archive_now()
+        self.wait_archived(self.archive_now())
         self.configure(command="no-such-plugin", installHint="Ask Jane.")
         (self.home / ".kube").symlink_to(".")
         environment = {**os.environ, "HOME": str(self.home), "KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": ""}
