@@ -87,6 +87,10 @@ void AddMemberCredentials(const Installation& member, bool is_own, PastSource& s
     source.environment = own->variables;
     source.settings_owner = own->user;
   }
+  // The flag may name a copy of the member's file.
+  if (const std::string profile = archive::VariableIn(own->variables, "AWS_PROFILE");
+      has_flag && !profile.empty() && archive::VariableIn(shell, "AWS_PROFILE").empty())
+    source.environment.push_back("AWS_PROFILE=" + profile);
   std::erase_if(source.environment, IsAwsAddressVariable);
   const auto add_address = [&](const std::vector<std::string>& variables) {
     std::ranges::copy_if(variables, std::back_inserter(source.environment), IsAwsAddressVariable);

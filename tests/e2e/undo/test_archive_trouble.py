@@ -91,6 +91,16 @@ class Trouble(Archived, unittest.TestCase):
         with mock.patch.dict(os.environ, shell, AWS_REGION="not a region"):
             self.assertIn(series, self.pintle("archive", "list"))
 
+    def test_the_members_profile_applies_to_a_named_credentials_file(self) -> None:
+        series = self.start()
+        self.cluster.stop()
+        file = Path(self.folder, "profiles")
+        file.write_text("[other]\naws_access_key_id = x\n[backups]\naws_access_key_id = id\naws_secret_access_key = secret\n")
+        self.cluster.members[0].arguments.append(f"--archive-credentials-file={file}")
+        with mock.patch.dict(os.environ, AWS_PROFILE="backups"):
+            self.cluster.start()
+        self.assertIn(series, self.pintle("archive", "list", f"--archive-credentials-file={file}"))
+
     def test_a_command_takes_a_credential_process_from_a_pipe(self) -> None:
         series = self.start()
         text = """credential_process = echo '{"Version": 1, "AccessKeyId": "id", "SecretAccessKey": "secret"}'"""
