@@ -80,6 +80,14 @@ void ForgetPodAdditions(nlohmann::json& pod) {
   if (pod.contains("spec")) SeparateLabelKeys(pod["spec"]);
 }
 
+// Templates are decoded with these, but kube-apiserver omits them since 1.34.
+void EraseNullTimestamps(nlohmann::json& value) {
+  if (!value.is_structured()) return;
+  if (value.is_object() && At(value, "creationTimestamp").is_null())
+    value.erase("creationTimestamp");
+  for (nlohmann::json& child : value) EraseNullTimestamps(child);
+}
+
 void ForgetJobUid(nlohmann::json& job) {
   if (Bool(job, "spec.manualSelector")) return;
   EraseMembers(job, "spec", {"selector"});
@@ -208,6 +216,11 @@ nlohmann::json ForCreation(nlohmann::json object) {
     EraseMembers(object, "metadata.annotations",
                  {"deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"});
   object.erase("status");
+  if (object.contains("spec") && IsBuiltInObject(object)) EraseNullTimestamps(object["spec"]);
+  // A default that an older kube-apiserver lacks.
+  if (IsKind(object, "StatefulSet") &&
+      At(object, "spec.updateStrategy.rollingUpdate.maxUnavailable") == 1)
+    object["spec"]["updateStrategy"]["rollingUpdate"].erase("maxUnavailable");
   if (IsKind(object, "Job")) ForgetJobUid(object);
   if (IsKind(object, "PersistentVolume"))
     EraseMembers(object, "spec.claimRef", {"uid", "resourceVersion"});

@@ -61,6 +61,8 @@ class UnderKubeApiserver(Archived, ClusterTest):
 
         self.assertIn("Service/dns gets another node port", self.pintle("undo", "namespace/shop",
                                                                         f"--kubeconfig={self.kubeconfig}"))
+        self.assertNotIn("differs", self.pintle("undo", "namespace/shop", "--only=deployments,jobs",
+                                                f"--kubeconfig={self.kubeconfig}"))
         after = self.objects()
         self.assertEqual(after.keys(), before.keys())
         for kind, field in (("Deployment", "spec"), ("Service", "spec"), ("Secret", "data")):
