@@ -317,6 +317,8 @@ TEST(SeveralSeries, ARollbackWithoutWritesIsAnotherHistory) {
   archive.series = ModelArchive::kTwo;
   archive.clock_errors[0] = absl::Hours(1);
   archive.Base(4);
+  archive.clock_errors[0] += absl::Minutes(1);  // longer than another member's false start
+  archive.Segment(5, 4);
   EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
   EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "4");
 }

@@ -110,7 +110,9 @@ absl::StatusOr<std::set<std::string>> FilesAround(const ArchiveFiles& files, con
   if (series.bases.empty()) return paths;
   const FileName& name = series.bases.front();
   PINTLE_ASSIGN_OR_RETURN(const Contents base, ContentsOrNone(files, series.Path(name)));
-  if (base.pieces > 0) paths.insert(PiecePath(series.HomeOf(name), name, base.pieces - 1));
+  // The last piece may be nearly empty.
+  for (uint64_t back = 1; back <= std::min<uint64_t>(base.pieces, 2); ++back)
+    paths.insert(PiecePath(series.HomeOf(name), name, base.pieces - back));
   return paths;
 }
 
