@@ -84,6 +84,14 @@ Point BeginningOf(const Series& series) {
   return {std::min(first.revision, segment.first - 1), std::min(first.time, segment.time)};
 }
 
+// Of two members that each begin a series, one soon gives up. Its clock may have been ahead.
+bool MayBeFalseStart(const Series& shorter, const Series& longer) {
+  const FileName& end = shorter.last_file();
+  const auto is_of_other = [&](const FileName& file) { return file.writer != end.writer; };
+  return shorter.bases.empty() || (end.time - BeginningOf(shorter).time < absl::Minutes(1) &&
+                                   std::ranges::any_of(longer.segments, is_of_other));
+}
+
 // The files with the writes around two revisions.
 absl::StatusOr<std::set<std::string>> FilesAround(const ArchiveFiles& files, const Series& series,
                                                   int64_t first, int64_t last) {
@@ -141,8 +149,8 @@ absl::StatusOr<Kinship> CompareHistories(const ArchiveFiles& files, const Series
   const FileName& end = shorter.last_file();
   const FileName& longer_end = longer.last_file();
   const bool is_behind = end.last < longer_end.last;
-  // It was rolled back, and has not written since. Without a base, it offers nothing to choose.
-  if (is_behind && !shorter.bases.empty() && BeginningOf(shorter).time > longer_end.time)
+  // It was rolled back, and has not written since.
+  if (is_behind && BeginningOf(shorter).time > longer_end.time && !MayBeFalseStart(shorter, longer))
     return Kinship::kOther;
   bool agrees = end.last == first_revision;
   if (!agrees) {
