@@ -18,6 +18,7 @@ void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time
       server::archive::ParseFileName(path.substr(path.rfind('/') + 1));
   if (!name || PathOf(series, *name) != path) return;
   upload.timeline = server::archive::TimelineOfSeries(series).value_or(0);
+  upload.series = series;
   upload.name = *name;
   const uint64_t pieces = name->is_base() ? Open().Read(path).value().pieces : 0;
   for (uint64_t piece = 0; piece < pieces; ++piece)
@@ -70,7 +71,7 @@ std::vector<ArchiveLocation::Run> ArchiveLocation::Runs() const {
   for (const Upload* base : whole) {
     const int64_t first = base->name.last;
     if (!base->name.is_base() || RunWith(runs, base->timeline, first, first) != nullptr) continue;
-    Run run{base->timeline, first, first, base->time, base->name.time};
+    Run run{base->timeline, first, first, base->time, base->name.time, base->series};
     for (const Upload* next : whole) {
       if (next->timeline == run.timeline && next->name.has_records() &&
           next->name.first <= run.last + 1)

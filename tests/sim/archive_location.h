@@ -27,6 +27,7 @@ class ArchiveLocation {
     int64_t last = 0;
     absl::Time uploaded;  // its base, in true time
     absl::Time dated;     // likewise, by the writer's clock
+    std::string series;   // of its base
   };
   using Files = server::archive::MemoryBucket::Files;
 
@@ -52,6 +53,7 @@ class ArchiveLocation {
     absl::Time time;
     uint64_t timeline = 0;  // 0: neither a base nor a segment
     server::archive::FileName name{};
+    std::string series{};
     std::vector<std::string> pieces{};
   };
 

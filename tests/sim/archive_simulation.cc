@@ -82,6 +82,8 @@ class ArchiveSimulation final : public ScriptedCluster {
     if (options_.retention == absl::ZeroDuration()) return absl::OkStatus();
     const uint64_t timeline =
         machines_[clusters.back()[0]]->member().timelines().standing().timeline.id;
+    const Place leader = LeaderOf(clusters.back()).value_or(clusters.back()[0]);
+    const std::string series = processes_[leader].archiver->report().series;
     const int64_t outdated = model_.RevisionsDuring(timeline, healed, healed).first;
     // Files of one revision have no order but their times, so only a write ends the doubt.
     writes_ = !model_.wrong_clocks.empty();
@@ -89,7 +91,9 @@ class ArchiveSimulation final : public ScriptedCluster {
     return Await("retention", [&] {
       Pass(absl::Seconds(1));
       return std::ranges::none_of(location_.Runs(), [&](const ArchiveLocation::Run& run) {
-        return run.timeline == timeline && run.first < outdated;
+        // Only its date tells the age of a series that was given up.
+        const bool is_doubtful = !model_.wrong_clocks.empty() && run.series != series;
+        return run.timeline == timeline && run.first < outdated && !is_doubtful;
       });
     });
   }
