@@ -212,7 +212,7 @@ class Objects(SeveralUsersTest):
         self.new_namespace("ended", config("app"))
         since = self.revision()
         self.remove("alice", "ended", "ConfigMap/app")
-        self.remove("bob", None, "Namespace/ended")
+        self.act("bob", "DELETE", path_of(None, "Namespace/ended"))
         self.assertRegex(self.undo("--by=alice", f"--since={since}"),
                          "(?s)Namespace/ended was deleted by bob.*nothing to restore")
 
