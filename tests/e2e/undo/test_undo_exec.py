@@ -101,10 +101,10 @@ class ExecPlugin(UndoTest):
         self.configure(command="no-such-plugin", installHint="Ask Jane.")
         (self.home / ".kube").symlink_to(".")
         environment = {**os.environ, "HOME": str(self.home), "KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": ""}
-        self.assertIn("Ask Jane.", run_pintle("undo", "--by=jane", "--since=1h", "--dry-run", f"--from={self.folder}/archive", "--",
-                                              f"--data-dir={self.home}/none", f"--listen-client-urls={self.cluster.client_url(0)}",
-                                              f"--advertise-client-urls={self.cluster.client_url(0)}",
-                                              status=1, environment=environment))
+        url = self.cluster.client_url(0)
+        member = [f"--data-dir={self.home}/none", f"--listen-client-urls={url}", f"--advertise-client-urls={url}"]
+        self.assertIn("Ask Jane.", run_pintle("undo", "--by=jane", "--since=1h", "--dry-run", f"--from={self.folder}/archive",
+                                              "--", *member, status=1, environment=environment))
 
     def test_errors_say_why_and_quote_no_credential(self):
         token = {"token": "hunter2"}
