@@ -7,6 +7,7 @@
 //   configmap/days -n ns-0, /app/days    written at the start, deleted two minutes before the end
 //   configmap/hours -n ns-0, /app/hours  written 12 hours before the end, deleted likewise
 //   configmap/gone -n ns-0, /app/gone    written at the start, deleted half-way
+//   clusterrole/days, /hours, /gone      as the ConfigMap of that name
 //   namespace/ns-1                       deleted with its ConfigMaps two minutes before the end
 #include <array>
 #include <cstdint>
@@ -97,10 +98,14 @@ class ArchiveMaker {
   void PutNamed(const std::string& name) {
     PutConfigMap("ns-0", name);
     member_.Apply({{"/app/" + name, Text(100)}}, "alice");
+    const std::string role = absl::StrCat(
+        R"({"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":")",
+        name, R"(","uid":"role-)", name, R"("}})");
+    member_.Apply({{"/registry/clusterroles/" + name, role}}, "alice");
   }
 
   void DeleteNamed(const std::string& name) {
-    for (const char* prefix : {"/registry/configmaps/ns-0/", "/app/"})
+    for (const char* prefix : {"/registry/configmaps/ns-0/", "/app/", "/registry/clusterroles/"})
       member_.Apply({{prefix + name}}, "bob");
   }
 
