@@ -60,7 +60,7 @@ std::string RestoreAllAdvice(int64_t revision) {
   return absl::StrCat(
       "stop all members, and restore the same file on each. From an archive, run `pintle snapshot "
       "restore --at ",
-      revision, "` on each.");
+      revision, "` on each, with the other arguments as before.");
 }
 
 }  // namespace

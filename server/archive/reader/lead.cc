@@ -44,8 +44,17 @@ absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
   // The end of the survivor's log counts as committed, as it does in a recovery.
   const std::vector<replica::Timeline::Ancestor> kept = {
       {own.id, own.first_revision, own.last_revision}};
-  return Lead{series, PointOf(end), own.last_revision,
-              WritesOnlyIn(origin->timeline.LineageAt(end.last), kept)};
+  Lead lead{series, PointOf(end), own.last_revision,
+            WritesOnlyIn(origin->timeline.LineageAt(end.last), kept)};
+  const int64_t last = catalog.series().last_file().last;
+  if (WritesOnlyIn(origin->timeline.LineageAt(last), kept).writes > lead.count.writes)
+    lead.unrestorable_revision = last;
+  return lead;
+}
+
+bool IsLarger(const Lead& a, const Lead& b) {
+  return std::pair(a.count.writes, a.unrestorable_revision) >
+         std::pair(b.count.writes, b.unrestorable_revision);
 }
 
 }  // namespace
@@ -61,7 +70,7 @@ absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivo
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(found.status()));
     if (!found.ok() && is_own_timeline && !largest.ok()) largest = found.status();
     const std::optional<Lead> lead = found.value_or(std::nullopt);
-    if (lead && (!largest.ok() || lead->count.writes > largest->count.writes)) largest = *lead;
+    if (lead && (!largest.ok() || IsLarger(*lead, *largest))) largest = *lead;
   }
   return largest;
 }

@@ -23,6 +23,8 @@ struct Lead {
   Point end;  // the newest state that can be restored, by the files' names
   int64_t survivors_revision = 0;
   replica::WriteCount count;
+  // The last revision, if it follows a missing file and the survivor lacks it. Otherwise 0.
+  int64_t unrestorable_revision = 0;
 };
 
 // The largest among the series of the survivor's timeline, and of later recoveries of it.

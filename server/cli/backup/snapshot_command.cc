@@ -179,6 +179,8 @@ absl::StatusOr<std::unique_ptr<Scratch>> ExportForRestore(PastOptions options, b
   request.for_others = when.time ? absl::StrCat("to revision ", moment.revision, " with --at ",
                                                 archive::TimeText(*when.time))
                                  : absl::StrCat("with --at ", moment.revision);
+  if (!options.source.series.empty())
+    absl::StrAppend(&request.for_others, " --series ", options.source.series);
   return scratch;
 }
 

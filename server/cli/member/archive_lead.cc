@@ -117,6 +117,15 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
   return lead;
 }
 
+// Empty: no missing file hides writes.
+std::string MissingFileAdvice(const archive::Lead& lead) {
+  if (lead.unrestorable_revision == 0) return "";
+  return absl::StrCat("The writes up to revision ", lead.unrestorable_revision,
+                      " can be restored only if you first put back the file that `pintle archive "
+                      "verify --series ",
+                      lead.series, "` names.");
+}
+
 }  // namespace
 
 std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installation,
@@ -135,7 +144,14 @@ std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installat
                      "), so it may have writes that ", name, " lacks"),
         "A recovery leaves those in the archive. `pintle archive list` shows where it ends.");
   }
-  if (lead->count.writes == 0) return std::nullopt;
+  const std::string missing = MissingFileAdvice(*lead);
+  if (lead->count.writes == 0) {
+    if (missing.empty()) return std::nullopt;
+    return health::Warning("archive",
+                           absl::StrCat("the archive is ahead of ", name, ", which has revision ",
+                                        lead->survivors_revision, ", but a file is missing"),
+                           missing);
+  }
   return health::Problem(
       "archive",
       absl::StrCat("the archive is ahead of ", name, " by ", lead->count.Text(),
@@ -147,7 +163,8 @@ std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installat
           "restore --series ",
           lead->series, " --at ", lead->end.revision, "` on this machine",
           installation.supervisor == nullptr ? ", followed by -- and the member's flags" : "",
-          ". Then start this member, and run `pintle member recover`."));
+          ". Then start this member, and run `pintle member recover`.", missing.empty() ? "" : " ",
+          missing));
 }
 
 }  // namespace pintle::server::cli

@@ -11,7 +11,8 @@
 namespace pintle::server::cli {
 
 // `survivor`: if it is null or does not respond, this machine's stopped member. Returns a problem
-// if the archive is ahead, and a warning if it cannot be read within ten seconds.
+// if the archive is ahead, and a warning if none of that can be restored, or if it cannot be read
+// within ten seconds.
 std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installation,
                                                    const health::Survey& survey,
                                                    const health::MemberReport* survivor);

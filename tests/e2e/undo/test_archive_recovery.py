@@ -50,11 +50,29 @@ class Recovery(ArchiveTest):
         self.cluster.restart(0)
         self.assertEqual(len(pairs(self.cluster)), 1)
         self.cluster.stop()
-        self.pintle(*advised(found["advice"], "snapshot restore"), "--yes")
+        self.assertIn("restored with --at 9 --series ", self.pintle(*advised(found["advice"], "snapshot restore"), "--yes"))
         self.start_survivor()
         self.assertNotIn("the archive", self.pintle(*advised(found["advice"], "member recover"), "--yes"))
         self.cluster.restart(0)
         self.assertEqual(len(pairs(self.cluster)), 8)
+
+    def test_a_missing_file_does_not_hide_the_writes_after_it(self) -> None:
+        self.stop_all_in_step()
+        for i in (1, 2):
+            self.cluster.start_member(i)
+        self.cluster.wait_ready(1)
+        for revision in (3, 4, 5):
+            self.cluster.gateway(1).put("order", "paid")
+            self.cluster.gateway(1).must("kv/compaction", {"revision": revision})  # ends a segment
+            self.wait_archived(revision)
+        self.cluster.stop()
+        for lost, words in ((4, "by 1 write"), (3, "a file is missing")):
+            for segment in self.segments():
+                if int(segment.name.split("-")[0]) <= lost <= int(segment.name.split("-")[1]):
+                    segment.unlink()
+            said = self.pintle("member", "recover", status=1)
+            self.assertRegex(said, f"the archive is ahead of m1.*{words}.*up to revision 5")
+            self.assertIn("is missing", self.pintle(*advised(said, "archive verify"), status=1))
 
     def test_neither_its_own_writes_nor_a_predecessors_count(self) -> None:
         self.start(members=3)
