@@ -122,7 +122,7 @@ std::string MissingFileAdvice(const archive::Lead& lead) {
   if (lead.unrestorable_revision == 0) return "";
   return absl::StrCat("The writes up to revision ", lead.unrestorable_revision,
                       " can be restored only if you first put back the file that `pintle archive "
-                      "verify --series ",
+                      "verify --offline --series ",
                       lead.series, "` names.");
 }
 
