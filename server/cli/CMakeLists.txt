@@ -82,8 +82,8 @@ pintle_sources(pintle_server
     past/history_command.cc
     past/history_output.cc
     past/history_rows.cc
-    past/object_changes.cc
     past/member_credentials.cc
+    past/object_changes.cc
     past/object_decoder.cc
     past/object_facts.cc
     past/object_keys.cc
@@ -107,29 +107,29 @@ pintle_sources(pintle_server
     status/status_command.cc
     status/status_output.cc
     status/trials.cc
-    undo/backends.cc
-    undo/blockers.cc
-    undo/choices.cc
-    undo/dependencies.cc
-    undo/kubectl_advice.cc
+    undo/apply/backends.cc
+    undo/apply/blockers.cc
+    undo/apply/kubectl_advice.cc
+    undo/apply/object_check.cc
+    undo/apply/object_order.cc
+    undo/apply/object_planner.cc
+    undo/apply/object_schedule.cc
+    undo/apply/object_writer.cc
+    undo/apply/partitioned_set.cc
+    undo/apply/volume_plan.cc
+    undo/apply/workload_plan.cc
     undo/live_api.cc
-    undo/lives.cc
-    undo/mistake.cc
-    undo/narrowing.cc
-    undo/object_check.cc
-    undo/object_order.cc
     undo/object_plan.cc
-    undo/object_planner.cc
     undo/object_rules.cc
-    undo/object_schedule.cc
-    undo/object_writer.cc
-    undo/partitioned_set.cc
-    undo/past_objects.cc
     undo/undo_command.cc
     undo/undo_keys.cc
     undo/undo_objects.cc
     undo/undo_request.cc
-    undo/undo_scope.cc
-    undo/undo_start.cc
-    undo/volume_plan.cc
-    undo/workload_plan.cc)
+    undo/versions/choices.cc
+    undo/versions/dependencies.cc
+    undo/versions/lives.cc
+    undo/versions/mistake.cc
+    undo/versions/narrowing.cc
+    undo/versions/past_objects.cc
+    undo/versions/undo_scope.cc
+    undo/versions/undo_start.cc)

@@ -15,7 +15,7 @@
 #include "server/cli/client/live_keys.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/undo/choices.h"
+#include "server/cli/undo/versions/choices.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/undo/blockers.h"
-#include "server/cli/undo/object_planner.h"
-#include "server/cli/undo/object_schedule.h"
-#include "server/cli/undo/volume_plan.h"
+#include "server/cli/undo/apply/blockers.h"
+#include "server/cli/undo/apply/object_planner.h"
+#include "server/cli/undo/apply/object_schedule.h"
+#include "server/cli/undo/apply/volume_plan.h"
 
 namespace pintle::server::cli {
 namespace {

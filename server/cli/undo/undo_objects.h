@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/undo/live_api.h"
-#include "server/cli/undo/past_objects.h"
+#include "server/cli/undo/versions/past_objects.h"
 
 namespace pintle::server::cli {
 

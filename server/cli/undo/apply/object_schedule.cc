@@ -1,4 +1,4 @@
-#include "server/cli/undo/object_schedule.h"
+#include "server/cli/undo/apply/object_schedule.h"
 
 #include <algorithm>
 #include <map>
@@ -15,12 +15,12 @@
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
-#include "server/cli/undo/backends.h"
-#include "server/cli/undo/blockers.h"
-#include "server/cli/undo/kubectl_advice.h"
-#include "server/cli/undo/object_check.h"
+#include "server/cli/undo/apply/backends.h"
+#include "server/cli/undo/apply/blockers.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
+#include "server/cli/undo/apply/object_check.h"
+#include "server/cli/undo/apply/object_writer.h"
 #include "server/cli/undo/object_rules.h"
-#include "server/cli/undo/object_writer.h"
 
 namespace pintle::server::cli {
 namespace {

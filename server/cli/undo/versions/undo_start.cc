@@ -1,4 +1,4 @@
-#include "server/cli/undo/undo_start.h"
+#include "server/cli/undo/versions/undo_start.h"
 
 #include <algorithm>
 #include <string_view>
@@ -9,7 +9,7 @@
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/past/object_changes.h"
-#include "server/cli/undo/lives.h"
+#include "server/cli/undo/versions/lives.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "server/cli/undo/live_api.h"
 #include "server/cli/undo/object_plan.h"
-#include "server/cli/undo/past_objects.h"
+#include "server/cli/undo/versions/past_objects.h"
 
 namespace pintle::server::cli {
 

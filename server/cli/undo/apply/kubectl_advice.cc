@@ -1,4 +1,4 @@
-#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "server/cli/undo/undo_scope.h"
+#include "server/cli/undo/versions/undo_scope.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -15,8 +15,8 @@
 #include "server/cli/past/author_roles.h"
 #include "server/cli/past/object_changes.h"
 #include "server/cli/past/object_facts.h"
-#include "server/cli/undo/dependencies.h"
 #include "server/cli/undo/object_rules.h"
+#include "server/cli/undo/versions/dependencies.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/object_writer.h"
+#include "server/cli/undo/apply/object_writer.h"
 
 #include <string>
 #include <utility>
@@ -7,9 +7,9 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/cli/core/plan.h"
+#include "server/cli/undo/apply/partitioned_set.h"
+#include "server/cli/undo/apply/volume_plan.h"
 #include "server/cli/undo/object_rules.h"
-#include "server/cli/undo/partitioned_set.h"
-#include "server/cli/undo/volume_plan.h"
 
 namespace pintle::server::cli {
 

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/cli/undo/dependencies.h"
-#include "server/cli/undo/undo_scope.h"
+#include "server/cli/undo/versions/dependencies.h"
+#include "server/cli/undo/versions/undo_scope.h"
 
 namespace pintle::server::cli {
 

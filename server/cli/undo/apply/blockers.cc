@@ -1,4 +1,4 @@
-#include "server/cli/undo/blockers.h"
+#include "server/cli/undo/apply/blockers.h"
 
 #include <algorithm>
 #include <set>
@@ -8,7 +8,7 @@
 
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/object_order.h"
+#include "server/cli/undo/apply/object_order.h"
 
 #include <algorithm>
 #include <map>
@@ -10,7 +10,7 @@
 #include "object/dotted_path.h"
 #include "object/json_selectors.h"
 #include "object/text.h"
-#include "server/cli/undo/backends.h"
+#include "server/cli/undo/apply/backends.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/backends.h"
+#include "server/cli/undo/apply/backends.h"
 
 #include <algorithm>
 #include <string_view>
@@ -8,7 +8,7 @@
 #include "object/dotted_path.h"
 #include "object/json_selectors.h"
 #include "object/text.h"
-#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/partitioned_set.h"
+#include "server/cli/undo/apply/partitioned_set.h"
 
 #include <algorithm>
 #include <string_view>

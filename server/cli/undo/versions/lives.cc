@@ -1,4 +1,4 @@
-#include "server/cli/undo/lives.h"
+#include "server/cli/undo/versions/lives.h"
 
 #include <algorithm>
 

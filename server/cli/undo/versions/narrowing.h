@@ -3,8 +3,8 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "server/cli/undo/choices.h"
-#include "server/cli/undo/dependencies.h"
+#include "server/cli/undo/versions/choices.h"
+#include "server/cli/undo/versions/dependencies.h"
 
 namespace pintle::server::cli {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/cli/undo/undo_scope.h"
+#include "server/cli/undo/versions/undo_scope.h"
 
 namespace pintle::server::cli {
 

@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/undo/live_api.h"
 #include "server/cli/undo/object_plan.h"
-#include "server/cli/undo/past_objects.h"
+#include "server/cli/undo/versions/past_objects.h"
 
 namespace pintle::server::cli {
 

@@ -1,4 +1,4 @@
-#include "server/cli/undo/choices.h"
+#include "server/cli/undo/versions/choices.h"
 
 #include <algorithm>
 #include <map>
@@ -11,9 +11,9 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/undo/mistake.h"
-#include "server/cli/undo/narrowing.h"
 #include "server/cli/undo/object_rules.h"
+#include "server/cli/undo/versions/mistake.h"
+#include "server/cli/undo/versions/narrowing.h"
 
 namespace pintle::server::cli {
 namespace {

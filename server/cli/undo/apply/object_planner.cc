@@ -1,4 +1,4 @@
-#include "server/cli/undo/object_planner.h"
+#include "server/cli/undo/apply/object_planner.h"
 
 #include <algorithm>
 #include <map>
@@ -10,10 +10,10 @@
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/undo/object_order.h"
+#include "server/cli/undo/apply/object_order.h"
+#include "server/cli/undo/apply/volume_plan.h"
+#include "server/cli/undo/apply/workload_plan.h"
 #include "server/cli/undo/object_rules.h"
-#include "server/cli/undo/volume_plan.h"
-#include "server/cli/undo/workload_plan.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/volume_plan.h"
+#include "server/cli/undo/apply/volume_plan.h"
 
 #include <string_view>
 #include <vector>
@@ -7,7 +7,7 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/cli/core/plan.h"
-#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/past/object_keys.h"
-#include "server/cli/undo/lives.h"
+#include "server/cli/undo/versions/lives.h"
 
 namespace pintle::server::cli {
 

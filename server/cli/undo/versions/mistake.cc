@@ -1,4 +1,4 @@
-#include "server/cli/undo/mistake.h"
+#include "server/cli/undo/versions/mistake.h"
 
 #include <algorithm>
 #include <map>

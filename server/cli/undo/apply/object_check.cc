@@ -1,4 +1,4 @@
-#include "server/cli/undo/object_check.h"
+#include "server/cli/undo/apply/object_check.h"
 
 #include <algorithm>
 #include <utility>

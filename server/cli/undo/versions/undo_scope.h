@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/cli/undo/lives.h"
-#include "server/cli/undo/undo_start.h"
+#include "server/cli/undo/versions/lives.h"
+#include "server/cli/undo/versions/undo_start.h"
 
 namespace pintle::server::cli {
 

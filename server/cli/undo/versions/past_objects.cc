@@ -1,4 +1,4 @@
-#include "server/cli/undo/past_objects.h"
+#include "server/cli/undo/versions/past_objects.h"
 
 #include <optional>
 #include <string_view>
@@ -11,8 +11,8 @@
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/undo/choices.h"
 #include "server/cli/undo/object_rules.h"
+#include "server/cli/undo/versions/choices.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/workload_plan.h"
+#include "server/cli/undo/apply/workload_plan.h"
 
 #include <algorithm>
 #include <string>
@@ -6,7 +6,7 @@
 
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/undo/kubectl_advice.h"
+#include "server/cli/undo/apply/kubectl_advice.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {

@@ -1,4 +1,4 @@
-#include "server/cli/undo/narrowing.h"
+#include "server/cli/undo/versions/narrowing.h"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "server/cli/undo/dependencies.h"
+#include "server/cli/undo/versions/dependencies.h"
 
 #include <algorithm>
 #include <optional>
