@@ -52,8 +52,9 @@ class Store {
   std::unique_ptr<watch::Subscription> Watch(watch::SubscribeOptions options,
                                              std::function<void()> wake,
                                              OnPendingKey on_pending = OnPendingKey::kDeliver);
-  // After an error it may still take effect. `done` may be null.
-  void Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author = {});
+  // After an error it may still take effect. `done` may be null. An empty author is not recorded.
+  void Commit(const StoreTxn& txn, Callback<Committed> done,
+              std::string_view author = "system:apiserver");
 
   // It lasts at least `ttl`.
   void GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done);

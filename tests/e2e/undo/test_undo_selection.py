@@ -53,6 +53,11 @@ class Objects(SeveralUsersTest):
             self.act("alice", "DELETE", path)
         self.assertIn("nothing to restore", self.undo("namespace/twice", f"--at={before}"))
 
+    def test_the_servers_own_writes_have_an_author(self) -> None:
+        self.new_namespace("own", config("lost"))
+        self.remove("alice", "own", "ConfigMap/lost")
+        self.assertNotIn("unknown author", self.undo("--by=alice", "--since=1", "--kind=clusterroles,configmaps", "--dry-run"))
+
     def test_at_reverses_the_changes_of_every_user(self) -> None:
         names = ("his", "hers", "edited")
         self.new_namespace("everyone", *map(config, names))
