@@ -48,6 +48,10 @@ pintle_process_test(sim_upgraded_clone LABELS e2e NEEDS pintle-sim COMMAND pintl
 pintle_process_test(sim_fork_behind_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002849)
 # The last member of a history has a hanging disk.
 pintle_process_test(sim_hanging_history LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9100527)
+# The archive's checks excuse some answers, so a bug could leave nothing to compare.
+pintle_process_test(sim_archive_compares LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 4)
+set_tests_properties(sim_archive_compares PROPERTIES PASS_REGULAR_EXPRESSION
+  "OK: .* archived-changes-compared=[1-9].* archived-states-compared=[1-9].* archived-times-compared=[1-9]")
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 

@@ -25,6 +25,8 @@ namespace archive = server::archive;
 constexpr absl::Duration kTimeSlack = absl::Milliseconds(200);
 // Smaller errors of a clock look like pauses between files, and shift the times by that much.
 constexpr absl::Duration kObviousClockError = absl::Minutes(5);
+// With the election after it. No write may succeed for so long.
+constexpr absl::Duration kLongestFault = absl::Seconds(5);
 
 absl::Status Violation(const std::string& what, const absl::Status& why) {
   return absl::InternalError(absl::StrCat(what, ": ", why.message()));
@@ -34,13 +36,46 @@ uint64_t TimelineOf(const archive::Moment& moment) {
   return archive::TimelineOfSeries(moment.series->name).value_or(0);
 }
 
-absl::Duration SlackOf(const ArchiveModel& model) {
-  absl::Duration slack = kTimeSlack;
-  for (const ArchiveModel::WrongClock& clock : model.wrong_clocks) {
-    if (absl::AbsDuration(clock.error) < kObviousClockError)
-      slack += absl::AbsDuration(clock.error);
+using WrongClock = ArchiveModel::WrongClock;
+
+// Whether a file can have a time that the clock showed between these true times.
+bool MayHaveDated(const WrongClock& clock, absl::Time from, absl::Time to) {
+  return clock.from <= to && from <= std::min(clock.to, clock.last_upload);
+}
+
+absl::Duration SlackAt(const ArchiveModel& model, absl::Time time) {
+  const auto slack_within = [&](absl::Duration reach) {
+    absl::Duration slack = kTimeSlack;
+    for (const WrongClock& clock : model.wrong_clocks) {
+      const absl::Duration error = absl::AbsDuration(clock.error);
+      if (error < kObviousClockError && MayHaveDated(clock, time - reach, time + reach))
+        slack += error;
+    }
+    return slack;
+  };
+  return slack_within(slack_within(kObviousClockError));  // errors add up
+}
+
+// The steps of two wrong clocks can have more than one explanation: for the times between them, and
+// for all times if no right file separates them.
+bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time to) {
+  std::vector<WrongClock> clocks = model.wrong_clocks;
+  std::erase_if(clocks, [](const WrongClock& clock) { return clock.last_upload < clock.from; });
+  for (size_t i = 1; i < clocks.size(); ++i) {
+    const WrongClock& earlier = clocks[i - 1];
+    if (earlier.from <= to && from <= clocks[i].from) return true;
+    if (clocks[i].from <= earlier.to + kLongestFault) return true;
   }
-  return slack;
+  return false;
+}
+
+// 0: the timeline has no run.
+int64_t LastRevisionIn(const std::vector<ArchiveLocation::Run>& runs, uint64_t timeline) {
+  int64_t last = 0;
+  for (const ArchiveLocation::Run& run : runs) {
+    if (run.timeline == timeline) last = run.last;
+  }
+  return last;
 }
 
 absl::StatusOr<std::unique_ptr<kv::Store>> Restored(const archive::ArchiveFiles& files,
@@ -56,13 +91,16 @@ absl::StatusOr<std::unique_ptr<kv::Store>> Restored(const archive::ArchiveFiles&
 
 }  // namespace
 
-absl::Status ArchiveChecks::CheckSample(bool is_split) {
+absl::Status ArchiveChecks::CheckSample(const std::vector<uint64_t>& live) {
+  const bool is_split = live.size() > 1;
   std::set<uint64_t> timelines;
   for (const ArchiveLocation::Run& run : runs_) timelines.insert(run.timeline);
   for (const uint64_t timeline : timelines) {
     const absl::StatusOr<Catalog> catalog =
         Catalog::Open(files_, is_split ? absl::StrCat(absl::Hex(timeline)) : "");
     if (!catalog.ok()) return Violation("the archive cannot be opened", catalog.status());
+    chosen_ = is_split ? timeline : live.front();
+    PINTLE_RETURN_IF_ERROR(CheckLatest(*catalog));
     PINTLE_RETURN_IF_ERROR(CheckTimeline(*catalog, timeline));
   }
   return absl::OkStatus();
@@ -90,11 +128,27 @@ absl::Status ArchiveChecks::CheckTimeline(const Catalog& catalog, uint64_t timel
   return absl::OkStatus();
 }
 
+absl::Status ArchiveChecks::CheckLatest(const Catalog& catalog) {
+  const int64_t last = LastRevisionIn(runs_, chosen_);
+  const absl::StatusOr<archive::Moment> moment = catalog.Find({});
+  if (!moment.ok()) {
+    if (last < LastRevisionIn(location_.RunsWithoutDamage(), chosen_)) return absl::OkStatus();
+    return Violation("the latest state exists, but is not found", moment.status());
+  }
+  if (last != 0 && (TimelineOf(*moment) != chosen_ || moment->revision < last))
+    return absl::InternalError(
+        absl::StrCat("latest gives revision ", moment->revision, ", not ", last));
+  return CheckMoment(*moment);
+}
+
 absl::Status ArchiveChecks::CheckRevision(const Catalog& catalog, uint64_t timeline,
                                           int64_t revision) {
   const absl::StatusOr<archive::Moment> moment = catalog.Find({.revision = revision});
   if (moment.ok() && moment->revision != revision)
     return absl::InternalError(absl::StrCat("revision ", revision, " gives ", moment->revision));
+  if (moment.ok() && TimelineOf(*moment) != chosen_ &&
+      RunWith(runs_, chosen_, revision, revision) != nullptr)
+    return absl::InternalError(absl::StrCat("revision ", revision, " is of another timeline"));
   if (moment.ok()) return CheckMoment(*moment);
   if (RunWith(runs_, timeline, revision, revision) == nullptr) return absl::OkStatus();
   return Violation(absl::StrCat("revision ", revision, " exists, but is not found"),
@@ -109,12 +163,16 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
     if (MayFail(timeline, time, moment.status())) return absl::OkStatus();
     return Violation(subject + " fails without a reason", moment.status());
   }
-  const absl::Duration slack = SlackOf(model_);
+  const absl::Duration slack = SlackAt(model_, time);
+  if (IsSuperseded(TimelineOf(*moment), time - slack))
+    return absl::InternalError(subject + " gives the timeline before the recovery");
   const auto [first, last] =
       model_.RevisionsDuring(TimelineOf(*moment), time - slack, time + slack);
   // A member that was catching up has only upper bounds for its times.
   const bool is_too_old =
-      moment->revision < first && !absl::StrContains(moment->warning, "left out");
+      moment->revision < first &&
+      (!absl::StrContains(moment->warning, "left out") ||
+       location_.HasExactTime(moment->series->name, moment->revision + 1, first));
   if (is_too_old || (moment->revision > last && !LooksLikeShutdown(*moment, time))) {
     return absl::InternalError(absl::StrCat(subject, " gives revision ", moment->revision,
                                             ", not one of ", first, " to ", last));
@@ -123,7 +181,7 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
 }
 
 bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Status& failure) const {
-  const absl::Duration slack = SlackOf(model_) + absl::Seconds(1);
+  const absl::Duration slack = SlackAt(model_, time) + absl::Seconds(1);
   const auto [first, last] = model_.RevisionsDuring(timeline, time - slack, time + slack);
   // Only the next write shows that a state has lasted.
   const ArchiveLocation::Run* run = RunWith(runs_, timeline, first, last + 1);
@@ -143,11 +201,19 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   if (location_.is_damaged() && !model_.wrong_clocks.empty() &&
       absl::StrContains(failure.message(), "has no base"))
     return true;
-  // The steps of several wrong clocks can have more than one explanation.
-  if (model_.wrong_clocks.size() > 1 && absl::IsFailedPrecondition(failure)) return true;
-  return std::ranges::any_of(model_.wrong_clocks, [&](const ArchiveModel::WrongClock& clock) {
-    return clock.from <= to && from <= clock.to;
-  });
+  const bool is_misdated = std::ranges::any_of(
+      model_.wrong_clocks, [&](const WrongClock& clock) { return MayHaveDated(clock, from, to); });
+  if (absl::IsFailedPrecondition(failure))
+    return is_misdated || HasConfusableClocks(model_, from, to);
+  // By the dates, the time is before the archive, after it, or in a gap.
+  return is_misdated && (absl::IsOutOfRange(failure) || absl::IsDataLoss(failure)) &&
+         (time - slack < run->dated || run->end_dated < time + slack);
+}
+
+bool ArchiveChecks::IsSuperseded(uint64_t timeline, absl::Time time) const {
+  return timeline != chosen_ && std::ranges::any_of(runs_, [&](const ArchiveLocation::Run& run) {
+           return run.timeline == chosen_ && std::max(run.uploaded, run.dated) < time;
+         });
 }
 
 // The oldest files that are left were dated by a clock that was behind, so no time goes back.
@@ -179,16 +245,21 @@ absl::Status ArchiveChecks::CheckChanges(const Catalog& catalog, const ArchiveLo
 
 absl::Status ArchiveChecks::CheckMoment(const archive::Moment& moment) {
   const int64_t revision = moment.revision;
+  const uint64_t timeline = TimelineOf(moment);
+  if ((timeline != chosen_ && timeline != model_.ParentOf(chosen_)) ||
+      !model_.StatesOf(timeline).contains(revision))
+    return absl::InternalError(
+        absl::StrCat("the cluster never had revision ", revision, " of ", moment.series->name));
   const absl::StatusOr<std::unique_ptr<kv::Store>> store = Restored(files_, moment);
   if (!store.ok()) {
-    const bool lacks_bytes =
-        RunWith(runs_, TimelineOf(moment), revision, revision) == nullptr ||
-        (location_.has_lost_users() && absl::StrContains(store.status().message(), "users"));
+    const bool lacks_bytes = RunWith(runs_, timeline, revision, revision) == nullptr ||
+                             (location_.HasLostUsers(timeline, revision) &&
+                              absl::StrContains(store.status().message(), "changed users"));
     if (lacks_bytes && location_.is_damaged()) return absl::OkStatus();
     return Violation(absl::StrCat("revision ", revision, " exists, but is not restored"),
                      store.status());
   }
-  const ModelPairs* expected = model_.PairsOf(TimelineOf(moment), revision);
+  const ModelPairs* expected = model_.PairsOf(timeline, revision);
   if (expected == nullptr) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const ModelPairs pairs, PairsAt(*(*store)->view(), revision));
   ++outcome_.faults["archived-states-compared"];
@@ -201,9 +272,11 @@ absl::Status CheckRemovals(const ArchiveModel& model,
                            const std::vector<ArchiveLocation::Run>& after, absl::Time kept_since) {
   for (const ArchiveLocation::Run& run : before) {
     const int64_t kept = model.RevisionsDuring(run.timeline, kept_since, kept_since).second;
-    const bool has_ended =
-        kept == model.StatesOf(run.timeline).rbegin()->first &&
-        std::ranges::any_of(after, [&](const auto& each) { return each.timeline != run.timeline; });
+    // Behind a partition, an idle predecessor looks like one that is gone.
+    const bool has_ended = kept == model.StatesOf(run.timeline).rbegin()->first &&
+                           std::ranges::any_of(after, [&](const auto& each) {
+                             return model.ParentOf(each.timeline) == run.timeline;
+                           });
     const int64_t first = std::max(run.first, kept);
     if (has_ended || first > run.last || RunWith(after, run.timeline, first, run.last) != nullptr)
       continue;

@@ -21,17 +21,19 @@ class ArchiveChecks {
                 SimRandom& random, Outcome& outcome)
       : model_(model), location_(location), now_(now), random_(random), outcome_(outcome) {}
 
-  // A sample of revisions, times and changes. `is_split`: two timelines have gone on, so a reader
-  // has to name one.
-  absl::Status CheckSample(bool is_split);
+  // A sample of revisions, times and changes. `live`: the timelines that have gone on. Of two, a
+  // reader has to name one.
+  absl::Status CheckSample(const std::vector<uint64_t>& live);
 
  private:
   using Catalog = server::archive::Catalog;
 
   absl::Status CheckTimeline(const Catalog& catalog, uint64_t timeline);
+  absl::Status CheckLatest(const Catalog& catalog);
   absl::Status CheckRevision(const Catalog& catalog, uint64_t timeline, int64_t revision);
   absl::Status CheckTime(const Catalog& catalog, uint64_t timeline, absl::Time time);
   bool MayFail(uint64_t timeline, absl::Time time, const absl::Status& failure) const;
+  bool IsSuperseded(uint64_t timeline, absl::Time time) const;
   bool LooksLikeShutdown(const server::archive::Moment& moment, absl::Time time) const;
   absl::Status CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run);
   absl::Status CheckMoment(const server::archive::Moment& moment);
@@ -43,6 +45,7 @@ class ArchiveChecks {
   Outcome& outcome_;
   const server::archive::ArchiveFiles files_ = location_.Open();
   const std::vector<ArchiveLocation::Run> runs_ = location_.Runs();
+  uint64_t chosen_ = 0;  // the timeline that the catalog under test must follow
 };
 
 // The newest state must be the member's, with its users and leases.

@@ -20,8 +20,10 @@ void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time
   upload.timeline = server::archive::TimelineOfSeries(series).value_or(0);
   upload.series = series;
   upload.name = *name;
-  const uint64_t pieces = name->is_base() ? Open().Read(path).value().pieces : 0;
-  for (uint64_t piece = 0; piece < pieces; ++piece)
+  const server::archive::Contents contents = Open().Read(path).value();
+  upload.marks = contents.marks;
+  upload.has_users = contents.has_users;
+  for (uint64_t piece = 0; piece < contents.pieces; ++piece)
     upload.pieces.push_back(PiecePath(series, *name, piece));
 }
 
@@ -36,7 +38,6 @@ std::string ArchiveLocation::Damage(SimRandom& random, absl::Time since) {
   const std::string& path = paths[random.Below(paths.size())];
   const uint64_t kind = random.Below(5);
   if (kind == 0) return "stray " + AddStray(random, path);
-  if (uploads_.at(path).timeline != 0) has_lost_users_ |= Open().Read(path).value().has_users;
   damaged_.insert(path);
   std::string& bytes = files_.at(path);
   if (kind == 1) bytes[random.Below(bytes.size())] ^= 0x10;
@@ -57,25 +58,58 @@ std::string ArchiveLocation::AddStray(SimRandom& random, const std::string& besi
   return path;
 }
 
-std::vector<ArchiveLocation::Run> ArchiveLocation::Runs() const {
-  const auto is_intact = [this](const std::string& path) { return IsIntact(path); };
+bool ArchiveLocation::HasLostUsers(uint64_t timeline, int64_t revision) const {
+  int64_t base = 0;
+  for (const Upload* each : WholeUploads(/*ignores_damage=*/false)) {
+    if (each->timeline == timeline && each->name.is_base() && each->name.last <= revision)
+      base = each->name.last;
+  }
+  return std::ranges::any_of(damaged_, [&](const std::string& path) {
+    const Upload& lost = uploads_.at(path);
+    return lost.timeline == timeline && lost.has_users && base <= lost.name.last &&
+           lost.name.last <= revision;
+  });
+}
+
+bool ArchiveLocation::HasExactTime(const std::string& series, int64_t first, int64_t last) const {
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.series != series || !IsIntact(path)) continue;
+    for (const server::replica::TimeMark& mark : upload.marks) {
+      if (!mark.is_late && first <= mark.revision && mark.revision <= last) return true;
+    }
+  }
+  return false;
+}
+
+std::vector<const ArchiveLocation::Upload*> ArchiveLocation::WholeUploads(
+    bool ignores_damage) const {
+  const auto is_intact = [&](const std::string& path) {
+    return IsIntact(path) || (ignores_damage && damaged_.contains(path));
+  };
   std::vector<const Upload*> whole;
   for (const auto& [path, upload] : uploads_) {
-    if (upload.timeline != 0 && IsIntact(path) && std::ranges::all_of(upload.pieces, is_intact))
+    if (upload.timeline != 0 && is_intact(path) && std::ranges::all_of(upload.pieces, is_intact))
       whole.push_back(&upload);
   }
   std::ranges::stable_sort(whole, {}, [](const Upload* each) {
     return std::tuple(each->timeline, each->name.first, each->name.last, each->time);
   });
+  return whole;
+}
+
+std::vector<ArchiveLocation::Run> ArchiveLocation::RunsOf(const std::vector<const Upload*>& whole) {
   std::vector<Run> runs;
   for (const Upload* base : whole) {
     const int64_t first = base->name.last;
     if (!base->name.is_base() || RunWith(runs, base->timeline, first, first) != nullptr) continue;
-    Run run{base->timeline, first, first, base->time, base->name.time, base->series};
+    Run run{base->timeline,  first,        first,          base->time,
+            base->name.time, base->series, base->name.time};
     for (const Upload* next : whole) {
       if (next->timeline == run.timeline && next->name.has_records() &&
-          next->name.first <= run.last + 1)
-        run.last = std::max(run.last, next->name.last);
+          next->name.first <= run.last + 1 && run.last < next->name.last) {
+        run.last = next->name.last;
+        run.end_dated = next->name.time;
+      }
     }
     runs.push_back(run);
   }

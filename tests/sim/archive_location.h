@@ -25,9 +25,10 @@ class ArchiveLocation {
     uint64_t timeline = 0;
     int64_t first = 0;
     int64_t last = 0;
-    absl::Time uploaded;  // its base, in true time
-    absl::Time dated;     // likewise, by the writer's clock
-    std::string series;   // of its base
+    absl::Time uploaded;   // its base, in true time
+    absl::Time dated;      // likewise, by the writer's clock
+    std::string series;    // of its base
+    absl::Time end_dated;  // its last file, by the writer's clock
   };
   using Files = server::archive::MemoryBucket::Files;
 
@@ -39,9 +40,15 @@ class ArchiveLocation {
   std::string Damage(SimRandom& random, absl::Time since);
 
   // By timeline and revision.
-  std::vector<Run> Runs() const;
+  std::vector<Run> Runs() const { return RunsOf(WholeUploads(/*ignores_damage=*/false)); }
+  std::vector<Run> RunsWithoutDamage() const {
+    return RunsOf(WholeUploads(/*ignores_damage=*/true));
+  }
   bool is_damaged() const { return !damaged_.empty(); }
-  bool has_lost_users() const { return has_lost_users_; }
+  // Whether a file with users is damaged between this revision and the last whole base before it.
+  bool HasLostUsers(uint64_t timeline, int64_t revision) const;
+  // Whether an intact segment has more than an upper bound for the time of one of these revisions.
+  bool HasExactTime(const std::string& series, int64_t first, int64_t last) const;
 
   Files& files() { return files_; }
   server::archive::ArchiveFiles Open() {
@@ -55,18 +62,21 @@ class ArchiveLocation {
     server::archive::FileName name{};
     std::string series{};
     std::vector<std::string> pieces{};
+    std::vector<server::replica::TimeMark> marks{};
+    bool has_users = false;
   };
 
   bool IsIntact(const std::string& path) const {
     return files_.contains(path) && !damaged_.contains(path);
   }
+  std::vector<const Upload*> WholeUploads(bool ignores_damage) const;
+  static std::vector<Run> RunsOf(const std::vector<const Upload*>& whole);
   std::string AddStray(SimRandom& random, const std::string& beside);
 
   server::archive::Keys keys_;
   Files files_;
   std::map<std::string, Upload> uploads_;
   std::set<std::string> damaged_;
-  bool has_lost_users_ = false;
 };
 
 // Null: no one run has all of these revisions.

@@ -27,8 +27,11 @@ absl::Status ArchiveModel::Observe(const SimMember& machine, absl::Time now) {
   const server::replica::Standing standing = machine.member().timelines().standing();
   if (!standing.is_complete) return absl::OkStatus();
   continued_.try_emplace(standing.timeline.id, 0);
-  for (const auto& ancestor : standing.timeline.ancestors)
+  parents_.try_emplace(standing.timeline.id, 0);
+  for (const auto& ancestor : standing.timeline.ancestors) {
     continued_[ancestor.id] = ancestor.last_revision - ancestor.unconfirmed;
+    parents_[standing.timeline.id] = ancestor.id;  // a run has one recovery at most
+  }
   Observed& observed = observed_[{standing.timeline.id, machine.place()}];
   States& states = timelines_[standing.timeline.id];
   for (int64_t revision = std::max(observed.revision + 1, standing.timeline.first_revision);

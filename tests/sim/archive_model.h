@@ -38,7 +38,9 @@ class ArchiveModel {
   struct WrongClock {
     absl::Duration error;
     absl::Time from;
+    std::vector<SimMember::Place> places;
     absl::Time to = absl::InfiniteFuture();
+    absl::Time last_upload = absl::InfinitePast();  // by one of these members, since `from`
   };
 
   // Notes every revision of the member that is new.
@@ -49,6 +51,8 @@ class ArchiveModel {
   const ModelPairs* PairsOf(uint64_t timeline, int64_t revision) const;
   // The last revision of this timeline that a recovery has certainly kept.
   int64_t LastContinued(uint64_t timeline) const { return continued_.at(timeline); }
+  // The timeline that this one was recovered from, or 0.
+  uint64_t ParentOf(uint64_t timeline) const { return parents_.at(timeline); }
   // The first and the last revision that a member may have had between these times.
   std::pair<int64_t, int64_t> RevisionsDuring(uint64_t timeline, absl::Time from,
                                               absl::Time to) const;
@@ -63,6 +67,7 @@ class ArchiveModel {
 
   std::map<uint64_t, States> timelines_;
   std::map<uint64_t, int64_t> continued_;
+  std::map<uint64_t, uint64_t> parents_;
   std::map<std::pair<uint64_t, SimMember::Place>, Observed> observed_;
 };
 

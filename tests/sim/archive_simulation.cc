@@ -77,14 +77,16 @@ class ArchiveSimulation final : public ScriptedCluster {
     Pass(absl::Seconds(4));
     writes_ = false;
     Pass(absl::Seconds(4));
-    for (const Places& cluster : clusters) PINTLE_RETURN_IF_ERROR(CheckCluster(cluster));
-    PINTLE_RETURN_IF_ERROR(CheckReaders(/*is_split=*/clusters.size() > 1));
+    std::vector<uint64_t> live;
+    for (const Places& cluster : clusters) {
+      PINTLE_RETURN_IF_ERROR(CheckCluster(cluster));
+      live.push_back(machines_[cluster[0]]->member().timelines().standing().timeline.id);
+    }
+    PINTLE_RETURN_IF_ERROR(CheckReaders(live));
     if (options_.retention == absl::ZeroDuration()) return absl::OkStatus();
-    const uint64_t timeline =
-        machines_[clusters.back()[0]]->member().timelines().standing().timeline.id;
     const Place leader = LeaderOf(clusters.back()).value_or(clusters.back()[0]);
     const std::string series = processes_[leader].archiver->report().series;
-    const int64_t outdated = model_.RevisionsDuring(timeline, healed, healed).first;
+    const int64_t outdated = model_.RevisionsDuring(live.back(), healed, healed).first;
     // Files of one revision have no order but their times, so only a write ends the doubt.
     writes_ = !model_.wrong_clocks.empty();
     WriteLater();
@@ -93,7 +95,7 @@ class ArchiveSimulation final : public ScriptedCluster {
       return std::ranges::none_of(location_.Runs(), [&](const ArchiveLocation::Run& run) {
         // Only its date tells the age of a series that was given up.
         const bool is_doubtful = !model_.wrong_clocks.empty() && run.series != series;
-        return run.timeline == timeline && run.first < outdated && !is_doubtful;
+        return run.timeline == live.back() && run.first < outdated && !is_doubtful;
       });
     });
   }
@@ -101,12 +103,12 @@ class ArchiveSimulation final : public ScriptedCluster {
   absl::Time Now() const { return VirtualClock(events_, absl::ZeroDuration(), 1).WallTime(); }
 
   // Also after damage that no member has seen.
-  absl::Status CheckReaders(bool is_split) {
+  absl::Status CheckReaders(const std::vector<uint64_t>& live) {
     ArchiveLocation copy = location_;
     for (int round = 0; round < 3; ++round) {
       for (int i = 0; i < 2 * round; ++i) Tell(copy.Damage(random_, absl::InfinitePast()));
       PINTLE_RETURN_IF_ERROR(
-          ArchiveChecks(model_, copy, Now(), random_, outcome_).CheckSample(is_split));
+          ArchiveChecks(model_, copy, Now(), random_, outcome_).CheckSample(live));
     }
     return absl::OkStatus();
   }
@@ -124,7 +126,7 @@ class ArchiveSimulation final : public ScriptedCluster {
     };
     ++outcome_.faults["archive-clock"];
     step(error);
-    model_.wrong_clocks.push_back({error, Now()});
+    model_.wrong_clocks.push_back({error, Now(), some});
     if (random_.Below(4) == 0) return;
     const absl::Duration lasts =
         absl::Milliseconds(random_.Between(50, random_.Below(2) == 0 ? 1000 : 12000));
@@ -202,7 +204,13 @@ class ArchiveSimulation final : public ScriptedCluster {
   }
 
   absl::Status CheckGaps(const std::string& series, const Places& cluster) {
-    if (location_.is_damaged()) return absl::OkStatus();  // the names no longer tell
+    // The names do not tell of revisions that damage has taken.
+    const std::vector<ArchiveLocation::Run> runs = location_.Runs();
+    for (const ArchiveLocation::Run& run : location_.RunsWithoutDamage()) {
+      if (run.timeline == server::archive::TimelineOfSeries(series) &&
+          RunWith(runs, run.timeline, run.first, run.last) == nullptr)
+        return absl::OkStatus();
+    }
     const server::archive::ArchiveFiles files = location_.Open();
     PINTLE_ASSIGN_OR_RETURN(const auto catalog, server::archive::Catalog::Open(files, series));
     const std::vector<server::archive::Interval>& intervals = catalog.series().intervals;
@@ -277,6 +285,9 @@ class ArchiveSimulation final : public ScriptedCluster {
   void Deliver(Place place, ArchiveClient::Effects effects) {
     Remove(effects.removed);
     if (effects.written.empty()) return;
+    for (ArchiveModel::WrongClock& clock : model_.wrong_clocks) {
+      if (std::ranges::count(clock.places, place) > 0) clock.last_upload = Now();
+    }
     const auto arrive = [this, written = std::move(effects.written)] {
       for (const auto& [path, bytes] : written) {
         Tell("uploaded " + path);
