@@ -74,7 +74,10 @@ class TimeSearch {
     for (auto each = readings_.rbegin(); each != readings_.rend(); ++each) {
       if (each->is_late && each->time > earliest) {
         if (earliest <= time_ && each->time > time_) each->file = nullptr;
-        if (earliest > time_) each->time = earliest;
+        // Among the readings of a clock that was ahead, it must not come to look right.
+        const bool is_ahead =
+            std::min(each->time, std::prev(each)->time) > earliest + kLongestPause;
+        if (earliest > time_ && !is_ahead) each->time = earliest;
       }
       earliest = std::min(earliest, each->time);
     }
