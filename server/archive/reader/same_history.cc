@@ -63,8 +63,11 @@ absl::StatusOr<uint64_t> WitnessInBase(const ArchiveFiles& files, const Series& 
 absl::StatusOr<uint64_t> WitnessInSeries(const ArchiveFiles& files, const Series& series,
                                          int64_t revision) {
   std::vector<FileName> segments = series.SegmentsOf(revision - 1, revision + 1);
-  const auto idle = std::ranges::equal_range(series.segments, revision, {}, &FileName::last);
-  if (!idle.empty() && !idle.back().has_records()) segments.push_back(idle.back());
+  const auto later = std::ranges::upper_bound(series.segments, revision, {}, &FileName::last);
+  if (later != series.segments.begin()) {
+    const FileName& idle = *std::prev(later);
+    if (idle.last == revision && !idle.has_records()) segments.push_back(idle);
+  }
   for (const FileName& name : segments) {
     PINTLE_ASSIGN_OR_RETURN(const Contents segment, ContentsOrNone(files, series.Path(name)));
     const uint64_t witness =

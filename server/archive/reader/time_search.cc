@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <span>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
@@ -136,8 +137,9 @@ class TimeSearch {
   // Whether a later reading shows the store still at the same revision. A mark does not.
   bool IsIdleAfter(size_t count) const {
     const ClockReading& last = readings_[count - 1];
-    const auto segments = std::ranges::equal_range(parts_[last.part].series.segments, last.revision,
-                                                   {}, &FileName::last);
+    const auto& all = parts_[last.part].series.segments;
+    const std::span segments(std::ranges::lower_bound(all, last.revision, {}, &FileName::last),
+                             std::ranges::upper_bound(all, last.revision, {}, &FileName::last));
     for (; count < readings_.size(); ++count) {
       const ClockReading& next = readings_[count];
       if (next.part != last.part || next.revision != last.revision) break;
