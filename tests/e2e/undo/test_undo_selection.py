@@ -5,6 +5,7 @@ import json
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put
 from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
 from tests.e2e.undo.undo_cluster import POD, item, path_of
+from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
 GIVES_UP_SECONDS = 1  # for a command that cannot succeed
@@ -55,8 +56,13 @@ class Objects(SeveralUsersTest):
 
     def test_the_servers_own_writes_have_an_author(self) -> None:
         self.new_namespace("own", config("lost"))
+        role = item("ClusterRole", "own", rules=[{"apiGroups": [""], "resources": ["widgets"], "verbs": ["get"]}])
+        role["metadata"]["labels"] = {"rbac.authorization.k8s.io/aggregate-to-admin": "true"}
+        before = self.revision()
+        self.act("bob", "POST", path_of(None, "ClusterRole"), role)
+        wait_for("the aggregation", lambda: "widgets" in json.dumps(self.api.get(path_of(None, "ClusterRole/admin"))))
         self.remove("alice", "own", "ConfigMap/lost")
-        self.assertNotIn("unknown author", self.undo("--by=alice", "--since=1", "--kind=clusterroles,configmaps", "--dry-run"))
+        self.assertNotIn("unknown author", self.undo("--by=alice", f"--since={before}", "--dry-run"))
 
     def test_at_reverses_the_changes_of_every_user(self) -> None:
         names = ("his", "hers", "edited")
