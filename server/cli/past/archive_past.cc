@@ -30,7 +30,7 @@ class ArchivePast final : public Past {
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
     absl::StatusOr<archive::Moment> moment = catalog_.Find(when);
-    if (moment.ok() && !moment->warning.empty()) Warn(moment->warning);
+    if (moment.ok() && !moment->warning.empty()) files_->Warn(moment->warning);
     return moment;
   }
 

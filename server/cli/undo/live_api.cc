@@ -102,7 +102,7 @@ absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::stri
                                              const nlohmann::json& body) {
   net::HttpClientRequest request{.method = method, .target = target};
   request.headers.Add("accept", "application/json");
-  request.headers.Add("user-agent", "pintle-undo");
+  request.headers.Add("user-agent", kUndoManager);
   if (!body.is_null()) {
     request.headers.Add("content-type", request.method == "PATCH" ? "application/merge-patch+json"
                                                                   : "application/json");

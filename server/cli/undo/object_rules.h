@@ -9,6 +9,9 @@
 
 namespace pintle::server::cli {
 
+// The user agent, and so the field manager by which undo recognizes its own writes.
+inline constexpr char kUndoManager[] = "pintle-undo";
+
 std::string_view ApiGroupOf(const nlohmann::json& object);
 // Empty for a custom resource.
 std::string_view BuiltInPluralOf(const nlohmann::json& object);

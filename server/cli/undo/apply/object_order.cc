@@ -72,6 +72,7 @@ std::vector<nlohmann::json> AdmissionObjects(const std::string& kind, const Obje
 
 void MoveParametersFirst(const std::string& policy_kind, ObjectPlan& plan, LiveApi& api) {
   const std::vector<nlohmann::json> bindings = AdmissionObjects(policy_kind + "Binding", plan, api);
+  if (bindings.empty()) return;
   for (const nlohmann::json& policy : AdmissionObjects(policy_kind, plan, api)) {
     for (const nlohmann::json& binding : bindings) {
       if (At(binding, "spec.policyName") != At(policy, "metadata.name")) continue;

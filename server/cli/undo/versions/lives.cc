@@ -13,8 +13,6 @@
 namespace pintle::server::cli {
 namespace {
 
-constexpr std::string_view kUndoManager = "pintle-undo";
-
 std::string_view AnnotationIn(const nlohmann::json& object, const char* name) {
   const nlohmann::json& all = At(object, "metadata.annotations");
   return all.contains(name) ? Str(all[name], "") : "";
