@@ -259,6 +259,22 @@ class Apply(UndoTest):
         self.assertRegex(self.undo_namespace(), r"create +ValidatingWebhookConfiguration/hooked +last")
         self.assertEqual(self.images("hook"), ["nginx"])
 
+    def test_a_webhook_for_other_operations_does_not_wait_for_its_backend(self):
+        owner = self.enter("guarded")
+        self.add(item("Service", "hook", spec={"clusterIP": "None", "selector": {"app": "hook"}, "ports": [{"port": 443}]}))
+        backend = workload("Deployment", "hook")
+        backend["spec"]["template"]["spec"] = {**POD, "serviceAccountName": "absent"}  # so it gets no pod
+        self.add(backend)
+        self.add_dead_webhook(owner, "pods")
+        path = path_of(None, "ValidatingWebhookConfiguration/guarded")
+        webhooks = self.api.get(path)["webhooks"]
+        webhooks[0]["rules"][0]["operations"] = ["DELETE"]
+        self.api.patch(path, {"webhooks": webhooks})
+        self.delete_namespace()
+        self.api.wait_gone(path)
+        self.undo_namespace(NO_WAIT)
+        self.assertEqual(self.api.get(path)["webhooks"], webhooks)
+
     def test_the_advice_gets_past_a_webhook_that_blocks_its_own_backend(self):
         self.enter("locked")
         self.add(item("Service", "hook", spec={"clusterIP": "None", "ports": [{"port": 443}]}))

@@ -23,7 +23,8 @@ bool FailsWritesOf(const nlohmann::json& webhook, std::string_view group, std::s
         return Str(each, "") == value || Str(each, "").starts_with('*');
       });
     };
-    return lists("apiGroups", group) && (plural.empty() || lists("resources", plural));
+    return (lists("operations", "CREATE") || lists("operations", "UPDATE")) &&
+           lists("apiGroups", group) && (plural.empty() || lists("resources", plural));
   });
 }
 
