@@ -22,9 +22,9 @@ std::string_view OperationName(Operation operation) {
 
 bool Reinvocation::BeginSecondPass() { return changes_ > 0 && !std::exchange(second_pass_, true); }
 
-bool Reinvocation::ShouldInvoke(const void* mutator) const {
+bool Reinvocation::ShouldInvoke(const void* mutator, size_t param) const {
   if (!second_pass_) return true;
-  const auto seen = seen_.find(mutator);
+  const auto seen = seen_.find({mutator, param});
   return seen != seen_.end() && seen->second != changes_;
 }
 

@@ -30,15 +30,15 @@ class Reinvocation {
   bool BeginSecondPass();
   bool is_second_pass() const { return second_pass_; }
 
-  // `mutator`: the address of a webhook or policy binding.
-  bool ShouldInvoke(const void* mutator) const;
-  void NoteInvoked(const void* mutator) { seen_[mutator] = changes_; }
+  // `mutator`: the address of a webhook or policy binding. `param`: which of a binding's.
+  bool ShouldInvoke(const void* mutator, size_t param = 0) const;
+  void NoteInvoked(const void* mutator, size_t param = 0) { seen_[{mutator, param}] = changes_; }
   void NoteChange() { ++changes_; }
 
  private:
   bool second_pass_ = false;
   int changes_ = 0;
-  std::map<const void*, int> seen_;  // how many changes each IfNeeded mutator has seen
+  std::map<std::pair<const void*, size_t>, int> seen_;  // changes, by IfNeeded mutator
 };
 
 struct AdmissionRequest {

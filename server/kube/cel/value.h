@@ -94,6 +94,8 @@ class Value {
   // Until `visit` returns false. The keys of a list are its indexes.
   void ForEach(absl::FunctionRef<bool(const Value& key, const Value& value)> visit) const;
   const Type* schema() const { return schema_; }
+  // Of a built map that was written as Name{...}.
+  void set_schema(const Type* type) { schema_ = type; }
   // The document that it reads; null if it was built.
   const Json* json() const;
 
