@@ -29,6 +29,9 @@ absl::StatusOr<bool> ParseRuleWithDetail(const std::string& name, const std::str
   if (name == "nonempty") {
     rules.nonempty = true;
     rules.nonempty_detail = detail;
+  } else if (name == "warn" && value.empty() != detail.empty()) {
+    rules.warning = detail;
+    rules.warning_check = value;
   } else if (name == "min") {
     PINTLE_ASSIGN_OR_RETURN(rules.min,
                             ParseBound(value, "must be greater than or equal to " + value, detail));
@@ -51,6 +54,7 @@ bool* FindRuleFlag(std::string_view name, FieldRules& rules) {
   if (name == "immutable") return &rules.immutable;
   if (name == "mutable") return &rules.is_mutable;
   if (name == "orempty") return &rules.or_empty;
+  if (name == "nowarn") return &rules.no_warnings;
   if (name == "always") return &rules.always;
   return name == "unchecked" ? &rules.unchecked : nullptr;
 }

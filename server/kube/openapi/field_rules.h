@@ -12,6 +12,9 @@
 //   orempty           "" is exempt from oneof and format
 //   always            an absent value is checked as a zero, as that of a required ('!') field is
 //   unchecked         the rules of the field's type do not apply here
+//   warn "text"       a field that is set gets the warning "path: text"
+//   warn=<name>       a check of resources/warnings.h, for the value or each item of a list
+//   nowarn            the warnings of the field's type do not apply here
 // oneof, min, max and format apply to each item of a list or value of a map.
 #pragma once
 
@@ -44,6 +47,8 @@ struct FieldRules {
   bool or_empty = false;
   bool always = false;
   bool unchecked = false;
+  std::string warning, warning_check;
+  bool no_warnings = false;
 };
 
 // Adds the rule that `words` start with. Returns how many words it took: 0 if it is no rule.

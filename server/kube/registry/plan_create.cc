@@ -61,6 +61,7 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   if (IsDefinitionKind(resource)) SettleDefinitionStatus(*context.registry, object, context.now);
   if (ServiceAddresses::Concerns(resource))
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));
+  if (resource.warn != nullptr) resource.warn(object, nullptr, attempt.warnings);
   attempt.effect = WriteAttempt::Effect::kPut;
   attempt.plan.http_status = 201;
   return Done{};

@@ -15,7 +15,7 @@
 #include "server/kube/registry/pod_certificates.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/validation.h"
+#include "server/kube/resources/update_errors.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -86,56 +86,6 @@ void KeepOutsideScope(const RequestInfo& info, absl::Time now, Json& object, con
   if (info.subresource->keep != nullptr) info.subresource->keep(object, old, now);
 }
 
-// `old`, without a list of addresses that the update changes. As upstream, a stored address that is
-// forbidden must not get a new port or become ready.
-Json WithoutChangedAddresses(const Resource& resource, const Json& object, Json old) {
-  static constexpr struct {
-    const char *kind, *parent, *list;  // no parent: the object itself
-  } kLists[] = {{"EndpointSlice", nullptr, "endpoints"},
-                {"Endpoints", nullptr, "subsets"},
-                {"Service", "spec", "externalIPs"}};
-  for (const auto& [kind, parent, list] : kLists) {
-    if (resource.kind != kind) continue;
-    const Json& now = parent == nullptr ? object : At(object, {parent});
-    Json& before = parent == nullptr ? old : MakeObject(old, parent);
-    if (At(now, {list}) != At(before, {list})) before.erase(list);
-  }
-  return old;
-}
-
-// What was stored before a rule was there, or by another server, can still be changed (or be freed
-// of its finalizers): only complaints that the change brings with it count.
-void DropOldComplaints(const Resource& resource, const Json& object, const Json& old,
-                       FieldErrors& errors) {
-  if (errors.empty() || errors.full()) return;  // an omitted error may be a new one
-  FieldErrors before;
-  ValidateObjectMeta(old, resource, before);
-  if (resource.shape == nullptr)
-    resource.validate(WithoutChangedAddresses(resource, object, old), nullptr, before);
-  for (const FieldError& error : std::exchange(errors, {})) {
-    const bool is_old = std::any_of(before.begin(), before.end(), [&](const FieldError& each) {
-      return each.field == error.field && each.message == error.message;
-    });
-    if (!is_old) errors.Add(error);
-  }
-}
-
-// The errors that an update brings with it.
-FieldErrors NewErrorsOf(const RequestInfo& info, const Json& object, const Json& old,
-                        FieldErrors errors) {
-  const Resource& resource = *info.resource;
-  if (At(object, {"metadata"}) != At(old, {"metadata"}))
-    ValidateObjectMeta(object, resource, errors);
-  if (resource.shape == nullptr && info.scope() != UpdateScope::kPart)
-    resource.validate(object, &old, errors);
-  if (info.subresource != nullptr && info.subresource->validate != nullptr)
-    info.subresource->validate(object, old, errors);
-  DropOldComplaints(resource, object, old, errors);
-  // A custom resource is excused value by value instead, and only where it is unchanged.
-  if (resource.shape != nullptr) resource.validate(object, &old, errors);
-  return errors;
-}
-
 // An object that was stored before one of its fields had a default gets that default with its next
 // update, also in a field that is immutable.
 bool OnlyLacksDefaults(const RequestInfo& info, const Json& object, const Json& old) {
@@ -145,7 +95,7 @@ bool OnlyLacksDefaults(const RequestInfo& info, const Json& object, const Json& 
   if (defaulted == old) return false;
   Json updated = object;  // what is outside the scope is the old object's
   info.resource->set_defaults(updated);
-  return NewErrorsOf(info, updated, defaulted, {}).empty();
+  return NewErrorsOf(*info.resource, info.subresource, updated, defaulted).empty();
 }
 
 Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
@@ -155,7 +105,7 @@ Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& o
                        info.scope() == UpdateScope::kPart || info.scope() == UpdateScope::kMain,
                        errors);
   const bool had_errors = !errors.empty();
-  errors = NewErrorsOf(info, object, old, std::move(errors));
+  errors.Append(NewErrorsOf(resource, info.subresource, object, old));
   if (errors.empty() || (!had_errors && OnlyLacksDefaults(info, object, old))) return Done{};
   return Invalid(resource, info.name, errors);
 }
@@ -192,6 +142,8 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);
   if (ServiceAddresses::Concerns(resource) && is_main && !finalized)
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, &old));
+  const Warn& warn = is_main ? resource.warn : info.subresource->warn;
+  if (warn != nullptr) warn(object, &old, attempt.warnings);
   SetResourceVersion(object, stored.mod_revision);
 
   // What changes nothing writes nothing, and no watcher hears of it: controllers come to rest. The

@@ -29,7 +29,9 @@ pintle_sources(pintle_kube
     structural/value_validation.cc
     structural/values.cc
     typed_equal.cc
+    update_errors.cc
     validation.cc
+    warnings.cc
   COLD
     apiserver/admission_expressions.cc
     apiserver/admission_policies.cc

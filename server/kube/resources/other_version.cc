@@ -37,6 +37,12 @@ void WrapFunctions(Resource& row, TurnObject from, TurnObject to) {
     const Json before = old == nullptr ? Json() : Turned(to, *old);
     stored(Turned(to, object), old == nullptr ? nullptr : &before, errors);
   };
+  if (row.warn != nullptr) {
+    row.warn = [to, stored = row.warn](const Json& object, const Json* old, Warnings& warnings) {
+      const Json before = old == nullptr ? Json() : Turned(to, *old);
+      stored(Turned(to, object), old == nullptr ? nullptr : &before, warnings);
+    };
+  }
   row.row = [to, stored = row.row](const Json& object, absl::Time now) {
     return stored(Turned(to, object), now);
   };

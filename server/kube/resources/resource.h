@@ -69,6 +69,10 @@ constexpr bool IsRelayed(SubresourceHandler handler) {
   return IsPodStream(handler) || handler == kLog || handler == kProxy;
 }
 
+// Adds the warnings about a write that has passed validation (warnings.h). `old` is null on create.
+using Warnings = std::vector<std::string>;
+using Warn = std::function<void(const Json& object, const Json* old, Warnings& warnings)>;
+
 struct Subresource {
   std::string name;  // "status", "approval", "scale", "binding", "finalize"
   std::string group, version,
@@ -81,6 +85,7 @@ struct Subresource {
   // there, `validate` rejects what may not be said there.
   std::function<void(Json& object, const Json& old, absl::Time now)> keep{};
   std::function<void(const Json& object, const Json& old, FieldErrors& errors)> validate{};
+  Warn warn{};  // replaces the resource's, unless the scope is kMain; may be null
 };
 
 // Who acts on objects of a kind in an upstream cluster.
@@ -162,6 +167,9 @@ struct Resource {
   // `old` is null on create.
   std::function<void(const Json& object, const Json* old, FieldErrors& errors)> validate =
       [](const Json&, const Json*, FieldErrors&) {};
+  // For a create, and an update of the main resource. A built-in kind without one gets the schema's
+  // warnings; one that has it calls AddFieldWarnings (rule_walker.h) where they apply.
+  Warn warn;
 
   // For a kind that is not stored, but is another way to a subresource (bindings).
   SubresourceHandler handler = SubresourceHandler::kNone;

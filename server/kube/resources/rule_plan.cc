@@ -108,6 +108,27 @@ void PlanChecks(RulePlans& plans) {
   }
 }
 
+bool HasWarning(const Field& field, const DefinitionSet& types) {
+  if (field.rules == nullptr) return LeadsTo(field, types);
+  return !field.rules->warning.empty() || !field.rules->warning_check.empty() ||
+         (!field.rules->no_warnings && LeadsTo(field, types));
+}
+
+void PlanWarnings(RulePlans& plans) {
+  const DefinitionSet with_warnings = TypesWithField(HasWarning);
+  for (auto& [type, plan] : plans) {
+    for (const Field& field : type->fields) {
+      if (!HasWarning(field, with_warnings)) continue;
+      const FieldRules& rules = *CheckOf(field).rules;
+      const WarningCheck check = FindWarningCheck(rules.warning_check);
+      PINTLE_CHECK(check != nullptr || rules.warning_check.empty(), "unknown warning check");
+      const bool leads_on = !rules.no_warnings && LeadsTo(field, with_warnings);
+      plan.warnings.push_back(
+          {&field, rules.warning, check, leads_on ? &plans.at(field.definition) : nullptr});
+    }
+  }
+}
+
 }  // namespace
 
 const RulePlan& RulePlanOf(std::string_view definition) {
@@ -116,6 +137,7 @@ const RulePlan& RulePlanOf(std::string_view definition) {
     for (const Definition* type : BuiltInSchema().definitions()) (*made)[type].definition = type;
     PlanDefaults(*made);
     PlanChecks(*made);
+    PlanWarnings(*made);
     return made;
   }();
   const auto found = plans.find(BuiltInSchema().Find(definition));

@@ -8,6 +8,7 @@
 #include "server/kube/openapi/field_rules.h"
 #include "server/kube/openapi/schema.h"
 #include "server/kube/resources/field_formats.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 
@@ -24,10 +25,17 @@ struct RulePlan {
     Json if_absent{};                 // checked in the place of an absent value; null: nothing is
     const RulePlan* below = nullptr;  // null: no rules there
   };
+  struct Warning {
+    const Field* field = nullptr;
+    std::string_view text{};
+    WarningCheck check = nullptr;
+    const RulePlan* below = nullptr;  // null: no warnings there
+  };
 
   const Definition* definition = nullptr;
   std::vector<Default> defaults;  // by name
   std::vector<Check> checks;      // by name
+  std::vector<Warning> warnings;  // by name
 };
 
 // `definition`: "io.k8s.api.core.v1.Pod", which must exist.

@@ -191,6 +191,23 @@ class RuleWalker {
   FieldErrors& errors_;
 };
 
+void WalkWarnings(const RulePlan& plan, const Json& object, const ValuePath* parent,
+                  Warnings& warnings) {
+  for (const RulePlan::Warning& step : plan.warnings) {
+    const ValuePath path{.parent = parent, .name = step.field->name};
+    const Json& value = At(object, {path.name});
+    if (IsUnsetValue(*step.field, value) || (parent == nullptr && path.name == "status")) continue;
+    if (!step.text.empty()) AddWarning(warnings, path.Text(), step.text);
+    const auto visit = [&](const Json& each, const ValuePath& at) {
+      if (step.check != nullptr) step.check(each, at.Text(), warnings);
+      if (step.below != nullptr) WalkWarnings(*step.below, each, &at, warnings);
+    };
+    if (!value.is_array()) visit(value, path);
+    for (size_t i = 0; value.is_array() && i < value.size(); ++i)
+      visit(value[i], {&path, ValuePath::Step::kIndex, {}, i});
+  }
+}
+
 }  // namespace
 
 Resource WithFieldRules(Resource row) {
@@ -204,6 +221,11 @@ Resource WithFieldRules(Resource row) {
     RuleWalker(errors).CheckObject(*plan, object, old, nullptr);
     own(object, old, errors);
   };
+  if (row.warn == nullptr && !plan->warnings.empty()) {
+    row.warn = [plan](const Json& object, const Json*, Warnings& warnings) {
+      WalkWarnings(*plan, object, nullptr, warnings);
+    };
+  }
   if (row.set_status_defaults != nullptr) {
     row.set_status_defaults = [plan, own = std::move(row.set_status_defaults)](Json& object) {
       ApplyDefaults(*plan, object, "status");
@@ -223,6 +245,12 @@ Resource WithFieldRules(Resource row) {
 
 void SetFieldDefaults(std::string_view definition, Json& object) {
   ApplyDefaults(RulePlanOf(definition), object);
+}
+
+void AddFieldWarnings(std::string_view definition, const Json& value, std::string_view path,
+                      Warnings& warnings) {
+  const ValuePath root{.name = path};
+  WalkWarnings(RulePlanOf(definition), value, path.empty() ? nullptr : &root, warnings);
 }
 
 }  // namespace pintle::server::kube

@@ -1,13 +1,12 @@
 #include "server/kube/resources/validation.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "object/names.h"
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/resources/field_error.h"
@@ -21,20 +20,6 @@ constexpr size_t kMaxAnnotationsBytes = 256 * 1024;
 const std::string& Text(const Json& value) {
   static const std::string kEmpty;
   return value.is_string() ? value.get_ref<const std::string&>() : kEmpty;
-}
-
-// As Kubernetes reads a stored address: leading zeros are ignored, and ::ffff:1.2.3.4 is IPv4.
-std::optional<IpAddress> ParseLegacyIp(std::string_view text) {
-  std::string stripped;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const bool starts_number = stripped.empty() || stripped.back() == '.' || stripped.back() == ':';
-    const bool has_more_digits = i + 1 < text.size() && absl::ascii_isxdigit(text[i + 1]);
-    if (text[i] != '0' || !starts_number || !has_more_digits) stripped += text[i];
-  }
-  const std::optional<IpAddress> address = IpAddress::Parse(stripped);
-  if (!address || !address->is_v4_mapped()) return address;
-  const auto& bytes = address->bytes;
-  return IpAddress{{bytes[12], bytes[13], bytes[14], bytes[15]}};
 }
 
 void ValidateNames(const Json& metadata, const Resource& row, FieldErrors& errors) {
@@ -113,15 +98,31 @@ void ValidateFinalizerOwner(const std::string& name, const std::string& field,
 
 bool IsIpAddress(std::string_view value) { return IpAddress::Parse(value).has_value(); }
 
-bool IsCidr(std::string_view value) {
-  const size_t slash = value.find('/');
-  if (slash == std::string_view::npos || !IsIpAddress(value.substr(0, slash))) return false;
-  const std::string_view prefix = value.substr(slash + 1);
-  const bool digits =
-      !prefix.empty() && prefix.size() <= 3 &&
-      std::all_of(prefix.begin(), prefix.end(), [](char c) { return absl::ascii_isdigit(c); });
-  const bool four = value.find(':') == std::string_view::npos;
-  return digits && std::stoi(std::string(prefix)) <= (four ? 32 : 128);
+bool IsCidr(std::string_view value) { return IpPrefix::Parse(value).has_value(); }
+
+std::optional<IpAddress> ParseLegacyIp(std::string_view text) {
+  std::string stripped;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool starts_number = stripped.empty() || stripped.back() == '.' || stripped.back() == ':';
+    const bool has_more_digits = i + 1 < text.size() && absl::ascii_isxdigit(text[i + 1]);
+    if (text[i] != '0' || !starts_number || !has_more_digits) stripped += text[i];
+  }
+  const std::optional<IpAddress> address = IpAddress::Parse(stripped);
+  if (!address || !address->is_v4_mapped()) return address;
+  const auto& bytes = address->bytes;
+  return IpAddress{{bytes[12], bytes[13], bytes[14], bytes[15]}};
+}
+
+std::optional<IpPrefix> ParseLegacyCidr(std::string_view text) {
+  const std::vector<std::string_view> parts = Split(text, '/');
+  const std::optional<IpAddress> address = ParseLegacyIp(parts[0]);
+  int64_t length = 0;
+  if (!address || parts.size() != 2 || !ParseInteger(parts[1], length) ||
+      !absl::ascii_isdigit(parts[1][0]))
+    return std::nullopt;
+  if (!address->is_v6 && Contains(text, ":")) length -= 96;
+  if (length < 0 || length > address->bits()) return std::nullopt;
+  return IpPrefix{*address, static_cast<int>(length)};
 }
 
 void AddComplaints(FieldErrors& errors, const std::string& field, const Json& value,
@@ -198,29 +199,6 @@ void ValidateLabelSelector(const Json& selector, const std::string& field, Field
   }
 }
 
-namespace {
-
-// Other programs might read it as another range. `cidr` is one.
-const char* AmbiguityOf(const std::string& cidr) {
-  const size_t slash = cidr.find('/');
-  const std::string address = cidr.substr(0, slash);
-  if (cidr[slash + 1] == '0' && cidr.size() > slash + 2)
-    return "must not have leading 0s in IP or prefix length";
-  unsigned char bytes[16] = {};
-  const bool four = inet_pton(AF_INET, address.c_str(), bytes) == 1;
-  if (!four && inet_pton(AF_INET6, address.c_str(), bytes) != 1) return nullptr;
-  static constexpr unsigned char kMapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  if (!four && std::equal(std::begin(kMapped), std::end(kMapped), bytes))
-    return "must not have an IPv4-mapped IPv6 address";
-  for (int bit = std::stoi(cidr.substr(slash + 1)); bit < (four ? 32 : 128); ++bit) {
-    if ((bytes[bit / 8] & (0x80 >> (bit % 8))) != 0)
-      return "must not have bits set beyond the prefix length";
-  }
-  return nullptr;
-}
-
-}  // namespace
-
 std::string FormatLabelSelector(const Json& selector) {
   std::vector<std::string> parts;
   const Json& labels = At(selector, {"matchLabels"});
@@ -296,13 +274,14 @@ void ValidateIpAddress(const std::string& value, const std::string& field, Field
 }
 
 void ValidateCidr(const std::string& value, const std::string& field, FieldErrors& errors) {
-  if (IsCidr(value)) {
-    const char* ambiguity = AmbiguityOf(value);
-    if (ambiguity != nullptr) AddInvalid(errors, field, value, ambiguity);
-    return;
-  }
-  AddInvalid(errors, field, value,
-             "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+  const auto reject = [&](std::string_view why) { AddInvalid(errors, field, value, why); };
+  const std::optional<IpPrefix> prefix = IpPrefix::Parse(value);
+  if (!prefix)
+    return reject(ParseLegacyCidr(value)
+                      ? "must not have leading 0s in IP or prefix length"
+                      : "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+  if (prefix->address.is_v4_mapped()) return reject("must not have an IPv4-mapped IPv6 address");
+  if (*prefix != prefix->Masked()) reject("must not have bits set beyond the prefix length");
 }
 
 void ValidateRoutableIp(const std::string& value, const std::string& field, FieldErrors& errors) {

@@ -9,12 +9,16 @@
 #include <vector>
 
 #include "object/names.h"
+#include "server/kube/formats/ip_address.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 
 bool IsIpAddress(std::string_view value);
 bool IsCidr(std::string_view value);  // "10.9.8.0/24"
+// As Kubernetes reads a stored address: leading zeros are ignored, and ::ffff:1.2.3.4 is IPv4.
+std::optional<IpAddress> ParseLegacyIp(std::string_view text);
+std::optional<IpPrefix> ParseLegacyCidr(std::string_view text);
 
 // Adds one Invalid error per complaint.
 void AddComplaints(FieldErrors& errors, const std::string& field, const Json& value,

@@ -1,0 +1,106 @@
+#include "server/kube/resources/update_errors.h"
+
+#include <set>
+
+#include "object/text.h"
+#include "server/kube/document/path.h"
+#include "server/kube/resources/validation.h"
+
+namespace pintle::server::kube {
+namespace {
+
+// `old`, without a list of addresses that the update changes. As upstream, a stored address that is
+// forbidden must not get a new port or become ready.
+Json WithoutChangedAddresses(const Resource& resource, const Json& object, Json old) {
+  static constexpr struct {
+    const char *kind, *parent, *list;  // no parent: the object itself
+  } kLists[] = {{"EndpointSlice", nullptr, "endpoints"},
+                {"Endpoints", nullptr, "subsets"},
+                {"Service", "spec", "externalIPs"}};
+  for (const auto& [kind, parent, list] : kLists) {
+    if (resource.kind != kind) continue;
+    const Json& now = parent == nullptr ? object : At(object, {parent});
+    Json& before = parent == nullptr ? old : MakeObject(old, parent);
+    if (At(now, {list}) != At(before, {list})) before.erase(list);
+  }
+  return old;
+}
+
+// `field`, with the name of each list item in the place of its index: "spec.ports[http].port".
+std::string PathByNames(const Json& object, std::string_view field) {
+  std::string path;
+  const Json* value = &object;
+  for (const std::string_view step : Split(field, '.')) {
+    const std::string_view name = step.substr(0, step.find('['));
+    value = &At(*value, {name});
+    int64_t index = 0;
+    const bool is_item =
+        name != step && !value->is_object() &&
+        ParseInteger(step.substr(name.size() + 1, step.size() - name.size() - 2), index);
+    if (is_item && value->is_array() && static_cast<size_t>(index) < value->size())
+      value = &(*value)[static_cast<size_t>(index)];
+    StrAppend(&path, ".",
+              is_item ? StrCat(name, "[", StringAt(*value, {"name"}), "]") : std::string(step));
+  }
+  return path;
+}
+
+std::string ErrorIdentity(const Json& object, const FieldError& error) {
+  std::string_view text = error.message;
+  const size_t value_end = text.starts_with("Invalid value: {")    ? text.rfind("}: ")
+                           : text.starts_with("Invalid value: [{") ? text.rfind("}]: ")
+                                                                   : std::string_view::npos;
+  if (value_end != std::string_view::npos) text.remove_prefix(value_end);
+  return StrCat(PathByNames(object, error.field), ": ", text);
+}
+
+// `stored`: the errors of `old`, by two ways to validate it.
+FieldErrors WithoutStoredErrors(const FieldErrors& errors, const Json& object,
+                                const FieldErrors (&stored)[2], const Json& old) {
+  std::multiset<std::string> excuses[2];
+  for (const int way : {0, 1}) {
+    for (const FieldError& error : stored[way]) excuses[way].insert(ErrorIdentity(old, error));
+  }
+  FieldErrors added;
+  for (const FieldError& error : errors) {
+    const std::string identity = ErrorIdentity(object, error);
+    bool is_excused = false;
+    for (auto& each : excuses) is_excused |= !each.extract(identity).empty();
+    if (!is_excused) added.Add(error);
+  }
+  if (errors.omitted() == 0) return added;
+  // Of the omitted errors, only the number is known.
+  const bool as_many = errors.size() == stored[0].size() || errors.size() == stored[1].size();
+  return added.empty() && as_many ? added : errors;
+}
+
+}  // namespace
+
+FieldErrors NewErrorsOf(const Resource& resource, const Subresource* subresource,
+                        const Json& object, const Json& old) {
+  const bool is_built_in = resource.shape == nullptr;
+  const bool is_part = subresource != nullptr && subresource->scope == UpdateScope::kPart;
+  const bool metadata_changed = At(object, {"metadata"}) != At(old, {"metadata"});
+  const auto validate = [&](const Json& now, const Json* before) {
+    FieldErrors errors;
+    if (metadata_changed) ValidateObjectMeta(now, resource, errors);
+    if (is_built_in && (!is_part || before == nullptr)) resource.validate(now, before, errors);
+    if (before != nullptr && subresource != nullptr && subresource->validate != nullptr)
+      subresource->validate(now, *before, errors);
+    return errors;
+  };
+  FieldErrors errors = validate(object, &old);
+  if (!errors.empty()) {
+    // Some rules apply only to updates, so the stored object is also checked as an update that
+    // changes nothing. A part may reject even that for a valid object: a static pod's resize.
+    const Json stored = is_built_in ? WithoutChangedAddresses(resource, object, old) : old;
+    errors = WithoutStoredErrors(
+        errors, object,
+        {validate(stored, nullptr), is_part ? FieldErrors() : validate(stored, &stored)}, stored);
+  }
+  // A custom resource is excused value by value instead, and only where it is unchanged.
+  if (!is_built_in) resource.validate(object, &old, errors);
+  return errors;
+}
+
+}  // namespace pintle::server::kube
