@@ -1,4 +1,4 @@
-"""What must be the same in the outcomes of a case: the status, the stored object, and what webhooks were told."""
+"""What must be the same in the outcomes of a case: the status, the warnings, the stored object, and what webhooks were told."""
 
 import json
 import re
@@ -15,7 +15,7 @@ TOLD_TO_WEBHOOKS = ("operation", "kind", "resource", "requestKind", "requestReso
 
 @dataclass
 class Difference:
-    aspect: str  # "status", "stored" or "webhooks"; of the administrator's create: "created"
+    aspect: str  # "status", "errors", "warnings", "stored" or "webhooks"; of the administrator's create: "created"
     upstream: object
     pintle: object
     path: str = ""  # within the object
@@ -56,6 +56,25 @@ def compare_statuses(aspect, upstream, pintle):
         return []
     messages = (each.json.get("message", "")[:300] for each in (upstream, pintle) if not each.ok)
     return [Difference(aspect, upstream.status, pintle.status, message=" | ".join(messages))]
+
+
+def compare_warnings(upstream, pintle) -> list[Difference]:
+    theirs, ours = set(upstream.warnings), set(pintle.warnings)
+    return [*(Difference("warnings", each, None) for each in sorted(theirs - ours)),
+            *(Difference("warnings", None, each) for each in sorted(ours - theirs))]
+
+
+def compare_error_fields(upstream, pintle) -> list[Difference]:
+    """The fields that only one server names, if both find the object invalid."""
+    theirs, ours = upstream.errors, pintle.errors
+    return [Difference("errors", theirs.get(field), ours.get(field), "." + field)
+            for field in sorted(theirs.keys() ^ ours.keys()) if upstream.status == pintle.status]
+
+
+def compare_responses(upstream, pintle) -> list[Difference]:
+    if found := compare_statuses("status", upstream, pintle):
+        return found
+    return compare_warnings(upstream, pintle) + (compare_objects("stored", upstream.json, pintle.json) if upstream.ok else [])
 
 
 def told(calls):

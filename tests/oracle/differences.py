@@ -160,6 +160,22 @@ def reason_in_sweep(probe, difference):
                 reason_in_field(difference))
 
 
+# What a release after 1.34 changed: the release, the kinds, the field, the change, and a pattern for the difference as it is
+# printed. A row applies only to an older kube-apiserver.
+CHANGED_IN_RELEASE = [
+    # Pods and workloads
+
+    # Core, networking and storage
+
+    # Other groups
+]
+
+
+def reason_in_release(kind: str, difference, minor: int) -> str | None:
+    return next((f"{field}: since 1.{release}, {change}." for release, kinds, field, change, pattern in CHANGED_IN_RELEASE
+                 if minor < release and re.fullmatch(kinds, kind) and re.search(pattern, str(difference))), None)
+
+
 # Reason → the kind and the paths of the fields.
 KNOWN_IN_STORE = {
     "Pintle aggregates ClusterRoles itself, and no controller manager runs here": ("ClusterRole", ".rules["),

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 from dataclasses import dataclass
 
@@ -11,6 +12,8 @@ from tests.lib.cluster import Cluster
 from tests.lib.etcd import Gateway, encoded
 
 JSON = "application/json"
+# Pintle's own warning about a kind that nothing acts on.
+NO_CONTROLLER = re.compile("^Pintle stores ")
 
 
 @dataclass
@@ -18,6 +21,7 @@ class Response:
     status: int
     raw: bytes
     audit_id: str | None = None
+    warnings: tuple[str, ...] = ()
 
     @property
     def ok(self):
@@ -26,6 +30,12 @@ class Response:
     @property
     def json(self):
         return json.loads(self.raw) if self.raw.startswith(b"{") else {}
+
+    @property
+    def errors(self) -> dict[str, str]:
+        """A message for each field that is invalid."""
+        causes = self.json.get("details", {}).get("causes", ()) if self.status == 422 else ()
+        return {each.get("field", ""): each.get("message", "") for each in causes}
 
 
 class Server:
@@ -49,7 +59,9 @@ class Server:
                 raw.putheader(name, value)
             raw.endheaders(body)
             response = raw.getresponse()
-            return Response(response.status, response.read(), response.getheader("Audit-Id"))
+            warnings = (re.sub(r"\\(.)", r"\1", each[len('299 - "'):-1]) for each in response.headers.get_all("Warning", ()))
+            return Response(response.status, response.read(), response.getheader("Audit-Id"),
+                            tuple(each for each in warnings if not NO_CONTROLLER.search(each)))
 
 
 def signing_request(directory):
@@ -60,17 +72,23 @@ def etcd_call(url, method, **fields):
     return Gateway(url).must("kv/" + method, {name: encoded(value) for name, value in fields.items()})
 
 
-def start(stack, program, directory, secure=True):
+def start_pintle(stack, directory: str, secure: bool = True, disabled_plugins: tuple[str, ...] = ()) -> Server:
+    cluster = Cluster(directory, 1, secure=secure, extra=[
+        f"--api-token-auth-file={write_token_file(directory)}", f"--api-disable-admission-plugins={','.join(disabled_plugins)}",
+        "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"])
+    stack.callback(cluster.members[0].stop, signal.SIGKILL)
+    cluster.start()
+    return Server("pintle", cluster.layout["api"][0], secure, cluster.client_url(0))
+
+
+def start(stack, program, directory, secure=True, disabled_plugins=()):
     """Upstream and Pintle, ready. `stack`, an ExitStack, stops them. Without `secure`, Pintle has no TLS."""
+    pintle = start_pintle(stack, directory, secure, disabled_plugins)
     tokens = write_token_file(directory)
     upstream = KubeApiserver(program, directory, [
         f"--token-auth-file={tokens}", "--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
-        "--allow-privileged", "--watch-cache=false", *feature_flags(program)])
+        "--allow-privileged", "--watch-cache=false", f"--disable-admission-plugins={','.join(disabled_plugins)}",
+        *feature_flags(program)])
     upstream.start(stack)
-    cluster = Cluster(directory, 1, secure=secure, extra=[
-        f"--api-token-auth-file={tokens}", "--api-enable-admission-plugins=TaintNodesByCondition,StorageObjectInUseProtection"])
-    stack.callback(cluster.members[0].stop, signal.SIGKILL)
-    cluster.start()
-    pintle = Server("pintle", cluster.layout["api"][0], secure, cluster.client_url(0))
     upstream.wait_ready()
     return Server("upstream", upstream.port, etcd_url=upstream.etcd_url, minor=minor_version(program)), pintle
