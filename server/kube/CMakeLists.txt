@@ -250,6 +250,8 @@ pintle_sources(pintle_kube
     registry/param_access.cc
     request/config_object.cc
     request/discovery.cc
+    request/group_versions.cc
+    request/resource_discovery.cc
     request/runtime_config.cc
     request/websocket.cc
     request/yaml.cc

@@ -1,6 +1,5 @@
 #include "server/kube/meta_pages.h"
 
-#include <set>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -19,28 +18,6 @@ void SendAggregated(const net::HttpRequest& request, const Reply& reply, const s
   headers.Add("etag", etag);
   const bool is_known = Contains(request.headers.Get("if-none-match"), etag);
   reply.exchange->Respond(is_known ? 304 : 200, std::move(headers), is_known ? "" : json);
-}
-
-Json RootPaths(const ResourceList& resources) {
-  Json paths = Json::array({"/api", "/api/v1", "/apis"});
-  std::set<std::string> seen;
-  for (const Resource* row : resources) {
-    for (const std::string& path :
-         {StrCat("/apis/", row->group), StrCat("/apis/", row->group, "/", row->version)}) {
-      if (!row->group.empty() && seen.insert(path).second) paths.push_back(path);
-    }
-  }
-  for (const char* path : {"/flagz", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/readyz",
-                           "/statusz", "/version"})
-    paths.push_back(path);
-  return {{"paths", std::move(paths)}};
-}
-
-VersionPriorities PrioritiesOf(const RemoteApis::List& apis) {
-  VersionPriorities priorities;
-  for (const auto& api : apis)
-    priorities.push_back({api->group, api->version, api->version_priority, api->is_local});
-  return priorities;
 }
 
 }  // namespace
@@ -69,31 +46,28 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
   if (request.method != "GET") return false;
   std::string_view path = request.path;
   if (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
-  const Sources sources{face_.kinds.registry(), face_.apis.kinds(), face_.apis.All()};
-  const RegistryPtr& registry = sources.registry;
-  const RemoteApis::Kinds& remote = sources.remote;
-  ResourceList with_remote;
-  if (!remote.empty()) {
-    with_remote = registry->resources();
-    for (const auto& each : remote) with_remote.push_back(each.get());
-  }
-  const ResourceList& resources = remote.empty() ? registry->resources() : with_remote;
+  Sources sources{face_.kinds.registry(), face_.apis.GroupVersions()};
+  // A server of the past calls no other server.
+  if (face_.options.is_read_only)
+    std::erase_if(sources.api_services, [](const auto& each) { return !each.is_local(); });
+  const auto table = [&](DiscoveryForm form = DiscoveryForm::kPlain) {
+    return MakeDiscoveryTable(sources.registry->resources(), sources.api_services, form);
+  };
   if (path == "/" || path == "/api" || path == "/apis") {
     const std::optional<std::string> version =
         path == "/" ? std::nullopt : AggregatedVersion(request.headers.Get("accept"));
     const auto document = Cached(sources, StrCat(path, version.value_or("")), [&] {
-      const VersionPriorities priorities = PrioritiesOf(sources.apis);
-      if (version) return AggregatedDiscovery(resources, priorities, path == "/api", *version);
-      if (path == "/") return RootPaths(resources);
-      return path == "/api" ? ApiVersions(face_.options.advertised_address)
-                            : ApiGroups(resources, priorities);
+      if (version)
+        return AggregatedDiscovery(table(DiscoveryForm::kAggregated), path == "/api", *version);
+      if (path == "/") return RootPaths(table());
+      return path == "/api" ? ApiVersions(face_.options.advertised_address) : ApiGroups(table());
     });
     version ? SendAggregated(request, reply, *version, document->json, document->etag)
             : reply.SendText(200, document->json);
   } else if (path == "/version") {
     reply.Send(200, VersionDocument());
   } else if (path == "/api/v1") {
-    reply.Send(200, *ApiResources(resources, "", "v1"));
+    reply.Send(200, *ApiResources(table(), "", "v1"));
   } else if (path.starts_with("/apis/")) {
     path.remove_prefix(6);
     const size_t slash = path.find('/');
@@ -101,8 +75,8 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
       return false;
     const std::optional<Json> document =
         slash == std::string_view::npos
-            ? ApiGroup(resources, PrioritiesOf(sources.apis), path)
-            : ApiResources(resources, path.substr(0, slash), path.substr(slash + 1));
+            ? ApiGroup(table(), path)
+            : ApiResources(table(), path.substr(0, slash), path.substr(slash + 1));
     if (!document) return false;
     reply.Send(200, *document);
   } else {

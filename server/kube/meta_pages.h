@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "base/mutex.h"
@@ -27,8 +28,7 @@ class MetaPages {
   // What discovery is made from.
   struct Sources {
     RegistryPtr registry;
-    RemoteApis::Kinds remote;
-    RemoteApis::List apis;
+    std::vector<ApiGroupVersion> api_services;
     bool operator==(const Sources&) const = default;
   };
   // The documents that list every group.

@@ -60,16 +60,23 @@ void DispatchSubresource(const CallPtr& call) {
   HandleWrite(call, route.write);
 }
 
-void DispatchRemote(const CallPtr& call) {
-  if (IsLongRunning(call->attributes)) call->ticket->Leave();
+void AwaitApiChecks(const CallPtr& call, const RemoteApis::List& apis,
+                    void (*next)(const CallPtr&)) {
+  if (apis.empty()) return next(call);
   Await<Done>(
       call, Wait::kOutside,
-      [&call](auto resume) {
-        call->face.control_plane->availability().EnsureKnown(
-            call->remote, call->executor(),
-            [resume = std::move(resume)]() mutable { resume(Done{}); });
+      [&](auto resume) {
+        call->face.control_plane->availability().Check(
+            apis, call->executor(), [resume = std::move(resume)]() mutable { resume(Done{}); });
       },
-      [call](Done) { PassOn(*call); });
+      [call, next](Done) { next(call); });
+}
+
+// A client that the API has served must find it in discovery.
+void DispatchRemote(const CallPtr& call) {
+  if (IsLongRunning(call->attributes)) call->ticket->Leave();
+  if (call->face.apis.IsCurrent(*call->remote)) return PassOn(*call);
+  AwaitApiChecks(call, {call->remote}, [](const CallPtr& checked) { PassOn(*checked); });
 }
 
 void DispatchPage(const CallPtr& call) {
@@ -93,6 +100,9 @@ void Dispatch(const CallPtr& call) {
         BadRequest("this server shows the past: it is read-only, and calls no other server"));
   if (call->remote != nullptr) return DispatchRemote(call);
   if (call->refusal) return call->reply.SendError(*call->refusal);
+  // An available API is not reported as stale just because this member has not checked it yet.
+  if (call->request.path == "/apis" && !call->face.options.is_read_only)
+    return AwaitApiChecks(call, call->face.apis.Unchecked(), DispatchPage);
   if (!call->has_resource()) return DispatchPage(call);
   if (call->resource().is_review) return HandleReview(call);
   if (call->resource().make_all != nullptr) return HandleMade(call);

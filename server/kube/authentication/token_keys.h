@@ -21,6 +21,8 @@
 
 namespace pintle::server::kube {
 
+class Store;
+
 struct TokenKeySet {
   std::shared_ptr<const crypto::Signatures> signing;  // null: no tokens are issued here
   std::string signing_id;

@@ -10,13 +10,16 @@
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/registry/server_write.h"
+#include "server/kube/request/resource_discovery.h"
 #include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr absl::Duration kAnswerWithin = absl::Seconds(4);
-constexpr const char* kAutoManagedLabel = "kube-aggregator.kubernetes.io/automanaged";
+constexpr const char* kAcceptAggregated =
+    "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,"
+    "application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList";
 
 const Resource& ApiServiceRowOfTable() {
   static const Resource& row = *FindResource("apiregistration.k8s.io", "v1", "apiservices");
@@ -31,7 +34,7 @@ std::string DiscoveryPath(const RemoteApi& api) {
 
 void Availability::Run(const RoundPtr& round) {
   for (const std::shared_ptr<const RemoteApi>& api : face_.apis.All()) {
-    if (api->is_local) {
+    if (api->is_local()) {
       Tell(*api, true, "Local", "Local APIServices are always available");
       DropIfUnserved(round, *api);
     } else {
@@ -60,41 +63,62 @@ void Availability::DropIfUnserved(const RoundPtr& round, const RemoteApi& api) {
            {.guards = {{key, (*found)->mod_revision}}, .puts = {}, .deletes = {key}});
 }
 
-void Availability::EnsureKnown(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
-                               absl::AnyInvocable<void()> done) {
-  if (face_.apis.Knows(api->name)) return done();
-  Ask(api, executor, std::move(done));
+void Availability::Check(const RemoteApis::List& apis, net::Executor& executor,
+                         absl::AnyInvocable<void()> done) {
+  if (apis.empty()) return done();
+  const auto left = std::make_shared<size_t>(apis.size());
+  const auto finish = std::make_shared<absl::AnyInvocable<void()>>(std::move(done));
+  for (const auto& api : apis) {
+    Ask(api, executor, [left, finish] {
+      if (--*left == 0) (*finish)();
+    });
+  }
 }
 
+// As in kube-apiserver, the group version's own page decides availability, but its content counts
+// only if the server has no aggregated discovery.
 void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
                        absl::AnyInvocable<void()> done) {
-  static const User& self = *new User{"system:kube-aggregator", {}, {std::string(kMastersGroup)}};
-  net::HttpClientRequest request{.target = DiscoveryPath(*api), .timeout = kAnswerWithin};
-  request.headers.Add("accept", "application/json");
-  AddRemoteUser(self, request.headers);
-  face_.callees.Send(
-      api->callee, /*shows_certificate=*/true, std::move(request), face_.store.view(), executor,
-      [this, api,
-       done = std::move(done)](const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-        TakeResponse(*api, response);
-        done();
-      });
+  auto take_plain = [this, api, &executor, done = std::move(done)](const Response& plain) mutable {
+    if (!plain.ok() || plain->status / 100 != 2) {
+      TakeFailure(*api, plain);
+      return done();
+    }
+    Get(*api, "/apis", kAcceptAggregated, executor,
+        [this, api, list = plain->body, done = std::move(done)](const Response& all) mutable {
+          std::optional<Json> resources;
+          if (all.ok() && all->status == 200)
+            resources =
+                ResourcesOfAggregatedList(ParseBoundedJson(all->body), api->group, api->version);
+          if (!resources) resources = ResourcesOfPlainList(ParseBoundedJson(list));
+          face_.apis.Record(*api, std::move(resources));
+          Tell(*api, true, "Passed", "all checks passed");
+          done();
+        });
+  };
+  Get(*api, DiscoveryPath(*api), "application/json", executor, std::move(take_plain));
 }
 
-void Availability::TakeResponse(const RemoteApi& api,
-                                const absl::StatusOr<net::HttpClientResponse>& response) {
+void Availability::Get(const RemoteApi& api, std::string path, const char* accept,
+                       net::Executor& executor, absl::AnyInvocable<void(const Response&)> done) {
+  static const User& self = *new User{"system:kube-aggregator", {}, {std::string(kMastersGroup)}};
+  net::HttpClientRequest request{.target = std::move(path), .timeout = kAnswerWithin};
+  request.headers.Add("accept", accept);
+  AddRemoteUser(self, request.headers);
+  face_.callees.Send(api.callee, /*shows_certificate=*/true, std::move(request), face_.store.view(),
+                     executor, std::move(done));
+}
+
+void Availability::TakeFailure(const RemoteApi& api, const Response& response) {
   const absl::Status& status = response.status();
   std::string why(status.message());
   if (FromMember(status, false).lacks_key) return;  // that says nothing about the Service
+  face_.apis.Record(api, std::nullopt);
   if (absl::IsNotFound(status)) return Tell(api, false, "ServiceNotFound", why);
   const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   if (!status.ok() && !is_silent) return Tell(api, false, "ServiceAccessError", why);
-  if (status.ok() && response->status != 200)
-    why = StrCat("bad status from ", DiscoveryPath(api), ": ", response->status);
-  if (!why.empty())
-    return Tell(api, false, "FailedDiscoveryCheck", StrCat("failing or missing response: ", why));
-  face_.apis.Learn(api.name, KindsOf(api, ParseBoundedJson(response->body)));
-  Tell(api, true, "Passed", "all checks passed");
+  if (status.ok()) why = StrCat("bad status from ", DiscoveryPath(api), ": ", response->status);
+  Tell(api, false, "FailedDiscoveryCheck", StrCat("failing or missing response: ", why));
 }
 
 void Availability::Tell(const RemoteApi& api, bool available, const std::string& reason,

@@ -17,16 +17,19 @@ class Availability {
  public:
   explicit Availability(FaceContext& face) : face_(face) {}
   void Run(const RoundPtr& round);
-  // Calls `done` on the executor's thread; first asks the API for its resources, if they are not
-  // known. A client that it has served must find it in discovery.
-  void EnsureKnown(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
-                   absl::AnyInvocable<void()> done);
+  // Checks the APIs now, and then calls `done` on the executor's thread.
+  void Check(const RemoteApis::List& apis, net::Executor& executor,
+             absl::AnyInvocable<void()> done);
 
  private:
+  using Response = absl::StatusOr<net::HttpClientResponse>;
+
   void DropIfUnserved(const RoundPtr& round, const RemoteApi& api);
   void Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
            absl::AnyInvocable<void()> done);
-  void TakeResponse(const RemoteApi& api, const absl::StatusOr<net::HttpClientResponse>& response);
+  void Get(const RemoteApi& api, std::string path, const char* accept, net::Executor& executor,
+           absl::AnyInvocable<void(const Response&)> done);
+  void TakeFailure(const RemoteApi& api, const Response& response);
   void Tell(const RemoteApi& api, bool available, const std::string& reason,
             const std::string& message);
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "object/text.h"
-#include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
@@ -17,7 +16,16 @@ std::shared_ptr<const RemoteApi> ApiOf(const Json& object) {
   api->group = StringAt(spec, {"group"});
   api->version = StringAt(spec, {"version"});
   api->version_priority = IntAt(spec, {"versionPriority"});
-  api->is_local = At(spec, {"service"}).is_null();
+  api->group_priority = IntAt(spec, {"groupPriorityMinimum"});
+  api->source = RemoteApi::Source::kAggregated;
+  if (At(spec, {"service"}).is_null()) {
+    const Json& label = At(object, {"metadata", "labels", kAutoManagedLabel});
+    api->source = label == "true" || label == "onstart" ? RemoteApi::Source::kManagedService
+                                                        : RemoteApi::Source::kLocalService;
+  }
+  api->backend =
+      StrCat(api->name, StringAt(object, {"metadata", "uid"}), Dump(At(spec, {"service"})));
+  api->is_available = HasCondition(object, "Available");
   api->callee = Callee::Of(spec);
   return api;
 }
@@ -42,7 +50,7 @@ std::shared_ptr<const RemoteApi> RemoteApis::Find(std::string_view path) {
   const auto found = std::find_if(all.begin(), all.end(), [&](const auto& each) {
     return each.second->group == group && each.second->version == version;
   });
-  return found == all.end() || found->second->is_local ? nullptr : found->second;
+  return found == all.end() || found->second->is_local() ? nullptr : found->second;
 }
 
 RemoteApis::List RemoteApis::All() {
@@ -59,60 +67,47 @@ bool RemoteApis::IsComplete() {
   return !apis_.is_blind();
 }
 
-void RemoteApis::Learn(const std::string& name, Kinds kinds) {
+void RemoteApis::Record(const RemoteApi& api, std::optional<Json> resources) {
   const std::lock_guard lock(mutex_);
-  kinds_[name] = std::move(kinds);
-  std::erase_if(kinds_, [&](const auto& known) {
-    return std::none_of(apis_.all().begin(), apis_.all().end(),
-                        [&](const auto& api) { return api.second->name == known.first; });
+  const auto [known, is_new] = checked_.try_emplace(api.backend);
+  if (!resources) {
+    known->second = nullptr;
+  } else if (known->second == nullptr || *known->second != *resources) {
+    // Only then, because a new pointer invalidates the cached documents.
+    known->second = std::make_shared<const Json>(*std::move(resources));
+  }
+  if (!is_new) return;
+  std::erase_if(checked_, [&](const auto& checked) {
+    return std::ranges::none_of(
+        apis_.all(), [&](const auto& each) { return each.second->backend == checked.first; });
   });
 }
 
-bool RemoteApis::Knows(const std::string& name) {
+bool RemoteApis::IsCurrent(const RemoteApi& api) {
   const std::lock_guard lock(mutex_);
-  return kinds_.contains(name);
+  const auto known = checked_.find(api.backend);
+  return known != checked_.end() && known->second != nullptr;
 }
 
-RemoteApis::Kinds RemoteApis::kinds() {
+RemoteApis::List RemoteApis::Unchecked() {
+  List apis = All();
   const std::lock_guard lock(mutex_);
-  apis_.CatchUp();
-  Kinds all;
-  for (const auto& each : apis_.all()) {
-    const auto known = kinds_.find(each.second->name);
-    if (known != kinds_.end()) all.insert(all.end(), known->second.begin(), known->second.end());
-  }
-  return all;
+  std::erase_if(apis, [&](const auto& api) {
+    return api->is_local() || !api->is_available || checked_.contains(api->backend);
+  });
+  return apis;
 }
 
-RemoteApis::Kinds KindsOf(const RemoteApi& api, const Json& resource_list) {
-  std::vector<std::shared_ptr<Resource>> rows;
-  for (const Json& each : At(resource_list, {"resources"})) {
-    const std::string name = StringAt(each, {"name"});
-    const size_t slash = name.find('/');
-    const std::vector<std::string> verbs = StringsOf(At(each, {"verbs"}));
-    if (slash != std::string::npos) {
-      const auto owner = std::find_if(rows.begin(), rows.end(), [&](const auto& row) {
-        return row->plural == name.substr(0, slash);
-      });
-      if (owner != rows.end())
-        (*owner)->subresources.push_back({name.substr(slash + 1), StringAt(each, {"group"}),
-                                          StringAt(each, {"version"}), StringAt(each, {"kind"}),
-                                          verbs});
-      continue;
-    }
-    auto row = std::make_shared<Resource>();
-    row->group = api.group;
-    row->version = api.version;
-    row->plural = name;
-    row->singular = StringAt(each, {"singularName"});
-    row->kind = StringAt(each, {"kind"});
-    row->namespaced = At(each, {"namespaced"}) == true;
-    row->verbs = verbs;
-    row->short_names = StringsOf(At(each, {"shortNames"}));
-    row->categories = StringsOf(At(each, {"categories"}));
-    rows.push_back(std::move(row));
+std::vector<ApiGroupVersion> RemoteApis::GroupVersions() {
+  const List apis = All();
+  const std::lock_guard lock(mutex_);
+  std::vector<ApiGroupVersion> entries;
+  for (const auto& api : apis) {
+    entries.push_back(*api);
+    if (const auto known = checked_.find(api->backend); known != checked_.end())
+      entries.back().remote_resources = known->second;
   }
-  return {rows.begin(), rows.end()};
+  return entries;
 }
 
 }  // namespace pintle::server::kube

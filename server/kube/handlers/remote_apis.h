@@ -5,31 +5,32 @@
 // Source: kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "server/kube/request/group_versions.h"
 #include "server/kube/storage/kept_objects.h"
 #include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {
 
-struct RemoteApi {
-  std::string name;  // "v1beta1.metrics.k8s.io"
-  std::string group, version;
-  int64_t version_priority = 0;
-  bool is_local = false;  // this server's own
+inline constexpr const char* kAutoManagedLabel = "kube-aggregator.kubernetes.io/automanaged";
+
+struct RemoteApi : ApiGroupVersion {
+  std::string name;           // "v1beta1.metrics.k8s.io"
+  std::string backend;        // changes when the APIService is replaced or names another Service
+  bool is_available = false;  // by the stored condition, which any member may have written
   Callee callee;
 };
 
 class RemoteApis {
  public:
   using List = std::vector<std::shared_ptr<const RemoteApi>>;
-  using Kinds = std::vector<std::shared_ptr<const Resource>>;
 
   // `store` outlives this.
   explicit RemoteApis(Store& store);
@@ -39,18 +40,17 @@ class RemoteApis {
   bool IsComplete();  // false: an APIService cannot be read at the moment
   List All();
 
-  // The kinds that a server has, for discovery.
-  void Learn(const std::string& name, Kinds kinds);
-  bool Knows(const std::string& name);
-  Kinds kinds();
+  // The result of this member's last check: the API's resources, or nullopt if it failed.
+  void Record(const RemoteApi& api, std::optional<Json> resources);
+  bool IsCurrent(const RemoteApi& api);
+  // The available APIs that this member has not checked yet.
+  List Unchecked();
+  std::vector<ApiGroupVersion> GroupVersions();
 
  private:
   std::mutex mutex_;  // guards the rest
   KeptObjects<std::shared_ptr<const RemoteApi>> apis_;
-  std::map<std::string, Kinds> kinds_;  // by the names of APIs; also of some that are gone
+  std::map<std::string, std::shared_ptr<const Json>> checked_;  // by backend; some may be gone
 };
-
-// What GET /apis/<group>/<version> of another server says, as rows for discovery.
-RemoteApis::Kinds KindsOf(const RemoteApi& api, const Json& resource_list);
 
 }  // namespace pintle::server::kube

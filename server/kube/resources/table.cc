@@ -27,8 +27,7 @@ constexpr Resource (*kCoreRows[])() = {BindingRow,
                                        ServiceAccountRow,
                                        ServiceRow};
 
-// The core group first, then groups in alphabetical order: kubectl's short names prefer the
-// earlier. A kind's other versions come after the stored one, from which they are made.
+// A kind's other versions come after the stored one, from which they are made.
 std::vector<Resource> MakeTable() {
   std::vector<Resource> rows;
   const auto add = [&rows](std::initializer_list<Resource (*)()> makers) {

@@ -4,7 +4,7 @@ import functools
 
 from tests.lib.api import BINDINGS, CORE, Api, has_condition
 from tests.lib.cluster import ClusterTest
-from tests.lib.deadline import DEADLINE
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.https_server import HttpsServer
 from tests.lib.processes import free_ports, main, run, temporary_directory
 
@@ -100,6 +100,21 @@ class ApiServices(ClusterTest):
             (each["type"], each["status"]) == ("Available", "False") for each in found["status"]["conditions"]))
         self.assertIn("error trying to reach service", self.api.response("GET", GROUP + "/nodes").text)
         self.cluster.kubectl("get", "pods")
+        self.assertEqual(self.discovered(), [{"version": "v1beta1", "freshness": "Stale"}])
+
+    def discovered(self):
+        groups = self.api.must("GET", "/apis", headers={
+            "Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"})["items"]
+        return next(group["versions"] for group in groups if group["metadata"]["name"] == "metrics.k8s.io")
+
+    def test_one_that_another_member_found_available_is_not_stale(self):
+        self.api.patch(f"{API_SERVICES}/{NAME}/status", {"status": {"conditions": [{"type": "Available", "status": "True"}]}})
+        self.assertEqual(self.discovered()[0]["freshness"], "Current")
+
+    def test_its_own_aggregated_discovery_is_preferred(self):
+        self.server.pages["/apis"] = lambda *_: {"kind": "APIGroupDiscoveryList", "items": [{
+            "metadata": {"name": "metrics.k8s.io"}, "versions": [{"version": "v1beta1", "resources": [{"resource": "racks"}]}]}]}
+        wait_for("its resources", lambda: [each["resource"] for each in self.discovered()[0].get("resources", ())] == ["racks"])
 
 
 if __name__ == "__main__":

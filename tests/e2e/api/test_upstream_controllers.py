@@ -6,11 +6,12 @@ import base64
 import os
 
 from cluster import ClusterError
-from tests.lib.api import CRDS, Api
+from tests.lib.api import CORE, CRDS, Api
 from tests.lib.cluster import Cluster, ClusterTest
 from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.https_server import HttpsServer
 from tests.lib.pki import certificate_request, client_tls
-from tests.lib.processes import ROOT, fetch_conda, main, pintle, run
+from tests.lib.processes import ROOT, fetch_conda, free_ports, main, pintle, run, temporary_directory
 from upstream_controllers import PACKAGE, VERSION, UpstreamControllers, find_programs
 
 CHART = os.path.join(ROOT, "deploy", "examples", "chart")
@@ -30,9 +31,38 @@ class Upstream(ClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.api = cls.cluster.api()
+        cls.serve_custom_metrics()  # first, because the autoscaler caches discovery
         cls.upstream = UpstreamControllers(cls.cluster)
         cls.addClassCleanup(cls.upstream.stop)
         cls.upstream.start(find_programs(None))
+
+    @classmethod
+    def serve_custom_metrics(cls):
+        """Like prometheus-adapter, it lists only subresources."""
+        group, version = "custom.metrics.k8s.io", "v1beta2"
+        adapter = HttpsServer(temporary_directory(cls.addClassCleanup), free_ports(1)[0])
+        cls.addClassCleanup(adapter.close)
+        adapter.pages[f"/apis/{group}/{version}"] = lambda *_: {"kind": "APIResourceList", "resources": [
+            {"name": "services/requests", "namespaced": True, "kind": "MetricValueList", "verbs": ["get"]}]}
+        adapter.pages[f"/apis/{group}/{version}/namespaces/default/services/front/requests"] = lambda *_: {
+            "kind": "MetricValueList", "apiVersion": f"{group}/{version}", "items": [{"value": "30"}]}
+        cls.api.create(CORE + "/services", {
+            "metadata": {"name": "outside"}, "spec": {"type": "ExternalName", "externalName": "localhost"}})
+        cls.api.create("/apis/apiregistration.k8s.io/v1/apiservices", {"metadata": {"name": f"{version}.{group}"}, "spec": {
+            "group": group, "version": version, "groupPriorityMinimum": 100, "versionPriority": 100,
+            "caBundle": adapter.bundle(), "service": {"namespace": "default", "name": "outside", "port": adapter.port}}})
+        cls.api.get(f"/apis/{group}/{version}")
+
+    def test_the_autoscaler_scales_on_a_custom_metric(self):
+        self.cluster.kubectl("create", "deployment", "front", "--image=front:1")
+        deployment = "/apis/apps/v1/namespaces/default/deployments/front"
+        self.api.create("/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers", {
+            "metadata": {"name": "front"}, "spec": {
+                "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "front"}, "maxReplicas": 9,
+                "metrics": [{"type": "Object", "object": {
+                    "describedObject": {"apiVersion": "v1", "kind": "Service", "name": "front"},
+                    "metric": {"name": "requests"}, "target": {"type": "AverageValue", "averageValue": "10"}}}]}})
+        self.api.wait_for(deployment, lambda found: found["status"].get("readyReplicas") == 3)
 
     def helm(self, *arguments):
         environment = {name: value for name, value in self.cluster.environment().items()

@@ -1,6 +1,7 @@
 // The order of a group's versions. The expected orders are those of kube-apiserver 1.34.
 #include "server/kube/request/discovery.h"
 
+#include "server/kube/request/resource_discovery.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -99,20 +100,43 @@ TEST_F(VersionOrderTest, ObeysALocalApiServiceOnlyInThePlainForm) {
 }
 
 TEST_F(VersionOrderTest, PlacesAggregatedApisByTheirPriority) {
-  const VersionPriorities priorities = {
-      {"autoscaling", "v1beta9", 31}, {"autoscaling", "v3", 20}, {"autoscaling", "v4", 14}};
-  ResourceList resources = {FindResource("autoscaling", "v1", "horizontalpodautoscalers"),
-                            FindResource("autoscaling", "v2", "horizontalpodautoscalers")};
-  std::vector<Resource> remote(priorities.size());
-  for (size_t i = 0; i < remote.size(); ++i) {
-    remote[i].group = priorities[i].group;
-    remote[i].version = priorities[i].version;
-    resources.push_back(&remote[i]);
-  }
+  const auto remote = ApiGroupVersion::Source::kAggregated;
+  const DiscoveryTable table =
+      MakeDiscoveryTable({FindResource("apps", "v1", "deployments"),
+                          FindResource("autoscaling", "v1", "horizontalpodautoscalers"),
+                          FindResource("autoscaling", "v2", "horizontalpodautoscalers")},
+                         {{"autoscaling", "v1beta9", remote, 1, 31},
+                          {"autoscaling", "v3", remote, 17801, 20},
+                          {"autoscaling", "v4", remote, 1, 14}},
+                         DiscoveryForm::kAggregated);
   const Names expected = {"v1beta9", "v2", "v3", "v1", "v4"};
-  EXPECT_EQ(VersionsIn(ApiGroups(resources, priorities)["groups"][0]), expected);
-  EXPECT_EQ(VersionsIn(AggregatedDiscovery(resources, priorities, false, "v2")["items"][0]),
-            expected);
+  EXPECT_EQ(VersionsIn(ApiGroups(table)["groups"][0]), expected);
+  EXPECT_EQ(VersionsIn(AggregatedDiscovery(table, false, "v2")["items"][0]), expected);
+}
+
+TEST_F(VersionOrderTest, GivesEveryBuiltInGroupAPriorityAboveCrds) {
+  for (const Resource& row : AllResources())
+    EXPECT_GT(MakeDiscoveryTable({&row}, {}, DiscoveryForm::kPlain)[0][0].group_priority, 1000)
+        << row.group;
+}
+
+TEST_F(VersionOrderTest, OmitsWhatOnlyAnEarlierKubeApiserverServed) {
+  EXPECT_TRUE(
+      MakeDiscoveryTable({}, {{"extensions", "v1beta1", ApiGroupVersion::Source::kManagedService}},
+                         DiscoveryForm::kPlain)
+          .empty());
+}
+
+TEST(RemoteDiscovery, PassesOnNoValueOfAWrongType) {
+  const Json list = Json::parse(R"({"kind":"APIGroupDiscoveryList","items":[7,{
+      "metadata":{"name":"g"},"versions":[{"version":"v1","resources":[
+      {"resource":"a","scope":1,"verbs":[2,"get"],"responseKind":[],"subresources":[3]}]}]}]})");
+  EXPECT_EQ(*ResourcesOfAggregatedList(list, "g", "v1"), Json::parse(R"([{"resource":"a","scope":"",
+      "singularResource":"","verbs":["get"],"responseKind":{"group":"","version":"","kind":""},
+      "subresources":[{"subresource":"","verbs":null,
+      "responseKind":{"group":"","version":"","kind":""}}]}])"));
+  for (const char* text : {"[]", R"({"kind":"Status"})", R"({"resources":1})"})
+    EXPECT_FALSE(ResourcesOfPlainList(Json::parse(text)).has_value()) << text;
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ void DeferErrorsForKeys(const PassPtr& pass) {
 bool LacksServerState(const Call& call) {
   if (!call.face.store.uses_kms()) return false;
   call.face.kinds.registry();
-  call.face.apis.kinds();
+  call.face.apis.All();
   return call.may_be_blind();
 }
 
