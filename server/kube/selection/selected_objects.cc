@@ -23,7 +23,8 @@ std::vector<LabelSelector::Requirement> NarrowingRequirements(const Json& select
   }
   for (const Json& each : At(selector, {"matchExpressions"})) {
     const std::string op = StringAt(each, {"operator"});
-    const std::vector<std::string> values = StringsOf(At(each, {"values"}));
+    std::vector<std::string> values;
+    for (const Json& value : At(each, {"values"})) values.push_back(StringAt(value, {}));
     if (op == "In" || op == "Exists")
       all.push_back({.key = StringAt(each, {"key"}),
                      .op = op == "In" ? kIn : kExists,
