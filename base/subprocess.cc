@@ -212,6 +212,12 @@ class Subprocess {
 
 }  // namespace
 
+std::vector<std::string> ProcessEnvironment() {
+  std::vector<std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
+  return variables;
+}
+
 absl::StatusOr<std::string> RunProgram(Program program) {
   if (program.arguments.empty()) return absl::InvalidArgumentError("the command is empty");
   if (program.environment) DropOverridden(*program.environment);

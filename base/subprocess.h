@@ -27,6 +27,9 @@ struct Program {
   const std::atomic<bool>* is_cancelled = nullptr;
 };
 
+// This process's variables, as "NAME=value".
+std::vector<std::string> ProcessEnvironment();
+
 // Returns its standard output, which no error quotes. It inherits no other files, and no blocked or
 // ignored signals. NOT_FOUND: there is no such program. FAILED_PRECONDITION: it has failed.
 // DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, CANCELLED: it was killed.

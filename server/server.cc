@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "net/client/http_pool.h"
 #include "net/io/guarded_executor.h"
 #include "net/io/listen.h"
@@ -512,7 +513,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
       std::shared_ptr<EncryptionFile> encryption,
       EncryptionFile::Open(config.api.encryption_provider_config, config.api.host_paths));
   if (encryption != nullptr && !config.api_listen_urls.empty()) encryption->PrepareWrites();
-  PINTLE_ASSIGN_OR_RETURN(Archiving archiving, PrepareArchiving(config, ProcessEnvironment()));
+  PINTLE_ASSIGN_OR_RETURN(Archiving archiving,
+                          PrepareArchiving(config, base::ProcessEnvironment()));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   const auto facts = std::make_shared<OwnFacts>(
       own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);

@@ -7,6 +7,7 @@
 #include "base/advice.h"
 #include "base/architecture.h"
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "server/cli/help.h"
 #include "server/cli/member/procedures.h"
 #include "server/config/flags.h"
@@ -37,7 +38,7 @@ std::string ErrorLines(const absl::Status& status) {
 
 int RunMember(const std::vector<std::string>& flags) {
   OpenEarlyLog();
-  const absl::StatusOr<Invocation> invocation = ParseCommandLine(flags, ProcessEnvironment());
+  const absl::StatusOr<Invocation> invocation = ParseCommandLine(flags, base::ProcessEnvironment());
   // As with etcd, a malformed flag is reported with the usage, and all else in the log.
   if (absl::IsInvalidArgument(invocation.status())) {
     std::cerr << ErrorLines(invocation.status()) << Overview();

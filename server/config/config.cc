@@ -418,12 +418,6 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   return invocation;
 }
 
-std::vector<std::string> ProcessEnvironment() {
-  std::vector<std::string> variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
-  return variables;
-}
-
 void PrintHelp(std::ostream& out) {
   out << "Every flag --some-flag can also be set with the environment variable ETCD_SOME_FLAG, or "
          "in\n"

@@ -169,9 +169,6 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.
 absl::Status CheckInitialCluster(const Config& config);
 
-// For ParseCommandLine.
-std::vector<std::string> ProcessEnvironment();
-
 // The member's flags, for --help.
 void PrintHelp(std::ostream& out);
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "server/archive/bucket/location.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/systemd_unit.h"
@@ -228,7 +229,7 @@ absl::StatusOr<Config> Installation::With(const keyring::Keyring& next) const {
 }
 
 absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
-  const std::vector<std::string> environment = ProcessEnvironment();
+  const std::vector<std::string> environment = base::ProcessEnvironment();
   if (!hints.member_flags.empty() && !hints.data_dir.empty())
     return absl::InvalidArgumentError("put --data-dir after `--`, with the member's other flags");
   if (!hints.member_flags.empty()) return OfLaunch({hints.member_flags, environment});

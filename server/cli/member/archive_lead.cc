@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/mutex.h"
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/reader/lead.h"
 #include "server/cli/host/data_files.h"
@@ -107,7 +108,7 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
 
   PastSource source{.from = config.archive.url,
                     .key_file = config.archive.key_file,
-                    .environment = ProcessEnvironment()};
+                    .environment = base::ProcessEnvironment()};
   AddMemberCredentials(installation, /*is_own=*/true, source);
   PINTLE_ASSIGN_OR_RETURN(archive::Lead lead, LeadSearch::Run(source, survivor));
   // A recovery also applies the rest of its log.

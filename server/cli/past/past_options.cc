@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/past/member_credentials.h"
@@ -99,7 +100,7 @@ void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& ab
 absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   PastSource& source = past.source;
   QuietenLog();  // what a member would say about its files
-  source.environment = ProcessEnvironment();
+  source.environment = base::ProcessEnvironment();
   const bool is_named = past.context.member.names_one();
   if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
   absl::StatusOr<Installation> member = FindInstallation(past.context.member);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/status_macros.h"
+#include "base/subprocess.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/salvage/salvage.h"
@@ -35,7 +36,7 @@ absl::StatusOr<Losses> RunSalvage(const SalvageOptions& options) {
     if (from == config.archive.url) continue;
     PastSource& source = request.sources.emplace_back(options.past.source);
     source.from = from;
-    source.environment = ProcessEnvironment();
+    source.environment = base::ProcessEnvironment();
     if (source.key_file.empty()) source.key_file = config.archive.key_file;
   }
   return Salvage(config, request);
