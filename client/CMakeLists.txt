@@ -6,16 +6,22 @@ pintle_library(pintle_client
     cluster_config.cc
     connection.cc
     controllers/framework/controller.cc
+    controllers/framework/finalizers.cc
+    controllers/framework/owned_objects.cc
     controllers/framework/plan.cc
     controllers/framework/run_controllers.cc
     dial_limiter.cc
     event_recorder.cc
     exec_plugin.cc
+    exec_transport.cc
     informer.cc
     json.cc
     kube_client.cc
     leader_election.cc
+    loop_metrics.cc
+    member_probe.cc
     process.cc
+    status_server.cc
     transport.cc
     work_queue.cc
   DEPS pintle_net pintle_object absl::status absl::statusor absl::strings absl::time absl::any_invocable

@@ -69,11 +69,12 @@ struct ApiReply {
   std::string reason;   // of a Status ("NotFound", "Conflict", "AlreadyExists", …)
   std::string message;  // of a Status, or what went wrong on the way
   Json body;
-  // An earlier attempt may have been carried out although its answer was lost: AlreadyExists may
-  // mean "by ourselves".
+  // An attempt got no clear response, and may have been carried out: a conflict may be with it.
   bool retried = false;
 
   bool ok() const { return code >= 200 && code < 300; }
+  // A write may have been applied, or may still be, although it is reported as failed.
+  bool OutcomeUnknown() const { return retried && !ok(); }
   bool NotFound() const { return code == 404; }
   bool Conflict() const { return code == 409 && reason != "AlreadyExists"; }
   bool AlreadyExists() const { return code == 409 && reason == "AlreadyExists"; }

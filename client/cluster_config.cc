@@ -66,7 +66,12 @@ absl::StatusOr<Kubeconfig> ReadKubeconfigs(const std::vector<std::string>& files
 
 absl::StatusOr<ClusterConfig> ClusterConfigOf(const Kubeconfig& read) {
   // Ignoring one could send requests elsewhere, or as another user.
-  if (!read.problems.empty()) return read.problems.front().status;
+  for (const Kubeconfig::Problem& problem : read.problems) {
+    if (problem.field != "exec") return problem.status;
+  }
+  std::shared_ptr<ClusterConfig::Exec> exec;
+  if (read.exec && read.server.starts_with("https://"))
+    exec = std::make_shared<ClusterConfig::Exec>(ClusterConfig::Exec{*read.exec, read.server});
   PINTLE_ASSIGN_OR_RETURN(const std::string server, ServerUrlOf(read.server));
   return ClusterConfig{
       .servers = {server},
@@ -77,7 +82,8 @@ absl::StatusOr<ClusterConfig> ClusterConfigOf(const Kubeconfig& read) {
       .client_certificate = {read.client_certificate.data, read.client_certificate.file},
       .client_key = {read.client_key.data, read.client_key.file},
       .token = read.token,
-      .token_file = read.token_file};
+      .token_file = read.token_file,
+      .exec = exec};
 }
 
 }  // namespace
@@ -107,25 +113,6 @@ absl::StatusOr<ClusterConfig> LoadInClusterConfig(const std::string& directory) 
 absl::StatusOr<ClusterConfig> LoadDefaultConfig() {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> files, DefaultKubeconfigs());
   return files.empty() ? LoadInClusterConfig() : LoadKubeconfig(files);
-}
-
-absl::StatusOr<ConfigWithPlugin> LoadConfigWithPlugin(std::vector<std::string> files) {
-  if (files.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(files, DefaultKubeconfigs());
-  }
-  ConfigWithPlugin config;
-  if (files.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(config.cluster, LoadInClusterConfig());
-    return config;
-  }
-  PINTLE_ASSIGN_OR_RETURN(Kubeconfig read, ReadKubeconfigs(files, ""));
-  std::erase_if(read.problems, [](const auto& problem) { return problem.field == "exec"; });
-  PINTLE_ASSIGN_OR_RETURN(config.cluster, ClusterConfigOf(read));
-  const bool has_credential = !read.token.empty() || !read.token_file.empty() ||
-                              !read.client_key.data.empty() || !read.client_key.file.empty();
-  if (!has_credential && read.server.starts_with("https://")) config.plugin = read.exec;
-  config.server_as_written = read.server;
-  return config;
 }
 
 }  // namespace pintle::client

@@ -4,11 +4,12 @@
 //   absl::StatusOr<ClusterConfig> config = LoadDefaultConfig();
 //
 // A plain value; any thread. Limits: kMaxConfigFileBytes for each file. Errors are one line for the
-// user. UNIMPLEMENTED: the context needs exec, auth-provider, basic authentication, impersonation,
+// user. UNIMPLEMENTED: the context needs auth-provider, basic authentication, impersonation,
 // a proxy or a server URL with a path.
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,9 @@ struct ClusterConfig {
   Pem client_key;
   std::string token;
   std::string token_file;  // read for each request, as the kubelet replaces it; precedes `token`
+  // The kubeconfig's credential plugin. It runs only if there is no token and no client key.
+  struct Exec;
+  std::shared_ptr<const Exec> exec{};
 };
 
 // The first file that defines a name or current-context wins, as with kubectl. Relative paths are

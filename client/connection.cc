@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "client/config_file.h"
+#include "client/exec_plugin.h"
 
 namespace pintle::client {
 namespace {
@@ -52,6 +53,8 @@ absl::StatusOr<Connection> Connect(const ClusterConfig& config) {
   }
   PINTLE_ASSIGN_OR_RETURN(connection.endpoints,
                           net::ParseEndpoints(absl::StrJoin(config.servers, ","), tls));
+  PINTLE_ASSIGN_OR_RETURN(const bool uses_plugin, UsesExecPlugin(config));
+  if (uses_plugin) connection.with_plugin = config;
   return connection;
 }
 

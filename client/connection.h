@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct Connection {
   std::string token_file{};
   std::string client_certificate_file{};
   std::vector<std::shared_ptr<net::MemoryFile>> inline_pems{};  // TLS reads them by path
+  std::optional<ClusterConfig> with_plugin{};  // if an exec plugin has to provide the credential
 };
 
 absl::StatusOr<Connection> Connect(const ClusterConfig& config);

@@ -50,7 +50,7 @@ void EventRecorder::Create(const std::string& key, const EventNote& note) {
   client_.Send(CreateObject(Events(), std::move(event)), [this, alive, key](ApiReply reply) {
     if (alive.expired()) return;
     --in_flight_;
-    if (reply.ok() || reply.AlreadyExists()) return;
+    if (reply.ok() || reply.AlreadyExists() || reply.OutcomeUnknown()) return;
     ForgetKey(key);
     if (!reply.NamespaceTerminating() && !reply.NotFound()) {
       base::LogDebug("failed to record an event: {}", reply.message);

@@ -35,9 +35,8 @@ absl::StatusOr<bool> IsInteractivePlugin(const Kubeconfig::Exec& plugin) {
   return PluginError("cannot support interactive mode: standard input is not a terminal");
 }
 
-absl::StatusOr<Json> ClusterInfoOf(const ConfigWithPlugin& config) {
-  const ClusterConfig& cluster = config.cluster;
-  Json info = {{"server", config.server_as_written}, {"config", nullptr}};
+absl::StatusOr<Json> ClusterInfoOf(const ClusterConfig& cluster) {
+  Json info = {{"server", cluster.exec->server_as_written}, {"config", nullptr}};
   if (!cluster.tls_server_name.empty()) info["tls-server-name"] = cluster.tls_server_name;
   if (cluster.insecure_skip_tls_verify) info["insecure-skip-tls-verify"] = true;
   std::string ca = cluster.certificate_authority.data;
@@ -45,13 +44,13 @@ absl::StatusOr<Json> ClusterInfoOf(const ConfigWithPlugin& config) {
     PINTLE_ASSIGN_OR_RETURN(ca, base::ReadSmallFile(cluster.certificate_authority.file));
   }
   if (!ca.empty()) info["certificate-authority-data"] = absl::Base64Escape(ca);
-  if (Json extension = base::ParseJson(config.plugin->cluster_extension); !extension.is_discarded())
+  if (Json extension = base::ParseJson(cluster.exec->cluster_extension); !extension.is_discarded())
     info["config"] = std::move(extension);
   return info;
 }
 
-absl::StatusOr<base::Program> ProgramOfPlugin(const ConfigWithPlugin& config) {
-  const Kubeconfig::Exec& plugin = *config.plugin;
+absl::StatusOr<base::Program> ProgramOfPlugin(const ClusterConfig& config) {
+  const Kubeconfig::Exec& plugin = *config.exec;
   if (plugin.command.empty()) return PluginError("has no command");
   if (plugin.api_version != kExecV1 && plugin.api_version != kExecV1Beta1)
     return PluginError(
@@ -67,24 +66,23 @@ absl::StatusOr<base::Program> ProgramOfPlugin(const ConfigWithPlugin& config) {
   if (plugin.provides_cluster_info) {
     PINTLE_ASSIGN_OR_RETURN(request["spec"]["cluster"], ClusterInfoOf(config));
   }
-  std::vector<std::string>& variables = program.environment.emplace();
-  for (char** each = environ; *each != nullptr; ++each) variables.emplace_back(*each);
+  std::vector<std::string>& variables = program.environment.emplace(base::ProcessEnvironment());
   variables.insert(variables.end(), plugin.environment.begin(), plugin.environment.end());
   variables.push_back("KUBERNETES_EXEC_INFO=" +
                       request.dump(-1, ' ', false, Json::error_handler_t::replace));
   return program;
 }
 
-absl::StatusOr<ExpiringConfig> WithExecCredential(const ConfigWithPlugin& config,
+absl::StatusOr<ExpiringConfig> WithExecCredential(const ClusterConfig& config,
                                                   const std::string& output) {
   const Json response =
       base::ParseJson(Trim(output).starts_with('{') ? output : PluginOutputAsJson(output));
   if (!response.is_object() ||
       (response.contains("kind") && Str(response, "kind") != "ExecCredential"))
     return PluginError("printed no ExecCredential");
-  if (Str(response, "apiVersion") != config.plugin->api_version)
-    return PluginError("returned another apiVersion than " + config.plugin->api_version);
-  ExpiringConfig result{config.cluster};
+  if (Str(response, "apiVersion") != config.exec->api_version)
+    return PluginError("returned another apiVersion than " + config.exec->api_version);
+  ExpiringConfig result{config};
   ClusterConfig& cluster = result.cluster;
   cluster.token = Str(response, "status.token");
   cluster.client_certificate = {std::string(Str(response, "status.clientCertificateData")), ""};
@@ -103,16 +101,31 @@ absl::StatusOr<ExpiringConfig> WithExecCredential(const ConfigWithPlugin& config
 
 }  // namespace
 
-absl::StatusOr<ExpiringConfig> RunExecPlugin(const ConfigWithPlugin& config) {
-  if (!config.plugin) return ExpiringConfig{config.cluster};
+absl::StatusOr<bool> UsesExecPlugin(const ClusterConfig& config) {
+  const bool has_credential = !config.token.empty() || !config.token_file.empty() ||
+                              !config.client_key.data.empty() || !config.client_key.file.empty();
+  if (config.exec == nullptr || has_credential) return false;
+  PINTLE_RETURN_IF_ERROR(ProgramOfPlugin(config).status());
+  return true;
+}
+
+absl::StatusOr<ExpiringConfig> RunExecPlugin(const ClusterConfig& config,
+                                             const std::atomic<bool>* is_cancelled) {
+  PINTLE_ASSIGN_OR_RETURN(const bool uses_plugin, UsesExecPlugin(config));
+  if (!uses_plugin) return ExpiringConfig{config};
   PINTLE_ASSIGN_OR_RETURN(base::Program program, ProgramOfPlugin(config));
+  if (is_cancelled != nullptr) {
+    program.is_cancelled = is_cancelled;
+    program.is_interactive = isatty(STDIN_FILENO) != 0;
+    program.timeout = program.is_interactive ? absl::Minutes(5) : absl::Seconds(30);
+  }
   const absl::StatusOr<std::string> output = base::RunProgram(std::move(program));
   if (output.ok()) return WithExecCredential(config, *output);
   if (!absl::IsNotFound(output.status()))
     return PluginError("failed: " + std::string(output.status().message()));
-  const std::string_view hint = Trim(config.plugin->install_hint);
+  const std::string_view hint = Trim(config.exec->install_hint);
   return PluginError(
-      StrCat(config.plugin->command, " was not found", hint.empty() ? "" : "\n", hint));
+      StrCat(config.exec->command, " was not found", hint.empty() ? "" : "\n", hint));
 }
 
 }  // namespace pintle::client

@@ -1,11 +1,10 @@
 // A kubeconfig's `exec` credential plugin, run as client-go runs it:
-// client.authentication.k8s.io/v1 and v1beta1. Blocks without a limit, as a person may be logging
-// in; any thread. Errors never quote the plugin's output.
+// client.authentication.k8s.io/v1 and v1beta1. Any thread. Errors never quote the plugin's
+// standard output.
 #pragma once
 
-#include <optional>
+#include <atomic>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -14,15 +13,12 @@
 
 namespace pintle::client {
 
-struct ConfigWithPlugin {
-  ClusterConfig cluster;
-  // Also nullopt if the user has another credential, or the server has no TLS.
-  std::optional<Kubeconfig::Exec> plugin;
+struct ClusterConfig::Exec : Kubeconfig::Exec {
   std::string server_as_written;
 };
 
-// As LoadKubeconfig or, without files, LoadDefaultConfig, which both reject a plugin. Runs nothing.
-absl::StatusOr<ConfigWithPlugin> LoadConfigWithPlugin(std::vector<std::string> files);
+// Whether the credential is to come from a plugin. UNAUTHENTICATED: its settings are invalid.
+absl::StatusOr<bool> UsesExecPlugin(const ClusterConfig& config);
 
 struct ExpiringConfig {
   ClusterConfig cluster;
@@ -32,6 +28,10 @@ struct ExpiringConfig {
 // The configuration with the credential of its plugin, if it has one. Call it again after the
 // expiry or a 401, and use new connections then: the certificate may be another.
 // UNAUTHENTICATED: the plugin gave none.
-absl::StatusOr<ExpiringConfig> RunExecPlugin(const ConfigWithPlugin& config);
+//
+// It blocks without a limit, as a person may be logging in. A service passes `is_cancelled`: then
+// the plugin is also killed after 30 s, or after 5 minutes on a terminal.
+absl::StatusOr<ExpiringConfig> RunExecPlugin(const ClusterConfig& config,
+                                             const std::atomic<bool>* is_cancelled = nullptr);
 
 }  // namespace pintle::client

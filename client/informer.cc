@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::client {
 namespace {
@@ -15,6 +16,16 @@ constexpr absl::Duration kWatchdogGrace = absl::Seconds(30);
 constexpr absl::Duration kFirstListBackoff = absl::Milliseconds(100);
 constexpr absl::Duration kMaxListBackoff = absl::Seconds(5);
 constexpr size_t kRoundsBeforeTakingOlderList = 5;
+constexpr size_t kRoundsBeforeRelist = 6;
+// Asked for a list, kube-apiserver accepts the watch but sends no events.
+constexpr char kMetadataWatchAccept[] =
+    "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
+
+std::vector<std::string> IndexValues(const Informer::IndexFunction& function, const Json& object) {
+  std::vector<std::string> values;
+  net::InvokeGuarded("an index function", [&] { values = function(object); });
+  return values;
+}
 
 }  // namespace
 
@@ -29,7 +40,8 @@ std::unique_ptr<Informer::Registration> Informer::AddHandler(InformerHandler han
   const int id = next_handler_++;
   handlers_.emplace(id, handler);
   if (handler.on_add) {
-    for (const auto& [key, object] : objects_) handler.on_add(object);
+    for (const auto& entry : objects_)
+      net::InvokeGuarded("an event handler", [&] { handler.on_add(entry.second); });
   }
   return std::make_unique<Registration>(*this, id);
 }
@@ -38,7 +50,7 @@ void Informer::AddIndex(const std::string& name, IndexFunction function) {
   auto [at, added] = indexes_.emplace(name, Index{std::move(function), {}});
   if (!added) return;
   for (const auto& [key, object] : objects_) {
-    for (const std::string& value : at->second.function(*object)) {
+    for (const std::string& value : IndexValues(at->second.function, *object)) {
       at->second.keys_by_value[value].insert(key);
     }
   }
@@ -116,6 +128,7 @@ void Informer::ListPage(std::string continue_token) {
 
 void Informer::OnListPage(ApiReply reply) {
   dial_.reset();
+  if (reply.ok() && !reply.body.is_object()) reply = {.message = "the response is not a list"};
   list_failed_ = !reply.ok();
   if (!reply.ok()) {
     base::LogWarning("listing {} failed: {}", type_.Id(), reply.message);
@@ -134,7 +147,9 @@ bool Informer::RefuseOldList(uint64_t version) {
   }
   const size_t members = client_.endpoints().count();
   if (++old_lists_refused_ <= kRoundsBeforeTakingOlderList * members) {
-    client_.endpoints().Failed(client_.endpoints().current());
+    // An aggregated API has versions of its own, which say nothing about the member.
+    const bool is_built_in = type_.group.find('.') == std::string::npos;
+    if (is_built_in) client_.endpoints().Failed(client_.endpoints().current());
     return true;
   }
   base::LogWarning("{}: resourceVersion went back from {} to {}; accepting the older list",
@@ -173,7 +188,7 @@ void Informer::OpenStream() {
   watch.list.resource_version = std::to_string(last_version_);
   watch.timeout = loop_.Jitter(kShortestWatch, 1.0);
   ApiRequest request = WatchObjects(type_, watch);
-  if (options_.metadata_only) request.accept = kMetadataAccept;
+  if (options_.metadata_only) request.accept = kMetadataWatchAccept;
 
   const uint64_t id = ++stream_id_;
   stream_status_ = 0;
@@ -231,12 +246,14 @@ void Informer::OnPiece(std::string_view piece) {
 
 void Informer::OnLine(std::string_view line) {
   std::optional<Json> event = Parse(line);
-  if (!event) return OnStreamEnd(absl::DataLossError("watch event is not valid JSON"));
+  if (!event || !event->is_object())
+    return OnStreamEnd(absl::DataLossError("watch event is not valid JSON"));
   const std::string type(Str(*event, "type"));
   if (type == "ERROR") {
     const Json& status = At(*event, "object");
-    relist_ = Int(status, "code") == 410;
-    if (!relist_) {
+    relist_ = NeedsRelist(Int(status, "code"));
+    if (Int(status, "code") != 410) {
+      client_.CheckMember();
       base::LogWarning("watching {} failed: {}", type_.Id(), std::string(Str(status, "message")));
     }
     return OnStreamEnd(absl::OkStatus());
@@ -256,18 +273,23 @@ void Informer::OnLine(std::string_view line) {
   }
 }
 
+// 404: the collection is gone with its CRD. Another error may never end at this resourceVersion:
+// the next event cannot be converted, or the store was restored.
+bool Informer::NeedsRelist(int64_t code) const {
+  return code == 410 || code == 404 ||
+         (code >= 500 && failures_ >= kRoundsBeforeRelist * client_.endpoints().count());
+}
+
 void Informer::OnStreamEnd(absl::Status status) {
   if (stream_status_ != 0 && stream_status_ != 200) {
     const std::optional<Json> body = Parse(line_);
-    // 404: the collection is gone with its definition, which is no fault of the member.
-    relist_ = stream_status_ == 410 || stream_status_ == 404;
+    relist_ = NeedsRelist(stream_status_);
     if (status.ok()) {
       const std::string why(body ? Str(*body, "message") : std::string_view());
       status = absl::UnavailableError(absl::StrCat("HTTP status ", stream_status_, " ", why));
     }
   }
   if (loop_.monotonic_now() - stream_opened_ > absl::Seconds(10)) failures_ = 0;
-  const size_t endpoint = stream_endpoint_;
   CloseStream();
   if (relist_) {
     const absl::Duration delay = NextBackoff();
@@ -278,7 +300,7 @@ void Informer::OnStreamEnd(absl::Status status) {
   if (!status.ok()) {
     base::LogInfo("the watch of {} was interrupted ({}); resuming at {}", type_.Id(),
                   std::string(status.message()), last_version_);
-    client_.endpoints().Failed(endpoint);
+    client_.CheckMember();
   }
   Later(&Informer::Watch, NextBackoff());
 }
@@ -286,7 +308,7 @@ void Informer::OnStreamEnd(absl::Status status) {
 ObjectPtr Informer::Keep(Json object) const {
   if (options_.metadata_only) {
     Json metadata = Json::object();
-    metadata["metadata"] = std::move(object["metadata"]);
+    metadata["metadata"] = object.is_object() ? std::move(object["metadata"]) : Json();
     return std::make_shared<const Json>(std::move(metadata));
   }
   return std::make_shared<const Json>(std::move(object));
@@ -295,7 +317,7 @@ ObjectPtr Informer::Keep(Json object) const {
 void Informer::Reindex(const std::string& key, const Json* before, const Json* after) {
   for (auto& [name, index] : indexes_) {
     if (before != nullptr) {
-      for (const std::string& value : index.function(*before)) {
+      for (const std::string& value : IndexValues(index.function, *before)) {
         const auto at = index.keys_by_value.find(value);
         if (at == index.keys_by_value.end()) continue;
         at->second.erase(key);
@@ -303,7 +325,7 @@ void Informer::Reindex(const std::string& key, const Json* before, const Json* a
       }
     }
     if (after != nullptr) {
-      for (const std::string& value : index.function(*after)) {
+      for (const std::string& value : IndexValues(index.function, *after)) {
         index.keys_by_value[value].insert(key);
       }
     }
@@ -315,7 +337,7 @@ template <typename Tell>
 void Informer::ForEachHandler(const Tell& tell) {
   for (auto at = handlers_.begin(); at != handlers_.end();) {
     const int id = at->first;
-    tell(at->second);
+    net::InvokeGuarded("an event handler", [&] { tell(at->second); });
     at = handlers_.upper_bound(id);
   }
 }

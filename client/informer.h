@@ -8,14 +8,14 @@
 //
 // How: LIST in pages of 500 at the newest revision, then WATCH from the list's resourceVersion with
 // bookmarks and a timeout of 300–600 s. A stream that ends is resumed at the last resourceVersion
-// seen, on another member if the connection was lost; 410 lists again. What vanished between two
-// lists is told as a deletion of the last known state. A list older than what was seen before (a
-// member behind, or restored from a backup) is refused and tried elsewhere; when every member
-// insists for a whole round of attempts it is taken, as the store itself has gone back. A stream
-// that falls silent is noticed by its timeout, or when another user of the EndpointSet gives its
-// member up. Handlers see each change once, in the order of resourceVersions; a handler added late
-// is told of everything first. Thread: the Loop's. Limits: one event at most kMaxEventBytes; the
-// cache is the collection itself.
+// seen, on another member if this one has failed; 410, or errors that persist, list again. What
+// vanished between two lists is told as a deletion of the last known state. A list older than what
+// was seen before (a member behind, or restored from a backup) is refused and tried elsewhere; when
+// every member insists for a whole round of attempts it is taken, as the store itself has gone
+// back. A stream that falls silent is noticed by its timeout, or when its member fails a probe. An
+// exception in a handler or an index function is logged, and skips that one call. Handlers see each
+// change once, in the order of resourceVersions; a handler added late is told of everything first.
+// Thread: the Loop's. Limits: one event at most kMaxEventBytes; the cache is the collection itself.
 #pragma once
 
 #include <functional>
@@ -102,6 +102,7 @@ class Informer {
   void OnLine(std::string_view line);
   void OnStreamEnd(absl::Status status);
   void CloseStream();
+  bool NeedsRelist(int64_t code) const;
   void Later(void (Informer::*step)(), absl::Duration delay);
   absl::Duration NextBackoff();
 

@@ -3,16 +3,37 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "client/member_probe.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::client {
 namespace {
 
 constexpr absl::Duration kFirstRetryBackoff = absl::Milliseconds(100);
 constexpr absl::Duration kMaxRetryBackoff = absl::Seconds(2);
+constexpr absl::Duration kMinRetryPeriod = absl::Seconds(30);
+// A member that is shutting down fails /readyz, but still finishes its requests.
+constexpr absl::Duration kGraceOnLeftMember = absl::Seconds(10);
 
-bool MemberIsUnable(int code) { return code == 502 || code == 503 || code == 504; }
+bool IsRepeatable(const ApiRequest& request) {
+  return request.method != "POST" && request.content_type != "application/json-patch+json";
+}
+
+bool MayHaveBeenApplied(const absl::StatusOr<net::HttpClientResponse>& answer,
+                        const ApiReply& reply) {
+  if (!answer.ok()) {
+    return !absl::IsUnauthenticated(answer.status()) && !reply.message.starts_with("dial ") &&
+           !reply.message.starts_with("tls: handshake") &&
+           !reply.message.ends_with("connection refused");
+  }
+  if (reply.code == 503) return !answer->headers.Has("retry-after");
+  // kube-apiserver reports etcd's timeouts with this status too.
+  if (reply.code == 500) return !absl::StrContains(reply.message, "failed calling webhook");
+  return reply.code == 0 || reply.code == 502 || reply.code == 504;
+}
 
 absl::Duration RetryAfter(const net::HttpClientResponse& response) {
   const std::string_view text = response.headers.Get("retry-after");
@@ -27,7 +48,11 @@ struct KubeClient::Call {
   ApiRequest request;
   Done done;
   absl::Time deadline;
-  size_t failures = 0;
+  absl::Time last_retry;
+  absl::Duration late;             // short enough to change the member before the deadline
+  std::optional<size_t> endpoint;  // during an attempt
+  size_t current = 0;              // the current member at the last attempt
+  size_t failures = 0;             // since that became the current one
   bool retried = false;
   std::unique_ptr<Transport::Handle> handle;
   Loop::Timer timer;
@@ -39,10 +64,14 @@ KubeClient::KubeClient(Loop& loop, Transport& transport, EndpointSet& endpoints,
       transport_(transport),
       endpoints_(endpoints),
       options_(std::move(options)),
+      probe_(std::make_unique<MemberProbe>(loop, transport, endpoints, options_.user_agent)),
+      subscription_(endpoints.Subscribe([this](size_t left) { OnMemberLeft(left); })),
       tokens_(options_.burst),
       refilled_at_(loop.monotonic_now()) {}
 
-KubeClient::~KubeClient() = default;
+KubeClient::~KubeClient() { endpoints_.Unsubscribe(subscription_); }
+
+void KubeClient::CheckMember() { probe_->Check(); }
 
 void KubeClient::Send(ApiRequest request, Done done) {
   const uint64_t id = next_id_++;
@@ -78,8 +107,12 @@ void KubeClient::Admit() {
     // Time spent here must not count: a request that expired in the queue would fail a healthy
     // member.
     Call& call = *calls_.at(id);
-    const absl::Duration timeout = call.request.timeout;
-    call.deadline = now + (timeout > absl::ZeroDuration() ? timeout : options_.request_timeout);
+    const absl::Duration own = call.request.timeout;
+    const absl::Duration timeout = own > absl::ZeroDuration() ? own : options_.request_timeout;
+    call.deadline = now + timeout;
+    call.last_retry =
+        now + std::min(timeout, std::max(timeout - options_.attempt_timeout, kMinRetryPeriod));
+    call.late = std::clamp(timeout / 4, kFirstRetryBackoff, MemberProbe::kLate);
     std::weak_ptr<bool> alive = alive_;
     loop_.executor.Post([this, alive, id] {
       if (!alive.expired()) Attempt(id);
@@ -115,37 +148,65 @@ void KubeClient::Attempt(uint64_t id) {
   net::HttpClientRequest http = ToHttp(call.request);
   const absl::Duration left = call.deadline - loop_.monotonic_now();
   http.timeout = std::max(std::min(left, options_.attempt_timeout), absl::Milliseconds(10));
-  const size_t endpoint = endpoints_.current();
+  if (std::exchange(call.current, endpoints_.current()) != endpoints_.current()) call.failures = 0;
+  // A failing read also tries the other members, briefly: a ready member may lack one resource.
+  const size_t detour = call.request.method == "GET" ? call.failures : 0;
+  const size_t endpoint = (endpoints_.current() + detour) % endpoints_.count();
+  if (endpoint != endpoints_.current()) http.timeout = std::min(http.timeout, call.late);
+  call.endpoint = endpoint;
+  CheckWhileWaiting(call);
   std::weak_ptr<bool> alive = alive_;
-  auto handle =
-      transport_.Send(endpoint, std::move(http),
-                      [this, alive, id, endpoint](absl::StatusOr<net::HttpClientResponse> answer) {
-                        if (!alive.expired()) OnAnswer(id, endpoint, std::move(answer));
-                      });
+  auto handle = transport_.Send(endpoint, std::move(http),
+                                [this, alive, id](absl::StatusOr<net::HttpClientResponse> answer) {
+                                  if (!alive.expired()) OnAnswer(id, std::move(answer));
+                                });
   // The answer may have come already, and with it the end of the call.
   if (const auto still = calls_.find(id); still != calls_.end()) {
     still->second->handle = std::move(handle);
   }
 }
 
-void KubeClient::OnAnswer(uint64_t id, size_t endpoint,
-                          absl::StatusOr<net::HttpClientResponse> answer) {
+void KubeClient::CheckWhileWaiting(Call& call) {
+  if (endpoints_.count() < 2) return;
+  call.timer = loop_.After(call.late, [this, &call] {
+    CheckWhileWaiting(call);
+    probe_->Check(call.late);
+  });
+}
+
+void KubeClient::OnMemberLeft(size_t endpoint) {
+  for (const auto& [id, call] : calls_) {
+    if (call->endpoint != endpoint) continue;
+    const absl::Duration grace =
+        IsRepeatable(call->request) ? absl::ZeroDuration() : kGraceOnLeftMember;
+    call->timer = loop_.After(grace, [this, id = id] {
+      calls_.at(id)->handle.reset();
+      OnAnswer(id, absl::UnavailableError("the API server failed before it responded"));
+    });
+  }
+}
+
+void KubeClient::OnAnswer(uint64_t id, absl::StatusOr<net::HttpClientResponse> answer) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
   // A handle is let go only after its own callback has returned.
   if (call.handle != nullptr) loop_.executor.Post([done = std::move(call.handle)] {});
 
-  ApiReply reply;
-  if (answer.ok()) {
-    reply = DecodeReply(answer->status, answer->body);
-    if (reply.code == 429) return Retry(id, RetryAfter(*answer), std::move(reply));
-    if (!MemberIsUnable(reply.code)) return Finish(id, std::move(reply));
-  } else {
-    reply.message = std::string(answer.status().message());
-  }
-  call.retried = true;
-  endpoints_.Failed(endpoint);
+  call.endpoint.reset();
+  ++loop_.metrics.Counter(
+      "rest_client_requests_total",
+      absl::StrCat("code=\"", answer.ok() ? absl::StrCat(answer->status) : "<error>",
+                   "\",method=\"", call.request.method, "\""));
+
+  ApiReply reply = answer.ok() ? DecodeReply(answer->status, answer->body)
+                               : ApiReply{.message = std::string(answer.status().message())};
+  if (reply.code == 429) return Retry(id, RetryAfter(*answer), std::move(reply));
+  call.retried |= MayHaveBeenApplied(answer, reply);
+  if (!answer.ok() || reply.code >= 500) probe_->Check(call.late);
+  const bool is_transient = !answer.ok() || (reply.code >= 502 && reply.code <= 504);
+  if (!is_transient || (call.retried && !IsRepeatable(call.request)))
+    return Finish(id, std::move(reply));
   ++call.failures;
   absl::Duration delay = absl::ZeroDuration();
   if (const size_t rounds = call.failures / endpoints_.count(); rounds > 0) {
@@ -158,7 +219,7 @@ void KubeClient::OnAnswer(uint64_t id, size_t endpoint,
 
 void KubeClient::Retry(uint64_t id, absl::Duration delay, ApiReply failure) {
   Call& call = *calls_.at(id);
-  if (loop_.monotonic_now() + delay >= call.deadline) return Finish(id, std::move(failure));
+  if (loop_.monotonic_now() + delay >= call.last_retry) return Finish(id, std::move(failure));
   call.timer = loop_.After(delay, [this, id] { Attempt(id); });
 }
 
@@ -168,7 +229,7 @@ void KubeClient::Finish(uint64_t id, ApiReply reply) {
   std::unique_ptr<Call> call = std::move(found->second);
   calls_.erase(found);
   reply.retried = call->retried;
-  call->done(std::move(reply));
+  net::InvokeGuarded("a response's callback", [&] { call->done(std::move(reply)); });
 }
 
 std::unique_ptr<Transport::Handle> KubeClient::Stream(const ApiRequest& request,
@@ -177,6 +238,7 @@ std::unique_ptr<Transport::Handle> KubeClient::Stream(const ApiRequest& request,
   net::HttpClientRequest http = ToHttp(request);
   http.timeout = options_.attempt_timeout;
   endpoint = endpoints_.current();
+  probe_->CheckPeriodically();
   return transport_.Stream(endpoint, std::move(http), std::move(callbacks));
 }
 

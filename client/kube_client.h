@@ -3,12 +3,16 @@
 //
 //   client.Send(GetObject(Pods(), "default", "web-1"), [](ApiReply reply) { if (reply.ok()) … });
 //
-// Send tries the current member; no answer, 503 and 504 move on to the next at once and, after a
-// whole round, with backoff (100 ms doubling to 2 s); 429 waits as Retry-After says. The last
-// failure is the answer when the request's time is up. Every request may therefore reach a server
-// twice: creates must carry a name, updates a resourceVersion (see ApiReply::retried). Thread: the
-// Loop's; `done` is never called from within Send. Destroying the client drops what is under way
-// without calling back. Limits: Options; more than max_waiting requests are refused with code 0.
+// Send waits longer than the server's own timeout. While a request is slow or failing, the member's
+// /readyz decides whether all clients of the EndpointSet move to another one.
+//
+// A request is retried after no response, 502, 503 or 504 (with backoff from 100 ms to 2 s), and
+// after 429 as Retry-After says. Updates should therefore carry a resourceVersion. A POST or a JSON
+// patch is retried only if it cannot have been applied: see ApiReply::OutcomeUnknown.
+//
+// Thread: the Loop's; `done` is never called from within Send, and its exceptions are logged.
+// Destroying the client drops what is under way without calling back. Limits: Options; more than
+// max_waiting requests are refused with code 0.
 #pragma once
 
 #include <cstdint>
@@ -26,11 +30,14 @@
 
 namespace pintle::client {
 
+class MemberProbe;
+
 struct KubeClientOptions {
   double qps = 50;  // sustained requests per second; 0 or less: no limit
   int burst = 100;
-  absl::Duration request_timeout = absl::Seconds(30);  // from when the rate limit admits it
-  absl::Duration attempt_timeout = absl::Seconds(10);
+  // From when the rate limit admits it. After 30 s, a retry needs time for a whole attempt.
+  absl::Duration request_timeout = absl::Seconds(95);
+  absl::Duration attempt_timeout = absl::Seconds(65);  // an API server gives up after 60 s
   size_t max_waiting = 10000;
   std::string user_agent = "pintle";
 };
@@ -46,9 +53,12 @@ class KubeClient {
   void Send(ApiRequest request, Done done);
 
   // One attempt at an endless answer from the current member; outside of the rate limit. `endpoint`
-  // is set to the one used: who loses the stream reports it to endpoints().Failed().
+  // is set to the one used. Call CheckMember if the stream fails.
   [[nodiscard]] std::unique_ptr<Transport::Handle> Stream(
       const ApiRequest& request, net::HttpClient::StreamCallbacks callbacks, size_t& endpoint);
+
+  // Leaves the current member if it is not ready and another one is.
+  void CheckMember();
 
   EndpointSet& endpoints() { return endpoints_; }
   DialLimiter& dials() { return dials_; }  // shared by the informers on this client
@@ -61,7 +71,9 @@ class KubeClient {
   net::HttpClientRequest ToHttp(const ApiRequest& request) const;
   void Admit();
   void Attempt(uint64_t id);
-  void OnAnswer(uint64_t id, size_t endpoint, absl::StatusOr<net::HttpClientResponse> answer);
+  void CheckWhileWaiting(Call& call);
+  void OnMemberLeft(size_t endpoint);
+  void OnAnswer(uint64_t id, absl::StatusOr<net::HttpClientResponse> answer);
   void Retry(uint64_t id, absl::Duration delay, ApiReply failure);
   void Finish(uint64_t id, ApiReply reply);
 
@@ -70,6 +82,8 @@ class KubeClient {
   EndpointSet& endpoints_;
   const KubeClientOptions options_;
   DialLimiter dials_{loop_};
+  const std::unique_ptr<MemberProbe> probe_;
+  const int subscription_;
 
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, std::unique_ptr<Call>> calls_;

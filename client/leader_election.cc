@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::client {
 namespace {
@@ -29,7 +30,17 @@ LeaderElection::LeaderElection(Loop& loop, KubeClient& client, LeaderElectionOpt
       options_(std::move(options)),
       callbacks_(std::move(callbacks)) {}
 
-void LeaderElection::Start() { Try(); }
+void LeaderElection::Start() {
+  SetLeading(false);
+  Try();
+}
+
+void LeaderElection::SetLeading(bool leading) {
+  loop_.metrics.Gauge("leader_election_master_status", LoopMetrics::Label("name", options_.name)) =
+      leading ? 1 : 0;
+  if (std::exchange(leading_, leading) == leading || stopped_) return;
+  net::InvokeGuarded("an election callback", leading ? callbacks_.on_acquired : callbacks_.on_lost);
+}
 
 void LeaderElection::Try() {
   if (stopped_) return;
@@ -44,6 +55,7 @@ void LeaderElection::Try() {
 
 void LeaderElection::OnRead(ApiReply reply) {
   if (stopped_) return;
+  reads_lease_ = reply.ok() || reply.NotFound();
   if (reply.NotFound()) {
     Json lease;
     lease["metadata"] = {{"name", options_.name}, {"namespace", options_.name_space}};
@@ -58,10 +70,7 @@ void LeaderElection::OnRead(ApiReply reply) {
   const absl::Duration duration = absl::Seconds(Int(reply.body, "spec.leaseDurationSeconds"));
   if (!holder.empty() && holder != options_.identity &&
       observed_at_ + duration > loop_.monotonic_now()) {
-    if (leading_) {  // somebody took it: our clock must have stood still
-      leading_ = false;
-      callbacks_.on_lost();
-    }
+    SetLeading(false);  // if we led, our clock must have stood still
     return Again();
   }
   Write(std::move(reply.body), /*create=*/false);
@@ -103,9 +112,8 @@ void LeaderElection::OnWritten(ApiReply reply) {
   // Counted from when the attempt began: the server cannot have seen it earlier.
   renewed_at_ = attempt_at_;
   if (!leading_) {
-    leading_ = true;
     base::LogInfo("acquired the leader lease as {}", options_.identity);
-    callbacks_.on_acquired();
+    SetLeading(true);
   }
   CheckDeadline();
   Again();
@@ -120,7 +128,8 @@ void LeaderElection::Observe(const Json& lease) {
   const std::string holder(Str(spec, "holderIdentity"));
   if (holder == reported_leader_) return;
   reported_leader_ = holder;
-  if (callbacks_.on_new_leader) callbacks_.on_new_leader(holder);
+  if (callbacks_.on_new_leader)
+    net::InvokeGuarded("an election callback", [&] { callbacks_.on_new_leader(holder); });
 }
 
 void LeaderElection::Again() {
@@ -133,10 +142,9 @@ void LeaderElection::CheckDeadline() {
   if (!leading_ || stopped_) return;
   const absl::Duration left = renewed_at_ + options_.renew_deadline - loop_.monotonic_now();
   if (left <= absl::ZeroDuration()) {
-    leading_ = false;
     base::LogError("failed to renew the leader lease for {}; no longer the leader",
                    absl::FormatDuration(options_.renew_deadline));
-    return callbacks_.on_lost();
+    return SetLeading(false);
   }
   deadline_timer_ = loop_.After(left, [this] { CheckDeadline(); });
 }
@@ -146,7 +154,7 @@ void LeaderElection::Release(std::function<void()> done) {
   timer_.reset();
   deadline_timer_.reset();
   if (!leading_) return done();
-  leading_ = false;
+  SetLeading(false);
   GiveUp(loop_.monotonic_now() + kReleaseTimeout, std::move(done));
 }
 

@@ -41,6 +41,7 @@ class LeaderElection {
 
   void Start();
   bool leading() const { return leading_; }
+  bool reads_lease() const { return reads_lease_; }  // the last attempt succeeded
   // Stops, giving the lease up if it is held; `done` is called once, on success or not.
   void Release(std::function<void()> done);
 
@@ -51,6 +52,7 @@ class LeaderElection {
   void OnWritten(ApiReply reply);
   void Observe(const Json& lease);
   void Again();
+  void SetLeading(bool leading);
   void CheckDeadline();
   void GiveUp(absl::Time deadline, std::function<void()> done);
   Json Record(const Json& previous) const;
@@ -61,6 +63,7 @@ class LeaderElection {
   const Callbacks callbacks_;
 
   bool leading_ = false;
+  bool reads_lease_ = false;
   bool stopped_ = false;
   Json observed_spec_;
   absl::Time observed_at_ = absl::InfinitePast();

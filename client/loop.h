@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "client/loop_metrics.h"
 #include "net/io/executor.h"
 
 namespace pintle::client {
@@ -21,6 +22,7 @@ struct Loop {
   std::function<absl::Time()> now;  // for the timestamps of objects
   std::mt19937_64 random;
   std::function<absl::Time()> monotonic_clock{};  // for intervals; empty: `now`
+  LoopMetrics metrics{};
 
   absl::Time monotonic_now() const { return monotonic_clock ? monotonic_clock() : now(); }
 

@@ -15,6 +15,9 @@
 #include "base/log.h"
 #include "base/monotonic_clock.h"
 #include "client/certificate_expiry.h"
+#include "client/exec_transport.h"
+#include "client/status_server.h"
+#include "net/io/guarded_executor.h"
 #include "net/server.h"
 
 namespace pintle::client {
@@ -25,16 +28,22 @@ namespace {
 constexpr int kMaxConnections = 8192;
 constexpr std::chrono::seconds kStopTimeout{5};
 
+std::unique_ptr<Transport> WithCredentials(Loop& loop, Transport& http,
+                                           const Connection& connection) {
+  if (!connection.with_plugin) return std::make_unique<AuthenticatingTransport>(http, connection);
+  return std::make_unique<ExecTransport>(loop, *connection.with_plugin, kMaxConnections);
+}
+
 // What lives on the loop's thread, in the order of construction.
 struct Running {
   Running(Loop& loop, const Connection& connection, const MakeRunnable& make)
       : http(loop.executor, connection.endpoints, kMaxConnections, connection.tls_server_name),
-        transport(http, connection),
+        transport(WithCredentials(loop, http, connection)),
         endpoints(connection.endpoints.size()),
-        runnable(make(loop, transport, endpoints)) {}
+        runnable(make(loop, *transport, endpoints)) {}
 
   HttpTransport http;
-  AuthenticatingTransport transport;
+  std::unique_ptr<Transport> transport;
   EndpointSet endpoints;
   std::unique_ptr<Runnable> runnable;
 };
@@ -59,22 +68,34 @@ int WaitForStopSignal(const sigset_t& signals, const Connection& connection) {
 
 }  // namespace
 
-void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
+absl::Status RunUntilSignal(const Connection& connection, const StatusAddresses& addresses,
+                            const MakeRunnable& make) {
   // Blocked in every thread, so that the wait below is the one to get them.
-  sigset_t signals;
+  sigset_t signals, blocked_before;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  pthread_sigmask(SIG_BLOCK, &signals, &blocked_before);
   signal(SIGPIPE, SIG_IGN);
   RaiseOpenFileLimit();
 
   net::IoThreads threads(1);
   net::Executor& executor = threads.executor(0);
   std::random_device device;
-  Loop loop{executor, [] { return absl::Now(); },
+  const auto guarded = std::make_shared<net::BackgroundExecutor>(executor, "a controller");
+  Loop loop{*guarded, [] { return absl::Now(); },
             std::mt19937_64((uint64_t{device()} << 32) ^ device()), base::MonotonicNow};
   std::unique_ptr<Running> running;
+  const auto is_ready = [&] { return running != nullptr && running->runnable->IsReady(); };
+  auto metrics = std::make_unique<StatusServer>(threads, is_ready, &loop.metrics);
+  auto probes = std::make_unique<StatusServer>(threads, is_ready, nullptr);
+  absl::Status listening = metrics->Listen(addresses.metrics);
+  if (addresses.health_probe != addresses.metrics)
+    listening.Update(probes->Listen(addresses.health_probe));
+  if (!listening.ok()) {
+    pthread_sigmask(SIG_SETMASK, &blocked_before, nullptr);
+    return listening;
+  }
   executor.Post([&] {
     running = std::make_unique<Running>(loop, connection, make);
     running->runnable->Start();
@@ -91,7 +112,10 @@ void RunUntilSignal(const Connection& connection, const MakeRunnable& make) {
     destroyed.set_value();
   });
   destroyed.get_future().wait_for(kStopTimeout);
+  probes.reset();
+  metrics.reset();
   threads.Stop();
+  return absl::OkStatus();
 }
 
 std::string UniqueIdentity(Loop& loop) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/log.h"
+
 namespace pintle::client {
 
 HttpTransport::HttpTransport(net::Executor& executor, const std::vector<net::Endpoint>& endpoints,
@@ -30,8 +32,12 @@ std::unique_ptr<Transport::Handle> HttpTransport::Stream(
 }
 
 void EndpointSet::Failed(size_t endpoint) {
-  if (endpoint != current_ || count_ < 2) return;
-  current_ = (current_ + 1) % count_;
+  if (endpoint == current_ && count_ > 1) MoveTo((current_ + 1) % count_);
+}
+
+void EndpointSet::MoveTo(size_t next) {
+  const size_t endpoint = std::exchange(current_, next);
+  base::LogInfo("API server {} of {} has failed; using server {}", endpoint + 1, count_, next + 1);
   const auto subscribers = subscribers_;  // a callback may unsubscribe
   for (const auto& [id, callback] : subscribers) {
     if (subscribers_.contains(id)) callback(endpoint);

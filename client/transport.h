@@ -2,7 +2,7 @@
 //
 // Transport is the seam for tests: HttpTransport speaks over net::HttpClient, a test's is an API
 // server in memory. Thread: the Loop's. EndpointSet is shared by every client of a process, so that
-// one lost connection moves all of them to a living member at once, and those still waiting on the
+// one failed probe moves all of them to a living member at once, and those still waiting on the
 // dead one are told.
 #pragma once
 
@@ -49,8 +49,9 @@ class EndpointSet {
 
   size_t count() const { return count_; }
   size_t current() const { return current_; }
-  // Told by whoever lost or waited in vain for `endpoint`. Moves on only if it is the current one.
+  // Moves to the next one, if `endpoint` is the current one.
   void Failed(size_t endpoint);
+  void MoveTo(size_t next);
 
   // Called with the endpoint that was given up. Unsubscribe by id.
   int Subscribe(std::function<void(size_t failed)> callback);

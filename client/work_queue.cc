@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/io/guarded_executor.h"
+
 namespace pintle::client {
 
 WorkQueue::WorkQueue(Loop& loop, WorkQueueOptions options, std::function<void()> on_ready,
@@ -24,7 +26,10 @@ void WorkQueue::Ready() {
 }
 
 void WorkQueue::Push(const std::string& key) {
-  queue_.emplace(priority_ ? priority_(key) : 0, key);
+  int64_t priority = 0;
+  if (priority_) net::InvokeGuarded("a priority function", [&] { priority = priority_(key); });
+  queue_.emplace(priority, key);
+  loop_.metrics.Gauge("workqueue_depth", labels_) = static_cast<double>(queue_.size());
   Ready();
 }
 
@@ -34,7 +39,8 @@ void WorkQueue::Add(const std::string& key) {
     overflowed_ = true;
     return;
   }
-  dirty_.insert(key);
+  dirty_.emplace(key, loop_.monotonic_now());
+  ++loop_.metrics.Counter("workqueue_adds_total", labels_);
   if (!processing_.contains(key)) Push(key);
 }
 
@@ -57,6 +63,7 @@ void WorkQueue::AddAfter(const std::string& key, absl::Duration delay) {
 }
 
 void WorkQueue::AddRateLimited(const std::string& key) {
+  ++loop_.metrics.Counter("workqueue_retries_total", labels_);
   const int failures = failures_[key]++;
   absl::Duration delay = options_.max_delay;
   if (failures < 30) {
@@ -73,11 +80,14 @@ int WorkQueue::failures(const std::string& key) const {
 std::optional<std::string> WorkQueue::Get() {
   if (queue_.empty()) return std::nullopt;
   std::string key = std::move(queue_.extract(queue_.begin()).mapped());
-  dirty_.erase(key);
+  loop_.metrics.Gauge("workqueue_depth", labels_) = static_cast<double>(queue_.size());
+  if (const auto added = dirty_.extract(key))
+    loop_.metrics.Observe("workqueue_queue_duration_seconds", labels_,
+                          loop_.monotonic_now() - added.mapped());
   processing_.insert(key);
   if (overflowed_ && dirty_.size() <= options_.max_keys / 2) {
     overflowed_ = false;
-    on_overflow_();
+    net::InvokeGuarded("an overflow callback", on_overflow_);
   }
   return key;
 }

@@ -39,6 +39,9 @@ class WorkQueue {
   using Priority = std::function<int64_t(const std::string& key)>;
   void SetPriority(Priority priority) { priority_ = std::move(priority); }
 
+  void SetMetricLabels(std::string labels) { labels_ = std::move(labels); }
+  const std::string& metric_labels() const { return labels_; }
+
   void Add(const std::string& key);
   void AddAfter(const std::string& key, absl::Duration delay);  // the earliest of several counts
   void AddRateLimited(const std::string& key);
@@ -62,9 +65,10 @@ class WorkQueue {
   std::function<void()> on_ready_;
   std::function<void()> on_overflow_;
 
+  std::string labels_;
   Priority priority_;
   std::multimap<int64_t, std::string, std::greater<>> queue_;  // FIFO within a priority
-  std::unordered_set<std::string> dirty_;
+  std::unordered_map<std::string, absl::Time> dirty_;          // since when
   std::unordered_set<std::string> processing_;
   std::unordered_map<std::string, int> failures_;
   std::unordered_map<std::string, absl::Time> delayed_;

@@ -3,7 +3,8 @@
 # These become <pintle/NAME.h>. What else they include goes to pintle/internal.
 set(public_headers
   client/api_request.h client/cluster_config.h client/event_recorder.h client/informer.h client/informer_set.h client/json.h
-  client/kube_client.h client/leader_election.h client/loop.h client/work_queue.h
+  client/kube_client.h client/leader_election.h client/loop.h client/loop_metrics.h client/work_queue.h
+  client/controllers/framework/finalizers.h client/controllers/framework/owned_objects.h
   client/controllers/framework/controller.h client/controllers/framework/plan.h client/controllers/framework/run_controllers.h)
 
 function(pintle_installed_name result header)

@@ -5,6 +5,7 @@
 // controllers.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +31,7 @@ class ControllerSet {
 
   // Those that are chosen; the others are forgotten.
   void Start(const ControllerChoice& choice);
+  bool IsReady() const { return std::ranges::all_of(controllers_, &Controller::has_live_caches); }
 
  private:
   std::vector<std::unique_ptr<Controller>> controllers_;

@@ -64,6 +64,11 @@ void Manager::Lead() {
   controllers_->Start(options_.controllers);
 }
 
+bool Manager::IsReady() const {
+  if (nodes_ != nullptr && !nodes_->has_live_caches()) return false;
+  return leading() ? controllers_->IsReady() : election_ == nullptr || election_->reads_lease();
+}
+
 void Manager::Stop(std::function<void()> done) {
   controllers_.reset();
   if (election_ == nullptr) return done();

@@ -30,6 +30,7 @@ class Manager final : public Runnable {
   void Start() override;
   // Stops acting at once and gives the lease up; `done` once.
   void Stop(std::function<void()> done) override;
+  bool IsReady() const override;
   bool leading() const { return controllers_ != nullptr; }
   InformerSet& informers() { return informers_; }
 

@@ -96,7 +96,7 @@ clusters: [{name: b, cluster: {server: "http://b:1"}}])");
 TEST_F(ClusterConfigTest, RejectsWhatItCannotHonor) {
   const std::string server = "server: 'https://a:1'";
   const std::vector<std::pair<absl::StatusOr<ClusterConfig>, std::string>> table = {
-      {Load(server, "exec: {command: login}"), "exec is not supported"},
+      {Load(server, "auth-provider: {name: oidc}"), "auth-provider is not supported"},
       {Load(server, "as: jane"), "as is not supported"},
       {Load(server, "client-key-data: '!'"), "client-key-data is not base64"},
       {Load(server, "token: [a]"), "config:4: "},
@@ -146,6 +146,7 @@ TEST_F(ClusterConfigTest, TheTokenFollowsItsFileAndGoesOverTlsOnly) {
 
 TEST_F(ClusterConfigTest, BadCredentialsAndOptionsFailBeforeAnythingRuns) {
   const std::vector<std::string> servers = {"https://127.0.0.1:1"};
+  EXPECT_FALSE(Connect(Load("server: 'https://a:1'", "exec: {command: login}").value()).ok());
   EXPECT_FALSE(Connect({.servers = servers, .token = "a\r\nb: c"}).ok());
   EXPECT_FALSE(Connect({.servers = servers, .token_file = directory + "/missing"}).ok());
   EXPECT_FALSE(Connect({.servers = servers, .certificate_authority = {.data = "no PEM"}}).ok());

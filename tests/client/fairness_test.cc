@@ -104,7 +104,7 @@ TEST_F(FairnessTest, InformersConnectAFewAtATimeAndPassThoseThatHang) {
   Pass(1);
   EXPECT_EQ(server_.log.size(), 2 * DialLimiter::kMaxActive);
   server_.Up(0);
-  Pass(15);
+  Pass(70);  // the first lists wait out the server's timeout
   EXPECT_EQ(server_.streams(), 100U);
 }
 

@@ -114,7 +114,7 @@ TEST(Informer, SurvivesTheLossOfEveryMember) {
   for (size_t i = 0; i < 3; ++i) f.server.Down(i);
   f.Put("a", "1");
   f.v.executor.Advance(absl::Minutes(3));
-  EXPECT_LT(f.server.log.size(), 200u) << "attempts must back off";
+  EXPECT_LT(f.server.log.size(), 300u) << "attempts must back off";
   f.server.Up(1);
   ASSERT_TRUE(f.Follows());
   EXPECT_THAT(f.told, ElementsAre("+a"));

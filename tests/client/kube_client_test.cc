@@ -67,6 +67,7 @@ TEST(KubeClient, WaitsForTheClusterUntilItsTimeIsUp) {
   EXPECT_EQ(reply.code, 0);
   EXPECT_EQ(reply.message, "connection refused");
   EXPECT_LE(f.v.executor.now() - began, absl::Seconds(5));
+  std::erase_if(f.server.log, [](const auto& each) { return each.target == "/readyz"; });
   EXPECT_LT(f.server.log.size(), 30u) << "attempts must back off";
   EXPECT_GT(f.server.log.size(), 4u);
 }
@@ -80,12 +81,13 @@ TEST(KubeClient, ServiceUnavailableAndFrozenMembersAreLeft) {
         503, {}, R"({"kind":"Status","message":"no leader","code":503})"};
   };
   EXPECT_TRUE(f.Wait(GetObject(Namespaces(), "", "default")).ok());
+  f.v.executor.Advance(absl::Milliseconds(5));  // for the probes
   EXPECT_EQ(f.endpoints.current(), 1u);
   f.server.intercept = nullptr;
   f.server.Freeze(1);
   const absl::Time began = f.v.executor.now();
   EXPECT_TRUE(f.Wait(GetObject(Namespaces(), "", "default")).ok());
-  EXPECT_NEAR(absl::ToDoubleSeconds(f.v.executor.now() - began), 10, 1);
+  EXPECT_NEAR(absl::ToDoubleSeconds(f.v.executor.now() - began), 4, 1);
 }
 
 TEST(KubeClient, TooManyRequestsIsWaitedOutOnTheSameMember) {
@@ -104,15 +106,15 @@ TEST(KubeClient, TooManyRequestsIsWaitedOutOnTheSameMember) {
   EXPECT_EQ(f.endpoints.current(), 0u);
 }
 
-TEST(KubeClient, CreationWhoseAnswerIsLostIsToldAsRetried) {
+TEST(KubeClient, CreationWhoseAnswerIsLostIsNotRepeated) {
   KubeClientFixture f;
   bool lost = false;
   f.server.lose_answer_of = [&](const net::HttpClientRequest& request) {
     return request.method == "POST" && !std::exchange(lost, true);
   };
   const ApiReply reply = f.Wait(CreateObject(ConfigMaps(), ConfigMap("once")));
-  EXPECT_TRUE(reply.AlreadyExists());
-  EXPECT_TRUE(reply.retried);
+  EXPECT_EQ(reply.code, 0);
+  EXPECT_TRUE(reply.OutcomeUnknown());
   EXPECT_EQ(f.server.All(ConfigMaps()).size(), 1u);
 }
 

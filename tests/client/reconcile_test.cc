@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/controllers/controller_choice.h"
 #include "client/controllers/endpoints/endpoints_reconcile.h"
+#include "client/controllers/framework/finalizers.h"
 #include "client/controllers/framework/ownership.h"
 #include "client/controllers/framework/pod_util.h"
 #include "client/controllers/garbagecollector/garbage_reconcile.h"
@@ -278,7 +279,7 @@ TEST(GarbageCollection, AnOrphanStaysAndOtherFinalizersAreKept) {
   Json object = *owner.object;
   object["metadata"]["finalizers"] = {"orphan", "mine"};
   owner.object = P(object);
-  const Plan released = ReleaseFinalizer(owner, kOrphanFinalizer);
+  const Plan released = RemoveFinalizer(owner.type, *owner.object, kOrphanFinalizer);
   EXPECT_EQ(released.actions.at(0).request.body["metadata"]["finalizers"], J(R"(["mine"])"));
   EXPECT_TRUE(Blocks(*ItemWithOwners(1).object, "o0"));
   EXPECT_FALSE(Blocks(*ItemWithOwners(1).object, "pu"));

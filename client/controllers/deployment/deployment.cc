@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/controllers/deployment/deployment_reconcile.h"
-#include "client/controllers/framework/indexes.h"
+#include "client/controllers/framework/owned_objects.h"
 #include "client/controllers/framework/ownership.h"
 #include "object/json_selectors.h"
 
@@ -15,9 +15,7 @@ DeploymentController::DeploymentController(Context context)
       deployments_(context.informers.Of(Deployments())),
       sets_(context.informers.Of(ReplicaSets())),
       pods_(context.informers.Of(Pods())) {
-  sets_.AddIndex(kByOwner, OwnerUids);
-  pods_.AddIndex(kByOwner, OwnerUids);
-  Read(deployments_, Each([this](const ObjectPtr& object) { queue().Add(KeyOf(*object)); }));
+  ReadPrimary(deployments_);
   InformerHandler handler = Each([this](const ObjectPtr& set) { EnqueueOwnerOf(set); });
   handler.on_delete = [this](const ObjectPtr& set) {
     written_.erase(std::string(Uid(*set)));
@@ -34,18 +32,9 @@ DeploymentController::DeploymentController(Context context)
   Read(pods_, std::move(pods));
 }
 
-void DeploymentController::EnqueueAll() {
-  for (const auto& [key, object] : deployments_.objects()) queue().Add(key);
-}
-
 void DeploymentController::EnqueueOwnerOf(const ObjectPtr& set) {
-  const Json& controller = ControllerRef(*set);
-  if (!controller.is_null()) {
-    if (Str(controller, "kind") == "Deployment") {
-      queue().Add(MakeKey(Namespace(*set), Str(controller, "name")));
-    }
-    return;
-  }
+  if (const std::string key = ControllerKey(Deployments(), *set); !key.empty()) queue().Add(key);
+  if (!ControllerRef(*set).is_null()) return;
   for (const ObjectPtr& deployment : deployments_.InNamespace(Namespace(*set))) {
     if (MatchesLabelSelector(At(*deployment, "spec.selector"), At(*set, "metadata.labels"))) {
       queue().Add(KeyOf(*deployment));
@@ -54,9 +43,7 @@ void DeploymentController::EnqueueOwnerOf(const ObjectPtr& set) {
 }
 
 void DeploymentController::EnqueueForPod(const ObjectPtr& pod) {
-  const Json& controller = ControllerRef(*pod);
-  if (Str(controller, "kind") != "ReplicaSet") return;
-  const ObjectPtr set = sets_.Get(MakeKey(Namespace(*pod), Str(controller, "name")));
+  const ObjectPtr set = sets_.Get(ControllerKey(ReplicaSets(), *pod));
   if (set != nullptr) EnqueueOwnerOf(set);
 }
 
@@ -84,9 +71,7 @@ Plan DeploymentController::Sync(const std::string& key) {
 
   DeploymentView view{deployment, claims.owned, {}, context().loop.now()};
   for (const ObjectPtr& set : claims.owned) {
-    for (ObjectPtr& pod : pods_.ByIndex(kByOwner, std::string(Uid(*set)))) {
-      if (CanOwn(*set, *pod)) view.pods.push_back(std::move(pod));
-    }
+    for (ObjectPtr& pod : OwnedBy(pods_, *set)) view.pods.push_back(std::move(pod));
   }
   Plan plan = ReconcileDeployment(view);
   for (Action& action : plan.actions) {

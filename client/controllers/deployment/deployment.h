@@ -15,7 +15,6 @@ class DeploymentController final : public Controller {
 
  protected:
   Plan Sync(const std::string& key) override;
-  void EnqueueAll() override;
 
  private:
   void EnqueueOwnerOf(const ObjectPtr& set);

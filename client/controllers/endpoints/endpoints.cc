@@ -31,7 +31,7 @@ EndpointsController::EndpointsController(Context context)
       endpoints_(context.informers.Of(EndpointsType())),
       slices_(context.informers.Of(EndpointSlices())) {
   slices_.AddIndex(kByService, ServiceOf);
-  Read(services_, Each([this](const ObjectPtr& service) { queue().Add(KeyOf(*service)); }));
+  ReadPrimary(services_);
   Read(pods_, Each([this](const ObjectPtr& pod) { EnqueueForPod(pod); }));
   Read(nodes_, {});
   // Somebody else may change or delete what we wrote, or write what we mirror.
@@ -47,10 +47,6 @@ EndpointsController::EndpointsController(Context context)
          const std::string key = ServiceOf(*slice).front();
          if (services_.Get(key) != nullptr) queue().Add(key);
        }));
-}
-
-void EndpointsController::EnqueueAll() {
-  for (const auto& [key, service] : services_.objects()) queue().Add(key);
 }
 
 // Endpoints whose Service went while nobody looked. The pod and service informers have synced by

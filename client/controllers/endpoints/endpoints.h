@@ -18,7 +18,6 @@ class EndpointsController final : public Controller {
 
  protected:
   Plan Sync(const std::string& key) override;
-  void EnqueueAll() override;
   void OnStarted() override;
 
  private:

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "client/controllers/endpoints/endpoint_parts.h"
+#include "client/controllers/framework/owned_objects.h"
 #include "client/controllers/framework/pod_util.h"
 
 namespace pintle::client::controllers {
@@ -189,9 +190,7 @@ void Write(const SliceSource& source, Draft draft, std::set<std::string>& names,
     size_t number = 0;
     while (!names.insert(SliceName(source.owner, number)).second) ++number;
     metadata["name"] = SliceName(source.owner, number);
-    metadata["namespace"] = std::string(Namespace(source.owner));
-    metadata["ownerReferences"] =
-        Json::array({MakeControllerRef(source.type.ApiVersion(), source.type.kind, source.owner)});
+    SetControllerReference(source.type, source.owner, draft.slice);
     action.request = CreateObject(EndpointSlices(), std::move(draft.slice));
     action.tolerated = {409};  // not seen here yet; it will be, and be looked at again
   }

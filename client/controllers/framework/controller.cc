@@ -4,17 +4,94 @@
 #include <utility>
 
 #include "base/log.h"
+#include "client/controllers/framework/owned_objects.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::client::controllers {
+namespace {
+
+constexpr std::string_view kActiveWorkers = "controller_runtime_active_workers";
+constexpr absl::Duration kWatchLag = absl::Seconds(1);
+
+}  // namespace
+
+// Ends exactly once, whatever the subclass does with its SyncDone.
+class Controller::SyncInProgress {
+ public:
+  static void Run(Controller& controller, const std::string& key) {
+    const auto sync = std::make_shared<SyncInProgress>(controller, key);
+    net::InvokeGuarded(controller.name_, [&] {
+      controller.SyncAsync(key, [sync](const PlanResult& result, absl::Duration requeue_after) {
+        sync->End(result, requeue_after);
+      });
+      sync->returned_ = controller.context_.loop.monotonic_now();
+    });
+    if (sync->returned_ == absl::InfiniteFuture()) sync->Abort();
+  }
+
+  SyncInProgress(Controller& controller, std::string key)
+      : controller_(controller),
+        open_(controller.alive_),
+        key_(std::move(key)),
+        start_(controller.context_.loop.monotonic_now()) {}
+
+  // Through the loop, because the controller's own destruction may be the cause.
+  ~SyncInProgress() {
+    if (open_.expired()) return;
+    controller_.context_.loop.executor.Post([controller = &controller_, open = open_, key = key_] {
+      if (!open.expired()) SyncInProgress(*controller, key).Abort();
+    });
+  }
+
+ private:
+  void Abort() {
+    End({.ok = false, .error = "the reconcile threw, or dropped its callback", .threw = true}, {});
+  }
+
+  void End(const PlanResult& result, absl::Duration requeue_after) {
+    if (std::exchange(open_, {}).expired()) return;
+    Loop& loop = controller_.context_.loop;
+    const absl::Time now = loop.monotonic_now();
+    const std::string& label = controller_.metric_label_;
+    const char* outcome = !result.ok                                  ? "error"
+                          : requeue_after == absl::InfiniteDuration() ? "success"
+                                                                      : "requeue_after";
+    ++loop.metrics.Counter("controller_runtime_reconcile_total",
+                           label + ",result=\"" + outcome + '"');
+    loop.metrics.Counter("controller_runtime_reconcile_errors_total", label) += result.ok ? 0 : 1;
+    loop.metrics.Counter("controller_runtime_reconcile_panics_total", label) +=
+        result.threw ? 1 : 0;
+    loop.metrics.Observe("controller_runtime_reconcile_time_seconds", label, now - start_);
+    // Only the time on this thread counts, not the wait for responses.
+    controller_.Release(key_, result, std::min(returned_, now) - start_);
+    controller_.Finished(key_, result, requeue_after);
+  }
+
+  Controller& controller_;
+  std::weak_ptr<bool> open_;  // until it ends, or the controller does
+  const std::string key_;
+  const absl::Time start_;
+  absl::Time returned_ = absl::InfiniteFuture();
+};
 
 Controller::Controller(Context context, std::string name, int workers)
     : context_(context),
       name_(std::move(name)),
+      metric_label_(LoopMetrics::Label("controller", name_)),
       workers_(workers),
       queue_(
-          context.loop, {}, [this] { Work(); }, [this] { EnqueueAll(); }) {}
+          context.loop, {}, [this] { Work(); }, [this] { EnqueueAll(); }) {
+  queue_.SetMetricLabels(metric_label_ + "," + LoopMetrics::Label("name", name_));
+}
 
-Controller::~Controller() = default;
+Controller::~Controller() {
+  context_.loop.metrics.Gauge(kActiveWorkers, metric_label_) = 0;
+  context_.loop.metrics.Gauge("workqueue_depth", queue_.metric_labels()) = 0;
+}
+
+bool Controller::has_live_caches() const {
+  return started_ && (needs_.empty() || std::ranges::any_of(needs_, &Informer::live));
+}
 
 Informer& Controller::Read(Informer& informer, InformerHandler handler) {
   needs_.push_back(&informer);
@@ -22,11 +99,30 @@ Informer& Controller::Read(Informer& informer, InformerHandler handler) {
   return informer;
 }
 
+Informer& Controller::ReadPrimary(Informer& informer) {
+  primaries_.push_back(&informer);
+  return Read(informer, Each([this](const ObjectPtr& object) { queue_.Add(KeyOf(*object)); }));
+}
+
+Informer& Controller::ReadOwned(Informer& informer, const ResourceType& owner_type) {
+  return Read(informer, Each([this, owner_type](const ObjectPtr& object) {
+                if (const std::string key = ControllerKey(owner_type, *object); !key.empty())
+                  queue_.Add(key);
+              }));
+}
+
+void Controller::EnqueueAll() {
+  for (const Informer* informer : primaries_) {
+    for (const auto& [key, object] : informer->objects()) queue_.Add(key);
+  }
+}
+
 InformerHandler Controller::Each(std::function<void(const ObjectPtr&)> enqueue) {
   InformerHandler handler;
   handler.on_add = enqueue;
   handler.on_update = [enqueue](const ObjectPtr& old_object, const ObjectPtr& new_object) {
-    enqueue(old_object);
+    // The update may repair what made it throw.
+    net::InvokeGuarded("an event handler", [&] { enqueue(old_object); });
     enqueue(new_object);
   };
   handler.on_delete = enqueue;
@@ -43,7 +139,9 @@ void Controller::WaitForCaches() {
     return;
   }
   started_ = true;
-  OnStarted();
+  context_.loop.metrics.Gauge("controller_runtime_max_concurrent_reconciles", metric_label_) =
+      workers_;
+  net::InvokeGuarded(name_, [this] { OnStarted(); });
   Work();
 }
 
@@ -56,16 +154,8 @@ void Controller::Work() {
     if (keys == kMaxKeysPerCall || context_.loop.monotonic_now() > until) return WorkLater();
     std::optional<std::string> key = queue_.Get();
     if (!key) return;
-    ++busy_;
-    // Only the time on this thread counts, not the wait for responses.
-    const absl::Time start = context_.loop.monotonic_now();
-    const auto returned = std::make_shared<absl::Time>(absl::InfiniteFuture());
-    SyncAsync(*key,
-              [this, key = *key, start, returned](PlanResult result, absl::Duration requeue_after) {
-                Release(key, std::min(*returned, context_.loop.monotonic_now()) - start);
-                Finished(key, result, requeue_after);
-              });
-    *returned = context_.loop.monotonic_now();
+    context_.loop.metrics.Gauge(kActiveWorkers, metric_label_) = ++busy_;
+    SyncInProgress::Run(*this, *key);
   }
 }
 
@@ -82,19 +172,31 @@ void Controller::SyncAsync(const std::string& key, SyncDone done) {
 
 // Each pod event queues its ReplicaSet and Service, whose syncs look at all their pods. Limiting a
 // key to a tenth of the time keeps a large rollout linear in its pods.
-void Controller::Release(const std::string& key, absl::Duration sync_time) {
+void Controller::Release(const std::string& key, const PlanResult& result,
+                         absl::Duration sync_time) {
   constexpr absl::Duration kSlowSync = absl::Milliseconds(1);
   constexpr absl::Duration kMaxRest = absl::Seconds(1);
+  if (result.unknown_create == PlanResult::UnknownCreate::kUnnamed)
+    return ReleaseKeyAfter(key, KubeClientOptions().attempt_timeout, /*needs_watches=*/true);
+  if (result.unknown_create == PlanResult::UnknownCreate::kNamed)
+    return ReleaseKeyAfter(key, kWatchLag, /*needs_watches=*/false);
   if (sync_time < kSlowSync) return queue_.Done(key);
-  resting_[key] = context_.loop.After(std::min(9 * sync_time, kMaxRest), [this, key] {
+  ReleaseKeyAfter(key, std::min(9 * sync_time, kMaxRest), /*needs_watches=*/false);
+}
+
+void Controller::ReleaseKeyAfter(const std::string& key, absl::Duration delay, bool needs_watches) {
+  resting_[key] = context_.loop.After(delay, [this, key, needs_watches] {
+    const auto fired = resting_.extract(key);
+    const auto lags = [](const Informer* informer) { return informer->live_for() < kWatchLag; };
+    if (needs_watches && std::ranges::any_of(needs_, lags))
+      return ReleaseKeyAfter(key, kWatchLag, true);
     queue_.Done(key);
-    resting_.erase(std::string(key));  // destroys this callback
   });
 }
 
 void Controller::Finished(const std::string& key, const PlanResult& result,
                           absl::Duration requeue_after) {
-  --busy_;
+  context_.loop.metrics.Gauge(kActiveWorkers, metric_label_) = --busy_;
   if (!result.ok) {
     if (!result.quiet) base::LogWarning("{}: {}: {}", name_, key, result.error);
     queue_.AddRateLimited(key);

@@ -8,9 +8,9 @@
 
 namespace pintle::client::controllers {
 
-inline const char* const kByOwner = "owner";   // uid of each ownerReference
-inline const char* const kByNode = "node";     // spec.nodeName
-inline const char* const kOrphans = "orphan";  // namespace, of objects that nothing controls
+inline const char* const kByOwner = "pintle/owner";  // uid of each ownerReference
+inline const char* const kByNode = "node";           // spec.nodeName
+inline const char* const kOrphans = "orphan";        // namespace, of objects that nothing controls
 
 inline std::vector<std::string> OwnerUids(const Json& object) {
   std::vector<std::string> uids;

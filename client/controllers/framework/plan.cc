@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "net/io/guarded_executor.h"
 
 namespace pintle::client::controllers {
 namespace {
@@ -76,7 +77,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
     ApiReply not_sent;
     not_sent.code = Action::kNotSent;
     for (Action& action : waiting_) {
-      if (action.after) action.after(not_sent);
+      if (action.after) Guard([&] { action.after(not_sent); });
     }
     done_(std::move(result_));
   }
@@ -88,6 +89,16 @@ class Runner : public std::enable_shared_from_this<Runner> {
   size_t Window() const {
     const bool busy = client_.throttled() > 0 || client_.in_flight() >= kBusyClientRequests;
     return busy ? 1 : window_;
+  }
+
+  void Guard(absl::FunctionRef<void()> callback) {
+    bool returned = false;
+    net::InvokeGuarded("an action's callback", [&] {
+      callback();
+      returned = true;
+    });
+    if (!returned)
+      result_ = {false, false, "a callback threw an exception", true, result_.unknown_create};
   }
 
   void Start(Action action) {
@@ -102,24 +113,32 @@ class Runner : public std::enable_shared_from_this<Runner> {
       write.version = std::string(own->second.VersionFor(write, request.body));
       Set(request.body, "metadata.resourceVersion", write.version);
     }
-    client_.Send(std::move(request), [self = shared_from_this(), action = std::move(action),
+    using Unknown = PlanResult::UnknownCreate;
+    const Unknown create =
+        request.method != "POST" ? Unknown::kNone
+        : Name(request.body).empty() && !Str(request.body, "metadata.generateName").empty()
+            ? Unknown::kUnnamed
+            : Unknown::kNamed;
+    client_.Send(std::move(request), [self = shared_from_this(), create, action = std::move(action),
                                       write = std::move(write)](ApiReply reply) mutable {
       if (reply.ok() && !write.version.empty() && !Uid(reply.body).empty()) {
         self->own_writes_[std::string(Uid(reply.body))].Add(std::move(write), reply.body);
       }
+      if (reply.OutcomeUnknown())
+        self->result_.unknown_create = std::max(self->result_.unknown_create, create);
       self->Finished(std::move(action), reply);
     });
   }
 
   void Finished(Action action, const ApiReply& reply) {
     --in_flight_;
-    // Made by an earlier attempt of the same request, whose answer was lost.
-    const bool made_before = reply.AlreadyExists() && reply.retried;
-    const bool ok = reply.ok() || made_before ||
-                    std::count(action.tolerated.begin(), action.tolerated.end(), reply.code) > 0;
-    if (action.after) action.after(reply);
+    const bool ok =
+        reply.ok() || std::count(action.tolerated.begin(), action.tolerated.end(), reply.code) > 0;
     std::optional<Action> next;
-    if (action.follow_up) next = action.follow_up(reply);
+    Guard([&] {
+      if (action.after) action.after(reply);
+      if (action.follow_up) next = action.follow_up(reply);
+    });
     if (ok && action.on_success) events_.Record(*action.on_success);
     if (next) {
       waiting_.push_front(*std::move(next));

@@ -4,7 +4,7 @@
 // plan, RunPlan sends it. Actions run in order, or, in a parallel plan, several at a time with a
 // slow start (1, 2, 4, … as successes come in). A plan keeps to one request while the client is
 // busy, so that plans share it evenly. After a failure that is not tolerated nothing further is
-// sent, unless the actions are `independent`.
+// sent, unless the actions are `independent`. An exception in a callback is such a failure.
 //
 // An update gets the resourceVersion that the plan's earlier writes of the object returned only if
 // each of them named a resourceVersion, and either was an update of the same path or wrote the
@@ -55,6 +55,10 @@ struct PlanResult {
   bool quiet =
       false;  // the failure is a stale view (409) or a vanishing namespace: nothing to tell anyone
   std::string error;
+  bool threw = false;
+  // A create may have been applied although it failed. Controller then holds the key back.
+  enum class UnknownCreate { kNone, kNamed, kUnnamed };
+  UnknownCreate unknown_create = UnknownCreate::kNone;
 };
 
 void RunPlan(KubeClient& client, EventRecorder& events, Plan plan,

@@ -5,8 +5,9 @@
 // The controllers are created when the process is elected. When it loses the Lease they are
 // destroyed, no callback of a request under way runs, and the process is a candidate again. Returns
 // OK after SIGTERM or SIGINT, having released the Lease; an error, before anything has run, for bad
-// options or credentials that cannot be read. An unreachable server is logged and retried. Thread:
-// call it from main before other threads exist; factories and controllers run on one new thread.
+// options or credentials that cannot be read. An unreachable server, or a factory that throws, is
+// logged and retried. Thread: call it from main before other threads exist; factories and
+// controllers run on one new thread.
 #pragma once
 
 #include <functional>
@@ -28,6 +29,9 @@ struct RunOptions {
   // process.
   LeaderElectionOptions election{.name_space = "", .name = "", .identity = ""};
   KubeClientOptions client{};
+  // For /healthz and /readyz, and for /metrics: "host:port" or ":port". Empty or "0": not served.
+  std::string health_probe_bind_address{};
+  std::string metrics_bind_address{};
 };
 
 using ControllerFactory = std::function<std::unique_ptr<Controller>(Context)>;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/controllers/framework/finalizers.h"
+
 namespace pintle::client::controllers {
 namespace {
 
@@ -127,7 +129,7 @@ void GarbageCollector::Finalize(const Dependent& item, SyncDone done) {
               Uid(object),
               ParseTime(Str(object, "metadata.deletionTimestamp")).value_or(context().loop.now()));
         }
-        Run(ReleaseFinalizer(*owner, orphans ? kOrphanFinalizer : kForegroundFinalizer),
+        Run(RemoveFinalizer(owner->type, object, orphans ? kOrphanFinalizer : kForegroundFinalizer),
             std::move(done));
       });
 }

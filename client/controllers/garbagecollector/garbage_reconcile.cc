@@ -37,11 +37,12 @@ Action Delete(const Dependent& item, const std::string& policy) {
 }
 
 // A merge patch, because custom resources take no strategic one.
-Action ReplaceMetadataList(const Dependent& item, const char* field, const Json& list) {
-  return {.request = PatchObject(
-              item.type, Namespace(*item.object), Name(*item.object), PatchType::kMerge,
-              {{"metadata",
-                {{"resourceVersion", VersionOf(item)}, {field, list.empty() ? Json() : list}}}}),
+Action ReplaceOwners(const Dependent& item, const Json& list) {
+  return {.request =
+              PatchObject(item.type, Namespace(*item.object), Name(*item.object), PatchType::kMerge,
+                          {{"metadata",
+                            {{"resourceVersion", VersionOf(item)},
+                             {"ownerReferences", list.empty() ? Json() : list}}}}),
           .tolerated = {404}};
 }
 
@@ -71,7 +72,7 @@ Plan CollectDependent(const Dependent& item, const std::vector<OwnerState>& owne
   Plan plan;
   if (solid.size() == owners.size()) return plan;
   if (!solid.empty() || any_orphaning) {
-    plan.actions.push_back(ReplaceMetadataList(item, "ownerReferences", solid));
+    plan.actions.push_back(ReplaceOwners(item, solid));
   } else if (any_waiting && has_dependents) {
     plan.actions.push_back(Delete(item, "Foreground"));
   } else if (HasFinalizer(*item.object, kOrphanFinalizer)) {
@@ -89,14 +90,6 @@ bool Blocks(const Json& dependent, std::string_view owner_uid) {
     if (Str(owner, "uid") == owner_uid && Bool(owner, "blockOwnerDeletion")) return true;
   }
   return false;
-}
-
-Plan ReleaseFinalizer(const Dependent& item, std::string_view finalizer) {
-  Json kept = Json::array();
-  for (const Json& known : Array(*item.object, "metadata.finalizers")) {
-    if (known != finalizer) kept.push_back(known);
-  }
-  return {.actions = {ReplaceMetadataList(item, "finalizers", kept)}};
 }
 
 }  // namespace pintle::client::controllers

@@ -37,6 +37,5 @@ Plan CollectDependent(const Dependent& item, const std::vector<OwnerState>& owne
 
 // Foreground deletion: the finalizer goes when no dependent with blockOwnerDeletion is left.
 bool Blocks(const Json& dependent, std::string_view owner_uid);
-Plan ReleaseFinalizer(const Dependent& item, std::string_view finalizer);
 
 }  // namespace pintle::client::controllers

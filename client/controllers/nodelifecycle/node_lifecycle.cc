@@ -27,6 +27,7 @@ NodeLifecycle::NodeLifecycle(Context context, NodeLifecycleOptions options)
   nodes.on_delete = [this](const ObjectPtr& node) {
     signs_.erase(KeyOf(*node));
     taint_times_.erase(KeyOf(*node));
+    deadlines_.erase(KeyOf(*node));
     queue().Add(KeyOf(*node));
   };
   Read(nodes_, std::move(nodes));
@@ -168,14 +169,19 @@ void NodeLifecycle::EvictPods(const ObjectPtr& node, Plan& plan) {
   const absl::Time now = context().loop.now();
   TaintTimes& times = taint_times_[KeyOf(*node)];
   times = NoExecuteTimes(*node, times, now);
+  if (times.empty()) deadlines_.erase(KeyOf(*node));
   // Without a watch the taint may be long gone. Monitor brings the node back.
   if (times.empty() || !nodes_.live()) return;
+  const absl::Time monotonic_now = context().loop.monotonic_now();
+  auto& deadlines = deadlines_[KeyOf(*node)];
+  const auto known = std::exchange(deadlines, {});
   for (const ObjectPtr& pod : pods_.ByIndex(kByNode, std::string(Name(*node)))) {
     if (Deleting(*pod)) continue;
     const absl::Time when = EvictionTime(*pod, *node, times, options_.pod_eviction_timeout);
     if (when == absl::InfiniteFuture()) continue;
-    if (when > now) {
-      plan.RequeueAfter(when - now);
+    deadlines[when] = known.contains(when) ? known.at(when) : monotonic_now + (when - now);
+    if (deadlines[when] > monotonic_now) {
+      plan.RequeueAfter(deadlines[when] - monotonic_now);
       continue;
     }
     Action action;

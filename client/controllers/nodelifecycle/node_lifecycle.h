@@ -56,6 +56,8 @@ class NodeLifecycle final : public Controller {
   EvictionLimiter limiter_;
   std::map<std::string, Sign> signs_;
   std::map<std::string, TaintTimes> taint_times_;  // by node
+  // By node and date of eviction: the same moment on the monotonic clock, as it was first computed.
+  std::map<std::string, std::map<absl::Time, absl::Time>> deadlines_;
   std::map<std::string, absl::Time> missing_since_;
   absl::Time last_monitored_ = absl::InfinitePast();
   Loop::Timer timer_;

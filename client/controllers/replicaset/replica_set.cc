@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/controllers/framework/indexes.h"
+#include "client/controllers/framework/owned_objects.h"
 #include "client/controllers/framework/ownership.h"
 #include "client/controllers/framework/pod_util.h"
 #include "object/json_selectors.h"
@@ -46,10 +47,11 @@ ReplicaSetController::ReplicaSetController(Context context)
   sets_.AddIndex(kByOwner, OwnerUids);
   pods_.AddIndex(kByOwner, OwnerUids);
   pods_.AddIndex(kOrphans, NamespaceIfOrphan);
-  InformerHandler sets = Each([this](const ObjectPtr& set) { queue().Add(KeyOf(*set)); });
+  ReadPrimary(sets_);
+  InformerHandler sets;
   sets.on_delete = [this](const ObjectPtr& set) {
     expectations_.Forget(std::string(Uid(*set)));
-    queue().Add(KeyOf(*set));
+    unknown_pods_.erase(std::string(Uid(*set)));
   };
   Read(sets_, std::move(sets));
   InformerHandler pods;
@@ -61,18 +63,9 @@ ReplicaSetController::ReplicaSetController(Context context)
   Read(pods_, std::move(pods));
 }
 
-void ReplicaSetController::EnqueueAll() {
-  for (const auto& [key, object] : sets_.objects()) queue().Add(key);
-}
-
 void ReplicaSetController::EnqueueOwnersOf(const ObjectPtr& pod) {
-  const Json& controller = ControllerRef(*pod);
-  if (!controller.is_null()) {
-    if (Str(controller, "kind") == "ReplicaSet") {
-      queue().Add(MakeKey(Namespace(*pod), Str(controller, "name")));
-    }
-    return;
-  }
+  if (const std::string key = ControllerKey(ReplicaSets(), *pod); !key.empty()) queue().Add(key);
+  if (!ControllerRef(*pod).is_null()) return;
   for (const ObjectPtr& set : sets_.InNamespace(Namespace(*pod))) {
     if (MatchesLabelSelector(At(*set, "spec.selector"), At(*pod, "metadata.labels"))) {
       queue().Add(KeyOf(*set));
@@ -81,8 +74,10 @@ void ReplicaSetController::EnqueueOwnersOf(const ObjectPtr& pod) {
 }
 
 void ReplicaSetController::OnPodAdded(const ObjectPtr& pod) {
+  const std::string owner(Str(ControllerRef(*pod), "uid"));
+  expectations_.Created(owner, KeyOf(*pod));
+  if (unknown_pods_.contains(owner)) unknown_pods_[owner].erase(KeyOf(*pod));
   if (Deleting(*pod)) return OnPodDeleted(pod);
-  expectations_.Created(std::string(Str(ControllerRef(*pod), "uid")), KeyOf(*pod));
   EnqueueOwnersOf(pod);
 }
 
@@ -119,6 +114,7 @@ void ReplicaSetController::SyncAsync(const std::string& key, SyncDone done) {
   if (set == nullptr) return done({}, absl::InfiniteDuration());
   const absl::Time now = context().loop.monotonic_now();
   const bool may_act = expectations_.Satisfied(std::string(Uid(*set)), now) && !Deleting(*set);
+  if (!may_act) queue().AddAfter(key, Expectations::kTimeout);  // a relist may skip the event
 
   // Its own and those it might adopt; what others control is none of its business.
   std::vector<ObjectPtr> active = pods_.ByIndex(kByOwner, std::string(Uid(*set)));
@@ -163,6 +159,9 @@ Plan ReplicaSetController::ManagePods(const std::string& key, const ReplicaSetVi
 
 Action ReplicaSetController::CreatePod(const std::string& key, const ObjectPtr& set) {
   Json pod = PodFromTemplate(*set, RandomSuffix(context().loop));
+  std::set<std::string>& unknown = unknown_pods_[key];
+  const bool may_exist = !unknown.empty();
+  if (may_exist) Set(pod, "metadata.name", SplitKey(unknown.extract(unknown.begin()).value()).name);
   const std::string name(Name(pod));
   const std::string pod_key = KeyOf(pod);
   expectations_.ExpectCreation(key, pod_key, context().loop.monotonic_now());
@@ -170,10 +169,14 @@ Action ReplicaSetController::CreatePod(const std::string& key, const ObjectPtr& 
   action.request = CreateObject(Pods(), std::move(pod));
   action.on_success = Note(set, "SuccessfulCreate", "Created pod: " + name, false);
   action.on_failure = Note(set, "FailedCreate", "Error creating: ", true);
-  action.after = [this, key, pod_key](const ApiReply& reply) {
-    // Made by an earlier attempt whose answer was lost: the cache will show it.
-    const bool made = reply.ok() || (reply.AlreadyExists() && reply.retried);
-    if (!made) expectations_.Created(key, pod_key);
+  if (may_exist) action.tolerated = {409};
+  action.after = [this, key, pod_key, may_exist, set_key = KeyOf(*set)](const ApiReply& reply) {
+    const bool is_cached = pods_.Get(pod_key) != nullptr;
+    if (reply.ok() || (may_exist && reply.AlreadyExists() && !is_cached)) return;
+    if (may_exist && reply.code == 409) queue().AddAfter(set_key, absl::Seconds(1));  // tolerated
+    expectations_.Created(key, pod_key);
+    if ((may_exist || reply.OutcomeUnknown()) && !is_cached && unknown_pods_.contains(key))
+      unknown_pods_[key].insert(pod_key);
   };
   return action;
 }

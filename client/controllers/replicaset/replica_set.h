@@ -1,11 +1,13 @@
 // ReplicaSetController: ReplicaSets → pods. Decisions are in replica_set_reconcile.h; this reads
 // and writes.
 //
-// Pods are created under names chosen here, so that a creation sent twice (its answer was lost with
-// its member) makes one pod. Expectations keep a stale cache from creating or deleting again.
+// Pods are created under names chosen here. If a create's outcome is unknown and its pod does not
+// appear, the next pod takes that name, so at most one of the two exists. Expectations keep a stale
+// cache from creating or deleting again.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,7 +23,6 @@ class ReplicaSetController final : public Controller {
 
  protected:
   void SyncAsync(const std::string& key, SyncDone done) override;
-  void EnqueueAll() override;
 
  private:
   void EnqueueOwnersOf(const ObjectPtr& pod);
@@ -38,6 +39,7 @@ class ReplicaSetController final : public Controller {
   Informer& sets_;
   Informer& pods_;
   Expectations expectations_;
+  std::map<std::string, std::set<std::string>> unknown_pods_;  // their keys, by the set's uid
 };
 
 }  // namespace pintle::client::controllers

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "client/controllers/framework/finalizers.h"
 #include "client/controllers/simulated/simulated_objects.h"
 #include "object/json_selectors.h"
 #include "object/quantity.h"
@@ -42,15 +43,6 @@ Action PhasePatch(const ResourceType& type, const Json& object, const char* phas
 Plan EnsureVolumePhase(const Json& volume, const char* phase) {
   if (Str(volume, "status.phase") == phase) return {};
   return PlanOf(PhasePatch(PersistentVolumes(), volume, phase));
-}
-
-Plan DropProtection(const ResourceType& type, const Json& object, const char* finalizer) {
-  if (!HasFinalizer(object, finalizer)) return {};
-  Json kept = Json::array();
-  for (const Json& each : Array(object, "metadata.finalizers")) {
-    if (each != finalizer) kept.push_back(each);
-  }
-  return PlanOf(PatchUnchanged(type, object, {{"metadata", {{"finalizers", std::move(kept)}}}}));
 }
 
 // Caches lag, so only the server can say that an object is gone. An empty `uid` matches any.
@@ -210,7 +202,7 @@ Plan ReconcileClaim(const ClaimView& view) {
   if (Deleting(claim)) {
     const bool mounted = std::ranges::any_of(
         view.pods, [](const ObjectPtr& pod) { return !Str(*pod, "spec.nodeName").empty(); });
-    return mounted ? Plan() : DropProtection(PersistentVolumeClaims(), claim, kClaimProtection);
+    return mounted ? Plan() : RemoveFinalizer(PersistentVolumeClaims(), claim, kClaimProtection);
   }
   const Json storage_class = view.storage_class == nullptr ? Json() : *view.storage_class;
   if (Annotation(storage_class, kSimulatedAnnotation) == "false") return {};
@@ -242,7 +234,7 @@ Plan ReconcileVolume(const ObjectPtr& volume, const ObjectPtr& claim) {
     if (!Deleting(*volume)) return WithdrawReservation(*volume);
   }
   if (Deleting(*volume) && phase != "Bound")
-    return DropProtection(PersistentVolumes(), *volume, kVolumeProtection);
+    return RemoveFinalizer(PersistentVolumes(), *volume, kVolumeProtection);
   if (Str(reference, "uid").empty()) return EnsureVolumePhase(*volume, "Available");
   if (phase != "Released" && phase != "Failed") {
     return IfGone(

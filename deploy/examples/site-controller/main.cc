@@ -1,5 +1,6 @@
 // A controller for the custom resource Site (manifests.yaml): each Site gets a Deployment, and its
 // status says how many replicas are ready. Run several; the one that holds the Lease acts.
+#include <pintle/owned_objects.h>
 #include <pintle/run_controllers.h>
 
 #include <iostream>
@@ -19,10 +20,8 @@ Json DeploymentFor(const Json& site) {
   const Json container = {{"name", "web"}, {"image", Str(site, "spec.image")}};
   Json deployment;
   Set(deployment, "metadata.name", Name(site));
-  Set(deployment, "metadata.namespace", Namespace(site));
   // The garbage collector deletes the Deployment with its Site.
-  Set(deployment, "metadata.ownerReferences",
-      Json::array({MakeControllerRef(kSites.ApiVersion(), kSites.kind, site)}));
+  SetControllerReference(kSites, site, deployment);
   Set(deployment, "spec.replicas", Int(site, "spec.replicas"));
   Set(deployment, "spec.selector.matchLabels", labels);
   Set(deployment, "spec.template.metadata.labels", labels);
@@ -34,8 +33,9 @@ Json DeploymentFor(const Json& site) {
 Plan Reconcile(const ObjectPtr& site, const ObjectPtr& deployment) {
   Plan plan;
   if (site == nullptr || Deleting(*site)) return plan;
-  if (deployment != nullptr && Str(ControllerRef(*deployment), "uid") != Uid(*site)) {
-    return plan;  // not ours; its deletion brings the key back
+  if (deployment != nullptr && !IsControlledBy(*deployment, *site)) {
+    plan.RequeueAfter(absl::Seconds(5));  // not ours, so no event reports its deletion
+    return plan;
   }
   Action apply{.request = ApplyObject(Deployments(), DeploymentFor(*site), kName)};
   apply.on_failure = EventNote{kSites, site, /*warning=*/true, "ApplyFailed", "Deployment: "};
@@ -56,32 +56,25 @@ class SiteController final : public Controller {
  public:
   explicit SiteController(Context context)
       : Controller(context, kName, /*workers=*/4),
-        sites_(Read(context.informers.Of(kSites), Enqueue())),
-        deployments_(Read(context.informers.Of(Deployments()), Enqueue())) {}
+        sites_(ReadPrimary(context.informers.Of(kSites))),
+        deployments_(ReadOwned(context.informers.Of(Deployments()), kSites)) {}
 
  private:
   // A Site and its Deployment have the same key, "namespace/name".
-  InformerHandler Enqueue() {
-    return Each([this](const ObjectPtr& object) { queue().Add(KeyOf(*object)); });
-  }
-
   Plan Sync(const std::string& key) override {
     std::cerr << "reconciling " + key + "\n";
     return Reconcile(sites_.Get(key), deployments_.Get(key));
-  }
-
-  void EnqueueAll() override {
-    for (const auto& [key, site] : sites_.objects()) queue().Add(key);
   }
 
   Informer& sites_;
   Informer& deployments_;
 };
 
-absl::Status Run() {
+absl::Status Run(const std::string& address) {
   const absl::StatusOr<ClusterConfig> config = LoadDefaultConfig();
   if (!config.ok()) return config.status();
-  RunOptions options{.name = kName};
+  RunOptions options{
+      .name = kName, .health_probe_bind_address = address, .metrics_bind_address = address};
   // A faster failover than the defaults of 15, 10 and 2 seconds.
   options.election.lease_duration = absl::Seconds(5);
   options.election.renew_deadline = absl::Seconds(4);
@@ -91,8 +84,9 @@ absl::Status Run() {
 
 }  // namespace
 
-int main() {
-  const absl::Status status = Run();
+// With an address such as :8081, it serves /healthz, /readyz and /metrics there.
+int main(int argc, char** argv) {
+  const absl::Status status = Run(argc > 1 ? argv[1] : "");
   if (!status.ok()) std::cerr << kName << ": " << status.message() << '\n';
   return status.ok() ? 0 : 1;
 }

@@ -26,6 +26,7 @@ struct Flags {
   std::string log_level = "info";
   net::ClientTlsFlags tls;
   client::Connection connection;
+  client::StatusAddresses addresses;
 };
 
 // Durations as Go writes them: 40s, 5m, 1m30s.
@@ -104,6 +105,10 @@ void DefineFlags(CLI::App& app, Flags& flags) {
   AddOption(app, "--kube-api-burst N", manager.client.burst,
             "Maximum burst of requests to the API server (default 100)")
       ->check(CLI::PositiveNumber);
+  AddOption(app, "--health-probe-bind-address ADDRESS", flags.addresses.health_probe,
+            "Address for /healthz and /readyz, such as :8081 (default 0: none)");
+  AddOption(app, "--metrics-bind-address ADDRESS", flags.addresses.metrics,
+            "Address for /metrics, without TLS or authentication (default 0: none)");
   AddOption(app, "--log-level debug|info|warn|error", flags.log_level,
             "Log level: debug, info, warn or error (default info)")
       ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
@@ -163,15 +168,16 @@ std::string Validate(Flags& flags) {
   return {};
 }
 
-void Run(const Flags& flags) {
+absl::Status Run(const Flags& flags) {
   client::controllers::ManagerOptions options = flags.manager;
   options.client.user_agent = "pintle-controllers";
   options.simulated_nodes.version = KubernetesVersion() + "-pintle";
-  client::RunUntilSignal(flags.connection, [&](client::Loop& loop, client::Transport& transport,
-                                               client::EndpointSet& endpoints) {
-    options.election.identity = client::UniqueIdentity(loop);
-    return std::make_unique<client::controllers::Manager>(loop, transport, endpoints, options);
-  });
+  return client::RunUntilSignal(
+      flags.connection, flags.addresses,
+      [&](client::Loop& loop, client::Transport& transport, client::EndpointSet& endpoints) {
+        options.election.identity = client::UniqueIdentity(loop);
+        return std::make_unique<client::controllers::Manager>(loop, transport, endpoints, options);
+      });
 }
 
 }  // namespace
@@ -187,8 +193,7 @@ absl::Status ControllersCommand(CLI::App& app, Context& context) {
 
   base::LogInfo("starting controllers with {} API server(s) and {} simulated node(s)",
                 flags.connection.endpoints.size(), flags.manager.simulated_nodes.count);
-  Run(flags);
-  return absl::OkStatus();
+  return Run(flags);
 }
 
 }  // namespace pintle::server::cli

@@ -59,9 +59,9 @@ ObjectReference ReferenceToOwner(const nlohmann::json& owner_reference,
 }
 
 absl::StatusOr<LiveApi> LiveApi::OfKubeconfig(const std::string& file) {
-  PINTLE_ASSIGN_OR_RETURN(
-      const client::ConfigWithPlugin config,
-      client::LoadConfigWithPlugin(file.empty() ? std::vector<std::string>() : std::vector{file}));
+  PINTLE_ASSIGN_OR_RETURN(const client::ClusterConfig config, file.empty()
+                                                                  ? client::LoadDefaultConfig()
+                                                                  : client::LoadKubeconfig({file}));
   LiveApi api(nullptr, "");
   api.kubeconfig_ = file;
   api.log_in_ = [config]() -> absl::StatusOr<Session> {
