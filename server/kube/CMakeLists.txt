@@ -177,6 +177,8 @@ pintle_sources(pintle_kube
     admission/privileged.cc
     admission/pull_policy.cc
     admission/quota_count.cc
+    admission/quota_claims.cc
+    admission/quota_pods.cc
     admission/quota_usage.cc
     admission/webhook/admission_review.cc
     admission/webhook/webhook.cc

@@ -11,6 +11,7 @@ pintle_test(kube_test
     admission/face_policies_test.cc
     admission/face_quota_test.cc
     admission/face_security_test.cc
+    admission/quota_evaluators_test.cc
     allocator/allocation_test.cc
     allocator/face_address_repair_test.cc
     allocator/face_service_test.cc

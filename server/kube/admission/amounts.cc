@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
 
@@ -13,6 +14,52 @@ void KeepLargerAmounts(Amounts& most, const Amounts& others) {
     const auto [known, added] = most.try_emplace(name, amount);
     if (!added && known->second < amount) known->second = amount;
   }
+}
+
+Amounts SumOfContainers(const Json& spec, absl::FunctionRef<Amounts(const Json&)> amounts_of) {
+  Amounts running;
+  for (const Json& container : At(spec, {"containers"})) AddAmounts(running, amounts_of(container));
+  Amounts sidecars, starting;
+  for (const Json& container : At(spec, {"initContainers"})) {
+    Amounts needed = amounts_of(container);
+    if (StringAt(container, {"restartPolicy"}) == "Always") {
+      AddAmounts(running, needed);
+      AddAmounts(sidecars, needed);
+      needed = sidecars;
+    } else {
+      AddAmounts(needed, sidecars);
+    }
+    KeepLargerAmounts(starting, needed);
+  }
+  KeepLargerAmounts(running, starting);
+  return running;
+}
+
+// Source: k8s.io/component-helpers/resource of 1.37. Earlier releases compare each container.
+Amounts AmountsDuringResize(const Json& spec, std::string_view list, const Json& status) {
+  std::map<std::string, const Json*> reports;
+  for (const char* statuses : {"containerStatuses", "initContainerStatuses"}) {
+    for (const Json& each : At(status, {statuses}))
+      reports.emplace(StringAt(each, {"name"}), &each);
+  }
+  const bool is_infeasible = IsResizeInfeasible(status);
+  const auto wanted = [&](const Json& container) {
+    return is_infeasible ? Amounts() : ReadAmounts(At(container, {"resources", list}));
+  };
+  Amounts most = SumOfContainers(spec, wanted);
+  for (const bool actual : {true, false}) {
+    const auto reported = [&](const Json& container) {
+      const auto report = reports.find(StringAt(container, {"name"}));
+      if (report == reports.end()) return wanted(container);
+      Amounts has = actual ? ReadAmounts(At(*report->second, {"resources", list})) : Amounts();
+      if (has.empty() && list == "requests")
+        has = ReadAmounts(At(*report->second, {"allocatedResources"}));
+      return has.empty() ? wanted(container) : has;
+    };
+    if (!reports.empty()) KeepLargerAmounts(most, SumOfContainers(spec, reported));
+  }
+  for (auto& [name, amount] : ReadAmounts(At(spec, {"resources", list}))) most[name] = amount;
+  return most;
 }
 
 }  // namespace
@@ -48,29 +95,20 @@ void AddAmounts(Amounts& sum, const Amounts& more) {
   }
 }
 
-Amounts PodAmounts(const Json& spec, const char* list) {
-  Amounts running;
-  for (const Json& container : At(spec, {"containers"}))
-    AddAmounts(running, ReadAmounts(At(container, {"resources", list})));
-  Amounts sidecars, starting;
-  for (const Json& container : At(spec, {"initContainers"})) {
-    Amounts needed = ReadAmounts(At(container, {"resources", list}));
-    if (StringAt(container, {"restartPolicy"}) == "Always") {
-      AddAmounts(running, needed);
-      AddAmounts(sidecars, needed);
-      needed = sidecars;
-    } else {
-      AddAmounts(needed, sidecars);
-    }
-    KeepLargerAmounts(starting, needed);
+bool IsResizeInfeasible(const Json& status) {
+  for (const Json& condition : At(status, {"conditions"})) {
+    if (StringAt(condition, {"type"}) == "PodResizePending")
+      return At(condition, {"reason"}) == "Infeasible";
   }
-  KeepLargerAmounts(running, starting);
-  for (auto& [name, amount] : ReadAmounts(At(spec, {"resources", list}))) running[name] = amount;
-  return running;
+  return false;
 }
 
-Amounts PodAmountsWithOverhead(const Json& spec, const char* list) {
-  Amounts amounts = PodAmounts(spec, list);
+Amounts PodAmounts(const Json& spec, const char* list) {
+  return AmountsDuringResize(spec, list, nullptr);
+}
+
+Amounts PodAmountsWithOverhead(const Json& spec, const char* list, const Json& status) {
+  Amounts amounts = AmountsDuringResize(spec, list, status);
   const bool are_limits = std::string_view(list) == "limits";
   for (const auto& [name, amount] : ReadAmounts(At(spec, {"overhead"}))) {
     const auto found = amounts.find(name);

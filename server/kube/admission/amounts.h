@@ -23,7 +23,9 @@ void AddAmounts(Amounts& sum, const Amounts& more);
 // What a pod as a whole has in `list`, "requests" or "limits": its containers together, or as much
 // as its init containers need one after the other, if that is more.
 Amounts PodAmounts(const Json& spec, const char* list);
-// The same with what its runtime takes for itself.
-Amounts PodAmountsWithOverhead(const Json& spec, const char* list);
+// The same with what its runtime takes for itself. With the pod's `status`, it is the most of what
+// the containers ask for, have been allocated and really have, which differ during a resize.
+Amounts PodAmountsWithOverhead(const Json& spec, const char* list, const Json& status = nullptr);
+bool IsResizeInfeasible(const Json& status);
 
 }  // namespace pintle::server::kube

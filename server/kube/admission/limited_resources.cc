@@ -35,13 +35,20 @@ bool CoversScope(const Json& quota, const std::string& name, const Resource& res
 
 }  // namespace
 
-Result<Done> CheckLimitedResources(const PlanContext& context, const std::vector<Stored>& quotas,
-                                   const Json* old, const Json& object) {
+Result<Done> CheckLimitedResources(const PlanContext& context, UsageContext& usage_context,
+                                   const std::vector<Stored>& quotas, const Json* old,
+                                   const Json& object) {
   const std::vector<LimitedResource>& limits = context.admission->config().limited_resources;
   if (limits.empty() || context.info.scope() == UpdateScope::kStatus) return Done{};
   const Resource& resource = *context.info.resource;
-  const Amounts usage = UsageOf(resource, object);
-  if (old != nullptr && !UsesMore(usage, UsageOf(resource, *old))) return Done{};
+  KUBE_ASSIGN_OR_RETURN(const Amounts usage, UsageOf(resource, object, usage_context));
+  const auto enters = [&](const Stored& quota) {
+    return InScope(quota.object, resource, object) && !InScope(quota.object, resource, *old);
+  };
+  if (old != nullptr && std::ranges::none_of(quotas, enters)) {
+    KUBE_ASSIGN_OR_RETURN(const Amounts before, UsageOf(resource, *old, usage_context));
+    if (!UsesMore(usage, before)) return Done{};
+  }
   std::set<std::string> names;
   std::vector<std::string> scopes;
   for (const LimitedResource& limit : limits) {

@@ -17,16 +17,16 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr int kMostCounts = 20;  // of one quota, while others write it
-constexpr int64_t kObjectsAtOnce = 50;
 
 class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
  public:
   QuotaCount(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
-             absl::AnyInvocable<void(Result<Done>)> done)
+             std::function<absl::Time()> now, absl::AnyInvocable<void(Result<Done>)> done)
       : store_(store),
         custom_kinds_(kinds),
         executor_(executor.Share()),
         key_(std::move(quota)),
+        now_(std::move(now)),
         done_(std::move(done)) {}
 
   void Start() {
@@ -40,6 +40,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     if (std::exchange(correcting_, false) && !has_recount_key_)
       return Propose({.puts = {{recount_key_, "true", kv::LeaseId()}}}, /*then_count=*/true);
     quota_ = **std::move(found);
+    usage_ = {view_, key_.name_space, now_()};
     used_.clear();
     for (const auto& [name, amount] : At(quota_.object, {"spec", "hard"}).items())
       used_.emplace(name, Quantity::Whole(0));
@@ -59,6 +60,11 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
           seen.insert(row->storage_prefix).second)
         kinds_.push_back(row);
     }
+    // What nothing uses has no usage, but a kind to count may yet be defined.
+    std::erase_if(used_, [this](const auto& each) {
+      const auto uses = [&](const Resource* row) { return MayUse(*row, each.first); };
+      return !each.first.starts_with("count/") && std::ranges::none_of(kinds_, uses);
+    });
   }
 
   bool MayLackKind() const {
@@ -95,38 +101,27 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   // A few objects of a kind that uses more than its number.
   void Step() {
     const Resource& row = *kinds_.back();
-    kv::RangeRequest wanted;
-    wanted.range = rest_;
-    wanted.revision = view_.revision();
-    wanted.limit = kObjectsAtOnce;
-    wanted.max_bytes = kMaxPageBytes;
-    wanted.skip_count = true;
-    const absl::StatusOr<kv::RangeResult> page = view_.Range(wanted);
-    if (!page.ok()) {
-      const StatusError error = FromMember(page.status(), false);
-      return error.lacks_key ? done_(error) : done_(Done{});
-    }
-    for (const kv::EncodedKeyValue& encoded : page->kvs) {
-      kv::KeyValueView pair;
-      if (!kv::ParseKeyValue(*encoded, pair)) continue;
-      rest_.key = kv::KeyAfter(pair.key);
-      const Result<Json> object = DecodeStoredPart(row, pair, UsageProjection(row));
-      if (!object.ok() || !InScope(quota_.object, row, *object)) continue;
-      for (const auto& [name, amount] : UsageOf(row, *object)) {
-        const auto counted = used_.find(name);
-        if (counted != used_.end()) counted->second += amount;
-      }
-    }
-    if (!page->more) kinds_.pop_back();
-    executor_->Post([self = shared_from_this(), more = page->more] {
-      more ? self->Step() : self->CountKinds();
-    });
+    const Result<bool> page =
+        VisitCounted(view_, row, rest_, [&](const Json& object) -> Result<Done> {
+          if (!InScope(quota_.object, row, object)) return Done{};
+          KUBE_ASSIGN_OR_RETURN(const Amounts amounts, UsageOf(row, object, usage_));
+          for (const auto& [name, amount] : amounts) {
+            const auto counted = used_.find(name);
+            if (counted != used_.end()) counted->second += amount;
+          }
+          return Done{};
+        });
+    if (!page.ok()) return page.error().lacks_key ? done_(page.error()) : done_(Done{});
+    if (!*page) kinds_.pop_back();
+    executor_->Post(
+        [self = shared_from_this(), more = *page] { more ? self->Step() : self->CountKinds(); });
   }
 
   void Write() {
     const Json status = {{"hard", At(quota_.object, {"spec", "hard"})},
                          {"used", WriteAmounts(used_)}};
-    if (At(quota_.object, {"status"}) == status) return Commit({});
+    if (At(quota_.object, {"status"}) == status)
+      return Commit({.guards = {{StorageKey(QuotaResource(), key_), quota_.mod_revision}}});
     const bool had_count = HasCount(quota_.object);
     quota_.object["status"] = status;
     StoreTxn txn;
@@ -153,12 +148,14 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   CustomKinds& custom_kinds_;
   const std::shared_ptr<net::Executor> executor_;
   const ObjectKey key_;
+  const std::function<absl::Time()> now_;
   absl::AnyInvocable<void(Result<Done>)> done_;
   const std::string recount_key_ = RecountKey(key_.name_space, key_.name);
   bool has_recount_key_ = false;
   bool correcting_ = false;  // the last write was to replace a wrong count
   int counts_ = 0;
   StoreView view_;
+  UsageContext usage_;
   Stored quota_;
   RegistryPtr registry_;
   std::vector<const Resource*> kinds_;  // still to be counted
@@ -169,8 +166,10 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
 }  // namespace
 
 void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
+                const std::function<absl::Time()>& now,
                 absl::AnyInvocable<void(Result<Done>)> done) {
-  std::make_shared<QuotaCount>(store, kinds, executor, std::move(quota), std::move(done))->Start();
+  std::make_shared<QuotaCount>(store, kinds, executor, std::move(quota), now, std::move(done))
+      ->Start();
 }
 
 }  // namespace pintle::server::kube

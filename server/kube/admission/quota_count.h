@@ -3,12 +3,16 @@
 //
 // The count is of one view, and is written only if the quota is unchanged. Every write that changes
 // the usage changes the quota, so writers would starve the count. They therefore wait while a quota
-// has no count, or has a recount key, which a count sets once it has lost to them.
+// has no count, or has a recount key. A count sets that once it has lost to them, and a writer
+// does when it cannot tell what it releases.
 //
 // Thread: the executor's, a few objects at a time.
 #pragma once
 
+#include <functional>
+
 #include "absl/functional/any_invocable.h"
+#include "absl/time/time.h"
 #include "net/io/executor.h"
 #include "server/kube/apiextensions/custom_kinds.h"
 #include "server/kube/storage/stored_form.h"
@@ -18,6 +22,7 @@ namespace pintle::server::kube {
 // `done` is also called if it fails. The next writer or the QuotaKeeper then counts again.
 // Its error is only that of a key which a KMS plugin owes, for which counting again is too early.
 void CountQuota(Store& store, CustomKinds& kinds, net::Executor& executor, ObjectKey quota,
+                const std::function<absl::Time()>& now,
                 absl::AnyInvocable<void(Result<Done>)> done);
 
 }  // namespace pintle::server::kube

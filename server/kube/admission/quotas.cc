@@ -21,10 +21,8 @@ struct Charge {
   const PlanContext& context;
   const Json* old;
   const Json* next;
-
-  bool is_pod() const {
-    return context.info.resource->group.empty() && context.info.resource->plural == "pods";
-  }
+  const QuotaEvaluator* evaluator = EvaluatorOf(*context.info.resource);
+  Amounts before{}, after{};
 };
 
 // Whether the quota is for such an object at all.
@@ -35,14 +33,6 @@ bool Counts(const Json& quota, const Charge& charge, const Json* object) {
     if (MayUse(resource, name)) return InScope(quota, resource, *object);
   }
   return false;
-}
-
-Amounts UsageIn(const Json& quota, const Charge& charge, const Json* object) {
-  if (!Counts(quota, charge, object)) return {};
-  Amounts usage = UsageOf(*charge.context.info.resource, *object);
-  const Json& hard = At(quota, {"spec", "hard"});
-  std::erase_if(usage, [&](const auto& each) { return !hard.contains(each.first); });
-  return usage;
 }
 
 StatusError RefusedByQuota(const Charge& charge, std::string_view why) {
@@ -70,29 +60,28 @@ Result<Done> CheckRoom(const Charge& charge, const std::string& quota, const Amo
                      ", used: ", FormatAmounts(known), ", limited: ", FormatAmounts(limited)));
 }
 
-// Upstream wants to know of new pods alone what they ask for.
 Result<Done> CheckStated(const Charge& charge, const Json& quota, const Json& hard) {
-  if (charge.old != nullptr || !charge.is_pod()) return Done{};
-  const std::string missing = UnstatedAmounts(hard, *charge.next);
+  if (charge.evaluator == nullptr || charge.evaluator->unstated == nullptr ||
+      (charge.old != nullptr && At(*charge.old, {"spec"}) == At(*charge.next, {"spec"})))
+    return Done{};
+  const std::string missing = charge.evaluator->unstated(hard, *charge.next);
   if (missing.empty()) return Done{};
   return RefusedByQuota(charge, StrCat("failed quota: ", Name(quota), ": must specify ", missing));
 }
 
-// True when the quota counts the object; then it must be written again, even if nothing in it
-// changes: who counts anew at the same time depends on that (quota_count.h).
-Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
-  const bool counts = Counts(quota, charge, charge.next);
-  if (!counts && !Counts(quota, charge, charge.old)) return false;
+Result<Done> ChargeQuota(const Charge& charge, Json& quota) {
   Json& status = MakeObject(quota, "status");
   const Json& hard = At(status, {"hard"});
-  if (!hard.is_object()) return true;  // not counted yet
-  if (counts) KUBE_RETURN_IF_ERROR(CheckStated(charge, quota, hard));
-  const Amounts before = UsageIn(quota, charge, charge.old);
-  const Amounts after = UsageIn(quota, charge, charge.next);
+  if (!hard.is_object()) return Done{};  // not counted yet
   Amounts grown, used = ReadAmounts(At(status, {"used"}));
   const Amounts known = used;
-  AddAmounts(grown, after);
-  for (const auto& [name, amount] : before) grown[name] -= amount;
+  if (Counts(quota, charge, charge.next)) {
+    KUBE_RETURN_IF_ERROR(CheckStated(charge, quota, hard));
+    grown = charge.after;
+  }
+  if (Counts(quota, charge, charge.old)) {
+    for (const auto& [name, amount] : charge.before) grown[name] -= amount;
+  }
   for (const auto& [name, change] : grown) {
     const auto now = used.find(name);
     if (now == used.end()) continue;
@@ -101,12 +90,11 @@ Result<bool> ChargeQuota(const Charge& charge, Json& quota) {
   }
   std::erase_if(
       grown, [](const auto& each) { return each.second.is_negative() || each.second.is_zero(); });
-  // What a kubelet reports is so, whether it fits or not.
-  const bool is_report = charge.is_pod() && charge.context.info.scope() == UpdateScope::kStatus;
-  if (charge.next != nullptr && !is_report)
+  // What a status reports is so, whether it fits or not.
+  if (charge.next != nullptr && charge.context.info.scope() != UpdateScope::kStatus)
     KUBE_RETURN_IF_ERROR(CheckRoom(charge, Name(quota), grown, ReadAmounts(hard), known));
   status["used"] = WriteAmounts(used);
-  return true;
+  return Done{};
 }
 
 // An update of a namespace's content guards the namespace as creates do: a quota that is new must
@@ -123,11 +111,45 @@ Result<Done> GuardRules(const PlanContext& context, const StoreView& view, Store
 }
 
 bool AwaitsCount(const StoreView& view, const Charge& charge, const Json& quota) {
-  if (!Counts(quota, charge, charge.next) && !Counts(quota, charge, charge.old)) return false;
   if (!HasCount(quota)) return true;
   const Result<kv::EncodedKeyValue> recount =
       ReadPair(view, RecountKey(charge.context.info.name_space, Name(quota)));
   return recount.ok() && *recount != nullptr;
+}
+
+// A quota that counts the object is written even if nothing in it changes: a count that runs at the
+// same time depends on that (quota_count.h).
+Result<Done> ChargeAll(Charge& charge, std::vector<Stored>& quotas, UsageContext& usage,
+                       StoreTxn& txn, std::string& uncounted) {
+  const Resource& resource = *charge.context.info.resource;
+  const Json *old = charge.old, *next = charge.next;
+  std::erase_if(quotas, [&](const Stored& each) {
+    const bool is_itself =
+        &resource == &QuotaResource() && old != nullptr && Name(*old) == Name(each.object);
+    return is_itself || (!Counts(each.object, charge, old) && !Counts(each.object, charge, next));
+  });
+  for (const auto& [object, amounts] : {std::pair(old, &charge.before), {next, &charge.after}}) {
+    if (object == nullptr || quotas.empty()) continue;
+    KUBE_ASSIGN_OR_RETURN(*amounts, UsageOf(resource, *object, usage));
+  }
+  for (Stored& each : quotas) {
+    const std::string name = Name(each.object);
+    const bool recounts =
+        old != nullptr && charge.evaluator != nullptr &&
+        charge.evaluator->needs_recount != nullptr &&
+        charge.evaluator->needs_recount(At(each.object, {"spec", "hard"}), *old, usage);
+    // A series of such removals shares one count.
+    const bool may_wait = charge.context.may_wait_for_quota && (!recounts || next != nullptr);
+    if (may_wait && AwaitsCount(usage.view, charge, each.object)) {
+      uncounted = name;
+      return ServiceUnavailable(StrCat("status unknown for quota: ", name));
+    }
+    KUBE_RETURN_IF_ERROR(ChargeQuota(charge, each.object));
+    Result<Done> added = AddRewrite(QuotaResource(), each, each.object, txn);
+    if (!added.ok() && next != nullptr) return added;  // deletion always works
+    if (recounts) txn.puts.push_back({RecountKey(usage.name_space, name), "true", kv::LeaseId()});
+  }
+  return Done{};
 }
 
 }  // namespace
@@ -152,7 +174,10 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
   if (context.admission == nullptr || !context.admission->Has(AdmissionPlugin::kResourceQuota) ||
       !IsCounted(*context.info.resource))
     return Done{};
-  if (old != nullptr && next != nullptr && !MayChangeUsage(*context.info.resource, *old, *next))
+  Charge charge{context, old, next};
+  UsageContext usage{view, context.info.name_space, context.now};
+  if (old != nullptr && next != nullptr &&
+      (charge.evaluator == nullptr || !charge.evaluator->changes(*old, *next, usage)))
     return Done{};
   if (old != nullptr) KUBE_RETURN_IF_ERROR(GuardRules(context, view, txn));
   const Resource& row = QuotaResource();
@@ -167,21 +192,9 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
     return UnreadableGuard(StrCat("a ResourceQuota in namespace ", context.info.name_space),
                            quotas.error().message);
   }
-  if (next != nullptr) KUBE_RETURN_IF_ERROR(CheckLimitedResources(context, *quotas, old, *next));
-  const Charge charge{context, old, next};
-  for (Stored& each : *quotas) {
-    const std::string name = Name(each.object);
-    if (context.info.resource == &row && old != nullptr && Name(*old) == name) continue;  // itself
-    if (context.may_wait_for_quota && AwaitsCount(view, charge, each.object)) {
-      uncounted = name;
-      return ServiceUnavailable(StrCat("status unknown for quota: ", name));
-    }
-    KUBE_ASSIGN_OR_RETURN(const bool counts, ChargeQuota(charge, each.object));
-    if (!counts) continue;
-    Result<Done> added = AddRewrite(row, each, each.object, txn);
-    if (!added.ok() && next != nullptr) return added;  // deletion always works
-  }
-  return Done{};
+  if (next != nullptr)
+    KUBE_RETURN_IF_ERROR(CheckLimitedResources(context, usage, *quotas, old, *next));
+  return ChargeAll(charge, *quotas, usage, txn, uncounted);
 }
 
 bool HasQuotas(const StoreView& view, std::string_view name_space) {

@@ -3,7 +3,8 @@
 // status.used of a quota is a part of every transaction that changes what is used: creates,
 // deletes, pods that have ended, claims and services that change. It is read in the plan, written
 // with the object and guarded, so that it is exact at every revision and two creates cannot spend
-// the same rest. The first count of a new or changed quota is quota_count.h's. Pure; any thread.
+// the same rest. quota_count.h counts a new or changed quota, and what changes with time or with
+// other objects. Pure; any thread.
 #pragma once
 
 #include <string>

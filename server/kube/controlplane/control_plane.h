@@ -43,7 +43,7 @@ class ControlPlane {
   Compactor compactor_{face_.store, face_.options.compaction};
   Bootstrap bootstrap_{face_, compactor_};
   FaceAddresses addresses_{face_};
-  QuotaKeeper quotas_{face_.store, face_.kinds,
+  QuotaKeeper quotas_{face_.store, face_.kinds, face_.options.now,
                       face_.options.workers.empty() ? nullptr : face_.options.workers.front()};
   Availability availability_{face_};
   TaskRunner runner_;

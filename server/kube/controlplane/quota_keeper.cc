@@ -61,7 +61,7 @@ void QuotaKeeper::CountNext(std::vector<ObjectKey> quotas, const RoundPtr& round
   if (quotas.empty()) return;
   ObjectKey next = std::move(quotas.back());
   quotas.pop_back();
-  CountQuota(store_, kinds_, executor, std::move(next),
+  CountQuota(store_, kinds_, executor, std::move(next), now_,
              [this, quotas = std::move(quotas), round, &executor](const Result<Done>&) mutable {
                executor.Post([this, quotas = std::move(quotas), round, &executor]() mutable {
                  CountNext(std::move(quotas), round, executor);

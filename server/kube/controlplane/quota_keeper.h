@@ -1,10 +1,11 @@
-// QuotaKeeper: counts the quotas whose count is unfinished, because the member that began it has
-// failed. Every few minutes it recounts all, since other servers may write to the same store.
+// QuotaKeeper: counts the quotas whose count is unfinished or has been asked for. Every few minutes
+// it recounts all: pods become overdue, DeviceClasses change, and other servers may write too.
 //
 // Threads: one round at a time.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "server/kube/apiextensions/custom_kinds.h"
@@ -18,8 +19,9 @@ class QuotaKeeper {
   static constexpr int kRoundsPerRecount = 60;
 
   // Counts on `worker`, if there is one: a quota may be large.
-  QuotaKeeper(Store& store, CustomKinds& kinds, net::Executor* worker)
-      : store_(store), kinds_(kinds), worker_(worker) {}
+  QuotaKeeper(Store& store, CustomKinds& kinds, const std::function<absl::Time()>& now,
+              net::Executor* worker)
+      : store_(store), kinds_(kinds), now_(now), worker_(worker) {}
   void Run(const RoundPtr& round);
 
  private:
@@ -29,6 +31,7 @@ class QuotaKeeper {
 
   Store& store_;
   CustomKinds& kinds_;
+  const std::function<absl::Time()>& now_;
   net::Executor* const worker_;
   int rounds_ = 0;
   int64_t counted_up_to_ = 0;  // quotas that were last written up to this revision have a count

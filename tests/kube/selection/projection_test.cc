@@ -8,6 +8,7 @@
 #include "server/kube/openapi/schema.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/storage/stored_form.h"
+#include "tests/etcd/fakes.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -71,9 +72,15 @@ TEST(Projection, KeepsWhatQuotasRead) {
         object["status"][statuses][0]["name"] = object["spec"][list][0]["name"];
     }
     const std::string value = EncodeStored(resource, object);
-    const Json part = *DecodeStoredPart(resource, {.key = "k", .value = value, .lease = {}},
-                                        UsageProjection(resource));
-    EXPECT_EQ(WriteAmounts(UsageOf(resource, part)), WriteAmounts(UsageOf(resource, object)));
+    JsonProjection projection;
+    for (const std::string_view path : Split(EvaluatorOf(resource)->reads, ' '))
+      projection.Add(path);
+    const Json part =
+        *DecodeStoredPart(resource, {.key = "k", .value = value, .lease = {}}, projection);
+    const etcd::testing::FakeMember member;
+    UsageContext context{StoreView(member.view(), nullptr), "a", absl::UnixEpoch()};
+    EXPECT_EQ(WriteAmounts(*UsageOf(resource, part, context)),
+              WriteAmounts(*UsageOf(resource, object, context)));
     for (const char* scope : {"Terminating", "BestEffort", "PriorityClass",
                               "CrossNamespacePodAffinity", "VolumeAttributesClass"}) {
       const Json quota = {{"spec", {{"scopes", {scope}}}}};

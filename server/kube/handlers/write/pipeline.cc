@@ -383,7 +383,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void AwaitQuotaCount(Wait wait, ObjectKey quota, absl::AnyInvocable<void(Result<Done>)> next) {
     const auto count = [&](auto resume) {
-      CountQuota(face_.store, face_.kinds, executor(), std::move(quota), std::move(resume));
+      CountQuota(face_.store, face_.kinds, executor(), std::move(quota), face_.options.now,
+                 std::move(resume));
     };
     Await<Result<Done>>(call_, wait, count, std::move(next));
   }
