@@ -8,8 +8,8 @@
 #include <string>
 
 #include "object/text.h"
-#include "server/kube/authorization/node_pods.h"
 #include "server/kube/authorization/rbac_index.h"
+#include "server/kube/selection/edge_table.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -82,17 +82,16 @@ std::string StoredPod() {
   return pod.dump();
 }
 
-// What a pod costs: that it has a node, and, when that one asks, what it uses (node_pods.h).
-void BM_FindNodeOfPod(benchmark::State& state) {
-  const std::string stored = StoredPod();
-  for (auto _ : state) benchmark::DoNotOptimize(NodeOfPod(stored));
+// What a write of a pod costs the node graph: an update that changes no reference, and a create.
+void BM_IndexEdgesOfPod(benchmark::State& state) {
+  const std::string stored = EncodeStored(Json::parse(StoredPod()));
+  EdgeTable table(*FindResource("", "v1", "pods"));
+  for (auto _ : state) {
+    table.Put({.key = "p", .value = stored, .lease = {}}, SIZE_MAX);
+    if (state.range(0) == 1) table.Remove("p");
+  }
 }
-void BM_ReadPod(benchmark::State& state) {
-  const std::string stored = StoredPod();
-  for (auto _ : state) benchmark::DoNotOptimize(UsedBy(ParseStored(stored)));
-}
-BENCHMARK(BM_FindNodeOfPod);
-BENCHMARK(BM_ReadPod);
+BENCHMARK(BM_IndexEdgesOfPod)->Arg(0)->Arg(1);
 
 }  // namespace
 }  // namespace pintle::server::kube

@@ -51,7 +51,7 @@ pintle_sources(pintle_kube
     authorization/attributes.cc
     authorization/authorizer_chain.cc
     authorization/node_authorizer.cc
-    authorization/node_pods.cc
+    authorization/node_graph.cc
     authorization/policy_rule.cc
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
@@ -117,9 +117,11 @@ pintle_sources(pintle_kube
     routes.cc
     selection/change_feed.cc
     selection/collection_index.cc
+    selection/edge_table.cc
     selection/index_set.cc
     selection/matcher.cc
     selection/object_table.cc
+    selection/references.cc
     selection/selected_objects.cc
     selection/selected_page.cc
     selection/selected_watch.cc

@@ -19,7 +19,7 @@
 namespace pintle::server::kube {
 namespace {
 
-void AwaitPodIndex(const PassPtr& pass);
+void AwaitNodeGraph(const PassPtr& pass);
 void AwaitDefaultRoles(const PassPtr& pass);
 void Authorize(const PassPtr& pass);
 void AwaitDefaultObjects(const PassPtr& pass);
@@ -41,7 +41,7 @@ constexpr Filter kFilters[] = {
     Admit,
     MeterCpu,
     GatherHeartbeats,
-    AwaitPodIndex,
+    AwaitNodeGraph,
     AwaitDefaultRoles,
     Authorize,
     RejectPartialDiscovery,
@@ -56,21 +56,27 @@ constexpr Filter kFilters[] = {
 constexpr Filter kFullRecheck[] = {Authenticate, Impersonate, AuthorizeAgain};
 constexpr Filter kAuthorizationRecheck[] = {AuthorizeAgain};
 
-// The node authorizer would hold up the thread to load it.
-void AwaitPodIndex(const PassPtr& pass) {
+// The node authorizer would hold up the thread to load them.
+void AwaitIndexes(const PassPtr& pass, std::vector<const Resource*> resources) {
+  if (resources.empty()) return Continue(pass);
   Call& call = *pass->call;
-  if (call.face.authorizer == nullptr || !NeedsPodIndex(call.attributes)) return Continue(pass);
-  const std::shared_ptr<CollectionIndex> index =
-      call.face.indexes->Of(*FindResource("", "v1", "pods"));
+  const std::shared_ptr<CollectionIndex> index = call.face.indexes->Of(*resources.back());
+  resources.pop_back();
   index->RunOn(call.executor());
-  if (!index->is_loading()) return Continue(pass);
+  if (!index->is_loading()) return AwaitIndexes(pass, std::move(resources));
   Await<Done>(
       pass->call, Wait::kFilter,
       [&](auto resume) {
         index->NotifyAt(call.face.store.view().revision(),
                         [resume = std::move(resume)]() mutable { resume(Done{}); });
       },
-      [pass, index](Done) { Continue(pass); });
+      [pass, index, resources](Done) { AwaitIndexes(pass, resources); });
+}
+
+void AwaitNodeGraph(const PassPtr& pass) {
+  const Call& call = *pass->call;
+  if (call.face.authorizer == nullptr || !NodeOf(*pass->user)) return Continue(pass);
+  AwaitIndexes(pass, IndexesOfSearch(call.attributes));
 }
 
 // If that fails, so will the request.

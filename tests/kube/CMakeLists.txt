@@ -68,6 +68,7 @@ pintle_test(kube_selection_test
     storage/face_damage_test.cc
     storage/face_feature_levels_test.cc
   THREADED
+    authorization/node_graph_test.cc
     authorization/role_rules_test.cc
     document/frozen_test.cc
     flowcontrol/heavy_users_test.cc

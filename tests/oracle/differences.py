@@ -13,8 +13,6 @@ def both_reject(difference):
 
 # The reason, and whether it explains a difference of a case.
 KNOWN = {
-    "The node authorizer rejects a node's write to an object that is not its own. Upstream leaves that to admission.":
-        lambda case, difference: case.user.endswith("node") and both_reject(difference) and difference.pintle == 403,
     "The role system:node is that of newer releases: it covers Events in events.k8s.io, as it does in v1.":
         lambda case, difference: case.user.endswith("node") and case.kind.api_version == "events.k8s.io/v1",
     "A role or binding that has two faults is rejected for the other one first.":

@@ -13,6 +13,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/typed_equal.h"
+#include "server/kube/selection/references.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -32,14 +33,6 @@ constexpr std::string_view kLabelsOfNodes[] = {"beta.kubernetes.io/arch",
                                                "kubernetes.io/os",
                                                "topology.kubernetes.io/region",
                                                "topology.kubernetes.io/zone"};
-
-// The node that asks; empty: somebody else does.
-std::string RestrictedNode(const PlanContext& context) {
-  const User& user = *context.info.user;
-  // Who comes as a node without a name has no objects of its own: none is called so.
-  if (user.name == kNodePrefix && user.InGroup("system:nodes")) return user.name;
-  return NodeOf(user);
-}
 
 // These say why not; empty: the node may.
 
@@ -114,25 +107,6 @@ std::string AgainstNode(const std::string& node, const Json& object, const Json*
                         : StrCat("is not allowed to modify labels: ", labels);
 }
 
-// What the pod needs of this server, itself apart. A node that made such a pod would get at it.
-std::string NeedOf(const Json& pod) {
-  if (!At(pod, {"spec", "resourceClaims"}).empty()) return "resourceclaims";
-  for (const std::string& each : UsedBy(pod)) {
-    if (!each.starts_with("pods/")) return each.substr(0, each.find('/'));
-  }
-  for (const Json& volume : At(pod, {"spec", "volumes"})) {
-    if (!At(volume, {"csi"}).is_null()) return "csidrivers (via CSI volumes)";
-    if (!At(volume, {"glusterfs"}).is_null()) return "endpoints (via glusterFS volumes)";
-    for (const Json& source : At(volume, {"projected", "sources"})) {
-      if (!At(source, {"serviceAccountToken"}).is_null())
-        return "serviceaccounts (via projected volumes)";
-      if (!At(source, {"clusterTrustBundle"}).is_null()) return "clustertrustbundles";
-      if (!At(source, {"podCertificate"}).is_null()) return "podcertificates";
-    }
-  }
-  return {};
-}
-
 std::string AgainstOwners(const std::string& node, const Json& owners) {
   const std::string who = StrCat("node ", Quoted(node), " can only create pods with ");
   if (owners.size() > 1) return StrCat(who, "a single owner reference set to itself");
@@ -155,10 +129,7 @@ std::string AgainstNewPod(const std::string& node, const Json& pod) {
                   " can only create mirror pods");
   if (StringAt(pod, {"spec", "nodeName"}) != node)
     return StrCat(who, " can only create pods with spec.nodeName set to itself");
-  const std::string why = AgainstOwners(node, At(pod, {"metadata", "ownerReferences"}));
-  if (!why.empty()) return why;
-  const std::string need = NeedOf(pod);
-  return need.empty() ? "" : StrCat(who, " can not create pods that reference ", need);
+  return AgainstOwners(node, At(pod, {"metadata", "ownerReferences"}));
 }
 
 std::string AgainstPodStatus(const std::string& node, const Json& pod, const Json& old) {
@@ -270,7 +241,13 @@ Result<Done> CheckNodeWrite(const AdmissionRequest& request, const std::string& 
   if (!why.empty()) return RefusedByAdmission(request, request.object, why);
   const bool is_new_pod =
       request.is_create() && request.context.info.resource->qualified() == "pods";
-  return is_new_pod ? CheckOwnerUid(request, node, request.object) : Done{};
+  if (!is_new_pod) return Done{};
+  KUBE_RETURN_IF_ERROR(CheckOwnerUid(request, node, request.object));
+  const std::string reference = FirstReferenceOf(request.object);
+  if (reference.empty()) return Done{};
+  return RefusedByAdmission(
+      request, request.object,
+      StrCat("node ", Quoted(node), " can not create pods that reference ", reference));
 }
 
 // Of a deletion or an eviction.
@@ -292,8 +269,12 @@ Result<Done> CheckNodeEviction(const AdmissionRequest& request, const std::strin
 
 Result<Done> RestrictNode(AdmissionRequest& request, Json& object) {
   const PlanContext& context = request.context;
-  const std::string node = RestrictedNode(context);
-  if (node.empty()) return Done{};
+  const std::optional<std::string> name = NodeOf(*context.info.user);
+  if (!name) return Done{};
+  const std::string& node = *name;
+  if (node.empty())
+    return RefusedByAdmission(request, object,
+                              "could not determine node from user " + Quoted(kNodePrefix));
   if (request.operation == Operation::kDelete) return CheckNodeAct(context, node, *request.old);
   switch (context.info.handler()) {
     case SubresourceHandler::kEviction:

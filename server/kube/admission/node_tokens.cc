@@ -26,7 +26,6 @@ constexpr std::pair<const char*, const char*> kMigratedDrivers[] = {
 
 std::string AgainstToken(const std::string& node, const Json& reference, const Json& pod) {
   const std::string uid = StringAt(reference, {"uid"});
-  if (uid.empty()) return "node requested token with a pod binding without a uid";
   if (uid != Uid(pod))
     return StrCat("the UID in the bound object reference (", uid,
                   ") does not match the UID in record. The object might have been deleted and then "
@@ -98,6 +97,7 @@ std::string AgainstAudience(const PlanContext& context, const Json& spec, const 
     return StrCat("error validating audience ", Quoted(audience), ": ", problem);
   const Attributes attributes{.user = context.info.user,
                               .verb = "request-serviceaccounts-token-audience",
+                              .version = "v1",
                               .resource = audience,
                               .name_space = context.info.name_space,
                               .name = context.info.name,
@@ -118,6 +118,9 @@ Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node,
   if (StringAt(reference, {"apiVersion"}) != "v1" || StringAt(reference, {"kind"}) != "Pod" ||
       pod.empty())
     return Forbidden(*context.info.resource, account, "node requested token not bound to a pod");
+  if (StringAt(reference, {"uid"}).empty())
+    return Forbidden(*context.info.resource, account,
+                     "node requested token with a pod binding without a uid");
   KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> found,
                         ReadObject(view, *pods, {context.info.name_space, pod}));
   if (!found) return NotFound(*pods, pod);

@@ -10,11 +10,11 @@
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/authorization/node_pods.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/schema.h"
+#include "server/kube/selection/references.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -154,11 +154,9 @@ std::string AgainstSecrets(const Json& account, const Json& spec) {
 
 // A static pod runs without this server, so that nothing can be fetched for it.
 std::string AgainstMirror(const Json& pod) {
-  for (const std::string& each : UsedBy(pod)) {
-    if (each.starts_with("serviceaccounts/"))
-      return "a mirror pod may not reference service accounts";
-    if (each.starts_with("secrets/")) return "a mirror pod may not reference secrets";
-  }
+  const std::string reference = FirstReferenceOf(pod);
+  if (reference == "serviceaccounts") return "a mirror pod may not reference service accounts";
+  if (reference == "secrets") return "a mirror pod may not reference secrets";
   for (const Json& volume : At(pod, {"spec", "volumes"})) {
     for (const Json& source : At(volume, {"projected", "sources"})) {
       if (!At(source, {"serviceAccountToken"}).is_null())

@@ -63,10 +63,8 @@ AuthorizerChain::LinksPtr AuthorizerChain::links() const {
 Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted) {
   using enum AuthorizerOptions::Type;
   switch (link.type) {
-    case kNode: {
-      const std::string node = NodeOf(*wanted.user);
-      return node.empty() ? Decision() : nodes_.Authorize(node, wanted);
-    }
+    case kNode:
+      return nodes_.Authorize(wanted);
     case kRbac:
       return rbac_.Authorize(wanted);
     case kWebhook:

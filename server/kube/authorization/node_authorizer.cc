@@ -1,14 +1,15 @@
 #include "server/kube/authorization/node_authorizer.h"
 
 #include <algorithm>
-#include <utility>
+#include <span>
 
+#include "absl/strings/str_replace.h"
 #include "object/text.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
+#include "server/kube/document/selectors.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -26,116 +27,144 @@ const PolicyRules& RulesOfNodes() {
   return rules;
 }
 
-bool IsOneOf(std::string_view text, std::initializer_list<std::string_view> all) {
-  return std::find(all.begin(), all.end(), text) != all.end();
+enum class NodeMay {
+  kNever,
+  kAlways,
+  kIfRelated,   // in the node graph
+  kIfSelected,  // by spec.nodeName
+  kIfEither,
+  kIfNamesake,  // the object has the node's name
+};
+
+// The first rule that matches decides. Other resources are left to the role system:node.
+struct NodeRule {
+  std::string_view resources, subresource, verbs;  // "*": any
+  NodeMay may;
+  const char* denial = "";
+};
+
+std::span<const NodeRule> NodeRules() {
+  using enum NodeMay;
+  constexpr std::string_view kSingle =
+      "persistentvolumeclaims persistentvolumes resourceclaims.resource.k8s.io "
+      "volumeattachments.storage.k8s.io";
+  constexpr std::string_view kLease = "leases.coordination.k8s.io";
+  constexpr std::string_view kCsiNode = "csinodes.storage.k8s.io";
+  constexpr std::string_view kSlice = "resourceslices.resource.k8s.io";
+  constexpr std::string_view kPodRequest = "podcertificaterequests.certificates.k8s.io";
+  static constexpr NodeRule kNodeRules[] = {
+      {kLease, "*", "get update patch delete", kIfNamesake,
+       "can only access node lease with the same name as the requesting node"},
+      {kLease, "*", "create", kAlways},
+      {kLease, "*", "*", kNever, "can only get, create, update, patch, or delete a node lease"},
+      {"nodes pods", "status", "update patch", kAlways},
+      {"nodes", "", "create update patch", kAlways},
+      {"nodes", "", "get list watch", kIfNamesake,
+       "node '$node' cannot read $name, only its own Node object"},
+      {"pods", "", "get", kIfRelated},
+      {"pods", "", "list watch", kIfEither,
+       "can only list/watch pods with spec.nodeName field selector"},
+      {"pods", "", "create delete", kAlways},
+      {"pods", "eviction", "create", kAlways},
+      {"nodes pods", "*", "*", kNever},
+      {"secrets configmaps", "", "get list watch", kIfRelated},
+      {"secrets configmaps", "*", "get list watch", kNever, "cannot read subresource"},
+      {"secrets configmaps", "*", "*", kNever, "can only read resources of this type"},
+      {"persistentvolumeclaims", "status", "update patch", kIfRelated},
+      {"persistentvolumeclaims", "status", "*", kNever, "can only get/update/patch this type"},
+      {kSingle, "", "get", kIfRelated},
+      {kSingle, "*", "get", kNever, "cannot get subresource"},
+      {kSingle, "*", "*", kNever, "can only get individual resources of this type"},
+      {"serviceaccounts", "", "get", kIfRelated},
+      {"serviceaccounts", "token", "create", kIfRelated},
+      {"serviceaccounts", "*", "*", kNever,
+       "can only create tokens for individual service accounts"},
+      {kCsiNode, "", "get update patch delete", kIfNamesake,
+       "can only access CSINode with the same name as the requesting node"},
+      {kCsiNode, "", "create", kAlways},
+      {kCsiNode, "*", "get create update patch delete", kNever,
+       "cannot authorize CSINode subresources"},
+      {kCsiNode, "*", "*", kNever, "can only get, create, update, patch, or delete a CSINode"},
+      {kSlice, "", "create", kAlways},
+      {kSlice, "", "get update patch delete", kIfRelated},
+      {kSlice, "", "list watch deletecollection", kIfSelected,
+       "can only list/watch/deletecollection resourceslices with nodeName field selector"},
+      {kSlice, "", "*", kNever,
+       "only the following verbs are allowed for a ResourceSlice: get, watch, list, create, "
+       "update, patch, delete, deletecollection"},
+      {kSlice, "*", "*", kNever, "cannot authorize ResourceSlice subresources"},
+      {kPodRequest, "", "create", kAlways},
+      {kPodRequest, "", "get", kIfRelated},
+      {kPodRequest, "", "list watch", kIfSelected,
+       "can only list/watch podcertificaterequests with nodeName field selector"},
+      {kPodRequest, "", "*", kNever, "nodes may not $verb podcertificaterequests"},
+      {kPodRequest, "*", "*", kNever,
+       "nodes may not access the status subresource of PodCertificateRequests"},
+  };
+  return kNodeRules;
 }
 
-Decision Refused(std::string reason) { return {.reason = std::move(reason)}; }
+const NodeRule* FindNodeRule(const Attributes& wanted) {
+  const auto has = [](std::string_view words, std::string_view word) {
+    return words == "*" ||
+           (Contains(words, word) && std::ranges::count(Split(words, ' '), word) > 0);
+  };
+  const Resource* resource = FindResource(wanted.group, "v1", wanted.resource);
+  if (resource == nullptr) return nullptr;
+  const std::string name = resource->qualified();
+  for (const NodeRule& rule : NodeRules()) {
+    if (has(rule.resources, name) && has(rule.subresource, wanted.subresource) &&
+        has(rule.verbs, wanted.verb))
+      return &rule;
+  }
+  return nullptr;
+}
+
+bool SelectsNode(const Attributes& wanted, const std::string& node) {
+  if (wanted.selectors == nullptr) return false;
+  for (const Json& each : wanted.selectors->field_requirements) {
+    if (At(each, {"key"}) == "spec.nodeName" && At(each, {"operator"}) == "In" &&
+        At(each, {"values"}) == Json::array({node}))
+      return true;
+  }
+  const auto terms = FieldSelector::ParseTerms(wanted.selectors->fields);
+  return terms.ok() && std::ranges::any_of(*terms, [&](const FieldSelector::Term& term) {
+           return term.path == "spec.nodeName" && term.equal && term.value == node;
+         });
+}
 
 }  // namespace
 
-std::string NodeOf(const User& user) {
-  if (!user.name.starts_with(kNodeUser) || !user.InGroup("system:nodes")) return {};
+std::optional<std::string> NodeOf(const User& user) {
+  if (!user.name.starts_with(kNodeUser) || !user.InGroup("system:nodes")) return std::nullopt;
   return user.name.substr(kNodeUser.size());
 }
 
-bool NeedsPodIndex(const Attributes& wanted) {
-  return !wanted.name.empty() &&
-         IsOneOf(wanted.resource, {"configmaps", "persistentvolumeclaims", "persistentvolumes",
-                                   "resourceclaims", "secrets", "serviceaccounts"}) &&
-         !NodeOf(*wanted.user).empty();
-}
-
-Decision NodeAuthorizer::Authorize(const std::string& node, const Attributes& wanted) {
-  const PolicyRules& rules = RulesOfNodes();
-  const bool may_any = std::any_of(rules.begin(), rules.end(),
-                                   [&](const PolicyRule& rule) { return Allows(rule, wanted); });
-  // Drivers on the node manage its slices; the role system:node does not list that.
-  const bool is_slice =
-      wanted.group == "resource.k8s.io" && wanted.resource == "resourceslices" &&
-      wanted.subresource.empty() &&
-      IsOneOf(wanted.verb, {"create", "get", "list", "watch", "update", "patch", "delete"});
-  if (!may_any && !is_slice) return {};
-  const std::string& kind = wanted.resource;
-  // What there is on creation is looked at as it is written (admission/node_restriction.cc).
-  const bool creates = wanted.verb == "create" && wanted.subresource.empty();
-  if (IsOneOf(kind, {"nodes", "leases", "csinodes"})) {
-    if (kind == "leases" && wanted.name_space != "kube-node-lease")
-      return Refused("can only access leases in the \"kube-node-lease\" system namespace");
-    return creates ? Decision{.allowed = true} : ItsOwn(node, wanted);
+Decision NodeAuthorizer::Authorize(const Attributes& wanted) {
+  using enum NodeMay;
+  const std::optional<std::string> node = NodeOf(*wanted.user);
+  if (!node) return {};
+  if (node->empty()) return {.reason = "unknown node for user " + Quoted(wanted.user->name)};
+  const NodeRule* rule = FindNodeRule(wanted);
+  const auto allows = [&](const PolicyRule& each) { return Allows(each, wanted); };
+  if (rule == nullptr) return {.allowed = std::ranges::any_of(RulesOfNodes(), allows)};
+  const NodeMay may = rule->may;
+  if (may != kNever && wanted.resource == "leases" && wanted.name_space != "kube-node-lease")
+    return {.reason = "can only access leases in the \"kube-node-lease\" system namespace"};
+  if (may == kAlways || (may == kIfNamesake && wanted.name == *node) ||
+      ((may == kIfSelected || may == kIfEither) && SelectsNode(wanted, *node)))
+    return {.allowed = true};
+  if (may != kIfRelated && (may != kIfEither || wanted.name.empty())) {
+    const std::string name = wanted.name.empty() ? "all nodes" : StrCat("'", wanted.name, "'");
+    return {.reason = absl::StrReplaceAll(
+                rule->denial, {{"$node", *node}, {"$name", name}, {"$verb", wanted.verb}})};
   }
-  if (!creates &&
-      IsOneOf(kind, {"configmaps", "persistentvolumeclaims", "persistentvolumes",
-                     "podcertificaterequests", "pods", "resourceclaims", "resourceslices",
-                     "secrets", "serviceaccounts", "volumeattachments"}))
-    return OfItsPods(node, wanted);
-  return {.allowed = true};
-}
-
-Decision NodeAuthorizer::ItsOwn(const std::string& node, const Attributes& wanted) const {
-  if (wanted.name == node) return {.allowed = true};
-  if (wanted.resource == "leases")
-    return Refused("can only access node lease with the same name as the requesting node");
-  if (wanted.resource == "csinodes")
-    return Refused("can only access CSINode with the same name as the requesting node");
-  if (wanted.name.empty())
-    return Refused(StrCat("node '", node, "' cannot read all nodes, only its own Node object"));
-  return Refused(
-      StrCat("node '", node, "' cannot read '", wanted.name, "', only its own Node object"));
-}
-
-Decision NodeAuthorizer::OfItsPods(const std::string& node, const Attributes& wanted) {
-  const bool is_of_node =
-      IsOneOf(wanted.resource, {"podcertificaterequests", "pods", "resourceslices"});
-  if (wanted.name.empty() && is_of_node && wanted.node == node) return {.allowed = true};
-  if (wanted.name.empty() && is_of_node)
-    return Refused(
-        StrCat("can only list/watch ", wanted.resource, " with spec.nodeName field selector"));
-  if (wanted.name.empty()) return Refused("No Object name found");
-  if (IsRelated(node, wanted)) return {.allowed = true};
-  return Refused(StrCat("no relationship found between node '", node, "' and this object"));
-}
-
-bool NodeAuthorizer::IsRelated(const std::string& node, const Attributes& wanted) {
-  const std::string place = StrCat(wanted.name_space, "/", wanted.name);
-  if (IsOneOf(wanted.resource, {"podcertificaterequests", "resourceslices", "volumeattachments"})) {
-    const Json object =
-        Read(wanted.group.c_str(), wanted.resource.c_str(), wanted.name_space, wanted.name);
-    return StringAt(object, {"spec", "nodeName"}) == node;
-  }
-  if (wanted.resource == "persistentvolumes") {
-    const Json volume = Read("", "persistentvolumes", "", wanted.name);
-    const std::string claim = StrCat(StringAt(volume, {"spec", "claimRef", "namespace"}), "/",
-                                     StringAt(volume, {"spec", "claimRef", "name"}));
-    return pods_.Uses(node, StrCat("persistentvolumeclaims/", claim));
-  }
-  if (pods_.Uses(node, StrCat(wanted.resource, "/", place))) return true;
-  return wanted.resource == "secrets" && IsSecretOfVolume(node, place);
-}
-
-// Drivers get secrets that no pod names: its volumes do.
-bool NodeAuthorizer::IsSecretOfVolume(const std::string& node, const std::string& secret) {
-  const std::vector<std::string> claims = pods_.ClaimsOf(node);
-  return std::any_of(claims.begin(), claims.end(), [&](const std::string& claim) {
-    const size_t slash = claim.find('/');
-    const std::string name_space = claim.substr(0, slash);
-    const Json found = Read("", "persistentvolumeclaims", name_space, claim.substr(slash + 1));
-    const std::string volume = StringAt(found, {"spec", "volumeName"});
-    if (volume.empty()) return false;
-    const Json spec = At(Read("", "persistentvolumes", "", volume), {"spec"});
-    const bool is_its_volume = StringAt(spec, {"claimRef", "namespace"}) == name_space &&
-                               StringAt(spec, {"claimRef", "name"}) == claim.substr(slash + 1);
-    const std::vector<std::string> secrets = SecretsOfPersistentVolume(spec, name_space);
-    return is_its_volume && std::find(secrets.begin(), secrets.end(), secret) != secrets.end();
-  });
-}
-
-Json NodeAuthorizer::Read(const char* group, const char* plural, const std::string& name_space,
-                          const std::string& name) const {
-  const Resource& row = *FindResource(group, "v1", plural);
-  const Result<std::optional<Stored>> found = ReadObject(store_.view(), row, {name_space, name});
-  if (!found.ok() && found.error().lacks_key) store_.NoteBlindVerdict();
-  return found.ok() && *found ? (*found)->object : Json();
+  if (wanted.name_space.empty() &&
+      (wanted.resource == "secrets" || wanted.resource == "configmaps"))
+    return {.reason = "can only read namespaced object of this type"};
+  if (wanted.name.empty()) return {.reason = "No Object name found"};
+  if (SearchNodeGraph(store_, indexes_, *node, wanted).is_related) return {.allowed = true};
+  return {.reason = StrCat("no relationship found between node '", *node, "' and this object")};
 }
 
 }  // namespace pintle::server::kube

@@ -1,39 +1,30 @@
 // NodeAuthorizer: what kubelets may do, who come as user system:node:NAME of the group
-// system:nodes: what the role system:node says, but of what belongs to somebody only their own:
-// their Node, Lease and CSINode, the pods that are bound to them, and what these use.
-//
-// Threads: any.
+// system:nodes. They read their own objects and what their pods need. NodeRestriction confines
+// their writes to Nodes and pods, and all that they create.
+// Source: kube-apiserver, plugin/pkg/auth/authorizer/node. Threads: any.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/authorization/node_pods.h"
+#include "server/kube/authorization/node_graph.h"
 
 namespace pintle::server::kube {
 
-// Empty: no node.
-std::string NodeOf(const User& user);
-// Whether the decision may read the index of pods, and would block until that is loaded.
-bool NeedsPodIndex(const Attributes& wanted);
+// nullopt: the user is no node. The name may be empty.
+std::optional<std::string> NodeOf(const User& user);
 
 class NodeAuthorizer {
  public:
   // Both outlive this.
-  NodeAuthorizer(Store& store, IndexSet& indexes) : store_(store), pods_(store, indexes) {}
+  NodeAuthorizer(Store& store, IndexSet& indexes) : store_(store), indexes_(indexes) {}
 
-  Decision Authorize(const std::string& node, const Attributes& wanted);
+  Decision Authorize(const Attributes& wanted);
 
  private:
-  Decision ItsOwn(const std::string& node, const Attributes& wanted) const;
-  Decision OfItsPods(const std::string& node, const Attributes& wanted);
-  bool IsRelated(const std::string& node, const Attributes& wanted);
-  bool IsSecretOfVolume(const std::string& node, const std::string& secret);
-  Json Read(const char* group, const char* plural, const std::string& name_space,
-            const std::string& name) const;  // null: there is none
-
   Store& store_;
-  NodePods pods_;
+  IndexSet& indexes_;
 };
 
 }  // namespace pintle::server::kube

@@ -39,7 +39,9 @@ CollectionIndex::CollectionIndex(Store& store, Resource resource,
       budget_(std::move(budget)),
       unloaded_(CollectionRange(resource_, "")),
       feed_(std::string(unloaded_.key),
-            may_replay ? FirstRevision(store.view(), unloaded_) : store.view().revision()) {}
+            may_replay ? FirstRevision(store.view(), unloaded_) : store.view().revision()) {
+  if (!ReferenceFieldsOf(resource_).empty()) edges_.emplace(resource_);
+}
 
 CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
 
@@ -80,6 +82,13 @@ void CollectionIndex::BlockUntil(int64_t revision) {
   if (more) scheduler_->Schedule(scheduler_);
 }
 
+bool CollectionIndex::ReadEdges(int64_t revision, absl::FunctionRef<void(const EdgeTable&)> read) {
+  BlockUntil(revision);
+  const base::MutexLock lock(mutex_);
+  if (HasReached(revision)) read(*edges_);
+  return HasReached(revision);
+}
+
 bool CollectionIndex::Advance() {
   // Objects that it could not read match every selector. A new index will know them.
   if (status_.ok() && subscription_ != nullptr && keys_at_miss_ &&
@@ -96,9 +105,13 @@ bool CollectionIndex::Advance() {
     more = FollowBatch();
   }
   std::move(half_updated).Cancel();
-  const size_t bytes = table_.bytes() + feed_.bytes();
-  budget_->used_bytes += bytes - std::exchange(charged_bytes_, bytes);
+  Charge();
   return more && status_.ok();
+}
+
+void CollectionIndex::Charge() {
+  const size_t bytes = table_.bytes() + feed_.bytes() + (edges_ ? edges_->bytes() : 0);
+  budget_->used_bytes += bytes - std::exchange(charged_bytes_, bytes);
 }
 
 void CollectionIndex::LoadPage() {
@@ -116,6 +129,7 @@ void CollectionIndex::LoadPage() {
     if (!keys_at_miss_ && IsMissingKey(pair.value)) keys_at_miss_ = keys;
     ValuesPtr values = ValuesOf(pair);
     table_.Put(pair.key, pair.mod_revision, values);
+    PutEdges(pair);
     unloaded_.key = kv::KeyAfter(pair.key);
   }
   if (page->more) return;
@@ -147,10 +161,13 @@ void CollectionIndex::Apply(const kv::Event& event) {
   ObjectChange change{std::string(event.key), event.revision, event.previous, {}, {}};
   if (event.type == kv::EventType::kDelete) {
     change.before = table_.Remove(event.key);
+    if (edges_) edges_->Remove(event.key);
   } else {
     kv::KeyValueView pair;
     change.after = {true, kv::ParseKeyValue(*event.kv, pair) ? ValuesOf(pair) : nullptr};
     change.before = table_.Put(event.key, event.revision.main, change.after.values);
+    pair.key = event.key;
+    PutEdges(pair);
   }
   feed_.Append(std::move(change));
 }
@@ -160,10 +177,20 @@ ValuesPtr CollectionIndex::ValuesOf(const kv::KeyValueView& pair) const {
                                                   : reader_.Read(pair, table_.ValuesAt(pair.key));
 }
 
+// Objects with many edges get only half of the budget, so that they cannot crowd out the others.
+void CollectionIndex::PutEdges(const kv::KeyValueView& pair) {
+  if (!edges_) return;
+  const size_t used = budget_->used_bytes, half = budget_->max_bytes / 2;
+  const size_t room = std::max(ValuesReader::kMaxBytes, half - std::min(half, used));
+  edges_->Put(pair, used > budget_->max_bytes ? 0 : room);
+  Charge();
+}
+
 void CollectionIndex::End(absl::Status status) {
   status_ = std::move(status);
   subscription_.reset();
   table_ = {};
+  edges_.reset();
   feed_.WakeAll();
   scheduler_->Schedule(scheduler_);  // for the waiters
 }

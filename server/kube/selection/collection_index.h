@@ -1,4 +1,4 @@
-// CollectionIndex: the object table and the change feed of one resource, in step with the store.
+// CollectionIndex: the object table, edges and change feed of one resource, in step with the store.
 //
 // It loads the objects at one revision, a page at a time, and then follows one subscription, so it
 // sees every write, whichever port it came through. If that history is lost the index ends: its
@@ -20,6 +20,7 @@
 #include "net/io/executor.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/selection/change_feed.h"
+#include "server/kube/selection/edge_table.h"
 #include "server/kube/selection/object_table.h"
 #include "server/kube/storage/store.h"
 
@@ -47,6 +48,8 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   void RunOn(net::Executor& executor);
   // Loads and follows on the calling thread until it has reached `revision`.
   void BlockUntil(int64_t revision);
+  // Of pods or PersistentVolumes, after BlockUntil. False: it cannot reach `revision`.
+  bool ReadEdges(int64_t revision, absl::FunctionRef<void(const EdgeTable&)> read);
   bool is_loading() const;
   // Why it has ended; OK while it has not.
   absl::Status status() const;
@@ -91,6 +94,8 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   bool FollowBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Apply(const kv::Event& event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   ValuesPtr ValuesOf(const kv::KeyValueView& pair) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void PutEdges(const kv::KeyValueView& pair) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Charge() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void End(absl::Status status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasReached(int64_t revision) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -104,6 +109,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   absl::Status status_ ABSL_GUARDED_BY(mutex_);
   kv::KeyRange unloaded_ ABSL_GUARDED_BY(mutex_);
   ObjectTable table_ ABSL_GUARDED_BY(mutex_);
+  std::optional<EdgeTable> edges_ ABSL_GUARDED_BY(mutex_);
   ChangeFeed feed_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<watch::Subscription> subscription_
       ABSL_GUARDED_BY(mutex_);  // null: loading, or ended

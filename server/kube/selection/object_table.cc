@@ -22,8 +22,12 @@ size_t BytesOfValues(const ValuesPtr& values) {
   return values == nullptr ? 0 : kValuesBytes + values->bytes();
 }
 
+// Partial values are posted under this for the keys that they lack. No JSON string equals it.
+constexpr char kUnknownPosted[] = "\xff";
+
 std::optional<std::string_view> ValueIn(const ValuesPtr& values, std::string_view key) {
-  return values == nullptr ? std::nullopt : values->Find(key);
+  if (values == nullptr) return std::nullopt;
+  return values->is_partial() ? values->Find(key).value_or(kUnknownPosted) : values->Find(key);
 }
 
 }  // namespace
@@ -137,12 +141,14 @@ std::vector<const ObjectTable::Objects*> ObjectTable::Narrowest(Requirements req
     const Postings& postings = PostingsOf(requirement.key);
     std::vector<const Objects*> sets = {&opaque_};
     size_t size = opaque_.size();
-    for (const std::string& value : requirement.values) {
+    const auto add = [&](const std::string& value) {
       const auto found = postings.by_value.find(value);
-      if (found == postings.by_value.end()) continue;
+      if (found == postings.by_value.end()) return;
       sets.push_back(&found->second);
       size += found->second.size();
-    }
+    };
+    std::ranges::for_each(requirement.values, add);
+    if (std::ranges::count(requirement.values, kUnknownPosted) == 0) add(kUnknownPosted);
     if (size >= best_size) continue;
     best = std::move(sets);
     best_size = size;
@@ -172,8 +178,8 @@ Candidates ObjectTable::Find(Requirements requirements, const kv::KeyRange& rang
       found.next_key = object.key;
       break;
     }
-    if (may_match)
-      found.sorted.push_back({object.key, object.values == nullptr ? 0 : object.mod_revision});
+    const bool is_sure = object.values != nullptr && !object.values->is_partial();
+    if (may_match) found.sorted.push_back({object.key, is_sure ? object.mod_revision : 0});
     if (++cursor.at != cursor.end) cursors.push(cursor);
   }
   return found;

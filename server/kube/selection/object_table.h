@@ -22,7 +22,7 @@ struct ObjectState {
   bool exists = false;
   ValuesPtr values;
 
-  bool is_opaque() const { return exists && values == nullptr; }
+  bool is_opaque() const { return exists && (values == nullptr || values->is_partial()); }
   bool MayMatch(Requirements requirements) const {
     return exists && (values == nullptr || values->Satisfy(requirements));
   }

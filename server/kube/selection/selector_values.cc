@@ -58,7 +58,8 @@ std::optional<std::string_view> SelectorValues::Find(std::string_view key) const
 
 bool SelectorValues::Satisfy(Requirements requirements) const {
   return std::ranges::all_of(requirements, [this](const LabelSelector::Requirement& each) {
-    return each.IsSatisfiedBy(Find(each.key));
+    const std::optional<std::string_view> value = Find(each.key);
+    return (is_partial_ && !value) || each.IsSatisfiedBy(value);
   });
 }
 
@@ -102,10 +103,9 @@ ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair, const ValuesPtr& befo
     return nullptr;
   SelectorValues values;
   values.source_hash_ = hash;
-  bool fits = true;
   const auto add = [&](std::string_view key, std::string_view value) {
-    fits = fits && values.bytes() + key.size() + value.size() <= kMaxBytes;
-    if (fits) values.Add(key, value);
+    values.is_partial_ |= values.bytes() + key.size() + value.size() > kMaxBytes;
+    if (!values.is_partial_) values.Add(key, value);
   };
   for (size_t i = 0; i < field_keys_.size(); ++i)
     add(field_keys_[i], resource_.field_labels[i].value(*object));
@@ -117,7 +117,7 @@ ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair, const ValuesPtr& befo
     }
   }
   // A copy has no spare capacity.
-  return fits ? std::make_shared<const SelectorValues>(values) : nullptr;
+  return std::make_shared<const SelectorValues>(values);
 }
 
 }  // namespace pintle::server::kube

@@ -29,22 +29,26 @@ class SelectorValues {
   void Add(std::string_view key, std::string_view value);
 
   std::optional<std::string_view> Find(std::string_view key) const;
+  // Some did not fit. A key that Find lacks may then have any value, and satisfies any requirement.
+  bool is_partial() const { return is_partial_; }
   bool Satisfy(Requirements requirements) const;
   void ForEach(absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const;
   size_t bytes() const { return packed_.size(); }
 
-  bool operator==(const SelectorValues& other) const { return packed_ == other.packed_; }
+  bool operator==(const SelectorValues& other) const {
+    return packed_ == other.packed_ && is_partial_ == other.is_partial_;
+  }
 
  private:
   friend class ValuesReader;
 
   std::string packed_;
+  bool is_partial_ = false;
   uint64_t source_hash_ = 0;  // of the text that they were read from; 0: of a whole object
 };
 
-// Null stands for an opaque object: it cannot be decoded, needs a conversion webhook, or has values
-// that are too large to keep.
-// Whether it matches is decided from the store each time.
+// Null stands for an opaque object: it cannot be decoded, needs a conversion webhook, or is beyond
+// the budget. Whether it matches is decided from the store each time.
 using ValuesPtr = std::shared_ptr<const SelectorValues>;
 
 // Reads them from the stored objects of one resource.

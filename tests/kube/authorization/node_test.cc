@@ -58,6 +58,26 @@ TEST_F(NodeTest, SeesWhatItsPodsUse) {
   Must(403, "GET", std::string(kDefault) + "secrets/env", nullptr, Node("n1"));
 }
 
+TEST_F(NodeTest, AdmissionConfinesItsWritesToPods) {
+  const std::string pod = std::string(kPods) + "/p";
+  Must(404, "DELETE", pod + "-gone", nullptr, Node("n1"));
+  EXPECT_THAT(Refusal("DELETE", pod, nullptr, Node("n2")), HasSubstr("can only delete pods with"));
+  EXPECT_THAT(Refusal("PATCH", pod + "/status", Json::object(), Node("n2")),
+              HasSubstr("can only update pod status"));
+  PutValue("/registry/pods/default/p", "?");
+  Must(403, "DELETE", pod, nullptr, Node("n2"));
+}
+
+TEST_F(NodeTest, SelectorForItsOwnNodeShowsNoOtherPod) {
+  const std::string own = "?fieldSelector=spec.nodeName%3Dn2";
+  EXPECT_TRUE(
+      Must(200, "GET", kPods + own + ",metadata.name%3Dp", nullptr, Node("n2"))["items"].empty());
+  Must(403, "GET", kPods + ("/p" + own), nullptr, Node("n2"));
+  for (const std::string& target :
+       {"/api/v1/watch/namespaces/default/pods/p" + own, kPods + ("/p" + own) + "&watch=1"})
+    EXPECT_THAT(Watch(target, Node("n2"))->body(), ::testing::Not(HasSubstr("robot"))) << target;
+}
+
 TEST_F(NodeTest, SeesWhatAnEphemeralContainerAdds) {
   const std::string secret = std::string(kDefault) + "secrets/debug";
   Must(403, "GET", secret, nullptr, Node("n1"));
