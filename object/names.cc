@@ -91,7 +91,9 @@ Complaints CheckPathSegment(std::string_view name) {
 }  // namespace
 
 Complaints CheckDns1123Label(std::string_view value) {
-  return LengthAndShape(value, 63, IsLabelText(value), kLabelText);
+  const bool shaped = IsLabelText(value);
+  const bool has_only_dots = !shaped && IsSubdomainText(value);
+  return LengthAndShape(value, 63, shaped, has_only_dots ? "must not contain dots" : kLabelText);
 }
 
 Complaints CheckDns1123Subdomain(std::string_view value) {

@@ -59,7 +59,6 @@ KNOWN_FIELDS = {
         accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
     "A CSIDriver's preventPodSchedulingIfMissing, which defaults to false, is newer than 1.35.":
         lambda difference: difference.path.endswith(".preventPodSchedulingIfMissing") and difference.upstream is None,
-    "Upstream prints a resourceFieldRef's divisor of 0.": stores(r"resourceFieldRef\.divisor$"),
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
     "Pintle keeps an endpoint's deprecatedTopology also when it is written through v1.": stores(r"\.deprecatedTopology\."),
     "Each server dates a device's taint by its own clock.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
@@ -99,8 +98,6 @@ KNOWN_IN_SEQUENCES = {
             or 'Invalid value: "null"' in difference.message),
     "The annotations of autoscaling/v1 leave out a currentAverageValue of 0.":
         lambda write, difference: "current-metrics" in difference.path and difference.pintle is None,
-    "Upstream keeps an observedGeneration that a write to a pod's status leaves out.":
-        lambda write, difference: write.kind == "Pod" and difference.path.endswith(".observedGeneration"),
     "A null in a field without a type is pruned at once. Upstream first counts it, as a property and as a change.":
         lambda write, difference: write.kind == "Thing" and write.verb in ("apply", "force") and (
             difference.path == ".metadata.generation" and difference.upstream > difference.pintle
@@ -133,9 +130,6 @@ def reason_in_sequence(write, difference):
 
 # The same for a probe of the sweep.
 KNOWN_IN_SWEEP = {
-    "The pull policy of an image without a tag is Always. Upstream's is IfNotPresent if the name does not parse.":
-        lambda probe, difference: probe.field in ("Container.image", "ImageVolumeSource.reference")
-        and " " in probe.value and difference.path.endswith(("imagePullPolicy", "pullPolicy")),
     "Upstream does not check the range of a node port in a dry run.":
         lambda probe, difference: probe.field == "ServicePort.nodePort" and statuses(difference)[1] == 422
         and "not in the valid range" in difference.message,

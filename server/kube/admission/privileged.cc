@@ -22,6 +22,17 @@ std::string PodSpecPath(const Resource& resource) {
              : "";
 }
 
+// Validation requires that all containers agree in this.
+bool RunsHostProcesses(const Resource& resource, const Json& object) {
+  const auto is_set = [](const Json& holder) {
+    return At(holder, {"securityContext", "windowsOptions", "hostProcess"}) == true;
+  };
+  if (PodSpecPath(resource).empty()) return false;
+  const Json& spec = At(resource.kind == "Pod" ? object : TemplateOf(resource, object), {"spec"});
+  const Json& containers = At(spec, {"containers"});
+  return is_set(spec) || (!containers.empty() && is_set(containers[0]));
+}
+
 FieldErrors PrivilegedContainers(const Resource& resource, const Json& object) {
   FieldErrors errors;
   const std::string path = PodSpecPath(resource);
@@ -44,7 +55,11 @@ FieldErrors PrivilegedContainers(const Resource& resource, const Json& object) {
 Result<Done> DenyPrivileged(AdmissionRequest& request, const Json& object) {
   const RequestInfo& info = request.context.info;
   if (info.scope() == UpdateScope::kStatus) return Done{};
-  const FieldErrors errors = PrivilegedContainers(*info.resource, object);
+  FieldErrors errors = PrivilegedContainers(*info.resource, object);
+  if (RunsHostProcesses(*info.resource, object) &&
+      (request.old == nullptr || !RunsHostProcesses(*info.resource, *request.old)))
+    errors.Add({FieldError::Type::kForbidden, PodSpecPath(*info.resource),
+                "Forbidden: hostProcess containers are disallowed by cluster policy"});
   if (errors.empty()) return Done{};
   // Its finalizers must be removable.
   if (request.old != nullptr && IsBeingDeleted(object) &&

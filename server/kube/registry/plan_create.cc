@@ -10,6 +10,7 @@
 #include "server/kube/registry/plans.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_annotations.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -43,6 +44,8 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   PrepareMetaForCreate(resource, object, context.now);
   // A generated name is settled first: a kind may write name and uid into other fields.
   if (generated) KUBE_RETURN_IF_ERROR(FindFreeName(attempt, object));
+  if (resource.group.empty() && resource.kind == "Pod")
+    WarnOfAppArmorAnnotations(object, "", attempt.warnings);
   resource.prepare_for_create(object, context.now);
   NameRequester(context, object);
 

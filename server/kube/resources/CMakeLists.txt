@@ -13,11 +13,13 @@ pintle_sources(pintle_kube
     pod/container_validation.cc
     pod/pod.cc
     pod/pod_addresses.cc
+    pod/pod_annotations.cc
     pod/pod_spec_defaults.cc
     pod/pod_spec_validation.cc
     pod/pod_status.cc
     pod/pod_update.cc
     pod/pod_volumes.cc
+    pod/pod_warnings.cc
     pod/security_validation.cc
     pod/volumes.cc
     resource_names.cc
@@ -49,6 +51,7 @@ pintle_sources(pintle_kube
     apps/replication_controller.cc
     apps/stateful_set.cc
     apps/stored_template.cc
+    apps/template_check.cc
     apps/workload.cc
     auth/certificate_signing_request.cc
     auth/rbac.cc
@@ -81,7 +84,6 @@ pintle_sources(pintle_kube
     networking/service_cidr.cc
     older_versions.cc
     other_version.cc
-    pod/container_restart.cc
     pod/ephemeral_containers.cc
     pod/label_keys.cc
     pod/pod_affinity.cc

@@ -46,6 +46,11 @@ void RoutableIp(Text ip, Text field, FieldErrors& errors) {
 
 Complaints PathSegment(std::string_view name) { return CheckName(NameRule::kPathSegment, name); }
 
+Complaints NamePrefix(std::string_view name) {
+  if (name.size() < 2 || !name.ends_with('-')) return CheckDns1123Subdomain(name);
+  return CheckDns1123Subdomain(std::string(name.substr(0, name.size() - 2)) + "a");
+}
+
 Complaints HostOrWildcard(std::string_view host) {
   return host.find('*') == std::string_view::npos ? CheckDns1123Subdomain(host)
                                                   : CheckWildcardSubdomain(host);
@@ -236,6 +241,7 @@ constexpr FieldFormat kFormats[] = {
     {"label-selector", ValidateLabelSelector},
     {"label-value", Named<CheckLabelValue>},
     {"labels", ValidateLabels, /*of_whole_map=*/true},
+    {"name-prefix", Named<NamePrefix>},
     {"named-reference", NamedReference},
     {"no-backsteps", OfText<ValidateNoBacksteps>},
     {"nonempty-if-set", Named<NonEmpty>},

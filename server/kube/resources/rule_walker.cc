@@ -247,6 +247,12 @@ void SetFieldDefaults(std::string_view definition, Json& object) {
   ApplyDefaults(RulePlanOf(definition), object);
 }
 
+void ValidateFields(std::string_view definition, const Json& value, std::string_view path,
+                    FieldErrors& errors) {
+  const ValuePath root{.name = path};
+  RuleWalker(errors).CheckObject(RulePlanOf(definition), value, nullptr, &root);
+}
+
 void AddFieldWarnings(std::string_view definition, const Json& value, std::string_view path,
                       Warnings& warnings) {
   const ValuePath root{.name = path};

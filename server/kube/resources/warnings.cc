@@ -25,6 +25,21 @@ void WarnOfStorage(const Json& resources, const std::string& field, Warnings& wa
   WarnOfFractionalBytes(At(resources, {"storage"}), field + "[storage]", warnings);
 }
 
+void WarnOfBytes(const Json& resources, const std::string& field, Warnings& warnings) {
+  for (const char* name : {"memory", "ephemeral-storage"}) {
+    // The canonical form of a fraction has one of these.
+    if (StringAt(resources, {name}).find_first_of("mun-") != std::string::npos)
+      WarnOfFractionalBytes(At(resources, {name}), StrCat(field, "[", name, "]"), warnings);
+  }
+}
+
+void WarnOfLabelKeys(const Json& labels, const std::string& field, Warnings& warnings) {
+  for (const auto& [key, value] : labels.items()) {
+    if (const std::string deprecation = NodeLabelDeprecation(key); !deprecation.empty())
+      AddWarning(warnings, StrCat(field, "[", key, "]"), deprecation);
+  }
+}
+
 }  // namespace
 
 void AddWarning(Warnings& warnings, std::string_view field, std::string_view text) {
@@ -96,6 +111,8 @@ void WarnOfFractionalBytes(const Json& value, const std::string& field, Warnings
 }
 
 WarningCheck FindWarningCheck(std::string_view name) {
+  if (name == "bytes") return WarnOfBytes;
+  if (name == "node-labels") return WarnOfLabelKeys;
   if (name == "cidr") return WarnOfCidr;
   if (name == "ip") return WarnOfIp;
   if (name == "node-label") return WarnOfNodeLabel;

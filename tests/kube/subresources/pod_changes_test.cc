@@ -122,6 +122,8 @@ TEST_F(PodChangeTest, ANewPodsLabelKeysAreMergedIntoItsSelectors) {
   const std::string dry_run = StrCat(kPods, "?dryRun=All");
   EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);
   pod[term]["labelSelector"] = merged;
+  Must(422, "POST", dry_run, pod);
+  pod[term]["labelSelector"] = Json::object();
   for (int i = 3; i < 1000; ++i) pod[term]["matchLabelKeys"].push_back(StrCat("k", i));
   EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);
   pod[term]["matchLabelKeys"].push_back("last");

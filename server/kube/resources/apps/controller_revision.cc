@@ -8,6 +8,8 @@ namespace pintle::server::kube {
 namespace {
 
 void ValidateControllerRevision(const Json& object, const Json* old, FieldErrors& errors) {
+  if (const Json& data = At(object, {"data"}); !data.is_null() && !data.is_object())
+    AddRequired(errors, "data", "data must be a valid JSON object");
   if (old != nullptr && At(object, {"data"}) != At(*old, {"data"})) {
     AddInvalid(errors, "data", At(object, {"data"}), "field is immutable");
   }

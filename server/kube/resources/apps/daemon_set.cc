@@ -1,5 +1,6 @@
 #include <absl/strings/numbers.h>
 
+#include <algorithm>
 #include <string>
 
 #include "server/kube/document/path.h"
@@ -8,6 +9,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/typed_equal.h"
@@ -43,7 +45,11 @@ void CountTemplates(Json& object, const Json& old) {
 
 // Pods are replaced after the old ones ended, or before: one of both.
 void ValidateDaemonStrategy(const Json& strategy, FieldErrors& errors) {
-  if (At(strategy, {"type"}) != "RollingUpdate") return;
+  if (At(strategy, {"type"}) == "OnDelete") return;
+  if (At(strategy, {"type"}) != "RollingUpdate")
+    return AddNotSupported(errors, "spec.updateStrategy", strategy, {"RollingUpdate", "OnDelete"});
+  ValidateFields("io.k8s.api.apps.v1.DaemonSetUpdateStrategy", strategy, "spec.updateStrategy",
+                 errors);
   const std::string at = "spec.updateStrategy.rollingUpdate";
   const Json& unavailable = At(strategy, {"rollingUpdate", "maxUnavailable"});
   const Json& surge = At(strategy, {"rollingUpdate", "maxSurge"});
@@ -57,7 +63,7 @@ void ValidateDaemonStrategy(const Json& strategy, FieldErrors& errors) {
 void ValidateDaemonSet(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidateOwnerSelector(object, old, "daemonset", errors);
-  ValidateOwnedTemplate(spec, "DaemonSet", errors);
+  ValidateOwnedTemplate(object, "DaemonSet", errors);
   ValidateDaemonStrategy(At(spec, {"updateStrategy"}), errors);
 }
 
@@ -113,13 +119,23 @@ Resource DaemonSetRow() {
   row.prepare_for_create = [](Json& object, absl::Time) {
     object["status"] = Json::object();
     SetFieldDefaults("io.k8s.api.apps.v1.DaemonSetStatus", object["status"]);
-    MakeObject(object["metadata"], "annotations")[kTemplateGeneration] = "1";
+    Json& generation = MakeObject(object["metadata"], "annotations")[kTemplateGeneration];
+    int32_t sent = 0;
+    generation =
+        std::to_string(absl::SimpleAtoi(StringAt(generation, {}), &sent) ? std::max(sent, 1) : 1);
   };
   row.prepare_for_update = [](Json& object, const Json& old) {
     KeepStoredTemplate(object, old);
     CountTemplates(object, old);
   };
   row.validate = ValidateDaemonSet;
+  row.subresources.back().validate = ValidateCollisionCount;
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    const Json& pods = At(object, {"spec", "template"});
+    if (old == nullptr ||
+        !TypedEqual("core.v1.PodTemplateSpec", pods, At(*old, {"spec", "template"})))
+      WarnOfPod(pods, "spec.template.", warnings);
+  };
   row.columns = DaemonSetColumns();
   row.row = DaemonSetCells;
   row.unobeyed = "Pintle stores DaemonSets, but its controllers do not run them";

@@ -1,3 +1,4 @@
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apps/stored_template.h"
 #include "server/kube/resources/apps/workload.h"
@@ -5,6 +6,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -31,7 +33,9 @@ void ValidateStrategy(const Json& strategy, FieldErrors& errors) {
     }
     return;
   }
-  if (type != "RollingUpdate") return;
+  if (type != "RollingUpdate")
+    return AddNotSupported(errors, "spec.strategy", strategy, {"Recreate", "RollingUpdate"});
+  ValidateFields("io.k8s.api.apps.v1.DeploymentStrategy", strategy, "spec.strategy", errors);
   const Json& surge = At(rolling, {"maxSurge"});
   const Json& unavailable = At(rolling, {"maxUnavailable"});
   if (IsZeroCount(surge) && IsZeroCount(unavailable)) {
@@ -42,9 +46,15 @@ void ValidateStrategy(const Json& strategy, FieldErrors& errors) {
 
 void ValidateDeployment(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateOwnerSelector(object, old, "deployment", errors);
-  ValidateOwnedTemplate(spec, "ReplicaSet", errors);
+  if (ValidateOwnerSelector(object, old, "deployment", errors))
+    ValidateOwnedTemplate(object, "ReplicaSet", errors);
   ValidateStrategy(At(spec, {"strategy"}), errors);
+  // A field of older versions. kube-apiserver cannot read an object in which it is no number.
+  const std::string rollback =
+      StringAt(object, {"metadata", "annotations", "deprecated.deployment.rollback.to"});
+  if (int64_t revision = 0;
+      !rollback.empty() && (!ParseInteger(rollback, revision) || revision < 0))
+    AddInvalid(errors, "spec.rollback.version", rollback, "must be greater than or equal to 0");
   const Json& deadline = At(spec, {"progressDeadlineSeconds"});
   if (deadline.is_number() && deadline.get<int64_t>() <= IntAt(spec, {"minReadySeconds"})) {
     AddInvalid(errors, "spec.progressDeadlineSeconds", deadline,
@@ -105,6 +115,8 @@ Resource DeploymentRow() {
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = Json::object(); };
   row.prepare_for_update = KeepStoredTemplate;
   row.validate = ValidateDeployment;
+  row.subresources.back().validate = ValidateCollisionCount;
+  row.warn = WarnOfWorkload;
   row.columns = DeploymentColumns();
   row.row = DeploymentCells;
   return row;

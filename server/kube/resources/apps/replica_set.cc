@@ -10,9 +10,8 @@ namespace pintle::server::kube {
 namespace {
 
 void ValidateReplicaSet(const Json& object, const Json* old, FieldErrors& errors) {
-  const Json& spec = At(object, {"spec"});
-  ValidateOwnerSelector(object, old, "deployment", errors);
-  ValidateOwnedTemplate(spec, "ReplicaSet", errors);
+  if (ValidateOwnerSelector(object, old, "deployment", errors))
+    ValidateOwnedTemplate(object, "ReplicaSet", errors);
   ValidateReplicaCounts(object, errors);
 }
 
@@ -37,6 +36,7 @@ Resource ReplicaSetRow() {
   row.prepare_for_create = [](Json& object, absl::Time) { object["status"] = {{"replicas", 0}}; };
   row.prepare_for_update = KeepStoredTemplate;
   row.validate = ValidateReplicaSet;
+  row.warn = WarnOfWorkload;
   PrintReplicas(row, FormatLabelSelector);
   row.field_labels = {{"status.replicas", [](const Json& object) {
                          return std::to_string(IntAt(object, {"status", "replicas"}));

@@ -1,7 +1,9 @@
 #include <string>
 
+#include "object/json_selectors.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apps/workload.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/row_parts.h"
@@ -26,9 +28,11 @@ void ValidateReplicationController(const Json& object, const Json*, FieldErrors&
   const Json& selector = At(spec, {"selector"});
   const Json& pods = At(spec, {"template"});
   if (!pods.is_null()) {
-    // In the form that newer kinds have.
-    const Json owner = {{"selector", {{"matchLabels", selector}}}, {"template", pods}};
-    ValidateOwnedTemplate(owner, "ReplicationController", errors);
+    const Json& labels = At(pods, {"metadata", "labels"});
+    if (!SelectorMatches(Json{{"matchLabels", selector}}, labels))
+      AddInvalid(errors, "spec.template.metadata.labels", labels,
+                 "`selector` does not match template `labels`");
+    ValidateOwnedTemplate(object, "ReplicationController", errors);
   }
   ValidateReplicaCounts(object, errors);
 }
@@ -49,6 +53,10 @@ Resource ReplicationControllerRow() {
   GiveStatus(row, {{"replicas", 0}});
   row.set_defaults = SetReplicationControllerDefaults;
   row.validate = ValidateReplicationController;
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    if (old == nullptr) return WarnOfWorkload(object, nullptr, warnings);
+    WarnOfWorkload(*old, &object, warnings);  // as upstream, about the template that it had
+  };
   PrintReplicas(row, FormatLabels);
   row.field_labels = ReplicaSetRow().field_labels;
   return row;

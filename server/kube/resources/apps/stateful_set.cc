@@ -2,12 +2,13 @@
 
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apps/stored_template.h"
+#include "server/kube/resources/apps/template_check.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/field_formats.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/typed_equal.h"
@@ -34,30 +35,43 @@ void SetStatefulSetDefaults(Json& object) {
   }
 }
 
-// The specification with its claims among the volumes of the template, as its pods will have them:
-// a claim takes the place of a volume of its name.
-Json WithClaimsAsVolumes(Json spec) {
-  const Json claims = At(spec, {"volumeClaimTemplates"});
-  if (claims.empty()) return spec;
-  Json& volumes = MakeObject(MakeObject(spec, "template"), "spec")["volumes"];
-  if (!volumes.is_array()) volumes = Json::array();
-  std::map<std::string, size_t> places;
-  for (size_t i = 0; i < volumes.size(); ++i) places.emplace(StringAt(volumes[i], {"name"}), i);
-  for (const Json& claim : claims) {
-    const std::string name = StringAt(claim, {"metadata", "name"});
-    const Json volume = {{"name", name}, {"persistentVolumeClaim", {{"claimName", name}}}};
-    const size_t place = places.emplace(name, volumes.size()).first->second;
-    volumes[place] = volume;
+FieldErrors SetTemplateErrors(const Json& set) {
+  const Json pod = StatefulPodTemplate(set);
+  FieldErrors errors;
+  ValidateFields("io.k8s.api.core.v1.PodTemplateSpec", pod, "spec.template", errors);
+  ValidatePodTemplate(pod, "spec.template", errors);
+  return errors;
+}
+
+// As upstream, a template that was stored with errors is not validated until they are fixed.
+void ValidateSetTemplate(const Json& set, const Json* old, FieldErrors& errors) {
+  if (old != nullptr && At(set, {"spec"}) == At(*old, {"spec"})) return;
+  const FieldErrors found = SetTemplateErrors(set);
+  if (old == nullptr || found.empty() || SetTemplateErrors(*old).empty())
+    return errors.Append(found);
+  for (const FieldError& error : found) {
+    if (!error.field.starts_with("spec.template.spec")) errors.Add(error);
   }
-  return spec;
+}
+
+void WarnOfStatefulSet(const Json& set, const Json* old, Warnings& warnings) {
+  WarnOfWorkload(set, old, warnings);
+  const Json& claims = At(set, {"spec", "volumeClaimTemplates"});
+  for (size_t i = 0; i < claims.size(); ++i)
+    AddFieldWarnings("io.k8s.api.core.v1.PersistentVolumeClaimSpec", At(claims[i], {"spec"}),
+                     Indexed("spec.volumeClaimTemplates", i) + (old == nullptr ? "" : ".Spec"),
+                     warnings);
+  if (IntAt(set, {"spec", "revisionHistoryLimit"}) < 0)
+    AddWarning(warnings, "spec.revisionHistoryLimit",
+               "a negative value retains all historical revisions; a value >= 0 is recommended");
 }
 
 void ValidateClaims(const Json& spec, FieldErrors& errors) {
   const Json& claims = At(spec, {"volumeClaimTemplates"});
   for (size_t i = 0; i < claims.size(); ++i) {
     const std::string at = Indexed("spec.volumeClaimTemplates", i);
-    const std::string name = StringAt(claims[i], {"metadata", "name"});  // of a volume, too
-    AddComplaints(errors, at + ".metadata.name", name, CheckDns1123Label(name));
+    ValidateFields("io.k8s.api.core.v1.PersistentVolumeClaimSpec", At(claims[i], {"spec"}),
+                   at + ".spec", errors);
     ValidateClaimSpec(At(claims[i], {"spec"}), at + ".spec", errors);
   }
 }
@@ -70,10 +84,9 @@ void ValidateSetStrategy(const Json& spec, FieldErrors& errors) {
   } else if (type == "OnDelete" && !rolling.is_null()) {
     AddInvalid(errors, "spec.updateStrategy.rollingUpdate", rolling,
                "only allowed for updateStrategy 'RollingUpdate'");
-  } else if (const Json& most = At(rolling, {"maxUnavailable"}); !most.is_null()) {
-    const std::string field = "spec.updateStrategy.rollingUpdate.maxUnavailable";
-    FindFieldFormat("count-or-share")->validate(most, field, errors);
-    if (most == 0 || most == "0%") AddInvalid(errors, field, most, "cannot be 0");
+  } else if (const Json& most = At(rolling, {"maxUnavailable"});
+             !most.is_null() && IsZeroCount(most)) {
+    AddInvalid(errors, "spec.updateStrategy.rollingUpdate.maxUnavailable", most, "cannot be 0");
   }
 }
 
@@ -96,28 +109,17 @@ void ValidateSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& err
   }
 }
 
-// It becomes a part of its pods' host names, and a label's value.
-void ValidateSetName(const Json& object, FieldErrors& errors) {
-  static constexpr size_t kMostCharacters = 63;
-  const std::string name = StringAt(object, {"metadata", "name"});
-  if (name.find('.') != std::string::npos) {
-    AddInvalid(errors, "metadata.name", name, "must not contain dots");
-  } else if (name.size() > kMostCharacters) {
-    AddInvalid(errors, "metadata.name", name, "must be no more than 63 characters");
-  }
-}
-
 void ValidateStatefulSet(const Json& object, const Json* old, FieldErrors& errors) {
-  if (old == nullptr) ValidateSetName(object, errors);
   const Json& spec = At(object, {"spec"});
   const std::string policy = StringAt(spec, {"podManagementPolicy"});
   if (policy != "OrderedReady" && policy != "Parallel") {
     AddInvalid(errors, "spec.podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'");
   }
   ValidateSetStrategy(spec, errors);
-  ValidateOwnerSelector(object, nullptr, "statefulset", errors);
-  ValidateOwnedTemplate(WithClaimsAsVolumes(spec), "StatefulSet", errors);
-  ValidateClaims(spec, errors);
+  if (ValidateOwnerSelector(object, nullptr, "statefulset", errors))
+    ValidateSetTemplate(object, old, errors);
+  ValidateLongRunning(object, "StatefulSet", errors);
+  if (old == nullptr) ValidateClaims(spec, errors);
   if (old != nullptr) ValidateSpecUpdate(spec, At(*old, {"spec"}), errors);
   ValidateStatusCounts(
       object, {"readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"}, errors);
@@ -171,6 +173,9 @@ Resource StatefulSetRow() {
     if (At(old, {"spec", "serviceName"}) == "") SetDefault(object["spec"], "serviceName", "");
   };
   row.validate = ValidateStatefulSet;
+  row.subresources.back().validate = ValidateCollisionCount;
+  row.warn = WarnOfStatefulSet;
+  row.name_rule = NameRule::kDns1123Label;  // a part of its pods' host names
   row.columns = StatefulSetColumns();
   row.row = StatefulSetCells;
   row.unobeyed = "Pintle stores StatefulSets, but its controllers do not run them";

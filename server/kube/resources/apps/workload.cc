@@ -7,13 +7,14 @@
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 
-void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
+bool ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
                            FieldErrors& errors) {
   const Json& selector = At(object, {"spec", "selector"});
   if (!selector.is_null() && IsEmptySelector(selector)) {
@@ -23,6 +24,47 @@ void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view
   if (old != nullptr && !TypedEqual(kLabelSelectorType, selector, At(*old, {"spec", "selector"}))) {
     AddInvalid(errors, "spec.selector", selector, "field is immutable");
   }
+  if (ValidateSelectsTemplate(selector, object, errors) || owner == "daemonset") return true;
+  AddInvalid(errors, "spec.selector", selector, "invalid label selector");
+  return old != nullptr && selector == At(*old, {"spec", "selector"});
+}
+
+bool ValidateSelectsTemplate(const Json& selector, const Json& object, FieldErrors& errors) {
+  FieldErrors malformed;
+  ValidateLabelSelector(selector, "", malformed);
+  const Json& labels = At(object, {"spec", "template", "metadata", "labels"});
+  if (malformed.empty() && (selector.is_null() || !SelectorMatches(selector, labels)))
+    AddInvalid(errors, "spec.template.metadata.labels", labels,
+               "`selector` does not match template `labels`");
+  return malformed.empty();
+}
+
+void ValidateLongRunning(const Json& object, std::string_view owner, FieldErrors& errors) {
+  const Json& spec = At(object, {"spec", "template", "spec"});
+  if (const Json& restart = At(spec, {"restartPolicy"});
+      restart == "OnFailure" || restart == "Never")
+    AddNotSupported(errors, "spec.template.spec.restartPolicy", restart, {"Always"});
+  if (spec.contains("activeDeadlineSeconds"))
+    AddForbidden(errors, "spec.template.spec.activeDeadlineSeconds",
+                 "activeDeadlineSeconds in " + std::string(owner) + " is not Supported");
+}
+
+void ValidateOwnedTemplate(const Json& object, std::string_view owner, FieldErrors& errors) {
+  ValidatePodTemplate(At(object, {"spec", "template"}), "spec.template", errors);
+  ValidateLongRunning(object, owner, errors);
+}
+
+void ValidateCollisionCount(const Json& object, const Json& old, FieldErrors& errors) {
+  if (IntAt(object, {"status", "collisionCount"}, -1) <
+      IntAt(old, {"status", "collisionCount"}, -1))
+    AddInvalid(errors, "status.collisionCount", IntAt(object, {"status", "collisionCount"}),
+               "cannot be decremented");
+}
+
+void WarnOfWorkload(const Json& object, const Json* old, Warnings& warnings) {
+  if (old == nullptr) WarnOfHostName(object, warnings);
+  if (IsNewGeneration(object, old))
+    WarnOfPod(At(object, {"spec", "template"}), "spec.template.", warnings);
 }
 
 bool IsZeroCount(const Json& count_or_percent) {

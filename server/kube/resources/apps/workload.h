@@ -9,10 +9,19 @@
 
 namespace pintle::server::kube {
 
-// spec.selector: not empty ("empty selector is invalid for <owner>"); unchanged
-// when `old` is given.
-void ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
+// spec.selector: not empty ("empty selector is invalid for <owner>"), matches the template, and is
+// unchanged when `old` is given. False: it is new and malformed, so upstream skips the template.
+bool ValidateOwnerSelector(const Json& object, const Json* old, std::string_view owner,
                            FieldErrors& errors);
+// False: the selector is malformed, and was not compared with the labels of spec.template.
+bool ValidateSelectsTemplate(const Json& selector, const Json& object, FieldErrors& errors);
+// The pods of spec.template are always restarted, and have no deadline. `owner`: "ReplicaSet".
+void ValidateLongRunning(const Json& object, std::string_view owner, FieldErrors& errors);
+// The same, and the template is valid.
+void ValidateOwnedTemplate(const Json& object, std::string_view owner, FieldErrors& errors);
+void ValidateCollisionCount(const Json& object, const Json& old, FieldErrors& errors);
+// About the name and spec.template.
+void WarnOfWorkload(const Json& object, const Json* old, Warnings& warnings);
 // None of `parts` is above .status.replicas.
 void ValidateStatusCounts(const Json& object, std::initializer_list<const char*> parts,
                           FieldErrors& errors);

@@ -6,12 +6,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apps/workload.h"
 #include "server/kube/resources/batch/cron_schedule.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
@@ -46,7 +48,9 @@ bool IsUnknownTimeZone(const std::string& zone) {
 void ValidateTimeZone(const Json& zone, FieldErrors& errors) {
   if (!zone.is_string()) return;
   const std::string& name = zone.get_ref<const std::string&>();
-  if (absl::EqualsIgnoreCase(name, "Local")) {
+  if (name.empty()) {
+    AddInvalid(errors, "spec.timeZone", zone, "timeZone must be nil or non-empty string");
+  } else if (absl::EqualsIgnoreCase(name, "Local")) {
     AddInvalid(errors, "spec.timeZone", zone,
                "timeZone must be an explicit time zone as defined in "
                "https://www.iana.org/time-zones");
@@ -55,21 +59,24 @@ void ValidateTimeZone(const Json& zone, FieldErrors& errors) {
   }
 }
 
-void ValidateSchedule(const std::string& schedule, FieldErrors& errors) {
+void ValidateSchedule(const Json& spec, const Json* old, FieldErrors& errors) {
+  const std::string schedule = StringAt(spec, {"schedule"});
   if (schedule.empty()) return;
   const std::string wrong = CheckCronSchedule(schedule);
   if (!wrong.empty()) AddInvalid(errors, "spec.schedule", schedule, wrong);
-  if (schedule.find("TZ") != std::string::npos) {
+  if (!Contains(schedule, "TZ")) return;
+  if (old == nullptr || !Contains(StringAt(*old, {"spec", "schedule"}), "TZ")) {
     AddInvalid(errors, "spec.schedule", schedule,
                "cannot use TZ or CRON_TZ in schedule, use timeZone field instead");
+  } else if (spec.contains("timeZone")) {
+    AddInvalid(errors, "spec.schedule", schedule,
+               "cannot use both timeZone field and TZ or CRON_TZ in schedule");
   }
 }
 
 void ValidateCronJob(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  // An earlier release may have stored a schedule that is rejected now.
-  if (old == nullptr || At(*old, {"spec", "schedule"}) != At(spec, {"schedule"}))
-    ValidateSchedule(StringAt(spec, {"schedule"}), errors);
+  ValidateSchedule(spec, old, errors);
   ValidateTimeZone(At(spec, {"timeZone"}), errors);
   const Json& job = At(spec, {"jobTemplate", "spec"});
   ValidateJobSpec(job, "spec.jobTemplate.spec", errors);
@@ -114,6 +121,15 @@ Resource CronJobRow() {
   GiveStatus(row);
   row.set_defaults = SetCronJobDefaults;
   row.validate = ValidateCronJob;
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    WarnOfJob(object, old, At(object, {"spec", "jobTemplate", "spec"}), "spec.jobTemplate.spec",
+              warnings);
+    if (Contains(StringAt(object, {"spec", "schedule"}), "TZ"))
+      AddWarning(
+          warnings, "",
+          "cannot use TZ or CRON_TZ in spec.spec.schedule, use timeZone instead, see "
+          "https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details");
+  };
   row.columns = {NameColumn(),
                  TextColumn("Schedule", "Schedule in cron format."),
                  TextColumn("Timezone", "The time zone of the schedule."),

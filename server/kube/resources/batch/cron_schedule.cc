@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "base/go_duration.h"
+#include "object/text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -27,16 +28,15 @@ constexpr std::string_view kDays[] = {"sun", "mon", "tue", "wed", "thu", "fri", 
 constexpr CronField kCronFields[] = {{0, 59}, {0, 23}, {1, 31}, {1, 12, kMonths}, {0, 6, kDays}};
 
 // Both of the next two give what is wrong, or nothing.
-std::string ReadCronNumber(const std::string& text, const CronField& field, int& value) {
+std::string ReadCronNumber(const std::string& text, const CronField& field, int64_t& value) {
   const std::string lower = absl::AsciiStrToLower(text);
   const auto name = std::find(field.names.begin(), field.names.end(), lower);
   if (name != field.names.end()) {
     value = field.least + static_cast<int>(name - field.names.begin());
     return {};
   }
-  const bool digits = !text.empty() && std::all_of(text.begin(), text.end(),
-                                                   [](char c) { return absl::ascii_isdigit(c); });
-  if (digits && absl::SimpleAtoi(text, &value)) return {};
+  if (ParseInteger(text, value))
+    return value >= 0 ? "" : StrCat("negative number (", value, ") not allowed: ", text);
   return "failed to parse int from " + text + ": strconv.Atoi: parsing \"" + text +
          "\": invalid syntax";
 }
@@ -45,8 +45,8 @@ std::string ReadCronNumber(const std::string& text, const CronField& field, int&
 std::string CheckCronRange(const std::string& text, const CronField& field) {
   const std::vector<std::string> parts = absl::StrSplit(text, '/');
   const std::vector<std::string> ends = absl::StrSplit(parts[0], '-');
-  int first = field.least;
-  int last = field.most;
+  int64_t first = field.least;
+  int64_t last = field.most;
   if (ends[0] != "*" && ends[0] != "?") {
     if (ends.size() > 2) return "too many hyphens: " + text;
     std::string wrong = ReadCronNumber(ends[0], field, first);
@@ -54,13 +54,13 @@ std::string CheckCronRange(const std::string& text, const CronField& field) {
     if (wrong.empty() && ends.size() == 2) wrong = ReadCronNumber(ends[1], field, last);
     if (!wrong.empty()) return wrong;
   }
-  int step = 1;
+  int64_t step = 1;
   if (parts.size() > 2) return "too many slashes: " + text;
   if (parts.size() == 2) {
     if (const std::string wrong = ReadCronNumber(parts[1], {}, step); !wrong.empty()) return wrong;
     if (ends.size() == 1) last = field.most;
   }
-  const auto number = [](int value) { return "(" + std::to_string(value) + ")"; };
+  const auto number = [](int64_t value) { return "(" + std::to_string(value) + ")"; };
   if (first < field.least) {
     return "beginning of range " + number(first) + " below minimum " + number(field.least) + ": " +
            text;
@@ -92,11 +92,11 @@ std::string CheckCronSchedule(const std::string& schedule) {
   std::string text = schedule;
   if (text.starts_with("TZ=") || text.starts_with("CRON_TZ=")) {
     const size_t space = text.find(' ');
-    text = space == std::string::npos ? "" : text.substr(space + 1);
+    text = std::string(Trim(std::string_view(schedule).substr(std::min(space, schedule.size()))));
   }
   if (text.starts_with('@')) return CheckNamedSchedule(text);
   const std::vector<std::string> fields =
-      absl::StrSplit(text, absl::ByAnyChar(" \t\n"), absl::SkipEmpty());
+      absl::StrSplit(text, absl::ByAnyChar(" \t\n\v\f\r"), absl::SkipEmpty());
   if (fields.size() != std::size(kCronFields)) {
     std::string all;
     for (const std::string& field : fields) all += (all.empty() ? "" : " ") + field;

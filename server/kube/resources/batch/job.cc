@@ -85,13 +85,9 @@ void ValidateGeneratedLabels(const Json& object, FieldErrors& errors) {
 
 void ValidateJobSelector(const Json& object, FieldErrors& errors) {
   const Json& selector = At(object, {"spec", "selector"});
+  ValidateSelectsTemplate(selector, object, errors);
   if (selector.is_null()) return AddRequired(errors, "spec.selector");
   if (!HasManualSelector(object)) ValidateGeneratedLabels(object, errors);
-  const Json& labels = At(object, {"spec", "template", "metadata", "labels"});
-  if (!SelectorMatches(selector, labels)) {
-    AddInvalid(errors, "spec.template.metadata.labels", labels,
-               "`selector` does not match template `labels`");
-  }
 }
 
 void AllowContainerResources(const Json& wanted, Json& allowed) {
@@ -112,9 +108,7 @@ void ValidateJobTemplateUpdate(const Json& object, const Json& old, FieldErrors&
       (At(old, {"status", "startTime"}).is_null() || HasCondition(old, "Suspended"));
   if (is_idle) {
     AllowContainerResources(At(wanted, {"spec"}), allowed["spec"]);
-    for (const char* name : {"labels", "annotations"}) {
-      allowed["metadata"][name] = At(wanted, {"metadata", name});
-    }
+    allowed["metadata"] = At(wanted, {"metadata"});
     for (const char* name : {"nodeSelector", "tolerations", "schedulingGates"}) {
       allowed["spec"][name] = At(wanted, {"spec", name});
     }
@@ -201,6 +195,9 @@ Resource JobRow() {
   row.set_defaults = SetJobDefaults;
   row.prepare_for_create = PrepareJob;
   row.validate = ValidateJob;
+  row.warn = [](const Json& job, const Json* old, Warnings& warnings) {
+    WarnOfJob(job, old, At(job, {"spec"}), "spec", warnings);
+  };
   row.columns = {NameColumn(),
                  TextColumn("Status", "Status of the Job."),
                  TextColumn("Completions", "Succeeded pods out of desired completions."),

@@ -3,12 +3,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/batch/job_spec.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -70,9 +71,9 @@ void ValidateFailureRule(const Json& spec, const Json& rule,
   }
 }
 
-// "3" or "3-5" behind `previous`: how many indexes that is.
-absl::StatusOr<int64_t> CountInterval(const std::string& text, int64_t completions,
-                                      int64_t& previous) {
+// "3" or "3-5" behind `previous`: its first index.
+absl::StatusOr<int64_t> ParseIndexInterval(const std::string& text, int64_t completions,
+                                           int64_t& previous) {
   const std::vector<std::string> ends = absl::StrSplit(text, '-');
   if (ends.size() > 2) {
     return absl::InvalidArgumentError(
@@ -83,7 +84,7 @@ absl::StatusOr<int64_t> CountInterval(const std::string& text, int64_t completio
   int64_t first = 0;
   for (size_t i = 0; i < ends.size(); ++i) {
     int64_t index = 0;
-    if (!absl::SimpleAtoi(ends[i], &index)) {
+    if (!ParseInteger(ends[i], index)) {
       return absl::InvalidArgumentError("cannot convert string to integer for index: \"" + ends[i] +
                                         "\"");
     }
@@ -98,7 +99,7 @@ absl::StatusOr<int64_t> CountInterval(const std::string& text, int64_t completio
     if (i == 0) first = index;
     previous = index;
   }
-  return previous - first + 1;
+  return first;
 }
 
 void ValidateSuccessRule(const Json& rule, int64_t completions, const std::string& field,
@@ -115,29 +116,31 @@ void ValidateSuccessRule(const Json& rule, int64_t completions, const std::strin
                    " (the number of specified completions)");
   }
   if (!indexes.is_string()) return;
-  const absl::StatusOr<int64_t> total = CountIndexes(indexes.get<std::string>(), completions);
-  if (!total.ok()) {
+  const auto intervals = ParseIndexes(indexes.get<std::string>(), completions);
+  if (!intervals.ok())
     AddInvalid(errors, field + ".succeededIndexes", indexes,
-               "error parsing succeededIndexes: " + std::string(total.status().message()));
-  } else if (count.is_number() && count > *total) {
+               "error parsing succeededIndexes: " + std::string(intervals.status().message()));
+  int64_t total = 0;
+  for (const auto& [last, first] : intervals.value_or(IndexIntervals())) total += last - first + 1;
+  if (count.is_number() && count > total) {
     AddInvalid(errors, field + ".succeededCount", count,
-               "must be less than or equal to " + std::to_string(*total) +
+               "must be less than or equal to " + std::to_string(total) +
                    " (the number of indexes in the specified succeededIndexes field)");
   }
 }
 
 }  // namespace
 
-absl::StatusOr<int64_t> CountIndexes(const std::string& text, int64_t completions) {
-  int64_t count = 0;
-  int64_t previous = -1;
-  for (const absl::string_view interval : absl::StrSplit(text, ',', absl::SkipEmpty())) {
-    const absl::StatusOr<int64_t> more =
-        CountInterval(std::string(interval), completions, previous);
-    if (!more.ok()) return more;
-    count += *more;
+absl::StatusOr<IndexIntervals> ParseIndexes(const std::string& text, int64_t completions) {
+  IndexIntervals intervals;
+  if (text.empty()) return intervals;
+  int64_t last = -1;
+  for (const absl::string_view interval : absl::StrSplit(text, ',')) {
+    const auto first = ParseIndexInterval(std::string(interval), completions, last);
+    if (!first.ok()) return first.status();
+    intervals.emplace_hint(intervals.end(), last, *first);
   }
-  return count;
+  return intervals;
 }
 
 void ValidatePodFailurePolicy(const Json& spec, const std::string& field, FieldErrors& errors) {
@@ -154,6 +157,7 @@ void ValidatePodFailurePolicy(const Json& spec, const std::string& field, FieldE
 }
 
 void ValidateSuccessPolicy(const Json& spec, const std::string& field, FieldErrors& errors) {
+  ValidateFields("io.k8s.api.batch.v1.SuccessPolicy", At(spec, {"successPolicy"}), field, errors);
   const Json& rules = At(spec, {"successPolicy", "rules"});
   for (size_t i = 0; i < rules.size(); ++i) {
     ValidateSuccessRule(rules[i], IntAt(spec, {"completions"}), Indexed(field + ".rules", i),

@@ -3,6 +3,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -105,6 +106,19 @@ void ValidateJobSpec(const Json& spec, const std::string& field, FieldErrors& er
   ValidateCompletion(spec, field, errors);
   ValidatePodTemplate(At(spec, {"template"}), field + ".template", errors);
   ValidateJobRestart(spec, field, errors);
+}
+
+void WarnOfJob(const Json& object, const Json* old, const Json& spec, const std::string& field,
+               Warnings& warnings) {
+  if (!IsNewGeneration(object, old)) return;
+  if (old == nullptr) WarnOfHostName(object, warnings);
+  if (At(spec, {"completionMode"}) == "Indexed" && IntAt(spec, {"completions"}) > kMostIndexes &&
+      IntAt(spec, {"parallelism"}) > kMostOfMany)
+    AddWarning(warnings, field,
+               "In Indexed Jobs with a number of completions higher than 10^5 and a parallelism "
+               "higher than 10^4, Kubernetes might not be able to track completedIndexes when a "
+               "big number of indexes fail");
+  WarnOfPod(At(spec, {"template"}), field + ".template.", warnings);
 }
 
 }  // namespace pintle::server::kube

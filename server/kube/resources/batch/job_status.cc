@@ -1,5 +1,6 @@
 // Rules for a change of a Job's status.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -23,6 +24,10 @@ class JobStatusUpdate {
         Reject("conditions",
                std::string("cannot disable the terminal ") + type + "=True condition");
     }
+    if (HasCondition(old_, "Complete") && !HasCondition(old_, "SuccessCriteriaMet") &&
+        HasCondition(job_, "SuccessCriteriaMet"))
+      Reject("conditions",
+             "cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions");
     for (const char* good : {"Complete", "SuccessCriteriaMet"}) {
       for (const char* bad : {"Failed", "FailureTarget"}) {
         if (HasCondition(job_, good) && HasCondition(job_, bad))
@@ -64,8 +69,7 @@ class JobStatusUpdate {
     const Json& start = Now("startTime");
     const Json& end = Now("completionTime");
     if (const Json& before = At(old_, {"status", "startTime"});
-        !before.is_null() && before != start && At(job_, {"spec", "suspend"}) != true &&
-        !HasCondition(old_, "Suspended"))
+        !before.is_null() && before != start && At(job_, {"spec", "suspend"}) != true && !Resumes())
       Reject("startTime", "field is immutable for unsuspended job once set");
     const bool complete = HasCondition(job_, "Complete");
     if (complete && end.is_null())
@@ -87,8 +91,17 @@ class JobStatusUpdate {
     if (Count("failed") < IntAt(old_, {"status", "failed"}))
       Reject("failed", "cannot decrease the failed counter");
     // An indexed Job can be scaled down.
-    if (!IsIndexed() && Count("succeeded") < IntAt(old_, {"status", "succeeded"}))
+    const bool is_elastic =
+        IsIndexed() && At(job_, {"spec", "completions"}) == At(job_, {"spec", "parallelism"});
+    if (!is_elastic && Count("succeeded") < IntAt(old_, {"status", "succeeded"}))
       Reject("succeeded", "cannot decrease the succeeded counter");
+    const Json& succeeded = At(Now("uncountedTerminatedPods"), {"succeeded"});
+    const Json& failed = At(Now("uncountedTerminatedPods"), {"failed"});
+    const std::set<Json> counted(succeeded.begin(), succeeded.end());
+    for (size_t i = 0; i < failed.size(); ++i) {
+      if (counted.contains(failed[i]))
+        AddDuplicate(errors_, Indexed("status.uncountedTerminatedPods.failed", i), failed[i]);
+    }
   }
 
   void ValidateIndexes() {
@@ -100,17 +113,33 @@ class JobStatusUpdate {
       Reject("failedIndexes",
              "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
     const Json& completions = At(job_, {"spec", "completions"});
-    for (const std::string name : {"completedIndexes", "failedIndexes"}) {
-      if (!completions.is_number() || !Changes({name})) continue;
-      const auto count = CountIndexes(StringAt(job_, {"status", name}), completions.get<int64_t>());
-      if (!count.ok())
-        Reject(name, "error parsing " + name + ": " + std::string(count.status().message()));
+    if (!completions.is_number() || !Changes({"completedIndexes", "failedIndexes"})) return;
+    const auto parse = [&](const std::string& name) {
+      // After a Job is scaled down, an unchanged list may have larger indexes.
+      auto intervals = ParseIndexes(StringAt(job_, {"status", name}), completions.get<int64_t>());
+      if (!intervals.ok() && Changes({name}))
+        Reject(name, "error parsing " + name + ": " + std::string(intervals.status().message()));
+      return std::move(intervals).value_or(IndexIntervals());
+    };
+    const IndexIntervals completed = parse("completedIndexes");
+    for (const auto& [last, first] : parse("failedIndexes")) {
+      if (const auto other = completed.lower_bound(first);
+          other != completed.end() && other->second <= last)
+        return Reject("failedIndexes", "failedIndexes and completedIndexes overlap at index: " +
+                                           std::to_string(std::max(first, other->second)));
     }
   }
 
  private:
   const Json& Now(std::string_view name) const { return At(job_, {"status", name}); }
   int64_t Count(std::string_view name) const { return IntAt(job_, {"status", name}); }
+  bool Resumes() const {
+    for (const Json& each : Now("conditions")) {
+      if (At(each, {"type"}) == "Suspended" && At(each, {"status"}) == "False")
+        return HasCondition(old_, "Suspended");
+    }
+    return false;
+  }
   bool IsIndexed() const { return At(job_, {"spec", "completionMode"}) == "Indexed"; }
   bool Changes(std::initializer_list<std::string_view> names) const {
     return std::ranges::any_of(names, [&](std::string_view name) {

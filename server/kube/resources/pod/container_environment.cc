@@ -126,15 +126,15 @@ void ValidateResourceRef(const Json& reference, bool names_container, const std:
       "requests.cpu", "requests.ephemeral-storage", "requests.memory"};
   const bool huge =
       resource.starts_with("requests.hugepages-") || resource.starts_with("limits.hugepages-");
+  const bool is_known = huge || std::ranges::count(kResources, resource) > 0;
   if (names_container && StringAt(reference, {"containerName"}).empty()) {
     AddRequired(errors, field + ".containerName");
   } else if (resource.empty()) {
     AddRequired(errors, field + ".resource");
-  } else if (!huge &&
-             std::find(kResources.begin(), kResources.end(), resource) == kResources.end()) {
+  } else if (!is_known) {
     AddNotSupported(errors, field + ".resource", resource, kResources);
   }
-  if (IsDivisor(resource, StringAt(reference, {"divisor"}))) return;
+  if (!is_known || IsDivisor(resource, StringAt(reference, {"divisor"}))) return;
   if (resource.ends_with(".cpu")) {
     AddInvalid(errors, field + ".divisor", resource,
                "only divisor's values 1m and 1 are supported with the cpu resource");
@@ -156,10 +156,8 @@ void ValidateEnvironment(const Json& container, const std::string& field, const 
     if (env[i].contains("valueFrom"))
       ValidateValueFrom(env[i], Indexed(field + ".env", i) + ".valueFrom", pod, errors);
   }
-  const Json& sources = At(container, {"envFrom"});
-  for (size_t i = 0; i < sources.size(); ++i) {
-    ValidateEnvFrom(sources[i], Indexed(field + ".envFrom", i), errors);
-  }
+  for (const Json& source : At(container, {"envFrom"}))
+    ValidateEnvFrom(source, field + ".envFrom", errors);
 }
 
 }  // namespace pintle::server::kube

@@ -32,17 +32,13 @@ void ValidatePropagation(const Json& mount, bool privileged, const std::string& 
   }
 }
 
-void ValidateSubPaths(const Json& mount, bool image, const std::string& field,
-                      const std::string& parent, FieldErrors& errors) {
+void ValidateSubPaths(const Json& mount, const std::string& field, const std::string& parent,
+                      FieldErrors& errors) {
   const std::string plain = StringAt(mount, {"subPath"});
   const std::string expression = StringAt(mount, {"subPathExpr"});
   for (const char* name : {"subPath", "subPathExpr"}) {
     const std::string path = StringAt(mount, {name});
-    if (path.empty()) continue;
-    if (image) {
-      AddInvalid(errors, field + "." + name, path, "not allowed in image volume sources");
-    }
-    ValidateDescendingPath(path, parent + "." + name, errors);
+    if (!path.empty()) ValidateDescendingPath(path, parent + "." + name, errors);
   }
   if (!plain.empty() && !expression.empty()) {
     AddInvalid(errors, field + ".subPathExpr", expression,
@@ -55,6 +51,7 @@ void ValidateVolumeDevices(const Json& container, const std::string& field, cons
   const Json& devices = At(container, {"volumeDevices"});
   const Json& mounts = At(container, {"volumeMounts"});
   if (devices.empty()) return;
+  if (!pod.host_users) AddForbidden(errors, field + ".volumeDevices", "when `hostUsers` is false");
   const std::set<std::string> mounted_names = ValuesOf(mounts, "name");
   const std::set<std::string> mounted_paths = ValuesOf(mounts, "mountPath");
   std::set<std::string> names;
@@ -83,6 +80,14 @@ void ValidateVolumeDevices(const Json& container, const std::string& field, cons
                  "must not already exist as a path in volumeMounts");
     }
   }
+  for (size_t i = 0; i < mounts.size(); ++i) {
+    const std::string at = Indexed(field + ".volumeMounts", i);
+    if (const std::string name = StringAt(mounts[i], {"name"}); names.contains(name))
+      AddInvalid(errors, at + ".name", name, "must not already exist in volumeDevices");
+    if (const std::string path = StringAt(mounts[i], {"mountPath"}); paths.contains(path))
+      AddInvalid(errors, at + ".mountPath", path,
+                 "must not already exist as a path in volumeDevices");
+  }
 }
 
 }  // namespace
@@ -100,8 +105,7 @@ void ValidateMounts(const Json& container, const std::string& field, const PodCo
     const auto volume = pod.volumes.find(name);
     if (volume == pod.volumes.end()) AddNotFound(errors, at + ".name", name);
     if (!paths.insert(path).second) AddInvalid(errors, at + ".mountPath", path, "must be unique");
-    const bool image = volume != pod.volumes.end() && volume->second == "image";
-    ValidateSubPaths(mounts[i], image, at, list, errors);
+    ValidateSubPaths(mounts[i], at, list, errors);
     ValidatePropagation(mounts[i], privileged, list, errors);
   }
   ValidateVolumeDevices(container, field, pod, errors);

@@ -5,6 +5,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
+#include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -39,20 +40,25 @@ void ValidateAction(const std::string& name, const Json& action, const std::stri
   }
 }
 
-void ValidateHandler(const Json& handler, const std::string& field, const PodContext& pod,
-                     FieldErrors& errors) {
+// Only the first action is validated, so the schema leaves its rules to this function.
+void ValidateHandler(std::string_view type, const Json& handler, const std::string& field,
+                     const PodContext& pod, FieldErrors& errors) {
   int count = 0;
+  Json with_one_action;
   for (const char* name : {"exec", "httpGet", "tcpSocket", "grpc", "sleep"}) {
     const Json& action = At(handler, {name});
     if (action.is_null()) continue;
     const std::string at = field + "." + name;
     if (++count > 1) {
       AddForbidden(errors, at, "may not specify more than 1 handler type");
+      if (count == 2) with_one_action = handler;
+      with_one_action.erase(name);
     } else {
       ValidateAction(name, action, at, pod, errors);
     }
   }
   if (count == 0) AddRequired(errors, field, "must specify a handler type");
+  ValidateFields(type, count > 1 ? with_one_action : handler, field, errors);
 }
 
 void ValidateProbe(const Json& container, const char* name, const std::string& parent,
@@ -60,7 +66,7 @@ void ValidateProbe(const Json& container, const char* name, const std::string& p
   const Json& probe = At(container, {name});
   if (probe.is_null()) return;
   const std::string field = parent + "." + name;
-  ValidateHandler(probe, field, pod, errors);
+  ValidateHandler("io.k8s.api.core.v1.Probe", probe, field, pod, errors);
   const Json& grace = At(probe, {"terminationGracePeriodSeconds"});
   const std::string grace_field = field + ".terminationGracePeriodSeconds";
   // A container that is not ready is not stopped, and may need more than one success.
@@ -79,7 +85,9 @@ void ValidateLifecycleAndProbes(const Json& container, const std::string& field,
                                 const PodContext& pod, FieldErrors& errors) {
   for (const char* hook : {"postStart", "preStop"}) {
     const Json& handler = At(container, {"lifecycle", hook});
-    if (!handler.is_null()) ValidateHandler(handler, field + ".lifecycle." + hook, pod, errors);
+    if (!handler.is_null())
+      ValidateHandler("io.k8s.api.core.v1.LifecycleHandler", handler, field + ".lifecycle." + hook,
+                      pod, errors);
   }
   for (const char* probe : {"livenessProbe", "readinessProbe", "startupProbe"}) {
     ValidateProbe(container, probe, field, pod, errors);

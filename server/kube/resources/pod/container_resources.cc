@@ -1,6 +1,7 @@
 #include <string>
 
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
@@ -72,14 +73,26 @@ void ValidateResources(const Json& resources, const std::string& field, const Po
   ValidateResourceList(At(resources, {"limits"}), field + ".limits", errors);
   ValidateResourceList(At(resources, {"requests"}), field + ".requests", errors);
   ValidateRequestsWithinLimits(resources, field, errors);
+  ValidateClaimNames(resources, field, pod, errors);
+}
+
+void ValidateClaimNames(const Json& resources, const std::string& field, const PodContext& pod,
+                        FieldErrors& errors) {
   const Json& claims = At(resources, {"claims"});
+  std::map<std::string, std::set<std::string>> requests;  // by claim; "" is all of them
   for (size_t i = 0; i < claims.size(); ++i) {
     const std::string at = Indexed(field + ".claims", i);
     const std::string name = StringAt(claims[i], {"name"});
+    const std::string request = StringAt(claims[i], {"request"});
+    std::set<std::string>& used = requests[name];
     if (name.empty()) {
       AddRequired(errors, at);
     } else if (!pod.claims.contains(name)) {
       AddNotFound(errors, at, name);
+    } else if (used.contains("") || (request.empty() && !used.empty())) {
+      AddDuplicate(errors, at, name);
+    } else if (!used.insert(request).second) {
+      AddDuplicate(errors, at, StrCat(name, "/", request));
     }
   }
 }

@@ -58,13 +58,23 @@ void ValidateResizePolicy(const Json& container, const std::string& field, const
     const std::string name = StringAt(policies[i], {"resourceName"});
     const std::string restart = StringAt(policies[i], {"restartPolicy"});
     if (!seen.insert(name).second) AddDuplicate(errors, Indexed(field, i), name);
-    if (name.empty() || restart.empty()) AddRequired(errors, field);
-    ValidateOneOf(policies[i], "resourceName", field, {"cpu", "memory"}, errors);
-    ValidateOneOf(policies[i], "restartPolicy", field, {"NotRequired", "RestartContainer"}, errors);
-    if (pod.restart_policy == "Never" && restart == "RestartContainer") {
-      AddInvalid(errors, field, restart, "must be 'NotRequired' when `restartPolicy` is 'Never'");
-    }
+    const auto require = [&](const std::string& value, const char* one, const char* other) {
+      if (value.empty()) return AddRequired(errors, field);
+      if (value != one && value != other) AddNotSupported(errors, field, value, {one, other});
+    };
+    require(name, "cpu", "memory");
+    require(restart, "NotRequired", "RestartContainer");
+    if (pod.restart_policy == "Never" && restart != "NotRequired")
+      AddInvalid(errors, field, restart,
+                 "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
   }
+}
+
+void ValidateContainerRestart(const Json& container, const std::string& field,
+                              FieldErrors& errors) {
+  if (container.contains("restartPolicyRules") && !container.contains("restartPolicy"))
+    AddRequired(errors, field + ".restartPolicy",
+                "must specify restartPolicy when restart rules are used");
 }
 
 // What every container has, of whatever sort.
@@ -74,7 +84,6 @@ void ValidateContainer(const Json& container, const std::string& field, PodConte
   if (!name.empty() && !pod.container_names.insert(name).second)
     AddDuplicate(errors, field + ".name", name);
   ValidateImage(container, field, pod, errors);
-  ValidateContainerPorts(container, field, pod, errors);
   ValidateEnvironment(container, field, pod, errors);
   ValidateMounts(container, field, pod, errors);
   ValidateResources(At(container, {"resources"}), field + ".resources", pod, errors);
@@ -86,15 +95,22 @@ void ValidateContainer(const Json& container, const std::string& field, PodConte
 void ValidateInitContainer(const Json& container, const std::string& field, PodContext& pod,
                            FieldErrors& errors) {
   ValidateContainer(container, field, pod, errors);
-  ValidateContainerRestart(container, /*is_init=*/true, field, errors);
+  ValidateContainerRestart(container, field, errors);
   std::set<std::string> host_ports;
-  ValidateHostPorts(container, field, host_ports, errors);
+  // Upstream reports these for the first init container.
+  ValidateHostPorts(container, Indexed(field.substr(0, field.rfind('[')), 0), host_ports, errors);
   if (StringAt(container, {"restartPolicy"}) == "Always")
     return ValidateLifecycleAndProbes(container, field, pod, errors);
   for (const char* name : {"lifecycle", "livenessProbe", "readinessProbe", "startupProbe"}) {
     if (At(container, {name}).is_null()) continue;
     AddForbidden(errors, field + "." + name,
                  "may not be set for init containers without restartPolicy=Always");
+  }
+  const Json& policies = At(container, {"resizePolicy"});
+  for (size_t i = 0; i < policies.size(); ++i) {
+    if (const Json& restart = At(policies[i], {"restartPolicy"}); restart == "RestartContainer")
+      AddInvalid(errors, Indexed(field + ".resizePolicy", i) + ".restartPolicy", restart,
+                 "must not be set to 'RestartContainer' for non-sidecar initContainers");
   }
 }
 
@@ -112,7 +128,8 @@ void ValidateEphemeralContainer(const Json& container, const std::string& field,
   for (const char* name : {"ports", "resources", "resizePolicy", "restartPolicyRules"}) {
     if (!SemanticEqual(At(container, {name}), Json())) forbid(field + "." + name);
   }
-  for (const char* name : {"livenessProbe", "readinessProbe", "startupProbe", "lifecycle"}) {
+  for (const char* name :
+       {"livenessProbe", "readinessProbe", "startupProbe", "lifecycle", "restartPolicy"}) {
     if (!At(container, {name}).is_null()) forbid(field + "." + name);
   }
   const Json& mounts = At(container, {"volumeMounts"});
@@ -132,8 +149,9 @@ void ValidateContainers(const Json& spec, const std::string& field, PodContext& 
   for (size_t i = 0; i < containers.size(); ++i) {
     const std::string at = Indexed(field + ".containers", i);
     ValidateContainer(containers[i], at, pod, errors);
+    ValidateContainerPorts(containers[i], at, pod, errors);
     ValidateLifecycleAndProbes(containers[i], at, pod, errors);
-    ValidateContainerRestart(containers[i], /*is_init=*/false, at, errors);
+    ValidateContainerRestart(containers[i], at, errors);
   }
   std::set<std::string> host_ports;
   for (size_t i = 0; i < containers.size(); ++i) {

@@ -22,9 +22,9 @@ void KeepAllButEphemeralContainers(Json& pod, const Json& old, absl::Time /*now*
 }
 
 void ValidateEphemeralContainersUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
-  ValidatePodSpec(At(pod, {"spec"}), "spec", /*is_template=*/false, errors);
   if (!At(old, {"metadata", "annotations", kMirrorAnnotation}).is_null())
     return AddForbidden(errors, "[]", "static pods do not support ephemeral containers");
+  ValidatePodSpec(pod, "spec", /*is_template=*/false, errors);
   std::map<std::string, const Json*> by_name;
   for (const Json& container : At(pod, {"spec", "ephemeralContainers"}))
     by_name[StringAt(container, {"name"})] = &container;

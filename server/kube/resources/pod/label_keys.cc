@@ -1,6 +1,5 @@
 // matchLabelKeys and mismatchLabelKeys: the pod's own labels are added to its selectors when it is
 // created. kube-scheduler reads only the selectors.
-#include <set>
 #include <string>
 #include <utility>
 
@@ -44,9 +43,6 @@ void MergeIntoSelector(const Json& labels, Json& term) {
   if (!At(term, {"labelSelector"}).is_object() ||
       (!term.contains("matchLabelKeys") && !term.contains("mismatchLabelKeys")))
     return;
-  // A pod that is created again from its own manifest has them already.
-  const Json& expressions = At(term, {"labelSelector", "matchExpressions"});
-  const std::set<Json> present(expressions.begin(), expressions.end());
   for (const auto& [list, op] :
        {std::pair("matchLabelKeys", "In"), std::pair("mismatchLabelKeys", "NotIn")}) {
     for (const Json& key : At(term, {list})) {
@@ -54,8 +50,7 @@ void MergeIntoSelector(const Json& labels, Json& term) {
       if (!value.is_string() || value.get_ref<const std::string&>().size() > 63)
         continue;  // invalid
       Json expression = {{"key", key}, {"operator", op}, {"values", Json::array({value})}};
-      if (!present.contains(expression))
-        term["labelSelector"]["matchExpressions"].push_back(std::move(expression));
+      term["labelSelector"]["matchExpressions"].push_back(std::move(expression));
     }
   }
 }

@@ -1,19 +1,25 @@
+#include <map>
+
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_addresses.h"
+#include "server/kube/resources/pod/pod_annotations.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_row.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
-
-void SetPodStatusDefaults(Json& object) { SyncPodIps(MakeObject(object, "status")); }
+void SetPodStatusDefaults(Json& object) {
+  DropInitContainerAnnotations(object);
+  SyncPodIps(MakeObject(object, "status"));
+}
 
 void SetPodDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
@@ -22,35 +28,13 @@ void SetPodDefaults(Json& object) {
   SetPodStatusDefaults(object);
 }
 
-// Null: the annotation names none.
-Json AppArmorProfileOf(const std::string& annotation) {
-  constexpr std::string_view kLocalhost = "localhost/";
-  if (annotation == "unconfined") return {{"type", "Unconfined"}};
-  if (annotation == "runtime/default") return {{"type", "RuntimeDefault"}};
-  if (!annotation.starts_with(kLocalhost) || annotation == kLocalhost) return nullptr;
-  return {{"type", "Localhost"}, {"localhostProfile", annotation.substr(kLocalhost.size())}};
-}
-
-// The field has replaced the annotation, which older manifests still use.
-void CopyAppArmorAnnotations(Json& pod) {
-  const Json& annotations = At(pod, {"metadata", "annotations"});
-  Json& spec = pod["spec"];
-  if (annotations.empty() || StringAt(spec, {"os", "name"}) == "windows") return;
-  for (const char* list : {"initContainers", "containers"}) {
-    ForEach(spec, list, [&](Json& container) {
-      const Json profile = AppArmorProfileOf(
-          StringAt(annotations, {kAppArmorAnnotation + StringAt(container, {"name"})}));
-      if (profile.is_null() || profile == At(spec, {"securityContext", "appArmorProfile"})) return;
-      SetDefault(MakeObject(container, "securityContext"), "appArmorProfile", profile);
-    });
-  }
-}
-
 void PreparePodForCreate(Json& object, absl::Time now) {
   CopyAppArmorAnnotations(object);
   MergeLabelKeys(object);
   SetPodResourceDefaults(object["spec"]);
-  object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
+  const std::string sent = StringAt(object, {"status", "qosClass"});  // upstream keeps it
+  object["status"] = {{"phase", "Pending"},
+                      {"qosClass", sent.empty() ? QosClass(At(object, {"spec"})) : sent}};
   if (At(object, {"spec", "schedulingGates"}).empty()) return;
   object["status"]["conditions"] =
       Json::array({{{"type", "PodScheduled"},
@@ -74,10 +58,31 @@ void KeepOmittedResources(Json& pod, const Json& old) {
     spec["resources"] = before;
 }
 
+void KeepObservedGenerations(Json& pod, const Json& old) {
+  const Json& before = At(old, {"status", "conditions"});
+  const auto has_one = [](const Json& condition) {
+    return condition.contains("observedGeneration");
+  };
+  const Json& sent = At(pod, {"status", "conditions"});
+  if (std::all_of(sent.begin(), sent.end(), has_one) ||
+      std::none_of(before.begin(), before.end(), has_one))
+    return;
+  std::multimap<std::string, int64_t> generations;  // a type may repeat
+  for (const Json& each : before)
+    generations.emplace(StringAt(each, {"type"}), IntAt(each, {"observedGeneration"}));
+  ForEach(pod["status"], "conditions", [&](Json& condition) {
+    const auto [first, last] = generations.equal_range(StringAt(condition, {"type"}));
+    if (first == last) return;
+    if (first->second != 0) SetDefault(condition, "observedGeneration", first->second);
+    generations.erase(first);
+  });
+}
+
 // An older client omits these. An empty list clears one.
 void KeepOmittedStatus(Json& pod, const Json& old, absl::Time /*now*/) {
-  for (const char* name : {"qosClass", "resourceClaimStatuses", "extendedResourceClaimStatus",
-                           "nodeAllocatableResourceClaimStatuses"}) {
+  KeepObservedGenerations(pod, old);
+  for (const char* name : {"qosClass", "observedGeneration", "resourceClaimStatuses",
+                           "extendedResourceClaimStatus", "nodeAllocatableResourceClaimStatuses"}) {
     if (At(pod, {"status", name}).is_array() && At(pod, {"status", name}).empty()) {
       pod["status"].erase(name);
     } else if (const Json& before = At(old, {"status", name}); !before.is_null()) {
@@ -86,42 +91,25 @@ void KeepOmittedStatus(Json& pod, const Json& old, absl::Time /*now*/) {
   }
 }
 
-// These annotations act like fields of the spec, and are as immutable.
-void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
-  const auto forbid = [&](const std::string& key, const std::string& change) {
-    const bool is_mirror = key == kMirrorAnnotation;
-    if (!is_mirror && !key.starts_with(kAppArmorAnnotation)) return;
-    AddForbidden(
-        errors, Keyed("metadata.annotations", key),
-        "may not " + change + (is_mirror ? " mirror pod annotation" : " AppArmor annotations"));
-  };
-  const Json& before = At(old, {"metadata", "annotations"});
-  const Json& after = At(pod, {"metadata", "annotations"});
-  for (const auto& [key, value] : before.items()) {
-    if (At(after, {key}) != value) forbid(key, "remove or update");
-  }
-  for (const auto& [key, value] : after.items()) {
-    if (!before.contains(key)) forbid(key, "add");
-  }
-}
-
 void ValidatePod(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   // Most updates are of the status, and only errors that an update brings with it count.
   const bool same_spec = old != nullptr && spec == At(*old, {"spec"});
-  if (!same_spec) ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
-  const Json& mirror = At(object, {"metadata", "annotations", kMirrorAnnotation});
-  if (!mirror.is_null() && StringAt(spec, {"nodeName"}).empty()) {
-    AddInvalid(errors, Keyed("metadata.annotations", kMirrorAnnotation), mirror,
-               "must set spec.nodeName if mirror pod annotation is set");
+  if (!same_spec) ValidatePodSpec(object, "spec", /*is_template=*/false, errors);
+  const Json& annotations = At(object, {"metadata", "annotations"});
+  if (!same_spec || annotations != At(*old, {"metadata", "annotations"})) {
+    ValidatePodAnnotations(object, "metadata.annotations", errors);
+    if (old != nullptr) ValidatePodAnnotationsUpdate(object, *old, errors);
   }
   ValidatePodAddresses(At(object, {"status"}), errors);
   if (old != nullptr) {
-    ValidatePodAnnotationsUpdate(object, *old, errors);
     if (!same_spec) ValidatePodSpecUpdate(spec, At(*old, {"spec"}), errors);
     return;
   }
   ValidateLabelKeyCount(spec, errors);
+  ValidateAnnotatedProfiles(object, "", errors);
+  if (annotations.contains(kMirrorAnnotation) && spec.contains("resourceClaims"))
+    AddForbidden(errors, "[]", "static pods do not support resource claims");
   if (!At(spec, {"ephemeralContainers"}).empty()) {
     AddForbidden(errors, "spec.ephemeralContainers", "cannot be set on create");
   }
@@ -193,6 +181,14 @@ Resource PodRow() {
   row.prepare_for_create = PreparePodForCreate;
   row.prepare_for_update = KeepOmittedResources;
   row.validate = ValidatePod;
+  row.warn = [](const Json& pod, const Json* old, Warnings& warnings) {
+    if (old != nullptr) return;
+    WarnOfHostName(pod, warnings, "the Pod's hostname");
+    WarnOfPod(pod, "", warnings);
+  };
+  row.subresources.back().warn = [](const Json& pod, const Json*, Warnings& warnings) {
+    AddFieldWarnings("io.k8s.api.core.v1.PodStatus", At(pod, {"status"}), "status", warnings);
+  };
   row.columns = PodColumns();
   row.row = PodCells;
   row.field_labels = {SpecLabel("nodeName"),

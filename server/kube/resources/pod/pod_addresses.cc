@@ -16,11 +16,13 @@ void ValidateOneIpPerFamily(const Json& list, const std::string& field, FieldErr
   size_t count = 0;
   for (const Json& entry : list) {
     const std::string ip = StringAt(entry, {"ip"});
-    if (!IsIpAddress(ip)) ValidateIpAddress(ip, Indexed(field, count), errors);
-    families.insert(ip.find('.') == std::string::npos);
+    const std::optional<IpAddress> strict = IpAddress::Parse(ip);
+    const bool is_valid = strict && !strict->is_v4_mapped();
+    if (!is_valid) ValidateIpAddress(ip, Indexed(field, count), errors);
+    if (const auto address = is_valid ? strict : ParseLegacyIp(ip)) families.insert(address->is_v6);
     ++count;
   }
-  if (families.size() == count) return;
+  if (count == 1 || families.size() == count) return;
   Json shown = Json::array();
   for (const Json& entry : list) shown.push_back({{"IP", StringAt(entry, {"ip"})}});
   AddInvalid(errors, field, shown, "may specify no more than one IP for each IP family");

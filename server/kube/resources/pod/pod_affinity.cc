@@ -1,5 +1,6 @@
 #include <set>
 #include <string>
+#include <utility>
 
 #include "object/names.h"
 #include "server/kube/document/path.h"
@@ -58,10 +59,17 @@ void ValidateNodeField(const Json& expression, const std::string& field, FieldEr
   }
 }
 
-void ValidateNodeTerm(const Json& term, const std::string& field, FieldErrors& errors) {
+// A preference may have values that no label can have.
+void ValidateNodeTerm(const Json& term, bool is_required, const std::string& field,
+                      FieldErrors& errors) {
   const Json& expressions = At(term, {"matchExpressions"});
   for (size_t i = 0; i < expressions.size(); ++i) {
-    ValidateNodeExpression(expressions[i], Indexed(field + ".matchExpressions", i), errors);
+    const std::string at = Indexed(field + ".matchExpressions", i);
+    ValidateNodeExpression(expressions[i], at, errors);
+    const Json& values = At(expressions[i], {"values"});
+    for (size_t j = 0; is_required && j < values.size(); ++j)
+      AddComplaints(errors, Indexed(at + ".values", j), values[j],
+                    CheckLabelValue(StringAt(values[j], {})));
   }
   const Json& fields = At(term, {"matchFields"});
   for (size_t i = 0; i < fields.size(); ++i) {
@@ -75,11 +83,12 @@ void ValidateNodeAffinity(const Json& affinity, const std::string& field, FieldE
   const Json& preferred = At(affinity, {kPreferred});
   for (size_t i = 0; i < preferred.size(); ++i) {
     const std::string at = Indexed(field + "." + kPreferred, i);
-    ValidateNodeTerm(At(preferred[i], {"preference"}), at + ".preference", errors);
+    ValidateNodeTerm(At(preferred[i], {"preference"}), /*is_required=*/false, at + ".preference",
+                     errors);
   }
 }
 
-// Keys whose values come from the pod itself: each once, and of use only beside a selector.
+// Keys whose values come from the pod itself: of use only beside a selector.
 void ValidateLabelKeys(const Json& part, const char* name, const std::string& field,
                        FieldErrors& errors) {
   const Json& keys = At(part, {name});
@@ -88,13 +97,33 @@ void ValidateLabelKeys(const Json& part, const char* name, const std::string& fi
   if (At(part, {"labelSelector"}).is_null()) {
     return AddForbidden(errors, at, "must not be specified when labelSelector is not set");
   }
-  std::set<std::string> seen;
   for (size_t i = 0; i < keys.size(); ++i) {
     const std::string key = keys[i].get<std::string>();
     AddComplaints(errors, Indexed(at, i), key, CheckQualifiedName(key));
-    if (!seen.insert(key).second) {
-      AddInvalid(errors, Indexed(at, i), key, "exists in " + std::string(name) + " more than once");
-    }
+  }
+}
+
+// A pod's selector has each of its matchLabelKeys once, from MergeLabelKeys.
+void ValidateMatchKeys(const Json& term, const std::string& field, FieldErrors& errors) {
+  ValidateLabelKeys(term, "matchLabelKeys", field, errors);
+  const Json& keys = At(term, {"matchLabelKeys"});
+  if (keys.empty()) return;
+  const Json& mismatch_keys = At(term, {"mismatchLabelKeys"});
+  const std::set<Json> mismatched(mismatch_keys.begin(), mismatch_keys.end());
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    places[StringAt(keys[i], {})] = i;
+    if (mismatched.contains(keys[i]))
+      AddInvalid(errors, Indexed(field + ".matchLabelKeys", i), keys[i],
+                 "exists in both matchLabelKeys and mismatchLabelKeys");
+  }
+  std::set<std::string> seen;
+  for (const Json& expression : At(term, {"labelSelector", "matchExpressions"})) {
+    const std::string key = StringAt(expression, {"key"});
+    if (places.contains(key) &&
+        (!seen.insert(key).second || At(term, {"labelSelector", "matchLabels"}).contains(key)))
+      AddInvalid(errors, Indexed(field, places[key]), key,
+                 "exists in both matchLabelKeys and labelSelector");
   }
 }
 
@@ -102,7 +131,7 @@ void ValidatePodTerm(const Json& term, const std::string& field, FieldErrors& er
   for (const Json& name : At(term, {"namespaces"})) {
     AddComplaints(errors, field + ".namespace", name, CheckDns1123Label(name.get<std::string>()));
   }
-  ValidateLabelKeys(term, "matchLabelKeys", field, errors);
+  ValidateMatchKeys(term, field, errors);
   ValidateLabelKeys(term, "mismatchLabelKeys", field, errors);
 }
 
@@ -125,7 +154,7 @@ void ValidateSpread(const Json& constraint, const std::string& field, FieldError
     AddInvalid(errors, field + ".minDomains", domains,
                "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not " + when);
   }
-  ValidateLabelKeys(constraint, "matchLabelKeys", field, errors);
+  ValidateMatchKeys(constraint, field, errors);
 }
 
 }  // namespace
@@ -133,7 +162,8 @@ void ValidateSpread(const Json& constraint, const std::string& field, FieldError
 void ValidateNodeSelector(const Json& selector, const std::string& field, FieldErrors& errors) {
   const std::string at = field + ".nodeSelectorTerms";
   const Json& terms = At(selector, {"nodeSelectorTerms"});
-  for (size_t i = 0; i < terms.size(); ++i) ValidateNodeTerm(terms[i], Indexed(at, i), errors);
+  for (size_t i = 0; i < terms.size(); ++i)
+    ValidateNodeTerm(terms[i], /*is_required=*/true, Indexed(at, i), errors);
 }
 
 void ValidateAffinityRules(const Json& spec, const std::string& field, FieldErrors& errors) {
@@ -146,15 +176,14 @@ void ValidateAffinityRules(const Json& spec, const std::string& field, FieldErro
 
 void ValidateTopologySpread(const Json& spec, const std::string& field, FieldErrors& errors) {
   const Json& constraints = At(spec, {"topologySpreadConstraints"});
-  std::set<std::string> pairs;
+  std::map<std::string, std::string> pairs;  // with the path of the last one
   for (size_t i = 0; i < constraints.size(); ++i) {
     const std::string at = Indexed(field + ".topologySpreadConstraints", i);
     ValidateSpread(constraints[i], at, errors);
     const std::string pair = "{" + StringAt(constraints[i], {"topologyKey"}) + ", " +
                              StringAt(constraints[i], {"whenUnsatisfiable"}) + "}";
-    if (!pairs.insert(pair).second) {
-      AddDuplicate(errors, at + ".{topologyKey, whenUnsatisfiable}", pair);
-    }
+    if (const std::string earlier = std::exchange(pairs[pair], at); !earlier.empty())
+      AddDuplicate(errors, earlier + ".{topologyKey, whenUnsatisfiable}", pair);
   }
 }
 

@@ -9,6 +9,8 @@
 #include <span>
 #include <string>
 
+#include "server/kube/document/path.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -16,6 +18,8 @@ namespace pintle::server::kube {
 // What the checks of one part need to know about the pod around it.
 struct PodContext {
   bool is_template = false;
+  std::string name;                    // empty for a template
+  bool lacks_service_account = false;  // false for a template
   bool host_network = false;
   bool host_users = true;
   std::string restart_policy;
@@ -24,6 +28,16 @@ struct PodContext {
   std::set<std::string> claims;                // names of spec.resourceClaims
   std::set<std::string> container_names;       // seen so far: all containers share them
 };
+
+// Calls `visit` with each container of any sort, and its path.
+template <typename Visit>
+void ForEachContainer(const Json& spec, const std::string& field, Visit visit) {
+  for (const char* list : {"initContainers", "containers", "ephemeralContainers"}) {
+    const Json& containers = At(spec, {list});
+    for (size_t i = 0; i < containers.size(); ++i)
+      visit(containers[i], Indexed(field + "." + list, i));
+  }
+}
 
 // Fills in pod.volumes with those that are fine.
 void ValidateVolumes(const Json& spec, const std::string& field, PodContext& pod,
@@ -38,14 +52,15 @@ void ValidateMounts(const Json& container, const std::string& field, const PodCo
                     FieldErrors& errors);  // container_mounts.cc
 void ValidateResources(const Json& resources, const std::string& field, const PodContext& pod,
                        FieldErrors& errors);  // container_resources.cc
+void ValidateClaimNames(const Json& resources, const std::string& field, const PodContext& pod,
+                        FieldErrors& errors);
 void ValidateRequestsWithinLimits(const Json& resources, const std::string& field,
                                   FieldErrors& errors);
 // What all containers of a pod share.
 // For a new pod, once admission has added its containers.
 void SetPodResourceDefaults(Json& spec);  // pod_resources.cc
-void ValidatePodResources(const Json& spec, const std::string& field, FieldErrors& errors);
-void ValidateContainerRestart(const Json& container, bool is_init, const std::string& field,
-                              FieldErrors& errors);  // container_restart.cc
+void ValidatePodResources(const Json& spec, const std::string& field, const PodContext& pod,
+                          FieldErrors& errors);
 
 // Of the pod, and of one container.
 void ValidatePodSecurity(const Json& spec, const std::string& field,

@@ -109,31 +109,36 @@ void ValidateContainerResize(const Json& container, const Json& old, const std::
   }
 }
 
-void ValidateListResize(const Json& containers, const Json& old, const std::string& list,
-                        FieldErrors& errors) {
+void ValidateResizeOrder(const Json& containers, const Json& old, const std::string& list,
+                         FieldErrors& errors) {
   if (containers.size() != old.size())
     return AddForbidden(errors, "spec." + list, list + " may not be added or removed on resize");
   for (size_t i = 0; i < containers.size(); ++i) {
     const std::string field = Indexed("spec." + list, i);
     if (At(containers[i], {"name"}) != At(old[i], {"name"})) {
       AddForbidden(errors, field + ".name", list + " may not be renamed or reordered on resize");
-      continue;
     }
-    ValidateContainerResize(containers[i], old[i], field, list == "initContainers", errors);
   }
 }
 
 void ValidatePodResize(const Json& pod, const Json& old, FieldErrors& errors) {
   if (const char* why = WhyNotResizable(old)) return AddForbidden(errors, "[]", why);
   const Json& spec = At(pod, {"spec"});
-  ValidatePodSpec(spec, "spec", /*is_template=*/false, errors);
+  ValidatePodSpec(pod, "spec", /*is_template=*/false, errors);
   if (const std::string qos = QosClass(At(old, {"spec"})); QosClass(spec) != qos)
     AddInvalid(errors, "spec", qos, "Pod QOS Class may not change as a result of resizing");
   if (!KubeletSupportsResize(old))
     AddForbidden(errors, "spec", "Pod running on node without support for resize");
   ValidatePodLevelResize(spec, At(old, {"spec"}), errors);
+  const size_t before = errors.size();
   for (const char* list : kResizableLists)
-    ValidateListResize(At(spec, {list}), At(old, {"spec", list}), list, errors);
+    ValidateResizeOrder(At(spec, {list}), At(old, {"spec", list}), list, errors);
+  if (errors.size() > before) return;
+  for (const std::string list : kResizableLists) {
+    for (size_t i = 0; i < At(spec, {list}).size(); ++i)
+      ValidateContainerResize(At(spec, {list})[i], At(old, {"spec", list})[i],
+                              Indexed("spec." + list, i), list == "initContainers", errors);
+  }
 }
 
 }  // namespace

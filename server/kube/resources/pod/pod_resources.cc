@@ -4,6 +4,7 @@
 #include <string>
 
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/pod/pod_parts.h"
@@ -94,31 +95,31 @@ void CheckSharedNames(const Json& amounts, const std::string& field, FieldErrors
   }
 }
 
-// The pod asks for no less than its containers together.
-void CheckSum(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const Json& requests = At(spec, {"resources", "requests"});
-  if (!requests.is_object()) return;
-  const AmountsByResource sum = OfAllContainers(spec, "requests");
-  for (const auto& [name, value] : requests.items()) {
+// The pod has no less than its containers together. Limits may be overcommitted, except of pages.
+void CheckSum(const Json& spec, const std::string& list, const std::string& field,
+              FieldErrors& errors) {
+  const AmountsByResource sum = OfAllContainers(spec, list.c_str());
+  for (const auto& [name, shared] : SharedAmounts(spec, list.c_str())) {
     const auto wanted = sum.find(name);
-    const absl::StatusOr<Quantity> shared = Quantity::Parse(value.get_ref<const std::string&>());
-    if (wanted == sum.end() || !shared.ok() || !(*shared < wanted->second)) continue;
-    AddInvalid(errors, Keyed(field + ".requests", name), value,
-               "must be greater than or equal to aggregate container requests of " +
-                   wanted->second.Canonical());
+    if (wanted == sum.end() || !(shared < wanted->second) ||
+        (list == "limits" && !IsHugePages(name)))
+      continue;
+    AddInvalid(errors, Keyed(StrCat(field, ".", list), name), shared.Canonical(),
+               StrCat("must be greater than or equal to aggregate container ", list, " of ",
+                      wanted->second.Canonical()));
   }
 }
 
 // No container may use more than the pod.
-void CheckContainerLimits(const Json& spec, const char* list, const std::string& field,
-                          FieldErrors& errors) {
+void CheckContainerLimits(const Json& spec, const std::string& field, FieldErrors& errors) {
   const AmountsByResource most = SharedAmounts(spec, "limits");
-  const Json& containers = At(spec, {list});
+  const Json& containers = At(spec, {"containers"});
   for (size_t i = 0; i < containers.size(); ++i) {
     for (const auto& [name, limit] : SharedAmounts(containers[i], "limits")) {
       const auto shared = most.find(name);
       if (shared == most.end() || !(shared->second < limit)) continue;
-      AddInvalid(errors, Keyed(Indexed(field + "." + list, i), name) + ".limits", limit.Canonical(),
+      AddInvalid(errors, Keyed(Indexed(field + ".containers", i), name) + ".limits",
+                 limit.Canonical(),
                  "must be less than or equal to pod limits of " + shared->second.Canonical());
     }
   }
@@ -150,12 +151,13 @@ void SetPodResourceDefaults(Json& spec) {
   }
 }
 
-void ValidatePodResources(const Json& spec, const std::string& field, FieldErrors& errors) {
+void ValidatePodResources(const Json& spec, const std::string& field, const PodContext& pod,
+                          FieldErrors& errors) {
   const Json& resources = At(spec, {"resources"});
   if (resources.is_null()) return;
   const std::string at = field + ".resources";
   if (StringAt(spec, {"os", "name"}) == "windows") {
-    AddForbidden(errors, at, "may not be set for a windows pod");
+    return AddForbidden(errors, at, "may not be set for a windows pod");
   }
   if (!At(resources, {"claims"}).empty()) {
     AddForbidden(errors, at + ".claims", "claims may not be set for Resources at pod-level");
@@ -163,9 +165,9 @@ void ValidatePodResources(const Json& spec, const std::string& field, FieldError
   CheckSharedNames(At(resources, {"limits"}), at + ".limits", errors);
   CheckSharedNames(At(resources, {"requests"}), at + ".requests", errors);
   ValidateRequestsWithinLimits(resources, at, errors);
-  CheckSum(spec, at, errors);
-  CheckContainerLimits(spec, "initContainers", at, errors);
-  CheckContainerLimits(spec, "containers", at, errors);
+  ValidateClaimNames(resources, at, pod, errors);
+  for (const char* list : {"requests", "limits"}) CheckSum(spec, list, at, errors);
+  CheckContainerLimits(spec, at, errors);
 }
 
 }  // namespace pintle::server::kube

@@ -22,13 +22,11 @@ void SetPodTemplateDefaults(Json& owner_spec);
 // "Guaranteed", "Burstable" or "BestEffort".
 std::string QosClass(const Json& spec);
 
-void ValidatePodSpec(const Json& spec, const std::string& field, bool is_template,
+// The spec of a pod or a template, which is at `field`.
+void ValidatePodSpec(const Json& holder, const std::string& field, bool is_template,
                      FieldErrors& errors);
 // labels, annotations and spec at `field`.
 void ValidatePodTemplate(const Json& pod_template, const std::string& field, FieldErrors& errors);
-// A template owned by a controller ("ReplicaSet"): valid, matched by the selector, restarted
-// always.
-void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors);
 void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& errors);
 void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors);
 

@@ -1,7 +1,11 @@
+#include <re2/re2.h>
+
 #include <string_view>
 
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
+#include "server/kube/resources/pod/pod_annotations.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 
@@ -15,21 +19,24 @@ void With(Json& object, const char* name, Visit visit) {
   if (it != object.end() && it->is_object()) visit(*it);
 }
 
-// Latest, or no tag and no digest: such an image may change under its name.
-bool MayChange(std::string_view image) {
-  if (image.find('@') != std::string_view::npos) return false;
-  const size_t slash = image.rfind('/');
-  if (slash != std::string_view::npos) image.remove_prefix(slash + 1);
-  const size_t colon = image.rfind(':');
-  return colon == std::string_view::npos || image.substr(colon + 1) == "latest";
+// Always for a well-formed reference with the tag "latest", or with neither a tag nor a digest.
+const char* PullPolicyOf(const std::string& image) {
+  if (image.find(':', image.rfind('/') + 1) != std::string::npos && !Contains(image, ":latest"))
+    return "IfNotPresent";
+  static const re2::RE2 kLatest([] {
+    const char* label = "[[:alnum:]]+(-+[[:alnum:]]+)*";
+    const char* part = "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*";
+    return StrCat("((", label, "(\\.", label, R"()*|\[[[:xdigit:]:]+\])(:\d+)?/)?)", part, "(/",
+                  part, ")*(:latest(@sha(256:[a-f0-9]{64}|384:[a-f0-9]{96}|512:[a-f0-9]{128}))?)?");
+  }());
+  const bool is_id =
+      image.size() == 64 && image.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return !is_id && re2::RE2::FullMatch(image, kLatest) ? "Always" : "IfNotPresent";
 }
 
-const char* PullPolicyOf(std::string_view image) {
-  return !image.empty() && MayChange(image) ? "Always" : "IfNotPresent";
-}
-
+// Of ResourceRequirements, or the overhead of a spec.
 void RoundResources(Json& resources) {
-  for (const char* name : {"limits", "requests"}) {
+  for (const char* name : {"limits", "requests", "overhead"}) {
     With(resources, name, [](Json& list) {
       for (auto& [resource, value] : list.items()) {
         if (!value.is_string()) continue;
@@ -43,7 +50,8 @@ void RoundResources(Json& resources) {
 }
 
 void SetContainerDefaults(Json& container) {
-  SetDefault(container, "imagePullPolicy", PullPolicyOf(StringAt(container, {"image"})));
+  if (!container.contains("imagePullPolicy"))
+    SetDefault(container, "imagePullPolicy", PullPolicyOf(StringAt(container, {"image"})));
   RoundResources(MakeObject(container, "resources"));
 }
 
@@ -95,6 +103,8 @@ void SetPodSpecDefaults(Json& spec) {
     ForEach(spec, list, SetContainerDefaults);
   }
   ForEach(spec, "volumes", SetVolumeDefaults);
+  RoundResources(spec);
+  With(spec, "resources", RoundResources);
 }
 
 void SetPodOnlyDefaults(Json& spec) {
@@ -109,6 +119,7 @@ void SetPodOnlyDefaults(Json& spec) {
 
 void SetPodTemplateDefaults(Json& owner_spec) {
   Json& pod_template = MakeObject(owner_spec, "template");
+  DropInitContainerAnnotations(pod_template);
   // Always printed, as a null.
   SetDefault(MakeObject(pod_template, "metadata"), "creationTimestamp", nullptr);
   SetPodSpecDefaults(MakeObject(pod_template, "spec"));
@@ -119,10 +130,13 @@ std::string QosClass(const Json& spec) {
   bool anything = false;
   const auto count = [&](const Json& holder) {
     for (const char* resource : {"cpu", "memory"}) {
-      const std::string limit = StringAt(holder, {"resources", "limits", resource});
-      const std::string request = StringAt(holder, {"resources", "requests", resource});
-      if (!limit.empty() || !request.empty()) anything = true;
-      if (limit.empty() || (!request.empty() && request != limit)) guaranteed = false;
+      const auto amount = [&](const char* list, Quantity otherwise) {
+        const std::string text = StringAt(holder, {"resources", list, resource});
+        return text.empty() ? otherwise : Quantity::Parse(text).value_or(otherwise);
+      };
+      const Quantity limit = amount("limits", {}), request = amount("requests", limit);
+      if (Quantity() < limit || Quantity() < request) anything = true;
+      if (!(Quantity() < limit) || request != limit) guaranteed = false;
     }
   };
   const Json& shared = At(spec, {"resources"});

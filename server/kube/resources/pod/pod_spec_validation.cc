@@ -1,12 +1,14 @@
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
 
-#include "object/json_selectors.h"
 #include "object/names.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_annotations.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/validation.h"
@@ -50,8 +52,16 @@ void ValidateSearches(const Json& searches, const std::string& field, FieldError
     length += search.size();
     if (search == ".") continue;
     if (search.ends_with('.')) search.pop_back();
-    std::replace(search.begin(), search.end(), '_', 'x');  // as resolvers take them
-    AddComplaints(errors, Indexed(field, i), searches[i], CheckDns1123Subdomain(search));
+    static const re2::RE2 kDomain(
+        R"(_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*)");
+    if (search.size() > 253)
+      AddInvalid(errors, Indexed(field, i), search, "must be no more than 253 characters");
+    if (!re2::RE2::FullMatch(search, kDomain))
+      AddInvalid(errors, Indexed(field, i), search,
+                 "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric "
+                 "characters, '_', '-' or '.', and must start and end with an alphanumeric "
+                 "character (e.g. 'example.com', regex used for validation is '" +
+                     kDomain.pattern() + "')");
   }
   if (length > kMostSearchCharacters) {
     AddInvalid(errors, field, searches,
@@ -147,10 +157,13 @@ void ValidateTolerations(const Json& tolerations, const std::string& field, Fiel
   }
 }
 
-void ValidatePodSpec(const Json& spec, const std::string& field, bool is_template,
+void ValidatePodSpec(const Json& holder, const std::string& field, bool is_template,
                      FieldErrors& errors) {
+  const Json& spec = At(holder, {"spec"});
   PodContext pod;
   pod.is_template = is_template;
+  if (!is_template) pod.name = StringAt(holder, {"metadata", "name"});
+  pod.lacks_service_account = !is_template && !spec.contains("serviceAccountName");
   pod.host_network = At(spec, {"hostNetwork"}) == true;
   pod.host_users = At(spec, {"hostUsers"}) != false;
   pod.restart_policy = StringAt(spec, {"restartPolicy"});
@@ -159,39 +172,19 @@ void ValidatePodSpec(const Json& spec, const std::string& field, bool is_templat
   ValidateVolumes(spec, field, pod, errors);
   ValidateResourceClaims(spec, field, pod, errors);
   ValidateContainers(spec, field, pod, errors);
-  ValidatePodResources(spec, field, errors);
+  ValidatePodResources(spec, field, pod, errors);
   if (const Json& overhead = At(spec, {"overhead"}); !overhead.is_null())
     ValidateResources({{"limits", overhead}}, field + ".overhead", pod, errors);
   ValidatePlacement(spec, field, pod, errors);
 }
 
 void ValidatePodTemplate(const Json& pod_template, const std::string& field, FieldErrors& errors) {
-  ValidateLabels(At(pod_template, {"metadata", "labels"}), field + ".metadata.labels", errors);
-  ValidateAnnotations(At(pod_template, {"metadata", "annotations"}),
-                      field + ".metadata.annotations", errors);
-  ValidatePodSpec(At(pod_template, {"spec"}), field + ".spec", /*is_template=*/true, errors);
-}
-
-void ValidateOwnedTemplate(const Json& owner_spec, std::string_view owner, FieldErrors& errors) {
-  const Json& selector = At(owner_spec, {"selector"});
-  const Json& labels = At(owner_spec, {"template", "metadata", "labels"});
-  // No selector matches nothing, an empty one everything.
-  const bool matches = selector.is_null()
-                           ? owner == "ReplicationController"
-                           : IsEmptySelector(selector) || SelectorMatches(selector, labels);
-  if (!matches) {
-    AddInvalid(errors, "spec.template.metadata.labels", labels,
-               "`selector` does not match template `labels`");
-  }
-  ValidatePodTemplate(At(owner_spec, {"template"}), "spec.template", errors);
-  const std::string restart = StringAt(owner_spec, {"template", "spec", "restartPolicy"});
-  if (restart == "OnFailure" || restart == "Never") {
-    AddNotSupported(errors, "spec.template.spec.restartPolicy", restart, {"Always"});
-  }
-  if (!At(owner_spec, {"template", "spec", "activeDeadlineSeconds"}).is_null()) {
-    AddForbidden(errors, "spec.template.spec.activeDeadlineSeconds",
-                 "activeDeadlineSeconds in " + std::string(owner) + " is not Supported");
-  }
+  ValidateLabels(At(pod_template, {"metadata", "labels"}), field + ".labels", errors);
+  ValidateAnnotations(At(pod_template, {"metadata", "annotations"}), field + ".annotations",
+                      errors);
+  ValidatePodAnnotations(pod_template, field + ".annotations", errors);
+  ValidateAnnotatedProfiles(pod_template, field + ".", errors);
+  ValidatePodSpec(pod_template, field + ".spec", /*is_template=*/true, errors);
 }
 
 }  // namespace pintle::server::kube

@@ -1,9 +1,12 @@
 // Rules for a change of a pod's status.
+#include <algorithm>
 #include <set>
 #include <string>
 
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/pod_spec.h"
 #include "server/kube/resources/validation.h"
 
@@ -58,7 +61,9 @@ void ValidateExtendedClaimStatus(const Json& pod, FieldErrors& errors) {
                  "spec.initContainers.resources.requests or spec.containers.resources.requests");
     }
     AddComplaints(errors, field + ".requestName", request, CheckDns1123Label(request));
-    if (!seen.insert(mappings[i]).second) AddDuplicate(errors, at + ".containerName", name);
+    if (seen.insert(mappings[i]).second) continue;
+    for (const char* member : {"containerName", "resourceName", "requestName"})
+      AddDuplicate(errors, at + "." + member, At(mappings[i], {member}));
   }
 }
 
@@ -97,6 +102,72 @@ void ValidateAllocatedResources(const Json& pod, const Json& old, const char* st
   }
 }
 
+bool RestartsAfterExit(const Json& spec, const Json& container, const Json& exit_code) {
+  for (const Json& rule : At(container, {"restartPolicyRules"})) {
+    const Json& codes = At(rule, {"exitCodes", "values"});
+    const bool is_listed = std::find(codes.begin(), codes.end(), exit_code) != codes.end();
+    if (is_listed == (At(rule, {"exitCodes", "operator"}) == "In")) return true;
+  }
+  const Json& policy =
+      At(container.contains("restartPolicy") ? container : spec, {"restartPolicy"});
+  return policy == "OnFailure" ? exit_code != 0 : policy != "Never";
+}
+
+bool MayRestartAsWhole(const Json& spec) {
+  bool found = false;
+  ForEachContainer(spec, "", [&](const Json& container, const std::string&) {
+    found |=
+        ValuesOf(At(container, {"restartPolicyRules"}), "action").contains("RestartAllContainers");
+  });
+  return found;
+}
+
+// A container that has ended for good stays terminated.
+void ValidateTransitions(const Json& pod, const Json& old, const char* statuses,
+                         std::string_view list, FieldErrors& errors) {
+  const Json& before = At(old, {"status", statuses});
+  std::map<std::string, size_t> ended, revived;  // with their places in `before`
+  for (size_t i = 0; i < before.size(); ++i) {
+    if (At(before[i], {"state"}).contains("terminated")) ended[StringAt(before[i], {"name"})] = i;
+  }
+  if (ended.empty()) return;
+  for (const Json& status : At(pod, {"status", statuses})) {
+    if (!At(status, {"state"}).contains("terminated"))
+      revived.insert(ended.extract(StringAt(status, {"name"})));
+  }
+  if (!revived.empty() && list != "ephemeralContainers") {
+    const Json& spec = At(old, {"spec"});
+    if (MayRestartAsWhole(spec)) return;
+    for (const Json& container : At(spec, {list})) {
+      const auto found = revived.find(StringAt(container, {"name"}));
+      if (found != revived.end() &&
+          RestartsAfterExit(spec, container,
+                            IntAt(before[found->second], {"state", "terminated", "exitCode"})))
+        revived.erase(found);
+    }
+  }
+  for (const auto& [name, i] : revived)
+    AddForbidden(errors, StrCat("status.", statuses, "[", i, "].state"),
+                 "may not be transitioned to non-terminated state");
+}
+
+void ValidateContainerStatuses(const Json& pod, const Json& old, const char* name, const char* list,
+                               FieldErrors& errors) {
+  const Json& statuses = At(pod, {"status", name});
+  if (statuses.empty()) return;
+  const bool is_ephemeral = std::string_view(list) == "ephemeralContainers";
+  ValidateTransitions(pod, old, name, list, errors);
+  if (!is_ephemeral) ValidateAllocatedResources(pod, old, name, list, errors);
+  for (size_t i = 0; i < statuses.size(); ++i) {
+    if (is_ephemeral && statuses[i].contains("allocatedResourcesStatus"))
+      AddForbidden(errors, StrCat("status.", name, "[", i, "].allocatedResourcesStatus"),
+                   "must not be specified in container status");
+    if (At(statuses[i], {"user"}).contains("linux") && At(pod, {"spec", "os", "name"}) == "windows")
+      AddForbidden(errors, StrCat("status.", name, "[", i, "].user.linux"),
+                   "cannot be set for a windows pod");
+  }
+}
+
 }  // namespace
 
 void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& errors) {
@@ -115,8 +186,9 @@ void ValidatePodStatusUpdate(const Json& pod, const Json& old, FieldErrors& erro
     ValidateClaimStatuses(pod, errors);
   if (At(status, {"extendedResourceClaimStatus"}) != At(before, {"extendedResourceClaimStatus"}))
     ValidateExtendedClaimStatus(pod, errors);
-  ValidateAllocatedResources(pod, old, "containerStatuses", "containers", errors);
-  ValidateAllocatedResources(pod, old, "initContainerStatuses", "initContainers", errors);
+  ValidateContainerStatuses(pod, old, "containerStatuses", "containers", errors);
+  ValidateContainerStatuses(pod, old, "initContainerStatuses", "initContainers", errors);
+  ValidateContainerStatuses(pod, old, "ephemeralContainerStatuses", "ephemeralContainers", errors);
 }
 
 }  // namespace pintle::server::kube

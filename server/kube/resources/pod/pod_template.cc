@@ -3,6 +3,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_spec.h"
+#include "server/kube/resources/pod/pod_warnings.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
 
@@ -16,6 +17,9 @@ Resource PodTemplateRow() {
   row.set_defaults = SetPodTemplateDefaults;
   row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
     ValidatePodTemplate(At(object, {"template"}), "template", errors);
+  };
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    if (IsNewGeneration(object, old)) WarnOfPod(At(object, {"template"}), "template.", warnings);
   };
   row.columns = {NameColumn(), TextColumn("Containers", "Container names."),
                  TextColumn("Images", "Container images."),

@@ -57,20 +57,16 @@ void ValidateGatesUpdate(const Json& spec, const Json& old_spec, FieldErrors& er
   }
 }
 
-// Whether every term of `old` is still there with what it asked for, and maybe more.
-bool OnlyNarrowsTerms(const Json& terms, const Json& old) {
-  if (terms.size() != old.size()) return old.empty();
-  for (size_t i = 0; i < old.size(); ++i) {
-    for (const char* name : {"matchExpressions", "matchFields"}) {
-      const Json& before = At(old[i], {name});
-      const Json& after = At(terms[i], {name});
-      if (after.size() < before.size()) return false;
-      for (size_t j = 0; j < before.size(); ++j) {
-        if (!SemanticEqual(after[j], before[j])) return false;
-      }
-    }
+// Whether the term has all requirements of `old`, and maybe more. An empty one matches no node.
+bool OnlyNarrowsTerm(const Json& term, const Json& old) {
+  for (const char* name : {"matchExpressions", "matchFields"}) {
+    const Json& before = At(old, {name});
+    const Json& after = At(term, {name});
+    if (after.size() < before.size() ||
+        !std::equal(before.begin(), before.end(), after.begin(), SemanticEqual))
+      return false;
   }
-  return true;
+  return term.empty() || !old.empty();
 }
 
 // Before its gates are open, a pod may still be told where it may run, ever more narrowly.
@@ -80,18 +76,25 @@ void AllowNarrowing(const Json& spec, Json& allowed, FieldErrors& errors) {
   if (old_selector.is_object()) {
     for (const auto& [key, value] : old_selector.items()) {
       if (At(selector, {key}) == value) continue;
-      AddInvalid(errors, "spec.nodeSelector", selector, "only additions are allowed");
+      AddInvalid(errors, "spec.nodeSelector", selector,
+                 "only additions to spec.nodeSelector are allowed (no mutations or deletions)");
       break;
     }
   }
   allowed["nodeSelector"] = selector;
   const Json& affinity = At(spec, {"affinity", "nodeAffinity"});
   static constexpr const char* kTerms = "requiredDuringSchedulingIgnoredDuringExecution";
-  if (!OnlyNarrowsTerms(At(affinity, {kTerms, "nodeSelectorTerms"}),
-                        At(allowed, {"affinity", "nodeAffinity", kTerms, "nodeSelectorTerms"}))) {
-    AddInvalid(errors, std::string("spec.affinity.nodeAffinity.") + kTerms + ".nodeSelectorTerms",
-               At(affinity, {kTerms, "nodeSelectorTerms"}),
+  const std::string field =
+      std::string("spec.affinity.nodeAffinity.") + kTerms + ".nodeSelectorTerms";
+  const Json& terms = At(affinity, {kTerms, "nodeSelectorTerms"});
+  const Json& old = At(allowed, {"affinity", "nodeAffinity", kTerms, "nodeSelectorTerms"});
+  if (!old.empty() && terms.size() != old.size())
+    AddInvalid(errors, field, terms,
                "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
+  for (size_t i = 0; terms.size() == old.size() && i < old.size(); ++i) {
+    if (!OnlyNarrowsTerm(terms[i], old[i]))
+      AddInvalid(errors, Indexed(field, i), terms[i],
+                 "only additions are allowed (no mutations or deletions)");
   }
   AllowNodeAffinity(spec, allowed);
 }
@@ -116,12 +119,12 @@ void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& 
   }
   const size_t before = errors.size();
   ValidateDeadlineUpdate(spec, old_spec, errors);
+  if (errors.size() > before && spec.contains("activeDeadlineSeconds")) return;
   if (!OnlyAddsTolerations(At(spec, {"tolerations"}), At(old_spec, {"tolerations"}))) {
     AddForbidden(errors, "spec.tolerations",
                  "existing toleration can not be modified except its tolerationSeconds");
   }
   ValidateGatesUpdate(spec, old_spec, errors);
-  if (errors.size() > before) return;
   Json allowed = old_spec;
   CopyImages(spec, allowed, "containers");
   CopyImages(spec, allowed, "initContainers");
@@ -133,7 +136,7 @@ void ValidatePodSpecUpdate(const Json& spec, const Json& old_spec, FieldErrors& 
       IntAt(spec, {"terminationGracePeriodSeconds"}) == 1) {
     allowed["terminationGracePeriodSeconds"] = 1;
   }
-  if (errors.size() == before && !TypedEqual("core.v1.PodSpec", spec, allowed)) {
+  if (!TypedEqual("core.v1.PodSpec", spec, allowed)) {
     AddForbidden(errors, "spec",
                  "pod updates may not change fields other than `spec.containers[*].image`,"
                  "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` "

@@ -5,12 +5,15 @@
 #include "absl/strings/str_replace.h"
 #include "object/names.h"
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/storage_systems.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/signers.h"
+#include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -88,10 +91,8 @@ void ValidateProjection(const Json& source, const std::string& field, FieldError
     const Json& projection = At(source, {kind});
     if (projection.is_null()) continue;
     const std::string at = field + "." + std::string(kind);
-    if (++kinds > 1) {
-      AddForbidden(errors, at, "may not specify more than 1 volume type per source");
-      continue;
-    }
+    if (++kinds == 2)
+      AddForbidden(errors, field, "may not specify more than 1 volume type per source");
     if (kind == "downwardAPI") ValidateDownwardFiles(projection, at, errors);
     if (kind == "clusterTrustBundle") ValidateTrustBundleSource(projection, at, errors);
     if (kind == "podCertificate") ValidateCertificateSource(projection, at, errors);
@@ -108,9 +109,11 @@ void ValidateProjected(const Json& projected, const std::string& field, FieldErr
                                                                    const char* member) {
         const std::string path = StringAt(file, {member});
         if (path.empty() || paths.insert(path).second) return;
-        AddInvalid(errors, field, name, "conflicting duplicate paths");
+        AddInvalid(errors, field, name.empty() ? path : name, "conflicting duplicate paths");
       };
-      take(projection, "path");
+      if (kind == "serviceAccountToken")
+        ValidateFilePath(StringAt(projection, {"path"}), field + ".path", errors);
+      if (kind == "clusterTrustBundle") take(projection, "path");
       for (const Json& item : At(projection, {"items"})) take(item, "path");
       if (kind != "podCertificate") continue;
       for (const char* member : kCertificateFiles) take(projection, member);
@@ -128,7 +131,57 @@ void ValidateEmptyDir(const Json& source, const std::string& field, FieldErrors&
 void ValidateEphemeral(const Json& source, const std::string& field, FieldErrors& errors) {
   const Json& claim = At(source, {"volumeClaimTemplate"});
   if (claim.is_null()) return;
+  for (const auto& [name, value] : At(claim, {"metadata"}).items()) {
+    const std::string at =
+        StrCat(field, ".volumeClaimTemplate.metadata.", name == "uid" ? "uID" : name);
+    if (name == "labels") {
+      ValidateLabels(value, at, errors);
+    } else if (name == "annotations") {
+      ValidateAnnotations(value, at, errors);
+    } else if (!SemanticEqual(value, Json())) {
+      AddForbidden(errors, at, "cannot be set");
+    }
+  }
   ValidateClaimSpec(At(claim, {"spec"}), field + ".volumeClaimTemplate.spec", errors);
+}
+
+void ValidateInlineCsi(const Json& source, const std::string& field, FieldErrors& errors) {
+  if (const std::string name = StringAt(source, {"nodePublishSecretRef", "name"}); !name.empty())
+    AddComplaints(errors, field + ".name", name, CheckDns1123Subdomain(name));
+}
+
+// Rules that involve the volume's name, or the pod.
+void ValidateVolumeInPod(const Json& volume, const std::string& name, const std::string& field,
+                         const PodContext& pod, FieldErrors& errors) {
+  if (At(volume, {"iscsi"}).contains("initiatorName") &&
+      name.size() + StringAt(volume, {"iscsi", "targetPortal"}).size() >= 64)
+    AddInvalid(errors, field + ".name", name,
+               "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if "
+               "iscsi.initiatorName is specified.");
+  if (!volume.contains("ephemeral") || pod.name.empty() || name.empty() || errors.full()) return;
+  const std::string claim = pod.name + "-" + name;
+  for (const std::string& complaint : CheckDns1123Subdomain(claim))
+    AddInvalid(errors, field + ".name", name, StrCat("PVC name ", Quoted(claim), ": ", complaint));
+}
+
+void ValidateVolumeReferences(const Json& volumes, const std::string& field, const PodContext& pod,
+                              FieldErrors& errors) {
+  const std::string prefix = pod.name + "-";
+  for (size_t i = 0; i < volumes.size(); ++i) {
+    const std::string claim = StringAt(volumes[i], {"persistentVolumeClaim", "claimName"});
+    const auto other = claim.starts_with(prefix) ? pod.volumes.find(claim.substr(prefix.size()))
+                                                 : pod.volumes.end();
+    if (other != pod.volumes.end() && other->second == "ephemeral")
+      AddInvalid(errors, Indexed(field, i) + ".persistentVolumeClaim.claimName", claim,
+                 "must not reference a PVC that gets created for an ephemeral volume");
+    const Json& sources = At(volumes[i], {"projected", "sources"});
+    for (size_t j = 0; pod.lacks_service_account && j < sources.size(); ++j) {
+      if (sources[j].contains("serviceAccountToken"))
+        AddForbidden(errors,
+                     StrCat(Indexed(field, i), ".projected.sources[", j, "].serviceAccountToken"),
+                     "must not be specified when serviceAccountName is not set");
+    }
+  }
 }
 
 // In the order in which upstream looks.
@@ -160,7 +213,7 @@ constexpr VolumeSource kVolumeSources[] = {
     {"storageos"},
     {"projected", ValidateProjected},
     {"scaleIO"},
-    {"csi"},
+    {"csi", ValidateInlineCsi},
     {"ephemeral", ValidateEphemeral},
     {"image"},
 };
@@ -174,7 +227,10 @@ std::string ValidateVolumeSource(const Json& volume, std::span<const VolumeSourc
     const Json& source = At(volume, {kind.name});
     if (source.is_null()) continue;
     if (!found.empty()) {
-      AddForbidden(errors, field + "." + kind.name, "may not specify more than 1 volume type");
+      std::string_view name = kind.name;  // as upstream spells it in this error
+      if (name == "cephfs") name = "cephFS";
+      if (name == "downwardAPI") name = "downwarAPI";
+      AddForbidden(errors, StrCat(field, ".", name), "may not specify more than 1 volume type");
       continue;
     }
     found = kind.name;
@@ -193,8 +249,14 @@ void ValidateVolumes(const Json& spec, const std::string& field, PodContext& pod
     const std::string name = StringAt(volumes[i], {"name"});
     const size_t before = errors.size();
     const std::string source = ValidateVolumeSource(volumes[i], kVolumeSources, at, errors);
+    // The schema's rules count for whether it can be mounted, and apply only to the first source.
+    Json first;
+    if (volumes[i].size() > 2) first = {{"name", name}, {source, At(volumes[i], {source})}};
+    ValidateFields("io.k8s.api.core.v1.Volume", first.is_null() ? volumes[i] : first, at, errors);
+    ValidateVolumeInPod(volumes[i], name, at, pod, errors);
     if (errors.size() == before) pod.volumes.emplace(name, source);
   }
+  if (!pod.is_template) ValidateVolumeReferences(volumes, field + ".volumes", pod, errors);
 }
 
 }  // namespace pintle::server::kube

@@ -1,8 +1,11 @@
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <initializer_list>
 #include <set>
 #include <string>
 
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
@@ -20,12 +23,14 @@ void ValidateProfile(const Json& context, const std::string& name, const std::st
   const std::string type = StringAt(profile, {"type"});
   const Json& file = At(profile, {"localhostProfile"});
   if (type == "Localhost") {
-    if (file.is_null() || file == "") {
+    if (file.is_null() || (file == "" && name != "seccompProfile")) {
       AddRequired(errors, at + ".localhostProfile",
                   "must be set when " + what + " type is Localhost");
     } else if (name == "seccompProfile") {
       ValidateDescendingPath(StringAt(profile, {"localhostProfile"}), at + ".localhostProfile",
                              errors);
+    } else if (const std::string text = StringAt(file, {}); Trim(text) != text) {
+      AddInvalid(errors, at + ".localhostProfile", file, "must not be padded with whitespace");
     }
   } else if (!file.is_null()) {
     AddInvalid(errors, at + ".localhostProfile", file,
@@ -33,33 +38,12 @@ void ValidateProfile(const Json& context, const std::string& name, const std::st
   }
 }
 
-bool IsSysctlEdge(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
-
-// Segments of lower case letters, digits, - and _, joined by dots or slashes.
-bool IsSysctlName(const std::string& name) {
-  bool at_edge = true;  // the next one begins a segment
-  for (const char c : name) {
-    if (IsSysctlEdge(c)) {
-      at_edge = false;
-    } else if (at_edge || (c != '-' && c != '_' && c != '.' && c != '/')) {
-      return false;
-    } else if (c == '.' || c == '/') {
-      at_edge = true;
-    }
-  }
-  if (at_edge || !IsSysctlEdge(name.back()) || name.size() > 253) return false;
-  for (const char* end : {"-.", "_.", "-/", "_/"}) {
-    if (name.find(end) != std::string::npos) return false;
-  }
-  return true;
-}
-
 // Those that the host's own namespaces hold are the host's.
-std::string SysctlConflict(const Json& spec, std::string name) {
-  std::replace(name.begin(), name.end(), '/', '.');
-  const bool is_ipc = name.starts_with("kernel.shm") || name.starts_with("kernel.msg") ||
-                      name == "kernel.sem" || name.starts_with("fs.mqueue.");
-  if (At(spec, {"hostNetwork"}) == true && name.starts_with("net."))
+std::string SysctlConflict(const Json& spec, const std::string& name) {
+  static const re2::RE2 kIpc(
+      R"(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)|fs(\.mqueue\.|/mqueue/).*)");
+  const bool is_ipc = re2::RE2::FullMatch(name, kIpc);
+  if (At(spec, {"hostNetwork"}) == true && (name.starts_with("net.") || name.starts_with("net/")))
     return "may not be specified when 'hostNetwork' is true";
   if (At(spec, {"hostIPC"}) == true && is_ipc) return "may not be specified when 'hostIPC' is true";
   return "";
@@ -72,10 +56,11 @@ void ValidateSysctls(const Json& spec, const std::string& field, FieldErrors& er
     const std::string at = Indexed(field + ".sysctls", i) + ".name";
     const std::string name = StringAt(sysctls[i], {"name"});
     if (name.empty()) continue;
-    if (!IsSysctlName(name)) {
+    static const re2::RE2 kName(
+        "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$");
+    if (name.size() > 253 || !re2::RE2::FullMatch(name, kName)) {
       AddInvalid(errors, at, name,
-                 "must have at most 253 characters and match regex "
-                 "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$");
+                 "must have at most 253 characters and match regex " + kName.pattern());
     } else if (!names.insert(name).second) {
       AddDuplicate(errors, at, name);
     }
@@ -89,7 +74,7 @@ void ValidateHostUsers(const Json& spec, const std::string& field, FieldErrors& 
   for (const auto& [name, spelled] :
        {std::pair("hostNetwork", "hostNetwork"), {"hostPID", "HostPID"}, {"hostIPC", "HostIPC"}}) {
     if (At(spec, {name}) != true) continue;
-    AddForbidden(errors, field + "." + spelled, "when `pod.Spec.HostUsers` is false");
+    AddForbidden(errors, field + "." + spelled, "when `hostUsers` is false");
   }
 }
 
@@ -105,13 +90,9 @@ void ForbidMembers(const Json& part, std::initializer_list<const char*> names,
 
 template <typename Visit>
 void VisitSecurityContexts(const Json& spec, const std::string& field, Visit visit) {
-  for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
-    const Json& containers = At(spec, {list});
-    for (size_t i = 0; i < containers.size(); ++i) {
-      visit(At(containers[i], {"securityContext"}),
-            Indexed(field + "." + list, i) + ".securityContext");
-    }
-  }
+  ForEachContainer(spec, field, [&](const Json& container, const std::string& at) {
+    visit(At(container, {"securityContext"}), at + ".securityContext");
+  });
 }
 
 }  // namespace
@@ -171,11 +152,11 @@ void ValidateOperatingSystem(const Json& spec, const std::string& field, FieldEr
     forbid(context, at);
     VisitSecurityContexts(spec, field, forbid);
   } else if (name == "windows") {
-    ForbidMembers(
-        context,
-        {"appArmorProfile", "seLinuxOptions", "seccompProfile", "fsGroup", "fsGroupChangePolicy",
-         "sysctls", "runAsUser", "runAsGroup", "supplementalGroups", "supplementalGroupsPolicy"},
-        at, errors);
+    ForbidMembers(context,
+                  {"appArmorProfile", "seLinuxOptions", "seccompProfile", "fsGroup",
+                   "fsGroupChangePolicy", "sysctls", "runAsUser", "runAsGroup",
+                   "supplementalGroups", "supplementalGroupsPolicy", "seLinuxChangePolicy"},
+                  at, errors);
     ForbidMembers(spec, {"hostUsers", "hostPID", "hostIPC", "shareProcessNamespace"}, field,
                   errors);
     VisitSecurityContexts(spec, field, [&](const Json& part, const std::string& where) {
@@ -185,6 +166,10 @@ void ValidateOperatingSystem(const Json& spec, const std::string& field, FieldEr
                      "procMount", "runAsUser", "runAsGroup"},
                     where, errors);
     });
+  } else if (name.empty()) {
+    AddRequired(errors, field + ".os.name");
+  } else {
+    AddNotSupported(errors, field + ".os", name, {"linux", "windows"});
   }
 }
 

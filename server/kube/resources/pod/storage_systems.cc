@@ -15,7 +15,7 @@ constexpr int64_t kMostUnits = 255;
 
 // How targets and initiators of iSCSI are called.
 void ValidateIscsiName(const std::string& name, const std::string& field, FieldErrors& errors) {
-  static const re2::RE2 kNames(R"(iqn\.\d{4}-\d{2}\.[[:alnum:].-]+:[^,;*&$|\s]+)"
+  static const re2::RE2 kNames(R"((iqn.*)?iqn\.\d{4}-\d{2}\.[[:alnum:].-]+:[^,;*&$|\s]+)"
                                R"(|eui.[[:alnum:]]{16}|naa.[[:alnum:]]{32})");
   if (!name.starts_with("iqn") && !name.starts_with("eui") && !name.starts_with("naa")) {
     AddInvalid(errors, field, name, "must be valid format starting with iqn, eui, or naa");

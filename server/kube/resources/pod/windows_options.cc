@@ -17,7 +17,8 @@ constexpr size_t kMostCredentialBytes = 64 * 1024;
 std::string DomainComplaint(const std::string& domain) {
   static const re2::RE2 kNetBios(R"([^\\/:*?"<>|.][^\\/:*?"<>|]{0,14})");
   static const re2::RE2 kLabels(
-      "([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?\\.)*[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?");
+      "([a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?\\.)*[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])"
+      "?");
   if (domain.size() > kMostDomainBytes)
     return "runAsUserName's Domain length must be under 256 characters";
   if (re2::RE2::FullMatch(domain, kNetBios) || re2::RE2::FullMatch(domain, kLabels)) return "";
