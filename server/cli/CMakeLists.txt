@@ -119,6 +119,7 @@ pintle_sources(pintle_server
     undo/apply/volume_plan.cc
     undo/apply/workload_plan.cc
     undo/live_api.cc
+    undo/member_api.cc
     undo/object_plan.cc
     undo/object_rules.cc
     undo/undo_command.cc
@@ -132,4 +133,5 @@ pintle_sources(pintle_server
     undo/versions/narrowing.cc
     undo/versions/past_objects.cc
     undo/versions/undo_scope.cc
-    undo/versions/undo_start.cc)
+    undo/versions/undo_start.cc
+    upgrade/upgrade_command.cc)

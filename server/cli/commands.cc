@@ -129,6 +129,12 @@ constexpr Command kCommands[] = {
     {"rollback", RollbackCommand, kMigration,
      "Convert a stopped member's data directory to etcd's format", "--data-dir /var/lib/etcd",
      "It keeps all writes. Stop all members first, then run it on each."},
+    {"upgrade", nullptr, 0, "Check a cluster before its upgrade to this release"},
+    {"upgrade check", UpgradeCheckCommand, kFindsMember | kAnyMember | kBadInputFails,
+     "List the workloads whose pods or claims this release would reject",
+     "\n--kubeconfig admin.kubeconfig",
+     "Run it with the new binary while the cluster still runs the old release. It only reads.",
+     "0 none, 1 some or failure, 2 usage error"},
     {"downgrade", DowngradeCommand, kOnFiles | kMakesChanges,
      "Convert a stopped member's store for release 1.0.0", "--data-dir /var/lib/pintle",
      "Run it before you start that or an earlier release; the Debian package does so by itself.\n"

@@ -77,7 +77,7 @@ class ManualTest(unittest.TestCase):
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["status", "member", "certs", "kubeconfig", "join-command", "web-ui", "snapshot",
                                              "archive", "history", "undo", "salvage", "inspect", "migrate", "rollback",
-                                             "downgrade", "controllers", "envtest"])
+                                             "upgrade", "downgrade", "controllers", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])

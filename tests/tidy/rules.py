@@ -82,7 +82,7 @@ LAYERS = {
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
     "server/archive/": [".", "bucket", "format", "writer", "reader"],
     "server/cli/": ["core", "host", "client", "command", "inspect", "past", "member", "status", "migrate", "backup", "undo",
-                    "salvage", "certs", "controllers", "envtest", "."],
+                    "upgrade", "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.
     "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",

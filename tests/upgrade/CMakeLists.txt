@@ -8,5 +8,6 @@ pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON
 pintle_process_test(upgrade_rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE COMMAND ${here}/run)
 pintle_process_test(upgrade_repair LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_mixed_repair.py)
 pintle_process_test(upgrade_archive LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_archive.py)
+pintle_process_test(upgrade_workloads LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_stored_workloads.py)
 pintle_process_test(upgrade_standby LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_older_standby.py)
 pintle_process_test(upgrade_machines LABELS upgrade NEEDS pintle TIMEOUT 3600 ALONE COMMAND ${here}/machines_run)

@@ -12,7 +12,7 @@ CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreComma
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;
 CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
 CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;
-CommandFunction MigrateCommand, RollbackCommand, DowngradeCommand;
+CommandFunction MigrateCommand, RollbackCommand, UpgradeCheckCommand, DowngradeCommand;
 CommandFunction ControllersCommand, EnvtestCommand;
 
 }  // namespace pintle::server::cli

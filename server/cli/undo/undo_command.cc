@@ -14,10 +14,10 @@
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
+#include "server/cli/undo/member_api.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
 #include "server/config/flag_setters.h"
-#include "server/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -30,27 +30,6 @@ struct UndoArguments {
   std::vector<std::string> only{};
   std::vector<std::string> excluded{};
 };
-
-// It needs no credentials, or the keyring can issue them.
-bool HasUsableApi(const Installation& member) {
-  const std::vector<Url>& urls = member.config.api_listen_urls;
-  return !urls.empty() &&
-         (!urls.front().tls() ||
-          (member.keyring && keyring::IsMemberCertificate(member.config.api.tls.cert_file)));
-}
-
-absl::StatusOr<LiveApi> ApiOfMember(const Installation& member) {
-  const Url& url = member.config.api_listen_urls.front();
-  const bool is_local = url.host == "0.0.0.0" || url.host == "::";
-  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
-                          url.tls() ? Connector::ForApi(*member.keyring, "pintle-undo",
-                                                        {"system:masters"}, absl::Hours(24))
-                                    : Connector::ForFlags({}));
-  PINTLE_ASSIGN_OR_RETURN(
-      std::shared_ptr<Client> api,
-      connector.Connect(is_local ? absl::StrCat(url.scheme, "://127.0.0.1:", url.port) : url.text));
-  return LiveApi(std::move(api), "");
-}
 
 bool IsAgeArgument(const std::string& text) {
   const auto at = [&](absl::Time now) {
@@ -145,7 +124,7 @@ class UndoRun {
     const bool reaches_member =
         ChooseCluster(arguments_.kubeconfig, "KUBECONFIG", member_ && HasUsableApi(*member_));
     absl::StatusOr<LiveApi> api = reaches_member && member_
-                                      ? ApiOfMember(*member_)
+                                      ? ApiOfMember(*member_, "pintle-undo")
                                       : LiveApi::OfKubeconfig(arguments_.kubeconfig);
     if (absl::IsUnauthenticated(api.status())) return api.status();
     if (!api.ok())

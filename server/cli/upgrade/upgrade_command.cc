@@ -1,0 +1,90 @@
+// pintle upgrade check: this release's rules, applied to the templates in a cluster of any release.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "base/percent.h"
+#include "base/status_macros.h"
+#include "object/dotted_path.h"
+#include "object/text.h"
+#include "server/cli/command/functions.h"
+#include "server/cli/core/terminal.h"
+#include "server/cli/undo/member_api.h"
+#include "server/health/finding.h"
+#include "server/kube/openapi/decode.h"
+#include "server/kube/resources/apps/template_check.h"
+
+namespace pintle::server::cli {
+namespace {
+
+struct CheckedWorkloads {
+  size_t all = 0, invalid = 0;
+};
+
+void CheckWorkload(const kube::Resource& resource, const nlohmann::json& item,
+                   CheckedWorkloads& counts) {
+  kube::Json object = kube::Json::parse(item.dump());
+  const absl::Status decoded =
+      kube::DecodeObject(*kube::BuiltInSchema().Find(resource.definition), object, nullptr);
+  if (decoded.ok()) resource.set_defaults(object);
+  const std::vector<std::string> problems = decoded.ok()
+                                                ? kube::TemplateProblems(resource, object)
+                                                : std::vector{std::string(decoded.message())};
+  ++counts.all;
+  if (problems.empty()) return;
+  ++counts.invalid;
+  Say(StrCat(resource.kind, " ", Str(item, "metadata.namespace"), "/", Str(item, "metadata.name")));
+  for (std::string problem : problems) {
+    std::ranges::replace_if(problem, absl::ascii_iscntrl, '?');  // a path may have a user's key
+    Say("  " + problem);
+  }
+}
+
+absl::Status CheckWorkloads(LiveApi& api, const kube::Resource& resource,
+                            CheckedWorkloads& counts) {
+  const std::string path = StrCat(resource.group.empty() ? "/api/" : "/apis/",
+                                  resource.group_version(), "/", resource.plural, "?limit=100");
+  for (std::string next;;) {
+    const absl::StatusOr<nlohmann::json> page = api.Read(path + next);
+    // A group may be disabled, but a server without the core group is no Kubernetes API.
+    if (absl::IsNotFound(page.status()) && !resource.group.empty()) return absl::OkStatus();
+    PINTLE_RETURN_IF_ERROR(page.status());
+    for (const nlohmann::json& item : Array(*page, "items")) CheckWorkload(resource, item, counts);
+    if (Str(*page, "metadata.continue").empty()) return absl::OkStatus();
+    next = "&continue=" + base::PercentEncode(Str(*page, "metadata.continue"));
+  }
+}
+
+absl::StatusOr<LiveApi> ApiToCheck(const std::string& kubeconfig, Context& context) {
+  if (!kubeconfig.empty() ||
+      (!context.member.names_one() && !VariableOrEmpty("KUBECONFIG").empty()))
+    return LiveApi::OfKubeconfig(kubeconfig);
+  PINTLE_ASSIGN_OR_RETURN(const Installation member, context.FindMemberInsteadOf("--kubeconfig"));
+  if (HasUsableApi(member)) return ApiOfMember(member, "pintle-upgrade");
+  return Obstacle("the member serves no Kubernetes API, or has no keyring for it",
+                  "If it serves one, use --kubeconfig.");
+}
+
+}  // namespace
+
+absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
+  std::string kubeconfig;
+  AddOption(app, "--kubeconfig FILE", kubeconfig,
+            "The cluster to check (default: KUBECONFIG, or this machine's member)")
+      ->check(NotEmpty());
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  PINTLE_ASSIGN_OR_RETURN(LiveApi api, ApiToCheck(kubeconfig, context));
+  CheckedWorkloads counts;
+  for (const kube::Resource& resource : kube::AllResources()) {
+    if (kube::HasTemplates(resource)) PINTLE_RETURN_IF_ERROR(CheckWorkloads(api, resource, counts));
+  }
+  if (counts.invalid > 0)
+    return Obstacle(StrCat(counts.invalid, " of ", counts.all,
+                           " workloads would create objects that this release rejects"),
+                    "Fix their templates before you upgrade.");
+  Say(StrCat("Workloads checked: ", counts.all, ". This release accepts their templates."));
+  return absl::OkStatus();
+}
+
+}  // namespace pintle::server::cli
