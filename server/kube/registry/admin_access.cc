@@ -28,8 +28,7 @@ std::string FindNewAdminAccess(const Resource& resource, const Json& object, con
   }
   const bool is_template = resource.kind == "ResourceClaimTemplate";
   const Json& spec = is_template ? At(object, {"spec", "spec"}) : At(object, {"spec"});
-  return FindAdminAccess(At(spec, {"devices", "requests"}),
-                         is_template ? "spec.spec.devices.requests" : "spec.devices.requests",
+  return FindAdminAccess(At(spec, {"devices", "requests"}), "spec.devices.requests",
                          /*is_request=*/true);
 }
 

@@ -25,10 +25,28 @@ cel::Environment DeviceEnvironment() {
   return {.variables = {{"device", device}}, .has_bindings = true};
 }
 
+// The sizes that a ResourceSlice allows.
+cel::TypePtr LargestDevice() {
+  const auto text = [](uint64_t bytes) {
+    return std::make_shared<const cel::Type>(
+        cel::Type{.kind = cel::Kind::kString, .max_size = bytes});
+  };
+  const auto map = [](cel::TypePtr key, cel::TypePtr value) {
+    return std::make_shared<const cel::Type>(
+        cel::Type{.kind = cel::Kind::kMap,
+                  .parameters = {std::move(key), std::move(value)},
+                  .is_open = true,
+                  .max_size = 32});
+  };
+  const cel::TypePtr values = map(text(63), map(text(32), text(64)));
+  return cel::ObjectOf("", {{"driver", text(63)}, {"attributes", values}, {"capacity", values}});
+}
+
 }  // namespace
 
 void ValidateDeviceSelector(const Json& value, const std::string& field, FieldErrors& errors) {
   constexpr size_t kMaxBytes = 10240;  // the schema rejects a longer one
+  constexpr uint64_t kMaxCost = 1'000'000;
   static const cel::Environment& environment = *new cel::Environment(DeviceEnvironment());
   const std::string text = value.is_string() ? value.get<std::string>() : "";
   if (text.size() > kMaxBytes || errors.full()) return;
@@ -38,8 +56,12 @@ void ValidateDeviceSelector(const Json& value, const std::string& field, FieldEr
     return AddInvalid(errors, field, text,
                       StrCat("compilation failed: ", std::string(program.status().message())));
   if (!(*program)->Yields({cel::Kind::kBool, cel::Kind::kDyn}))
-    AddInvalid(errors, field, text,
-               "must evaluate to bool or the unknown type, not " + ToString(*(*program)->type()));
+    return AddInvalid(
+        errors, field, text,
+        "must evaluate to bool or the unknown type, not " + ToString(*(*program)->type()));
+  // The estimate does not know the size of a bound variable, and would take it for unlimited.
+  if (!Contains(text, "cel.bind") && (*program)->MaxCost(*LargestDevice()) > kMaxCost)
+    AddForbidden(errors, field, "too complex, exceeds cost limit");
 }
 
 void ValidateJsonPathSyntax(const Json& value, const std::string& field, FieldErrors& errors) {

@@ -10,6 +10,7 @@
 #include "object/quantity.h"
 #include "re2/re2.h"
 #include "server/kube/document/path.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/expression_formats.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/file_paths.h"
@@ -89,8 +90,11 @@ Complaints ExtendedResource(std::string_view name) {
 }
 
 Complaints InterfaceAddress(std::string_view text) {
-  return Unless(IsCidr(text),
-                "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)");
+  const std::optional<IpPrefix> prefix = ParseLegacyCidr(text);
+  if (!prefix)
+    return {"must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)"};
+  const std::string canonical = prefix->ToString();
+  return Unless(text == canonical, "must be in canonical form (\"" + canonical + "\")");
 }
 
 bool Matches(std::string_view text, const re2::RE2& pattern) {
@@ -127,19 +131,10 @@ Complaints Uuid(std::string_view text) {
 
 Complaints Semver(std::string_view text) {
   static const re2::RE2 kVersion(
-      R"((0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-[\da-zA-Z-]+(\.[\da-zA-Z-]+)*)?)"
+      R"((0|[1-9]\d*)(\.(0|[1-9]\d*)){2})"
+      R"((-(0|[1-9]\d*|\d*[a-zA-Z-][\da-zA-Z-]*)(\.(0|[1-9]\d*|\d*[a-zA-Z-][\da-zA-Z-]*))*)?)"
       R"((\+[\da-zA-Z-]+(\.[\da-zA-Z-]+)*)?)");
   return Unless(Matches(text, kVersion), "must be a string compatible with semver.org spec 2.0.0");
-}
-
-Complaints AttributeName(std::string_view name) {
-  static const re2::RE2 kIdentifier("[A-Za-z_][A-Za-z0-9_]{0,31}");
-  const size_t slash = name.find('/');
-  if (slash == std::string_view::npos)
-    return {"a fully qualified name must be a domain and a name separated by a slash"};
-  if (!Matches(name.substr(slash + 1), kIdentifier))
-    return {"the name must be a C identifier of at most 32 characters"};
-  return CheckDns1123Subdomain(absl::AsciiStrToLower(std::string(name.substr(0, slash))));
 }
 
 Complaints UrlPattern(std::string_view path) {
@@ -157,12 +152,33 @@ void DriverName(Text name, Text field, FieldErrors& errors) {
   AddComplaints(errors, field, name, CheckDns1123Subdomain(absl::AsciiStrToLower(name)));
 }
 
+// As upstream, one with several slashes is not checked.
+void AttributeKey(Text name, Text field, FieldErrors& errors) {
+  static const re2::RE2 kIdentifier("[A-Za-z_][A-Za-z0-9_]*");
+  const std::vector<std::string> parts = absl::StrSplit(name, '/');
+  if (parts.size() > 2) return;
+  if (parts.size() == 2) DriverName(parts[0], field, errors);
+  if (parts.back().size() > 32) AddTooLong(errors, field, 32);
+  if (!Matches(parts.back(), kIdentifier))
+    AddInvalid(errors, field, parts.back(),
+               "a valid C identifier must start with alphabetic character or '_', followed by a "
+               "string of alphanumeric characters or '_'");
+}
+
+void AttributeName(Text name, Text field, FieldErrors& errors) {
+  AttributeKey(name, field, errors);
+  if (name.find('/') == std::string::npos)
+    AddInvalid(errors, field, name,
+               "a fully qualified name must be a domain and a name separated by a slash");
+}
+
 void PoolName(Text name, Text field, FieldErrors& errors) {
   for (Text part : std::vector<std::string>(absl::StrSplit(name, '/')))
     AddComplaints(errors, field, part, CheckDns1123Subdomain(part));
 }
 
 void CounterNames(const Json& counters, Text field, FieldErrors& errors) {
+  if (counters.size() > 32) return AddTooMany(errors, field, counters.size(), 32);
   for (const auto& [name, counter] : counters.items())
     AddComplaints(errors, field, name, CheckDns1123Label(name));
 }
@@ -205,13 +221,16 @@ void SecretReference(const Json& reference, Text field, FieldErrors& errors) {
 }
 
 void JsonObject(const Json& value, Text field, FieldErrors& errors) {
+  constexpr int kMaxBytes = 10 << 10;
+  if (Dump(value).size() > kMaxBytes) return AddTooLong(errors, field, kMaxBytes);
   if (!value.is_object())
     AddInvalid(errors, field, "<value omitted>", "must be a valid JSON object");
 }
 
 constexpr FieldFormat kFormats[] = {
     {"absolute-path", Named<AbsolutePath>},
-    {"attribute-name", Named<AttributeName>},
+    {"attribute-key", OfText<AttributeKey>},
+    {"attribute-name", OfText<AttributeName>},
     {"cidr", OfText<ValidateCidr>},
     {"condition-reason", Named<ConditionReason>},
     {"config-key", Named<CheckConfigKey>},

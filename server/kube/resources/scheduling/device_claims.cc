@@ -1,5 +1,4 @@
-// DeviceClass, ResourceClaim and ResourceClaimTemplate. Their expressions are kept as they are:
-// nothing here understands CEL.
+// DeviceClass, ResourceClaim and ResourceClaimTemplate.
 #include <set>
 #include <string>
 
@@ -9,6 +8,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/scheduling/devices.h"
+#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -41,16 +41,6 @@ void ValidateDeviceWish(const Json& wish, const std::string& field, FieldErrors&
   }
 }
 
-void ValidateAlternatives(const Json& alternatives, const std::string& field, FieldErrors& errors) {
-  std::set<std::string> names;
-  for (size_t i = 0; i < alternatives.size(); ++i) {
-    const std::string at = Indexed(field, i);
-    ValidateDeviceWish(alternatives[i], at, errors);
-    const std::string name = StringAt(alternatives[i], {"name"});
-    if (!names.insert(name).second) AddDuplicate(errors, at, name);
-  }
-}
-
 void ValidateDeviceRequest(const Json& request, const std::string& field, FieldErrors& errors) {
   constexpr const char* kOne = "exactly one of `exactly` or `firstAvailable` is required";
   const Json& exactly = At(request, {"exactly"});
@@ -60,29 +50,29 @@ void ValidateDeviceRequest(const Json& request, const std::string& field, FieldE
     return AddInvalid(errors, field, nullptr, std::string(kOne) + ", but multiple fields are set");
   }
   if (!exactly.is_null()) return ValidateDeviceWish(exactly, field + ".exactly", errors);
-  ValidateAlternatives(alternatives, field + ".firstAvailable", errors);
+  const Json& wishes = ListWithin(request, "firstAvailable", 8);
+  for (size_t i = 0; i < wishes.size(); ++i)
+    ValidateDeviceWish(wishes[i], Indexed(field + ".firstAvailable", i), errors);
+  ValidateUniqueItems(wishes, "name", field + ".firstAvailable", errors);
 }
 
 void ValidateDeviceClaim(const Json& devices, const std::string& field, FieldErrors& errors) {
-  const Json& requests = At(devices, {"requests"});
-  const std::set<std::string> names = DeviceRequestNames(requests);
-  std::set<std::string> seen;
-  for (size_t i = 0; i < requests.size(); ++i) {
-    const std::string at = Indexed(field + ".requests", i);
-    ValidateDeviceRequest(requests[i], at, errors);
-    const std::string name = StringAt(requests[i], {"name"});
-    if (!seen.insert(name).second) AddDuplicate(errors, at, name);
-  }
-  const Json& constraints = At(devices, {"constraints"});
+  const Json& requests = ListWithin(devices, "requests", kMaxDeviceRequests);
+  const std::set<std::string> names = DeviceRequestNames(At(devices, {"requests"}));
+  for (size_t i = 0; i < requests.size(); ++i)
+    ValidateDeviceRequest(requests[i], Indexed(field + ".requests", i), errors);
+  ValidateUniqueItems(requests, "name", field + ".requests", errors);
+  const Json& constraints = ListWithin(devices, "constraints", kMaxDeviceRequests);
   for (size_t i = 0; i < constraints.size(); ++i) {
     const std::string at = Indexed(field + ".constraints", i);
     ValidateDeviceRequestNames(constraints[i], names, at, errors);
     if (At(constraints[i], {"matchAttribute"}).is_null() &&
         At(constraints[i], {"distinctAttribute"}).is_null()) {
-      AddRequired(errors, at + ".matchAttribute");
+      AddRequired(errors, at,
+                  R"(exactly one of "matchAttribute" or "distinctAttribute" is required)");
     }
   }
-  const Json& configs = At(devices, {"config"});
+  const Json& configs = ListWithin(devices, "config", kMaxDeviceRequests);
   for (size_t i = 0; i < configs.size(); ++i) {
     ValidateDeviceRequestNames(configs[i], names, Indexed(field + ".config", i), errors);
   }
@@ -90,6 +80,20 @@ void ValidateDeviceClaim(const Json& devices, const std::string& field, FieldErr
 
 void ValidateResourceClaim(const Json& object, const Json* old, FieldErrors& errors) {
   if (old == nullptr) ValidateDeviceClaim(At(object, {"spec", "devices"}), "spec.devices", errors);
+}
+
+void ValidateDeviceClaimTemplate(const Json& object, const Json*, FieldErrors& errors) {
+  for (const auto& [name, value] : At(object, {"spec", "metadata"}).items()) {
+    const std::string field = "spec.metadata." + (name == "uid" ? "uID" : name);  // sic
+    if (name == "labels") {
+      ValidateLabels(value, field, errors);
+    } else if (name == "annotations") {
+      ValidateAnnotations(value, field, errors);
+    } else if (!value.empty()) {
+      AddForbidden(errors, field, "cannot be set");
+    }
+  }
+  ValidateDeviceClaim(At(object, {"spec", "spec", "devices"}), "spec.spec.devices", errors);
 }
 
 std::string ClaimState(const Json& claim) {
@@ -120,6 +124,7 @@ Resource DeviceClassRow() {
 Resource ResourceClaimRow() {
   Resource row = DeviceRow("ResourceClaim", "resourceclaims");
   GiveStatus(row, Json::object(), AllClientMetadata());
+  row.subresources.back().keep = DropDeallocatedDevices;
   row.subresources.back().validate = ValidateClaimStatusUpdate;
   row.set_defaults = [](Json& object) { SetClaimSpecDefaults(MakeObject(object, "spec")); };
   row.validate = ValidateResourceClaim;
@@ -136,9 +141,7 @@ Resource ResourceClaimTemplateRow() {
   row.set_defaults = [](Json& object) {
     SetClaimSpecDefaults(MakeObject(MakeObject(object, "spec"), "spec"));
   };
-  row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
-    ValidateDeviceClaim(At(object, {"spec", "spec", "devices"}), "spec.spec.devices", errors);
-  };
+  row.validate = ValidateDeviceClaimTemplate;
   return row;
 }
 

@@ -1,9 +1,26 @@
 #include "server/kube/resources/scheduling/devices.h"
 
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
+
+const Json& ListWithin(const Json& parent, const char* name, size_t max_items) {
+  static const Json& none = *new Json;
+  const Json& list = At(parent, {name});
+  return list.size() > max_items ? none : list;
+}
+
+void ValidateUniqueItems(const Json& list, const char* key, const std::string& field,
+                         FieldErrors& errors) {
+  std::set<std::string> seen;
+  for (size_t i = 0; i < list.size(); ++i) {
+    const std::string value = StringAt(list[i], {key});
+    if (!seen.insert(value).second) AddDuplicate(errors, Indexed(field, i), value);
+  }
+}
 
 std::set<std::string> DeviceRequestNames(const Json& requests) {
   std::set<std::string> names;
@@ -19,7 +36,10 @@ std::set<std::string> DeviceRequestNames(const Json& requests) {
 
 void ValidateDeviceRequestName(const Json& name, const std::set<std::string>& known,
                                const std::string& field, FieldErrors& errors) {
-  if (name.is_string() && known.contains(name.get<std::string>())) return;
+  const std::string text = StringAt(name, {});
+  for (const std::string_view part : Split(text, '/'))
+    AddComplaints(errors, field, part, CheckDns1123Label(part));
+  if (known.contains(text)) return;
   AddInvalid(errors, field, name,
              "must be the name of a request in the claim or the name of a request and a "
              "subrequest separated by '/'");
@@ -27,7 +47,7 @@ void ValidateDeviceRequestName(const Json& name, const std::set<std::string>& kn
 
 void ValidateDeviceRequestNames(const Json& owner, const std::set<std::string>& known,
                                 const std::string& field, FieldErrors& errors) {
-  const Json& names = At(owner, {"requests"});
+  const Json& names = ListWithin(owner, "requests", kMaxDeviceRequests);
   for (size_t i = 0; i < names.size(); ++i)
     ValidateDeviceRequestName(names[i], known, Indexed(field + ".requests", i), errors);
 }

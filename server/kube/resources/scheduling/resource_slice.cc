@@ -6,13 +6,16 @@
 #include "absl/strings/str_join.h"
 #include "object/names.h"
 #include "object/quantity.h"
+#include "object/text.h"
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/field_formats.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/scheduling/devices.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -52,18 +55,26 @@ void ValidateWhere(const Json& spec, FieldErrors& errors) {
 
 void ValidateDeviceNodes(const Json& spec, const Json& device, const std::string& field,
                          FieldErrors& errors) {
-  const int ways = int{device.contains("nodeName")} + int{device.contains("nodeSelector")} +
-                   int{device.contains("allNodes")};
   if (At(spec, {"perDeviceNodeSelection"}) != true) {
-    if (ways == 0) return;
+    if (!device.contains("nodeName") && !device.contains("nodeSelector") &&
+        !device.contains("allNodes"))
+      return;
     return AddInvalid(errors, field, nullptr,
                       "`nodeName`, `nodeSelector` and `allNodes` can only be set if "
                       "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
   }
-  if (ways != 1 || At(device, {"allNodes"}) == false)
-    AddRequired(errors, field,
-                "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when "
-                "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
+  constexpr const char* kOne =
+      "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when "
+      "`perDeviceNodeSelection` is set to true in the ResourceSlice spec";
+  std::vector<std::string> ways;
+  for (const char* name : {"nodeName", "nodeSelector", "allNodes"}) {
+    const Json& value = At(device, {name});
+    if (!value.is_null() && value != "" && value != false) ways.push_back(StrCat("`", name, "`"));
+  }
+  if (ways.empty()) AddRequired(errors, field, kOne);
+  if (ways.size() > 1) AddInvalid(errors, field, StrCat("{", Join(ways, ", "), "}"), kOne);
+  if (At(device, {"allNodes"}) == false)
+    AddInvalid(errors, field + ".allNodes", false, "must be either unset or set to true");
   ValidateNodeSelector(At(device, {"nodeSelector"}), field + ".nodeSelector", errors);
 }
 
@@ -74,11 +85,14 @@ Quantity CapacityAmount(const Json& value) {
 
 void ValidateRequestValues(const Json& policy, const Quantity& capacity, const std::string& field,
                            FieldErrors& errors) {
-  const Json& values = At(policy, {"validValues"});
+  const Json& values = ListWithin(policy, "validValues", 10);
+  std::set<absl::int128> whole_amounts;
   const Json& fallback = At(policy, {"default"});
   for (size_t i = 0; i < values.size(); ++i) {
     const Quantity amount = CapacityAmount(values[i]);
-    if (i > 0 && !(CapacityAmount(values[i - 1]) < amount))
+    if (!whole_amounts.insert((amount.Thousandths() + 999) / 1000).second)
+      AddDuplicate(errors, Indexed(field, i), values[i]);
+    if (i > 0 && amount < CapacityAmount(values[i - 1]))
       AddInvalid(errors, Indexed(field, i), values[i], "values must be sorted in ascending order");
     if (capacity < amount)
       AddInvalid(errors, Indexed(field, i), values[i],
@@ -103,11 +117,12 @@ void ValidateRequestRange(const Json& policy, const Quantity& capacity, const st
   const Quantity fallback = CapacityAmount(At(policy, {"default"}));
   std::vector<Quantity> on_steps = {fallback};
   if (capacity < min) reject("min", min, "min" + too_large);
-  if (fallback < min) reject("default", fallback, "default is less than min: " + min.Canonical());
+  if (fallback < min) reject("min", fallback, "default is less than min: " + min.Canonical());
   if (range.contains("max")) {
     const Quantity max = on_steps.emplace_back(CapacityAmount(range["max"]));
     if (capacity < max) reject("max", max, "max" + too_large);
-    if (max < fallback) reject("default", fallback, "default is more than max: " + max.Canonical());
+    if (max < min) reject("max", min, "min is larger than max: " + max.Canonical());
+    if (max < fallback) reject("max", fallback, "default is more than max: " + max.Canonical());
   }
   if (!range.contains("step")) return;
   const Quantity step = CapacityAmount(range["step"]);
@@ -148,39 +163,58 @@ void ValidateRequestPolicies(const Json& device, const std::string& field, Field
   }
 }
 
-void ValidateDevices(const Json& spec, FieldErrors& errors) {
-  const Json& devices = At(spec, {"devices"});
+void ValidateDeviceAttributes(const Json& device, const std::string& field, FieldErrors& errors) {
+  static const FieldFormat& key_format = *FindFieldFormat("attribute-key");
   constexpr size_t kMostAttributes = 32;
-  std::set<std::string> names;
+  const Json& attributes = At(device, {"attributes"});
+  const size_t known = attributes.size() + At(device, {"capacity"}).size();
+  if (known > kMostAttributes)
+    AddInvalid(errors, field, known,
+               "the total number of attributes and capacities must not exceed 32");
+  for (const char* map : {"attributes", "capacity"}) {
+    for (const auto& [key, value] : At(device, {map}).items())
+      key_format.validate(key, StrCat(field, ".", map), errors);
+  }
+  for (const auto& [key, value] : attributes.items()) {
+    if (value.size() != 1)
+      AddInvalid(errors, Keyed(field + ".attributes", key), value,
+                 "exactly one value must be specified");
+  }
+}
+
+void ValidateDevices(const Json& spec, FieldErrors& errors) {
+  constexpr size_t kMaxDevices = 128, kMaxAdvancedDevices = 64;
+  const Json& devices = ListWithin(spec, "devices", kMaxDevices);
+  bool is_advanced = false;
   for (size_t i = 0; i < devices.size(); ++i) {
     const std::string at = Indexed("spec.devices", i);
-    const std::string name = StringAt(devices[i], {"name"});
     ValidateDeviceNodes(spec, devices[i], at, errors);
     ValidateBindingConditions(devices[i], at, errors);
     ValidateRequestPolicies(devices[i], at, errors);
-    if (!names.insert(name).second) AddDuplicate(errors, at, name);
-    const Json& attributes = At(devices[i], {"attributes"});
-    const size_t known = attributes.size() + At(devices[i], {"capacity"}).size();
-    if (known > kMostAttributes) {
-      AddInvalid(errors, at, known,
-                 "the total number of attributes and capacities must not exceed 32");
-    }
-    for (const auto& [key, value] : attributes.items()) {
-      if (value.size() == 1) continue;
-      const std::string where = Keyed(at + ".attributes", key);
-      if (value.empty()) {
-        AddRequired(errors, where, "exactly one value must be specified");
-      } else {
-        AddInvalid(errors, where, value, "exactly one value must be specified");
-      }
-    }
+    ValidateDeviceAttributes(devices[i], at, errors);
+    const Json& counters = ListWithin(devices[i], "consumesCounters", 2);
+    ValidateUniqueItems(counters, "counterSet", at + ".consumesCounters", errors);
+    is_advanced = is_advanced || !counters.empty() || !At(devices[i], {"taints"}).empty();
   }
+  ValidateUniqueItems(devices, "name", "spec.devices", errors);
+  if (is_advanced && devices.size() > kMaxAdvancedDevices)
+    AddTooMany(errors, "spec.devices", devices.size(), kMaxAdvancedDevices);
 }
 
 void ValidateResourceSlice(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidateWhere(spec, errors);
   ValidateDevices(spec, errors);
+  ValidateUniqueItems(ListWithin(spec, "sharedCounters", 8), "name", "spec.sharedCounters", errors);
+  if (!At(spec, {"sharedCounters"}).empty() && !At(spec, {"devices"}).empty())
+    AddInvalid(errors, "spec", "", "only one of `sharedCounters` or `devices` is allowed");
+}
+
+void WarnOfDriverCase(const Json& slice, const Json*, Warnings& warnings) {
+  if (const std::string driver = StringAt(slice, {"spec", "driver"}); driver != Lower(driver))
+    AddWarning(warnings, "spec.driver",
+               StrCat("driver names should be lowercase; ", Quoted(driver),
+                      " contains uppercase characters"));
 }
 
 // kube-controller-manager counts from this time. Without it, it evicts nothing, or crashes.
@@ -205,6 +239,7 @@ Resource ResourceSliceRow() {
   row.prepare_for_create = DateDeviceTaints;
   row.date_update = [](Json& slice, const Json&, absl::Time now) { DateDeviceTaints(slice, now); };
   row.validate = ValidateResourceSlice;
+  row.warn = WarnOfDriverCase;
   row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),
                  TextColumn("Driver", "Driver of the devices."),
                  TextColumn("Pool", "Pool of the devices."), AgeColumn()};
