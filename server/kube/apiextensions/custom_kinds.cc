@@ -66,7 +66,8 @@ void CustomKinds::Take(const kv::KeyValueView& pair) {
                 !At(object, {"metadata", "deletionTimestamp"}).is_null(),
                 !HasCondition(object, "NamesAccepted")};
   if (!HasCondition(object, "Established")) return;
-  for (Resource& row : MakeCustomRows(object, std::string(pair.key), pair.mod_revision))
+  for (Resource& row :
+       MakeCustomRows(object, std::string(pair.key), pair.create_revision, pair.mod_revision))
     definition.rows.push_back(std::make_shared<const Resource>(std::move(row)));
 }
 

@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "net/tls/certificates.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/status_error.h"
+#include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/structural/schema_validation.h"
 
 namespace pintle::server::kube {
@@ -74,12 +74,6 @@ void RememberStoredVersion(Json& definition) {
   }
 }
 
-bool HasInvalidCaBundle(const Json& definition) {
-  const std::string pem =
-      BytesAt(definition, {"spec", "conversion", "webhook", "clientConfig", "caBundle"});
-  return !pem.empty() && net::EndOf(pem) == absl::InfinitePast();
-}
-
 void SettleApproval(Json& definition, absl::Time now) {
   const std::string group = "." + StringAt(definition, {"spec", "group"});
   const std::string approval =
@@ -100,8 +94,8 @@ void DropOutdatedSchemaCondition(Json& definition) {
   cel::CompileBudget budget;
   for (const Json& version : At(definition, {"spec", "versions"})) {
     FieldErrors errors;
-    if (ValidateStructuralSchema(At(version, {"schema", "openAPIV3Schema"}), false, "", budget,
-                                 errors) == nullptr)
+    if (!ValidateStructuralSchema(At(version, {"schema", "openAPIV3Schema"}), false, "schema",
+                                  budget, errors))
       return;
   }
   std::erase_if(definition["status"]["conditions"].get_ref<Json::array_t&>(),
@@ -127,7 +121,8 @@ void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Ti
   const bool established = HasCondition(definition, "Established");
   SetCondition(definition, "NamesAccepted", free, free ? "NoConflicts" : conflict.reason,
                free ? "no conflicts found" : conflict.message, now);
-  if (free && !established && HasInvalidCaBundle(definition)) {
+  if (free && !established &&
+      HasInvalidCaBundle(At(definition, {"spec", "conversion", "webhook", "clientConfig"}))) {
     SetCondition(definition, "Established", false, "InvalidCABundle",
                  "The conversion webhook CABundle is invalid", now);
   } else if (free) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "object/text.h"
@@ -17,6 +18,7 @@
 #include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/resources/structural/object_validation.h"
 #include "server/kube/resources/structural/values.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -161,7 +163,7 @@ std::shared_ptr<const CustomShape> MakeShape(const Json& schema, bool preserves_
 
 // Versions with the same schema share one shape.
 std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::string key,
-                                                       int64_t revision) {
+                                                       int64_t create_revision, int64_t revision) {
   auto crd = std::make_shared<CustomDefinition>(
       CustomDefinition{.key = std::move(key),
                        .revision = revision,
@@ -179,7 +181,11 @@ std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::
     const std::string api_version =
         StrCat(StringAt(object, {"spec", "group"}), "/", StringAt(version, {"name"}));
     crd->shapes[api_version] = shape;
-    if (At(version, {"storage"}) == true) crd->storage_api_version = api_version;
+    if (At(version, {"storage"}) != true) continue;
+    crd->storage_api_version = api_version;
+    // Earlier releases stored no default status.
+    if (IntAt(object, {"metadata", "generation"}, 1) == 1 && !HasDefaultStatus(*shape))
+      crd->unedited_since = create_revision;
   }
   return crd;
 }
@@ -219,11 +225,44 @@ void AddValidation(const Json& version, Resource& row) {
                                       std::pair(&scale.present, "statusReplicasPath")})
       ValidateReplicas((*count)(object), old == nullptr ? Json() : (*count)(*old),
                        StringAt(paths, {name}), errors);
+    const std::string at = StringAt(paths, {"labelSelectorPath"});
+    const std::optional<JsonPath> path = JsonPath::Parse(at);
+    if (at.empty() || !path) return;
+    if (const Json& selector = path->First(object);
+        !selector.is_null() && !selector.is_string() &&
+        (old == nullptr || selector != path->First(*old)))
+      AddInvalid(errors, at, selector, "expected string");
   };
 }
 
+void WarnOfNewFinalizers(const Json& object, const Json* old, Warnings& warnings) {
+  std::set<std::string> names;
+  for (const Json& each : At(object, {"metadata", "finalizers"})) {
+    if (std::string name = StringAt(each, {}); !Contains(name, "/")) names.insert(std::move(name));
+  }
+  if (names.empty()) return;
+  for (const char* standard : {"kubernetes", "orphan", "foregroundDeletion"}) names.erase(standard);
+  if (old != nullptr) {
+    for (const Json& each : At(*old, {"metadata", "finalizers"})) names.erase(StringAt(each, {}));
+  }
+  for (const std::string& name : names)
+    AddWarning(warnings, "metadata.finalizers",
+               StrCat(Quoted(name), ": prefer a domain-qualified finalizer name ",
+                      Contains(name, ".") ? "including a path (/) " : "",
+                      "to avoid accidental conflicts with other finalizer writers"));
+}
+
+// After AddSubresources.
+void AddCustomWarnings(Resource& row) {
+  row.warn = [shape = row.shape](const Json& object, const Json* old, Warnings& warnings) {
+    if (old != nullptr) WarnOfExcusedRules(*shape, object, *old, warnings);
+    WarnOfNewFinalizers(object, old, warnings);
+  };
+  if (row.has_status) row.subresources.front().warn = row.warn;
+}
+
 // A conversion webhook runs between these and the store, and its results are pruned there.
-void AddStorage(const Json& definition, Resource& row) {
+void AddStorage(Resource& row) {
   const std::shared_ptr<const CustomDefinition>& crd = row.crd;
   const bool has_webhook = row.converter != nullptr;
   const bool has_other_schema = crd->Find(crd->storage_api_version) != row.shape.get();
@@ -231,11 +270,6 @@ void AddStorage(const Json& definition, Resource& row) {
     row.stored_api_version = crd->storage_api_version;
   if (has_other_schema && !has_webhook)
     row.to_stored = [crd](Json& object) { crd->PruneFor(crd->storage_api_version, object); };
-  // With the one schema that it always had, stored bytes are served as they are. But earlier
-  // releases stored no default status.
-  if (IntAt(definition, {"metadata", "generation"}, 1) == 1 && !has_other_schema && !has_webhook &&
-      !HasDefaultStatus(*row.shape))
-    return;
   row.from_stored = [crd, has_webhook, own = row.group_version()](Json& object) {
     crd->Refresh(object);
     if (!has_webhook && StringAt(object, {"apiVersion"}) != own) crd->PruneFor(own, object);
@@ -283,9 +317,10 @@ void AddDeprecation(const Json& definition, const Json& version, Resource& row) 
 
 }  // namespace
 
-std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, int64_t revision) {
+std::vector<Resource> MakeCustomRows(const Json& definition, std::string key,
+                                     int64_t create_revision, int64_t revision) {
   const std::shared_ptr<const CustomDefinition> crd =
-      ReadDefinition(definition, std::move(key), revision);
+      ReadDefinition(definition, std::move(key), create_revision, revision);
   std::shared_ptr<const Json> converter;
   if (StringAt(definition, {"spec", "conversion", "strategy"}) == "Webhook")
     converter = std::make_shared<const Json>(At(definition, {"spec", "conversion", "webhook"}));
@@ -296,11 +331,12 @@ std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, in
     row.crd = crd;
     row.shape = crd->shapes.at(row.group_version());
     row.converter = converter;
-    AddStorage(definition, row);
+    AddStorage(row);
     AddColumns(version, row);
     AddSelectableFields(version, row);
     AddSubresources(version, row);
     AddValidation(version, row);
+    AddCustomWarnings(row);
     AddDeprecation(definition, version, row);
     rows.push_back(std::move(row));
   }

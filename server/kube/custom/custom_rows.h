@@ -10,6 +10,7 @@ namespace pintle::server::kube {
 
 // `definition`: as stored under `key` at `revision`, its names accepted. Costs some milliseconds
 // for the largest.
-std::vector<Resource> MakeCustomRows(const Json& definition, std::string key, int64_t revision);
+std::vector<Resource> MakeCustomRows(const Json& definition, std::string key,
+                                     int64_t create_revision, int64_t revision);
 
 }  // namespace pintle::server::kube

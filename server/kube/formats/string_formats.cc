@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "object/names.h"
 #include "object/text.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/formats/times.h"
@@ -151,6 +152,8 @@ FormatCheck FindStringFormat(std::string_view name) {
       {"isbn", [](std::string_view text) { return IsIsbn10(text) || IsIsbn13(text); }},
       {"isbn10", IsIsbn10},
       {"isbn13", IsIsbn13},
+      {"k8slongname", [](std::string_view text) { return CheckDns1123Subdomain(text).empty(); }},
+      {"k8sshortname", [](std::string_view text) { return CheckDns1123Label(text).empty(); }},
       {"mac", FitsFormat<kMac>},
       {"password", [](std::string_view) { return true; }},
       {"rgbcolor", FitsFormat<kRgbColor>},

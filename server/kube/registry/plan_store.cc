@@ -12,6 +12,7 @@
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/resources/structural/custom_shape.h"
+#include "server/kube/storage/conforming_values.h"
 #include "server/kube/storage/unknown_fields.h"
 
 namespace pintle::server::kube {
@@ -172,7 +173,8 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
     attempt.unreadable = {pair.mod_revision, std::move(object).error()};
     return Done{};
   }
-  attempt.stored_is_outdated = resource.crd != nullptr && resource.from_stored != nullptr &&
+  attempt.stored_is_outdated = resource.crd != nullptr &&
+                               !HasKnownOneSchema(resource, pair.create_revision) &&
                                IsOutdated(*resource.crd, pair.value, parsing);
   // A value that was put through the etcd port may lack it; the key decides.
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;

@@ -40,6 +40,7 @@ pintle_sources(pintle_kube
     apiserver/admission_rules.cc
     apiserver/api_service.cc
     apiserver/custom_resource_definition.cc
+    apiserver/custom_versions.cc
     apiserver/flow_control.cc
     apiserver/flow_defaults.cc
     apiserver/webhook_client.cc
@@ -118,5 +119,6 @@ pintle_sources(pintle_kube
     structural/rule_checks.cc
     structural/rules.cc
     structural/schema.cc
+    structural/schema_keywords.cc
     structural/schema_validation.cc
     table.cc)

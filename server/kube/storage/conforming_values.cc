@@ -24,6 +24,12 @@ bool IsKnownToConform(const Resource& custom, std::string_view value) {
   return conforming_hashes[hash % conforming_hashes.size()].load(std::memory_order_relaxed) == hash;
 }
 
+bool HasKnownOneSchema(const Resource& resource, int64_t create_revision) {
+  const CustomDefinition* crd = resource.crd.get();
+  return crd != nullptr && create_revision > crd->unedited_since && resource.converter == nullptr &&
+         resource.to_stored == nullptr;
+}
+
 void NoteConforming(const Resource& custom, std::string_view value) {
   const uint64_t hash = ConformingHash(custom, value);
   conforming_hashes[hash % conforming_hashes.size()].store(hash, std::memory_order_relaxed);

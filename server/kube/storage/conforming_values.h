@@ -14,4 +14,8 @@ namespace pintle::server::kube {
 bool IsKnownToConform(const Resource& custom, std::string_view value);
 void NoteConforming(const Resource& custom, std::string_view value);
 
+// Whether the object has known only this schema, and so needs neither pruning nor defaults. One
+// that is older than its CRD was left behind by another. False for a built-in kind.
+bool HasKnownOneSchema(const Resource& resource, int64_t create_revision);
+
 }  // namespace pintle::server::kube

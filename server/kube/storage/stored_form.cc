@@ -23,14 +23,15 @@ std::string StoredPrefix(const Resource& resource) {
                 "\",", kMetadataOpen);
 }
 
-// Its CRD has been edited, so a stored value may need pruning and defaults.
+// If its CRD has been edited or reinstalled, a stored value may need pruning and defaults.
 bool NeedsProof(const Resource& resource) {
   return resource.crd != nullptr && resource.from_stored != nullptr &&
          resource.converter == nullptr;
 }
 
-void TurnToVersion(const Resource& resource, Json& object) {
-  if (resource.from_stored != nullptr) resource.from_stored(object);
+void TurnToVersion(const Resource& resource, int64_t create_revision, Json& object) {
+  if (resource.from_stored != nullptr && !HasKnownOneSchema(resource, create_revision))
+    resource.from_stored(object);
   object["kind"] = resource.kind;
   if (resource.converter == nullptr) object["apiVersion"] = resource.group_version();
 }
@@ -122,7 +123,7 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
   Json& object = value->object;
   if (!object["metadata"].is_object()) object["metadata"] = Json::object();
   if (resource.converter == nullptr || !pair.value.starts_with(kConvertedMark))
-    TurnToVersion(resource, object);
+    TurnToVersion(resource, pair.create_revision, object);
   SetResourceVersion(object, pair.mod_revision);
   return std::move(object);
 }
@@ -152,7 +153,9 @@ StoredCut::StoredCut(const Resource& resource) {
 std::string_view StoredCut::Rest(const kv::KeyValueView& pair) const {
   const std::string_view stored = pair.value;
   if (prefix_.empty() || !stored.starts_with(prefix_) || !stored.ends_with('}')) return {};
-  if (proof_for_ != nullptr && !IsKnownToConform(*proof_for_, stored)) return {};
+  if (proof_for_ != nullptr && !HasKnownOneSchema(*proof_for_, pair.create_revision) &&
+      !IsKnownToConform(*proof_for_, stored))
+    return {};
   const std::string_view rest = stored.substr(prefix_.size());
   return rest.starts_with('"') ? rest : std::string_view();
 }

@@ -7,45 +7,23 @@
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/formats/url.h"
+#include "server/kube/resources/apiserver/custom_versions.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/structural/field_path.h"
-#include "server/kube/resources/structural/schema_validation.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kMaxSelectableFields = 8;
-
-std::string JoinComplaints(const Complaints& complaints) {
-  std::string text;
-  for (const std::string& each : complaints) text += (text.empty() ? "" : ",") + each;
-  return text;
-}
-
-void CheckLabel(const Json& value, const std::string& at, FieldErrors& errors,
-                std::string_view before = {}) {
-  if (!value.is_string() || value == "") return;
-  const std::string text = absl::AsciiStrToLower(value.get<std::string>());
-  const Complaints complaints =
-      CheckDns1035Label(before.empty() ? value.get_ref<const std::string&>() : text);
-  if (!complaints.empty())
-    AddInvalid(errors, at, value, std::string(before) + JoinComplaints(complaints));
-}
-
-void ValidateDefinitionNames(const Json& names, const std::string& at, FieldErrors& errors) {
-  constexpr const char* kMixed = "may have mixed case, but should otherwise match: ";
-  CheckLabel(At(names, {"plural"}), at + ".plural", errors);
-  CheckLabel(At(names, {"singular"}), at + ".singular", errors);
-  CheckLabel(At(names, {"kind"}), at + ".kind", errors, kMixed);
-  CheckLabel(At(names, {"listKind"}), at + ".listKind", errors, kMixed);
-  for (const char* list : {"shortNames", "categories"}) {
-    const Json& values = At(names, {list});
-    for (size_t i = 0; i < values.size(); ++i)
-      CheckLabel(values[i], Indexed(at + "." + list, i), errors);
+void ValidateDefinitionKinds(const Json& names, const std::string& at, FieldErrors& errors) {
+  for (const char* field : {"kind", "listKind"}) {
+    const std::string name = StringAt(names, {field});
+    if (const Complaints complaints = CheckDns1035Label(Lower(name));
+        !name.empty() && !complaints.empty())
+      AddInvalid(errors, at + "." + field, name,
+                 "may have mixed case, but should otherwise match: " + Join(complaints, ","));
   }
   const std::string kind = StringAt(names, {"kind"});
   if (!kind.empty() && kind == StringAt(names, {"listKind"}))
@@ -54,10 +32,9 @@ void ValidateDefinitionNames(const Json& names, const std::string& at, FieldErro
 
 void ValidateGroup(const Json& object, FieldErrors& errors) {
   const std::string group = StringAt(object, {"spec", "group"});
-  if (group.empty()) return AddRequired(errors, "spec.group");
+  if (group.empty()) return;
   const Complaints complaints = CheckDns1123Subdomain(group);
-  if (!complaints.empty())
-    return AddInvalid(errors, "spec.group", group, JoinComplaints(complaints));
+  if (!complaints.empty()) return AddInvalid(errors, "spec.group", group, Join(complaints, ","));
   if (group.find('.') == std::string::npos)
     return AddInvalid(errors, "spec.group", group, "should be a domain with at least one dot");
   const std::string_view approved = "api-approved.kubernetes.io";
@@ -77,136 +54,11 @@ void ValidateGroup(const Json& object, FieldErrors& errors) {
                       "\" with either a URL or a reason starting with \"unapproved\"", see));
 }
 
-void ValidateSelectableFields(const Json& fields, const StructuralSchema& schema,
-                              const std::string& at, FieldErrors& errors) {
-  std::set<std::string> seen;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    const std::string text = StringAt(fields[i], {"jsonPath"}), here = Indexed(at, i) + ".jsonPath";
-    const absl::StatusOr<FieldPath> path = ResolveFieldPath(schema, text);
-    if (text.empty()) {
-      AddRequired(errors, here);
-    } else if (!path.ok() || Contains(text, "[")) {
-      AddInvalid(errors, here, text,
-                 "is an invalid path: " + std::string(path.ok() ? "array notation is not allowed"
-                                                                : path.status().message()));
-    } else if (text.starts_with(".metadata.")) {
-      AddInvalid(errors, here, text, "must not point to fields in metadata");
-    } else if (const std::string_view type = path->schema->type_name();
-               type != "string" && type != "boolean" && type != "integer") {
-      AddInvalid(errors, here, text,
-                 "must point to a field of type string, boolean or integer. Enum string fields and "
-                 "strings with formats are allowed.");
-    } else if (!seen.insert(text).second) {
-      AddDuplicate(errors, here, text);
-    }
-  }
-  if (seen.size() > kMaxSelectableFields) AddTooMany(errors, at, seen.size(), kMaxSelectableFields);
-}
-
-// Compiling is slow, so what an update leaves as it is, or versions share, is not checked again.
-void ValidateSchemas(const Json& versions, const Json* old, FieldErrors& errors) {
-  const auto inputs = [](const Json& version) {
-    return std::tie(At(version, {"schema"}), At(version, {"subresources", "status"}),
-                    At(version, {"selectableFields"}));
-  };
-  const bool all_alike = std::ranges::all_of(
-      versions, [&](const Json& each) { return inputs(each) == inputs(versions[0]); });
-  const Json& old_versions =
-      old == nullptr ? At(versions, {"none"}) : At(*old, {"spec", "versions"});
-  cel::CompileBudget budget;
-  for (size_t i = 0; i < versions.size() && (i == 0 || !all_alike); ++i) {
-    const Json& version = versions[i];
-    if (i < old_versions.size() && inputs(old_versions[i]) == inputs(version)) continue;
-    const std::string at = Indexed("spec.versions", i);
-    const Json& schema = At(version, {"schema", "openAPIV3Schema"});
-    if (schema.is_null()) {
-      AddRequired(errors, at + ".schema.openAPIV3Schema", "schemas are required");
-      continue;
-    }
-    const StructuralSchemaPtr parsed = ValidateStructuralSchema(
-        schema, At(version, {"subresources"}).contains("status"),
-        all_alike ? "spec.validation.openAPIV3Schema" : at + ".schema.openAPIV3Schema", budget,
-        errors);
-    if (parsed != nullptr)
-      ValidateSelectableFields(At(version, {"selectableFields"}), *parsed,
-                               (all_alike ? "spec" : at) + ".selectableFields", errors);
-  }
-}
-
-void ValidateDeprecation(const Json& version, const std::string& at, FieldErrors& errors) {
-  const Json& warning = At(version, {"deprecationWarning"});
-  if (!warning.is_string()) return;
-  const auto& text = warning.get_ref<const std::string&>();
-  const char* problem = At(version, {"deprecated"}) != true
-                            ? "can only be set for deprecated versions"
-                        : text.size() > 256 ? "must be <= 256 characters long"
-                        : text.empty()      ? "must not be an empty string"
-                        : std::ranges::any_of(text, absl::ascii_iscntrl)
-                            ? "must only contain printable UTF-8 characters"
-                            : nullptr;
-  if (problem != nullptr) AddInvalid(errors, at + ".deprecationWarning", warning, problem);
-}
-
-void ValidateVersion(const Json& version, const std::string& at, FieldErrors& errors) {
-  const std::string name = StringAt(version, {"name"});
-  const Complaints complaints = CheckDns1035Label(name);
-  if (!complaints.empty()) AddInvalid(errors, at + ".name", name, JoinComplaints(complaints));
-  ValidateDeprecation(version, at, errors);
-  const Json& columns = At(version, {"additionalPrinterColumns"});
-  for (size_t i = 0; i < columns.size(); ++i) {
-    const std::string column = Indexed(at + ".additionalPrinterColumns", i);
-    for (const char* field : {"name", "type", "jsonPath"}) {
-      if (StringAt(columns[i], {field}).empty()) AddRequired(errors, column + "." + field);
-    }
-    ValidateOneOf(columns[i], "type", column, {"boolean", "date", "integer", "number", "string"},
-                  errors);
-    ValidateOneOf(columns[i], "format", column,
-                  {"byte", "date", "date-time", "double", "float", "int32", "int64", "password"},
-                  errors);
-    if (const std::string path = StringAt(columns[i], {"jsonPath"});
-        !path.empty() && path[0] != '.')
-      AddInvalid(errors, column + ".jsonPath", path, "must be a simple json path starting with .");
-  }
-  const Json& scale = At(version, {"subresources", "scale"});
-  if (scale.is_null()) return;
-  const std::string selector = StringAt(scale, {"labelSelectorPath"});
-  if (!selector.empty() && !selector.starts_with(".spec.") && !selector.starts_with(".status."))
-    AddInvalid(errors, at + ".subresources.scale.labelSelectorPath", selector,
-               "should be a json path under either .spec or .status");
-  for (const auto& [field, prefix] :
-       {std::pair("specReplicasPath", ".spec."), std::pair("statusReplicasPath", ".status.")}) {
-    const std::string path = StringAt(scale, {field});
-    const std::string here = at + ".subresources.scale." + field;
-    if (path.empty()) {
-      AddRequired(errors, here);
-    } else if (!path.starts_with(prefix)) {
-      AddInvalid(errors, here, path, std::string("should be a json path under ") + prefix);
-    }
-  }
-}
-
-void ValidateVersions(const Json& spec, FieldErrors& errors) {
-  const Json& versions = At(spec, {"versions"});
-  int stored = 0;
-  std::vector<std::string> names;
-  for (size_t i = 0; i < versions.size(); ++i) {
-    ValidateVersion(versions[i], Indexed("spec.versions", i), errors);
-    if (At(versions[i], {"storage"}) == true) ++stored;
-    std::string name = StringAt(versions[i], {"name"});
-    names.push_back(std::move(name));
-  }
-  Json shown = Json::array();
-  for (const std::string& name : names) shown.push_back(name);
-  if (ValuesOf(versions, "name").size() != versions.size())
-    AddInvalid(errors, "spec.versions", shown, "must contain unique version names");
-  if (stored != 1)
-    AddInvalid(errors, "spec.versions", shown,
-               "must have exactly one version marked as storage version");
-}
-
 void ValidateConversion(const Json& spec, FieldErrors& errors) {
   const Json& conversion = At(spec, {"conversion"});
-  ValidateOneOf(conversion, "strategy", "spec.conversion", {"None", "Webhook"}, errors);
+  if (At(conversion, {"strategy"}) != "None" && At(spec, {"preserveUnknownFields"}) == true)
+    AddInvalid(errors, "spec.conversion.strategy", At(conversion, {"strategy"}),
+               "must be None if spec.preserveUnknownFields is true");
   const Json& client = At(conversion, {"webhook", "clientConfig"});
   const Json& versions = At(conversion, {"webhook", "conversionReviewVersions"});
   const std::string client_at = "spec.conversion.webhookClientConfig",
@@ -222,24 +74,34 @@ void ValidateConversion(const Json& spec, FieldErrors& errors) {
   ValidateReviewVersions(versions, versions_at, errors);
 }
 
-bool HasTrueCondition(const Json& object, std::string_view type) {
-  return std::ranges::any_of(At(object, {"status", "conditions"}), [&](const Json& condition) {
-    return StringAt(condition, {"type"}) == type && At(condition, {"status"}) == "True";
-  });
-}
-
 void ValidateDefinitionUpdate(const Json& object, const Json& old, FieldErrors& errors) {
   const Json &spec = At(object, {"spec"}), &old_spec = At(old, {"spec"});
-  ValidateImmutable(At(spec, {"group"}), At(old_spec, {"group"}), "spec.group", errors);
   ValidateImmutable(At(spec, {"names", "plural"}), At(old_spec, {"names", "plural"}),
                     "spec.names.plural", errors);
-  if (HasTrueCondition(old, "Established")) {
+  if (HasCondition(old, "Established")) {
     ValidateImmutable(At(spec, {"scope"}), At(old_spec, {"scope"}), "spec.scope", errors);
     ValidateImmutable(At(spec, {"names", "kind"}), At(old_spec, {"names", "kind"}),
                       "spec.names.kind", errors);
+    if (At(spec, {"conversion", "strategy"}) == "Webhook" &&
+        HasInvalidCaBundle(At(spec, {"conversion", "webhook", "clientConfig"})))
+      AddInvalid(errors, "spec.conversion.webhookClientConfig.caBundle", "<value omitted>",
+                 "unable to load root certificates: unable to parse bytes as PEM block");
   }
-  ValidateDefinitionNames(At(object, {"status", "acceptedNames"}), "status.acceptedNames", errors);
-  const Json& stored = At(object, {"status", "storedVersions"});
+  ValidateDefinitionKinds(At(object, {"status", "acceptedNames"}), "status.acceptedNames", errors);
+}
+
+// SettleDefinitionStatus adds the storage version afterwards.
+void ValidateStoredVersions(const Json& object, FieldErrors& errors) {
+  const Json &spec = At(object, {"spec"}), &stored = At(object, {"status", "storedVersions"});
+  int storage_versions = 0;
+  for (const Json& version : At(spec, {"versions"})) {
+    if (At(version, {"storage"}) == true && ++storage_versions == 2 &&
+        std::ranges::count(stored, At(version, {"name"})) == 0)
+      AddInvalid(errors, "status.storedVersions", stored,
+                 "must have the storage version " + StringAt(version, {"name"}));
+  }
+  if (storage_versions == 0 && stored.empty())
+    AddInvalid(errors, "status.storedVersions", stored, "must have at least one stored version");
   const std::set<std::string> versions = ValuesOf(At(spec, {"versions"}), "name");
   for (size_t i = 0; i < stored.size(); ++i) {
     const std::string name = StringAt(stored[i], {});
@@ -258,11 +120,9 @@ void ValidateCustomDefinition(const Json& object, const Json* old, FieldErrors& 
   const Json& spec = At(object, {"spec"});
   const std::string name = StringAt(object, {"metadata", "name"});
   const Json& names = At(spec, {"names"});
-  if (name != StringAt(names, {"plural"}) + "." + StringAt(spec, {"group"}))
+  if (old == nullptr && name != StringAt(names, {"plural"}) + "." + StringAt(spec, {"group"}))
     AddInvalid(errors, "metadata.name", name, "must be spec.names.plural+\".\"+spec.group");
   ValidateGroup(object, errors);
-  if (At(spec, {"scope"}).empty()) AddRequired(errors, "spec.scope");
-  ValidateOneOf(spec, "scope", "spec", {"Cluster", "Namespaced"}, errors);
   // A CRD that was created as v1beta1 may keep it.
   if (At(spec, {"preserveUnknownFields"}) == true &&
       (old == nullptr || At(*old, {"spec", "preserveUnknownFields"}) != true))
@@ -273,9 +133,11 @@ void ValidateCustomDefinition(const Json& object, const Json* old, FieldErrors& 
     if (StringAt(names, {required}).empty())
       AddRequired(errors, std::string("spec.names.") + required);
   }
-  ValidateDefinitionNames(names, "spec.names", errors);
-  ValidateVersions(spec, errors);
-  ValidateSchemas(At(spec, {"versions"}), old, errors);
+  ValidateDefinitionKinds(names, "spec.names", errors);
+  if (old == nullptr || spec != At(*old, {"spec"})) {
+    ValidateCustomVersions(object, old, errors);
+    ValidateStoredVersions(object, errors);
+  }
   ValidateConversion(spec, errors);
   if (old != nullptr) ValidateDefinitionUpdate(object, *old, errors);
 }
@@ -288,10 +150,7 @@ void SetDefinitionDefaults(Json& object) {
     SetDefault(names, "singular", absl::AsciiStrToLower(kind));
     SetDefault(names, "listKind", kind + "List");
   }
-  Json& conversion = MakeObject(spec, "conversion");
-  SetDefault(conversion, "strategy", "None");
-  if (At(conversion, {"webhook", "clientConfig"}).contains("service"))
-    SetDefault(conversion["webhook"]["clientConfig"]["service"], "port", 443);
+  SetDefault(spec, "conversion", {{"strategy", "None"}});
   ForEach(spec, "versions", [](Json& version) {
     for (const char* name : {"served", "storage"}) SetDefault(version, name, false);
   });
@@ -320,9 +179,10 @@ Resource CustomResourceDefinitionRow() {
   row.categories = {"api-extensions"};
   row.has_generation = true;
   row.unconditional_update = false;
-  GiveStatus(row, Json::object(), {"labels", "annotations", "ownerReferences"});
+  GiveStatus(row);
   row.set_defaults = SetDefinitionDefaults;
   row.validate = ValidateCustomDefinition;
+  row.warn = WarnOfUnknownFormats;
   PrintCreationTime(row);
   row.columns.insert(
       row.columns.begin() + 1,

@@ -6,6 +6,7 @@
 #include "absl/strings/str_split.h"
 #include "object/names.h"
 #include "object/text.h"
+#include "server/crypto/pem_certificates.h"
 #include "server/kube/document/path.h"
 #include "server/kube/formats/url.h"
 #include "server/kube/resources/field_error.h"
@@ -60,16 +61,25 @@ void ValidateHookClient(const Json& client, const std::string& field, FieldError
   }
   if (!url.is_null()) return ValidateHookUrl(url.get<std::string>(), field + ".url", errors);
   const std::string at = field + ".service";
-  for (const char* name : {"name", "namespace"}) {
-    if (!StringAt(service, {name}).empty()) continue;
-    AddRequired(errors, at + "." + name, std::string("service ") + name + " is required");
-  }
+  // Upstream reports each under the other's path.
+  if (StringAt(service, {"name"}).empty())
+    AddRequired(errors, at + ".namespace", "service name is required");
+  if (StringAt(service, {"namespace"}).empty())
+    AddRequired(errors, at + ".name", "service namespace is required");
   const int64_t port = IntAt(service, {"port"});
   if (port < 1 || port > 65535) {
     AddInvalid(errors, at + ".port", port,
                "port is not valid: must be between 1 and 65535, inclusive");
   }
   ValidateHookPath(StringAt(service, {"path"}), at + ".path", errors);
+}
+
+bool HasInvalidCaBundle(const Json& client) {
+  const std::string pem = BytesAt(client, {"caBundle"});
+  for (const crypto::PemBlock& block : crypto::ReadPemBlocks(pem)) {
+    if (block.type == "CERTIFICATE" && crypto::ReadCertificate(block.der)) return false;
+  }
+  return !pem.empty();
 }
 
 void ValidateReviewVersions(const Json& versions, const std::string& field, FieldErrors& errors) {

@@ -9,6 +9,7 @@
 namespace pintle::server::kube {
 
 void ValidateHookClient(const Json& client, const std::string& field, FieldErrors& errors);
+bool HasInvalidCaBundle(const Json& client);
 void ValidateReviewVersions(const Json& versions, const std::string& field, FieldErrors& errors);
 
 // The first of `versions` that is "v1" or "v1beta1".

@@ -43,6 +43,8 @@ struct CustomDefinition {
   int64_t revision = 0;  // at which the CRD was read
   std::string identity;  // changes with its uid, its spec and its accepted names
   bool is_terminating = false;
+  // Objects that were created after this revision have known no other storage schema.
+  int64_t unedited_since = INT64_MAX;
 
   // Null: the CRD has no such version.
   const CustomShape* Find(std::string_view api_version) const;

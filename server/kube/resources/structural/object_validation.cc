@@ -82,6 +82,34 @@ bool DiffersOnlyInMetadata(const Json& object, const Json& old) {
          });
 }
 
+FieldErrors ErrorsOfValues(const StructuralSchema& schema, const Json& object,
+                           const Correlation& correlation, bool only_status) {
+  FieldErrors found;
+  if (!only_status) {
+    ValidateValues(schema, object, correlation, "", found);
+  } else if (const StructuralSchema* status = schema.FindProperty("status");
+             status != nullptr && object.contains("status")) {
+    ValidateValues(*status, object["status"], correlation.Member("status"), "status", found);
+  }
+  return found;
+}
+
+// Earlier releases did not check these formats, and ratcheting excuses no item of an atomic list.
+bool IsOfNewerFormat(const FieldError& error) {
+  return Contains(error.message, "Checked value must be") ||
+         Contains(error.message, "must be of type k8s");
+}
+
+FieldErrors WithoutStoredFormats(const FieldErrors& found, const FieldErrors& stored) {
+  FieldErrors added;
+  for (const FieldError& error : found) {
+    if (!IsOfNewerFormat(error) ||
+        std::ranges::count(stored, error.message, &FieldError::message) == 0)
+      added.Add(error);
+  }
+  return added;
+}
+
 }  // namespace
 
 void ValidateEmbeddedResources(const StructuralSchema& schema, const Json& value,
@@ -111,13 +139,9 @@ void ValidateCustomObject(const CustomShape& shape, const Json& object, const Js
     return AddTooLong(errors, "<nil>", kMaxCustomObjectBytes);
   const StructuralSchema& schema = shape.schema();
   const Correlation correlation(schema, object, old);
-  FieldErrors found;
-  if (!only_status) {
-    ValidateValues(schema, object, correlation, "", found);
-  } else if (const StructuralSchema* status = schema.FindProperty("status");
-             status != nullptr && object.contains("status")) {
-    ValidateValues(*status, object["status"], correlation.Member("status"), "status", found);
-  }
+  FieldErrors found = ErrorsOfValues(schema, object, correlation, only_status);
+  if (old != nullptr && !found.full() && std::ranges::any_of(found, IsOfNewerFormat))
+    found = WithoutStoredFormats(found, ErrorsOfValues(schema, *old, {}, only_status));
   ValidateEmbeddedResources(schema, object, correlation, "", found);
   FieldErrors duplicates, old_duplicates;
   FindDuplicates(schema, object, correlation, "", duplicates);

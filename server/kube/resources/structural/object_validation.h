@@ -14,6 +14,10 @@ namespace pintle::server::kube {
 void ValidateCustomObject(const CustomShape& shape, const Json& object, const Json* old,
                           bool only_status, FieldErrors& errors);
 
+// rule_validation.cc: the rules that a valid update fails only in values that it leaves unchanged.
+void WarnOfExcusedRules(const CustomShape& shape, const Json& object, const Json& old,
+                        Warnings& warnings);
+
 // --- Its parts, which also check the defaults of a schema. `path`: of `value`.
 
 // value_validation.cc: types, bounds, formats, allOf and its kin.

@@ -8,8 +8,14 @@
 
 namespace pintle::server::kube {
 
+// By the stage of validation that finds them.
+struct SchemaErrors {
+  FieldErrors keywords, structure, defaults, rules;
+  FieldErrors withheld;  // they may only follow from another error
+};
+
 // `path`: of the schema in the CRD.
 void ValidateRulesAndDefaults(const StructuralSchema& schema, const std::string& path,
-                              cel::CompileBudget& budget, FieldErrors& errors);
+                              cel::CompileBudget& budget, SchemaErrors& errors);
 
 }  // namespace pintle::server::kube

@@ -7,6 +7,7 @@
 #include "server/kube/resources/structural/field_path.h"
 #include "server/kube/resources/structural/object_validation.h"
 #include "server/kube/resources/structural/rules.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -34,8 +35,8 @@ bool HasSameContent(const Subject& subject) {
 
 class RuleRunner {
  public:
-  RuleRunner(const RuleSet& rules, cel::Budget& budget, FieldErrors& errors)
-      : rules_(rules), budget_(budget), errors_(errors) {}
+  RuleRunner(const RuleSet& rules, cel::Budget& budget, bool ratchets, FieldErrors& errors)
+      : rules_(rules), budget_(budget), ratchets_(ratchets), errors_(errors) {}
 
   void Visit(const StructuralSchema& schema, const Json& value, const Correlation& correlation,
              const Correlation& parent, const std::string& path) {
@@ -81,7 +82,8 @@ class RuleRunner {
     const cel::Value result = (*compiled.program)->Evaluate(variables, budget_);
     if (result.is_true()) return;
     if (result.is_error()) return Reject(subject, DescribeError(result.text(), rule));
-    if (!compiled.uses_old_self() && subject.nearest.IsUnchanged()) return;
+    if (ratchets_ && !compiled.uses_old_self() && subject.nearest.IsUnchanged())
+      return rules_.has_excused.store(true);
     Blame(subject, rule, Message(rule, compiled, variables));
   }
 
@@ -131,6 +133,7 @@ class RuleRunner {
 
   const RuleSet& rules_;
   cel::Budget& budget_;
+  const bool ratchets_;
   FieldErrors& errors_;
 };
 
@@ -139,7 +142,17 @@ class RuleRunner {
 void ValidateRules(const RuleSet& rules, const StructuralSchema& schema, const Json& value,
                    const Correlation& correlation, const std::string& path, cel::Budget& budget,
                    FieldErrors& errors) {
-  RuleRunner(rules, budget, errors).Visit(schema, value, correlation, {}, path);
+  RuleRunner(rules, budget, /*ratchets=*/true, errors).Visit(schema, value, correlation, {}, path);
+}
+
+void WarnOfExcusedRules(const CustomShape& shape, const Json& object, const Json& old,
+                        Warnings& warnings) {
+  if (!shape.rules().has_excused) return;
+  cel::Budget budget(cel::kObjectCostLimit);
+  FieldErrors excused;
+  RuleRunner(shape.rules(), budget, /*ratchets=*/false, excused)
+      .Visit(shape.schema(), object, {shape.schema(), object, &old}, {}, "");
+  for (const FieldError& error : excused) AddWarning(warnings, error.field, error.message);
 }
 
 }  // namespace pintle::server::kube

@@ -2,6 +2,7 @@
 // outlives it. Immutable; any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -32,6 +33,9 @@ class RuleSet {
 
   // Null: it has none.
   const NodeRules* Find(const StructuralSchema& node) const;
+
+  // Whether ratcheting has ever excused one. Until then, no update needs a second run for warnings.
+  mutable std::atomic<bool> has_excused = false;
 
  private:
   std::map<const StructuralSchema*, NodeRules> nodes_;

@@ -6,23 +6,17 @@
 
 #include <algorithm>
 #include <initializer_list>
-#include <set>
+#include <utility>
 
+#include "object/text.h"
 #include "server/kube/cel/library/regex.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/rule_checks.h"
-#include "server/kube/resources/validation.h"
+#include "server/kube/resources/structural/schema_keywords.h"
 
 namespace pintle::server::kube {
 namespace {
-
-constexpr const char* kIntOrString = "x-kubernetes-int-or-string";
-constexpr const char* kKeepsUnknown = "x-kubernetes-preserve-unknown-fields";
-constexpr const char* kEmbedded = "x-kubernetes-embedded-resource";
-constexpr const char* kListType = "x-kubernetes-list-type";
-constexpr const char* kListKeys = "x-kubernetes-list-map-keys";
-constexpr const char* kMapType = "x-kubernetes-map-type";
 
 enum class SchemaLevel { kRoot, kItem, kField };
 
@@ -35,46 +29,24 @@ class StructureChecker {
   void Check(const Json& schema, SchemaLevel level, const std::string& at);
 
  private:
-  void CheckKeywords(const Json& schema, const std::string& at);
+  void CheckPattern(const Json& schema, const std::string& at);
   void CheckExtensions(const Json& schema, const std::string& at);
   void CheckType(const Json& schema, SchemaLevel level, const std::string& at);
   void CheckMetadata(const Json& schema, SchemaLevel level, const std::string& at);
-  void CheckList(const Json& schema, const std::string& at);
-  void CheckListKeys(const Json& schema, const std::string& at);
-  void RequireType(const Json& schema, const char* type, const std::string& at, const char* why);
-  void ForbidDefaults(const Json& schema, const std::string& at, const std::string& where);
   void CheckMap(const Json& schema, SchemaLevel level, const std::string& at);
   // `owner`: the schema outside of any junctor that `nested` restricts; null when it has none.
+  // That is an error unless `owner_at` is empty. `typed_levels`: how many levels, from here down
+  // through allOf[0], may say "anyOf: [type: integer, type: string]", as an int-or-string does.
   void CheckJunctors(const Json& schema, const Json& owner, const std::string& at,
-                     const std::string& owner_at);
+                     const std::string& owner_at, int typed_levels);
   void CheckNested(const Json& nested, const Json& owner, const std::string& at,
-                   const std::string& owner_at, bool may_have_type);
+                   std::string owner_at, int typed_levels);
 
   FieldErrors& errors_;
   cel::CompileBudget patterns_;
-  bool checks_root_junctors_ = false;
 };
 
-// JSON Schema's keywords that Kubernetes does not take.
-void StructureChecker::CheckKeywords(const Json& schema, const std::string& at) {
-  for (const char* name :
-       {"$ref", "definitions", "dependencies", "patternProperties", "id", "additionalItems"}) {
-    if (!At(schema, {name}).empty())
-      AddForbidden(errors_, at + "." + name, std::string(name) + " is not supported");
-  }
-  if (!At(schema, {"$schema"}).empty())
-    AddForbidden(errors_, at + ".$schema", "schema is not supported");
-  ValidateOneOf(schema, "type", at, {"array", "boolean", "integer", "number", "object", "string"},
-                errors_);
-  if (At(schema, {kKeepsUnknown}) == false)
-    AddInvalid(errors_, at + "." + kKeepsUnknown, false, "must be true or undefined");
-  if (StringAt(schema, {"type"}) == "null")
-    AddForbidden(errors_, at + ".type",
-                 "type cannot be set to null, use nullable as an alternative");
-  if (IsSet(schema, "uniqueItems"))
-    AddForbidden(
-        errors_, at + ".uniqueItems",
-        "uniqueItems cannot be set to true since the runtime complexity becomes quadratic");
+void StructureChecker::CheckPattern(const Json& schema, const std::string& at) {
   const std::string pattern = StringAt(schema, {"pattern"});
   if (pattern.empty() || patterns_.regex_instructions < 0) return;
   const std::shared_ptr<const re2::RE2> expression = cel::CompileRegex(pattern, patterns_);
@@ -83,22 +55,6 @@ void StructureChecker::CheckKeywords(const Json& schema, const std::string& at) 
                "must be a valid regular expression, but isn't: " + expression->error());
   if (patterns_.regex_instructions < 0)
     AddForbidden(errors_, at + ".pattern", "the regular expressions of this schema are too large");
-}
-
-void StructureChecker::RequireType(const Json& schema, const char* type, const std::string& at,
-                                   const char* why) {
-  const std::string is = StringAt(schema, {"type"}),
-                    detail = std::string("must be ") + type + " if " + why;
-  if (is.empty()) return AddRequired(errors_, at + ".type", detail);
-  if (is != type) AddInvalid(errors_, at + ".type", is, detail);
-}
-
-void StructureChecker::ForbidDefaults(const Json& schema, const std::string& at,
-                                      const std::string& where) {
-  if (schema.contains("default"))
-    AddForbidden(errors_, at + ".default", "must not be set " + where);
-  for (const auto& [name, property] : At(schema, {"properties"}).items())
-    ForbidDefaults(property, Keyed(at + ".properties", name), where);
 }
 
 void StructureChecker::CheckExtensions(const Json& schema, const std::string& at) {
@@ -113,7 +69,8 @@ void StructureChecker::CheckExtensions(const Json& schema, const std::string& at
 void StructureChecker::CheckType(const Json& schema, SchemaLevel level, const std::string& at) {
   const std::string type = StringAt(schema, {"type"});
   if (IsSet(schema, kEmbedded))
-    return RequireType(schema, "object", at, "x-kubernetes-embedded-resource is true");
+    return RequireKeyword(schema, "type", "object", at, "x-kubernetes-embedded-resource is true",
+                          errors_);
   if (type.empty()) {
     if (IsSet(schema, kIntOrString) || IsSet(schema, kKeepsUnknown)) return;
     const char* where = level == SchemaLevel::kRoot ? "must not be empty at the root"
@@ -137,9 +94,6 @@ void StructureChecker::CheckMetadata(const Json& schema, SchemaLevel level, cons
     if (!property.is_null() && is != type)
       AddInvalid(errors_, Keyed(at + ".properties", name) + ".type", is,
                  std::string("must be ") + type);
-    if (level == SchemaLevel::kRoot)
-      ForbidDefaults(property, Keyed(at + ".properties", name),
-                     std::string("in top-level ") + name);
   }
   if (level != SchemaLevel::kRoot) return;
   Json rest = At(properties, {"metadata"});
@@ -154,75 +108,12 @@ void StructureChecker::CheckMetadata(const Json& schema, SchemaLevel level, cons
                  "implicitly specified");
 }
 
-void StructureChecker::CheckList(const Json& schema, const std::string& at) {
-  const Json& items = At(schema, {"items"});
-  if (items.is_array())
-    return AddForbidden(errors_, at + ".items", "items must be a schema object and not an array");
-  if (items.is_object()) {
-    Check(items, SchemaLevel::kItem, at + ".items");
-  } else if (StringAt(schema, {"type"}) == "array") {
-    AddRequired(errors_, at + ".items", "must be specified");
-  }
-  const std::string list_type = StringAt(schema, {kListType});
-  if (!At(schema, {kListKeys}).empty() && list_type != "map")
-    AddInvalid(errors_, at + "." + kListType, list_type,
-               "must be map if x-kubernetes-list-map-keys is non-empty");
-  if (!schema.contains(kListType)) return;
-  RequireType(schema, "array", at, "x-kubernetes-list-type is specified");
-  if (list_type == "atomic") return;
-  if (list_type != "set" && list_type != "map")
-    return AddNotSupported(errors_, at + "." + kListType, list_type, {"atomic", "set", "map"});
-  if (IsSet(items, "nullable"))
-    AddForbidden(errors_, at + ".items.nullable",
-                 "cannot be nullable when x-kubernetes-list-type is " + list_type);
-  if (list_type == "map") return CheckListKeys(schema, at);
-  const std::string item_type = StringAt(items, {"type"});
-  const char* merge_type = item_type == "array" ? kListType : kMapType;
-  const Json& merges = At(items, {merge_type});
-  if (merges != "atomic" && (item_type == "object" || (item_type == "array" && !merges.is_null())))
-    AddInvalid(errors_, at + ".items." + merge_type, merges,
-               "must be atomic as item of a list with x-kubernetes-list-type=set");
-}
-
-void StructureChecker::CheckListKeys(const Json& schema, const std::string& at) {
-  constexpr const char* kOfParent = "parent array's x-kubernetes-list-type is map";
-  const Json &keys = At(schema, {kListKeys}), &items = At(schema, {"items"});
-  const std::string keys_at = at + "." + kListKeys;
-  if (keys.empty())
-    AddRequired(errors_, keys_at, "must not be empty if x-kubernetes-list-type is map");
-  RequireType(items, "object", at + ".items", kOfParent);
-  const std::set<Json> required(At(items, {"required"}).begin(), At(items, {"required"}).end());
-  if (std::set<Json>(keys.begin(), keys.end()).size() != keys.size())
-    AddInvalid(errors_, keys_at, keys, "must not contain duplicate entries");
-  for (const Json& key : keys) {
-    const Json& property = At(items, {"properties", StringAt(key, {})});
-    const std::string key_at = Keyed(at + ".items.properties", StringAt(key, {}));
-    const std::string type = StringAt(property, {"type"}),
-                      is_key = "this property is in x-kubernetes-list-map-keys, ";
-    if (property.is_null())
-      return AddInvalid(errors_, keys_at, keys, "entries must all be names of item properties");
-    if (type == "array" || type == "object")
-      AddInvalid(errors_, key_at + ".type", type,
-                 std::string("must be a scalar type if ") + kOfParent);
-    if (!property.contains("default") && !required.contains(key))
-      AddRequired(errors_, key_at + ".default",
-                  is_key + "so it must have a default or be a required property");
-    if (IsSet(property, "nullable"))
-      AddForbidden(errors_, key_at + ".nullable", is_key + "so it cannot be nullable");
-  }
-}
-
 void StructureChecker::CheckMap(const Json& schema, SchemaLevel level, const std::string& at) {
   const Json& properties = At(schema, {"properties"});
-  if (schema.contains(kMapType))
-    RequireType(schema, "object", at, "x-kubernetes-map-type is specified");
-  ValidateOneOf(schema, kMapType, at, {"atomic", "granular"}, errors_);
   const Json& additional = At(schema, {"additionalProperties"});
   if (!additional.is_null()) {
     const std::string here = at + ".additionalProperties";
     if (level == SchemaLevel::kRoot) AddForbidden(errors_, here, "must not be used at the root");
-    if (!properties.empty() && additional != true)
-      AddForbidden(errors_, here, "additionalProperties and properties are mutual exclusive");
     if (IsSet(schema, kEmbedded))
       AddForbidden(errors_, here, "must not be used if x-kubernetes-embedded-resource is set");
     if (additional.is_object()) Check(additional, SchemaLevel::kField, here);
@@ -236,93 +127,118 @@ void StructureChecker::CheckMap(const Json& schema, SchemaLevel level, const std
 }
 
 void StructureChecker::CheckNested(const Json& nested, const Json& owner, const std::string& at,
-                                   const std::string& owner_at, bool may_have_type) {
-  // Upstream asks for this only of the junctors at the root.
-  if (owner.is_null() && checks_root_junctors_)
-    AddRequired(errors_, owner_at, "because it is defined in " + at);
+                                   std::string owner_at, int typed_levels) {
+  if (owner.is_null() && !owner_at.empty())
+    AddRequired(errors_, std::exchange(owner_at, ""), "because it is defined in " + at);
+  const auto below = [&](const std::string& step) {
+    return owner_at.empty() ? "" : owner_at + step;
+  };
   for (const char* name : {"type", "title", "description", kListKeys, "x-kubernetes-validations"}) {
-    if (may_have_type && std::string_view(name) == "type") continue;
     if (!At(nested, {name}).empty())
       AddForbidden(errors_, at + "." + name, "must be empty to be structural");
   }
   for (const char* name : {"additionalProperties", "default", kListType, kMapType}) {
-    if (nested.contains(name))
+    if (nested.contains(name) && (nested[name] != false || name == std::string_view("default")))
       AddForbidden(errors_, at + "." + name, "must be undefined to be structural");
   }
   for (const char* name : {"nullable", kKeepsUnknown, kEmbedded, kIntOrString}) {
     if (IsSet(nested, name))
       AddForbidden(errors_, at + "." + name, "must be false to be structural");
   }
-  CheckKeywords(nested, at);
-  CheckJunctors(nested, owner, at, owner_at);
-  if (At(nested, {"items"}).is_array())
-    AddForbidden(errors_, at + ".items", "items must be a schema object and not an array");
+  CheckPattern(nested, at);
+  CheckJunctors(nested, owner, at, owner_at, typed_levels);
   if (const Json& items = At(nested, {"items"}); items.is_object())
-    CheckNested(items, At(owner, {"items"}), at + ".items", owner_at + ".items", false);
+    CheckNested(items, At(owner, {"items"}), at + ".items", below(".items"), 0);
   const Json& properties = At(nested, {"properties"});
   for (auto it = properties.begin(); it != properties.end(); ++it) {
     const std::string here = Keyed(at + ".properties", it.key());
     if (it.key() == "metadata")
       AddForbidden(errors_, here, "must not be specified in a nested context");
     CheckNested(*it, At(owner, {"properties", it.key()}), here,
-                Keyed(owner_at + ".properties", it.key()), false);
+                below(Keyed(".properties", it.key())), 0);
   }
 }
 
 void StructureChecker::CheckJunctors(const Json& schema, const Json& owner, const std::string& at,
-                                     const std::string& owner_at) {
-  // "anyOf: [type: integer, type: string]" is how an int-or-string may say so twice.
+                                     const std::string& owner_at, int typed_levels) {
   static const Json& either = *new Json(Json::parse(R"([{"type":"integer"},{"type":"string"}])"));
-  const bool int_or_string = At(schema, {"anyOf"}) == either;
-  for (const char* junctor : {"allOf", "anyOf", "oneOf"}) {
+  for (const std::string junctor : {"allOf", "anyOf", "oneOf"}) {
     const Json& alternatives = At(schema, {junctor});
-    for (size_t i = 0; i < alternatives.size(); ++i) {
-      if (alternatives[i].is_object())
-        CheckNested(alternatives[i], owner, Indexed(at + "." + junctor, i), owner_at,
-                    int_or_string && std::string_view(junctor) == "anyOf");
-    }
+    if (typed_levels > 0 && junctor == "anyOf" && alternatives == either) continue;
+    for (size_t i = 0; i < alternatives.size(); ++i)
+      CheckNested(alternatives[i], owner, Indexed(StrCat(at, ".", junctor), i), owner_at,
+                  junctor == "allOf" && i == 0 ? typed_levels - 1 : 0);
   }
   if (const Json& negated = At(schema, {"not"}); negated.is_object())
-    CheckNested(negated, owner, at + ".not", owner_at, false);
+    CheckNested(negated, owner, at + ".not", owner_at, 0);
 }
 
 void StructureChecker::Check(const Json& schema, SchemaLevel level, const std::string& at) {
   if (!schema.is_object() || errors_.full()) return;
-  CheckKeywords(schema, at);
+  CheckPattern(schema, at);
   CheckExtensions(schema, at);
   CheckType(schema, level, at);
   CheckMetadata(schema, level, at);
-  CheckList(schema, at);
+  if (At(schema, {"type"}) == "array" && !At(schema, {"items"}).is_object())
+    AddRequired(errors_, at + ".items", "must be specified");
+  Check(At(schema, {"items"}), SchemaLevel::kItem, at + ".items");
   CheckMap(schema, level, at);
-  checks_root_junctors_ = level == SchemaLevel::kRoot;
-  CheckJunctors(schema, schema, at, at);
+  CheckJunctors(schema, schema, at, level == SchemaLevel::kRoot ? at : "", 2);
 }
 
 // The status is validated on its own, so nothing at the root may relate it to other fields.
 void CheckRootWithStatus(const Json& schema, const std::string& at, FieldErrors& errors) {
-  for (const char* name : {"allOf", "anyOf", "oneOf", "not", "default", "enum", "maxProperties",
-                           "minProperties", kEmbedded, kIntOrString, kMapType}) {
+  constexpr const char* kWhere = " at the root of the schema if the status subresource is enabled";
+  if (schema.contains("type") && schema["type"] != "object")
+    return AddInvalid(errors, at + ".type", schema["type"],
+                      StrCat("only \"object\" is allowed as the type", kWhere));
+  for (const char* name : {"allOf",
+                           "anyOf",
+                           "oneOf",
+                           "not",
+                           "default",
+                           "enum",
+                           "maxProperties",
+                           "minProperties",
+                           "nullable",
+                           "additionalProperties",
+                           "id",
+                           "$schema",
+                           "$ref",
+                           "patternProperties",
+                           "dependencies",
+                           "additionalItems",
+                           "definitions",
+                           kEmbedded,
+                           kIntOrString,
+                           kMapType,
+                           kListType,
+                           kListKeys}) {
     if (schema.contains(name))
-      AddForbidden(errors, at + "." + name,
-                   "is not allowed at the root of the schema if the status subresource is enabled");
+      return AddInvalid(errors, at, name, StrCat("is not allowed", kWhere));
   }
 }
 
 }  // namespace
 
-StructuralSchemaPtr ValidateStructuralSchema(const Json& schema, bool has_status,
-                                             const std::string& field, cel::CompileBudget& budget,
-                                             FieldErrors& errors) {
-  const size_t before = errors.size();
+bool ValidateStructuralSchema(const Json& schema, bool has_status, const std::string& field,
+                              cel::CompileBudget& budget, FieldErrors& errors,
+                              FieldErrors* withheld) {
   if (has_status) CheckRootWithStatus(schema, field, errors);
   if (IsSet(schema, "nullable"))
     AddForbidden(errors, field + ".nullable", "nullable cannot be true at the root");
-  StructureChecker(errors).Check(schema, SchemaLevel::kRoot, field);
-  const bool is_structural = errors.size() == before;
-  // Rules are checked in any case: an update is excused for the errors that its CRD had before.
-  StructuralSchemaPtr parsed = ParseStructuralSchema(schema, budget);
-  ValidateRulesAndDefaults(*parsed, field, budget, errors);
-  return is_structural ? std::move(parsed) : nullptr;
+  SchemaErrors found;
+  bool is_reported = ValidateSchemaKeywords(schema, field, found.keywords);
+  StructureChecker(found.structure).Check(schema, SchemaLevel::kRoot, field);
+  const bool is_structural = is_reported && found.structure.empty();
+  ValidateRulesAndDefaults(*ParseStructuralSchema(schema, budget), field, budget, found);
+  for (const FieldErrors* stage : {&found.structure, &found.defaults, &found.rules}) {
+    (is_reported ? errors : found.withheld).Append(*stage);
+    is_reported = is_reported && stage->empty();
+  }
+  errors.Append(found.keywords);
+  if (withheld != nullptr) withheld->Append(found.withheld);
+  return is_structural;
 }
 
 }  // namespace pintle::server::kube

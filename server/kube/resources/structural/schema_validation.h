@@ -8,9 +8,11 @@
 
 namespace pintle::server::kube {
 
-// Includes rule_checks.h. Returns the schema if nothing is wrong with its structure, else null.
-StructuralSchemaPtr ValidateStructuralSchema(const Json& schema, bool has_status,
-                                             const std::string& field, cel::CompileBudget& budget,
-                                             FieldErrors& errors);
+// Includes schema_keywords.h and rule_checks.h. Returns whether the schema is structural.
+// As upstream, an error of the structure withholds those of the defaults, and both withhold those
+// of the rules. A caller that excuses an error must therefore look at `withheld`.
+bool ValidateStructuralSchema(const Json& schema, bool has_status, const std::string& field,
+                              cel::CompileBudget& budget, FieldErrors& errors,
+                              FieldErrors* withheld = nullptr);
 
 }  // namespace pintle::server::kube

@@ -58,6 +58,14 @@ bool IsMultiple(const Json& value, double factor) {
   return std::abs(quotient - std::round(quotient)) <= 1e-9 * std::abs(quotient);
 }
 
+bool FitsNumberFormat(const StructuralSchema& schema, double number) {
+  const std::string& format = schema.rules().format;
+  if (schema.type == StructuralType::kInteger)
+    return (number >= INT32_MIN && number <= INT32_MAX) || format != "int32";
+  return schema.type != StructuralType::kNumber || std::abs(number) < 0x1.ffffffp127 ||
+         format != "float";
+}
+
 class ValueChecker {
  public:
   explicit ValueChecker(FieldErrors& errors) : errors_(errors) {}
@@ -213,6 +221,10 @@ void ValueChecker::Check(const StructuralSchema& schema, const Json& value,
   }
   if (!value.is_null()) CheckJunctors(rules, value, correlation, at);
   if (value.is_number()) CheckNumber(rules, value, at);
+  if (value.is_number() && !FitsNumberFormat(schema, value.get<double>()))
+    AddInvalid(errors_, "<nil>", "",
+               StrCat("Checked value must be of type ", schema.type_name(), " with format ",
+                      rules.format, " in ", at));
   if (value.is_string()) CheckText(rules, value, at);
   if (value.is_array()) {
     for (size_t i = 0; schema.items != nullptr && i < value.size(); ++i)
