@@ -2,12 +2,12 @@
 
 #include <utility>
 
-#include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/reviews.h"
+#include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -20,29 +20,6 @@ UserPtr SubjectOf(const Json& spec) {
   user.groups = StringsOf(At(spec, {"groups"}));
   for (const auto& [key, values] : At(spec, {"extra"}).items()) user.extra[key] = StringsOf(values);
   return std::make_shared<const User>(std::move(user));
-}
-
-FieldErrors WrongWith(const Call& call, const Json& review) {
-  FieldErrors errors;
-  const Json& spec = At(review, {"spec"});
-  const bool has_resource = !At(spec, {"resourceAttributes"}).is_null();
-  const bool has_path = !At(spec, {"nonResourceAttributes"}).is_null();
-  const auto add = [&](const char* field, const std::string& message) {
-    errors.Add({FieldError::Type::kInvalid, field, StrCat("Invalid value: ", message)});
-  };
-  if (has_resource && has_path)
-    add("spec.nonResourceAttributes", "cannot be specified in combination with resourceAttributes");
-  if (!has_resource && !has_path)
-    add("spec.resourceAttributes",
-        "null: exactly one of nonResourceAttributes or resourceAttributes must be specified");
-  if (call.resource().kind != "SelfSubjectAccessReview" && StringAt(spec, {"user"}).empty() &&
-      At(spec, {"groups"}).empty())
-    add("spec.user", "\"\": at least one of user or group must be specified");
-  if (!call.resource().namespaced) return errors;
-  if (StringAt(spec, {"resourceAttributes", "namespace"}) != call.info.name_space)
-    add("spec.resourceAttributes.namespace", "must match the namespace of the request");
-  if (has_path) add("spec.nonResourceAttributes", "disallowed on this kind of request");
-  return errors;
 }
 
 // Who asks for others passes on the selector of a list, taken apart.
@@ -84,8 +61,11 @@ Attributes WantedBy(UserPtr user, const Json& spec) {
 }
 
 void AnswerAccess(const CallPtr& call, Json review) {
-  if (FieldErrors errors = WrongWith(*call, review); !errors.empty())
-    return call->reply.SendError(Invalid(call->resource(), "", errors));
+  if (const Result<Done> placed = CheckPlace(call->info, review); !placed.ok())
+    return call->reply.SendError(placed.error());
+  FieldErrors errors;
+  call->resource().validate(review, nullptr, errors);
+  if (!errors.empty()) return call->reply.SendError(Invalid(call->resource(), "", errors));
   const Json& spec = At(review, {"spec"});
   const bool self = call->resource().kind == "SelfSubjectAccessReview";
   Attributes wanted = WantedBy(self ? call->info.user : SubjectOf(spec), spec);

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/admission_rules.h"
 #include "server/kube/resources/field_error.h"
@@ -30,10 +31,12 @@ void ValidateParamKind(const Json& kind, const std::string& field, FieldErrors& 
     AddInvalid(errors, field + ".apiVersion", version,
                "unexpected GroupVersion string: " + version);
   } else {
-    const Complaints complaints = CheckDns1035Label(version.substr(version.find('/') + 1));
-    if (!complaints.empty()) {
-      AddInvalid(errors, field + ".apiVersion", version, absl::StrJoin(complaints, ","));
-    }
+    const size_t slash = version.find('/');
+    const std::string group = slash == std::string::npos ? "" : version.substr(0, slash),
+                      name = version.substr(slash + 1);
+    if (!group.empty())
+      AddComplaints(errors, field + ".apiVersion", group, CheckDns1123Subdomain(group));
+    AddComplaints(errors, field + ".apiVersion", name, CheckDns1035Label(name));
   }
   const std::string name = StringAt(kind, {"kind"});
   if (name.empty()) return AddRequired(errors, field + ".kind");
@@ -63,8 +66,9 @@ void ValidatePolicy(const Json& spec, AdmissionCompiler& compiler, FieldErrors& 
   for (size_t i = 0; i < variables.size(); ++i) {
     const std::string at = Indexed("spec.variables", i);
     const std::string name = StringAt(variables[i], {"name"});
-    if (!name.empty() && !IsIdentifier(name))
-      AddInvalid(errors, at + ".name", name, "name is not a valid CEL identifier");
+    if (IsBlank(name)) AddRequired(errors, at + ".name", "name is not specified");
+    if (!IsBlank(name) && !IsIdentifier(name))
+      AddInvalid(errors, at + ".name", name, "must be a valid CEL identifier");
     const std::string expression = StringAt(variables[i], {"expression"});
     if (IsBlank(expression)) {
       AddRequired(errors, at + ".expression", "expression is not specified");
@@ -88,9 +92,9 @@ void ValidateCheck(const Json& check, AdmissionCompiler& compiler, const std::st
   }
   const std::string message = StringAt(check, {"message"});
   if (!message.empty() && IsBlank(message)) {
-    AddInvalid(errors, field + ".message", message, "message must be non-empty if specified");
-  } else if (message.find_first_of("\r\n") != std::string::npos) {
-    AddInvalid(errors, field + ".message", message, "message must not contain line breaks");
+    AddInvalid(errors, field + ".message", message, "must be non-empty if specified");
+  } else if (Trim(message).find_first_of("\r\n") != std::string::npos) {
+    AddInvalid(errors, field + ".message", message, "must not contain line breaks");
   }
 }
 
@@ -110,11 +114,12 @@ void ValidateAuditAnnotations(const Json& notes, AdmissionCompiler& compiler,
     const std::string value = StringAt(notes[i], {"valueExpression"});
     if (IsBlank(value)) {
       AddRequired(errors, at + ".valueExpression", "valueExpression is not specified");
-    } else if (value.size() > kMostBytes) {
+    } else if (Trim(value).size() > kMostBytes) {
       AddRequired(errors, at + ".valueExpression", "must not exceed 5120 bytes in length");
+    } else {
+      ValidateCompiled(compiler.Compile(value, ExpressionUse::kAuditValue), at + ".valueExpression",
+                       errors);
     }
-    ValidateCompiled(compiler.Compile(value, ExpressionUse::kAuditValue), at + ".valueExpression",
-                     errors);
   }
 }
 
@@ -157,10 +162,22 @@ void ValidateMutation(const Json& mutation, AdmissionCompiler& compiler, const s
   }
 }
 
+// Static manifests are exempt: one that an earlier release loaded must not stop the start.
+void ValidateMutatedOperations(const Json& object, const char* match, FieldErrors& errors) {
+  if (HasStaticName(object)) return;
+  for (const Json& rule : At(object, {"spec", match, "resourceRules"})) {
+    for (const Json& operation : At(rule, {"operations"}))
+      ValidateOneOf({{"operations", operation}}, "operations",
+                    StrCat("spec.", match, ".resourceRules"), {"*", "CONNECT", "CREATE", "UPDATE"},
+                    errors);
+  }
+}
+
 void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   AdmissionCompiler compiler(spec, /*is_stored=*/false);
   ValidatePolicy(spec, compiler, errors);
+  ValidateMutatedOperations(object, "matchConstraints", errors);
   const Json& mutations = At(spec, {"mutations"});
   for (size_t i = 0; i < mutations.size(); ++i) {
     ValidateMutation(mutations[i], compiler, Indexed("spec.mutations", i), errors);
@@ -194,7 +211,8 @@ void ValidateBinding(const Json& object, bool has_actions, FieldErrors& errors) 
   const Json& spec = At(object, {"spec"});
   ValidateParamRef(At(spec, {"paramRef"}), errors);
   ValidateMatchResources(At(spec, {"matchResources"}), "spec.matchResources", errors);
-  if (has_actions) ValidateActions(At(spec, {"validationActions"}), errors);
+  if (has_actions) return ValidateActions(At(spec, {"validationActions"}), errors);
+  ValidateMutatedOperations(object, "matchResources", errors);
 }
 
 std::string ParamText(const Json& reference) {
@@ -203,14 +221,6 @@ std::string ParamText(const Json& reference) {
   if (name.empty()) return FormatLabelSelector(At(reference, {"selector"}));
   const std::string name_space = StringAt(reference, {"namespace"});
   return (name_space.empty() ? "*" : name_space) + "/" + name;
-}
-
-Resource AdmissionRow(const char* kind, const char* plural) {
-  Resource row =
-      PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
-  row.namespaced = false;
-  row.has_generation = true;
-  return row;
 }
 
 Resource PolicyRow(const char* kind, const char* plural, const char* rules,

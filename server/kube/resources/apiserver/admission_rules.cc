@@ -6,7 +6,8 @@
 #include "object/names.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
-#include "server/kube/resources/validation.h"
+#include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -92,13 +93,31 @@ void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler
   }
 }
 
+bool HasStaticName(const Json& object) {
+  return StringAt(object, {"metadata", "name"}).ends_with(".static.k8s.io");
+}
+
+Resource AdmissionRow(const char* kind, const char* plural) {
+  Resource row =
+      PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
+  row.namespaced = false;
+  row.has_generation = true;
+  row.unconditional_update = false;
+  row.warn = [](const Json& object, const Json*, Warnings& warnings) {
+    if (HasStaticName(object))
+      AddWarning(warnings, "metadata.name",
+                 "names ending with \".static.k8s.io\" are reserved for static manifest-based "
+                 "configurations and cannot be managed via the API");
+  };
+  return row;
+}
+
 void SetMatchDefaults(Json& match) {
   for (const char* name : {"namespaceSelector", "objectSelector"}) MakeObject(match, name);
 }
 
 void ValidateMatchResources(const Json& match, const std::string& field, FieldErrors& errors) {
   if (match.is_null()) return;
-  ValidateLabelSelector(At(match, {"objectSelector"}), field + ".labelSelector", errors);
   for (const char* name : {"resourceRules", "excludeResourceRules"}) {
     const Json& rules = At(match, {name});
     for (size_t i = 0; i < rules.size(); ++i) {

@@ -1,5 +1,5 @@
 // What webhooks and admission policies have in common: which requests they are for.
-// Source: kube-apiserver 1.33, pkg/apis/admissionregistration/validation.
+// Source: kube-apiserver 1.36, pkg/apis/admissionregistration/validation.
 // Pure; any thread.
 #pragma once
 
@@ -11,6 +11,8 @@
 
 namespace pintle::server::kube {
 
+Resource AdmissionRow(const char* kind, const char* plural);
+bool HasStaticName(const Json& object);  // as the objects of static manifests have
 void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors);
 bool IsBlank(const std::string& text);
 void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,

@@ -1,6 +1,7 @@
 #include <string>
 
 #include "object/names.h"
+#include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -69,6 +70,15 @@ Resource APIServiceRow() {
   row.unconditional_update = false;
   GiveStatus(row, Json::object(), AllClientMetadata());
   row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
+  row.prepare_for_create = [](Json& object, absl::Time now) {
+    object["status"] = Json::object();
+    if (!At(object, {"spec", "service"}).is_null()) return;
+    object["status"]["conditions"].push_back({{"type", "Available"},
+                                              {"status", "True"},
+                                              {"reason", "Local"},
+                                              {"message", "Local APIServices are always available"},
+                                              {"lastTransitionTime", Rfc3339Seconds(now)}});
+  };
   row.validate = ValidateApiService;
   row.columns = {NameColumn(), TextColumn("Service", "Service of the aggregated API server."),
                  TextColumn("Available", "Whether the API server is available."), AgeColumn()};

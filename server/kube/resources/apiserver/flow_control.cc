@@ -1,10 +1,12 @@
 // FlowSchema and PriorityLevelConfiguration.
 #include <algorithm>
+#include <cmath>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"
 #include "server/kube/resources/field_error.h"
@@ -170,6 +172,10 @@ void ValidateQueuing(const Json& queuing, FieldErrors& errors) {
   if (hand > queues) {
     AddInvalid(errors, field + "handSize", hand,
                "should not be greater than queues (" + std::to_string(queues) + ")");
+  } else if (hand > 0 && std::log2(queues) * static_cast<double>(hand) > 60) {
+    AddInvalid(errors, field + "handSize", hand,
+               StrCat("required entropy bits of deckSize ", queues, " and handSize ", hand,
+                      " should not be greater than 60"));
   }
 }
 
@@ -194,8 +200,12 @@ void ValidatePriorityLevel(const Json& object, const Json*, FieldErrors& errors)
   const Json& limited = At(spec, {"limited"});
   const Json& exempt = At(spec, {"exempt"});
   if ((StringAt(object, {"metadata", "name"}) == "exempt") != (type == "Exempt")) {
-    AddInvalid(errors, "spec.type", type, "type must be 'Exempt' if and only if name is 'exempt'");
+    AddInvalid(errors, "spec.type", type, "must be 'Exempt' if and only if `name` is 'exempt'");
   }
+  constexpr const char* kInternal = "flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares";
+  if (At(object, {"metadata", "annotations"}).contains(kInternal))
+    AddForbidden(errors, "metadata.annotations",
+                 StrCat("annotation '", kInternal, "' is forbidden"));
   ValidateMandatorySpec(object, DefaultPriorityLevels(), errors);
   if (type == "Exempt") {
     if (!limited.is_null()) {

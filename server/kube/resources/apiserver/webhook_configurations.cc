@@ -57,11 +57,7 @@ void ValidateWebhooks(const Json& object, const Json*, FieldErrors& errors) {
 }
 
 Resource WebhookRow(const char* kind, const char* plural) {
-  Resource row =
-      PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
-  row.namespaced = false;
-  row.has_generation = true;
-  row.unconditional_update = false;
+  Resource row = AdmissionRow(kind, plural);
   row.set_defaults = SetWebhookDefaults;
   row.validate = ValidateWebhooks;
   row.columns = {NameColumn(), {"Webhooks", "integer", "", "Number of webhooks.", 0}, AgeColumn()};

@@ -4,8 +4,10 @@
 #include <vector>
 
 #include "object/durations.h"
+#include "object/text.h"
 #include "object/times.h"
 #include "server/crypto/certificate_request.h"
+#include "server/crypto/pem_certificates.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -68,7 +70,7 @@ void ValidateDecisions(const Json& conditions, FieldErrors& errors) {
     }
     if ((type == "Approved" && seen.contains("Denied")) ||
         (type == "Denied" && seen.contains("Approved"))) {
-      AddInvalid(errors, at + ".type", type,
+      AddInvalid(errors, "status.conditions", type,
                  "Approved and Denied conditions are mutually exclusive");
     }
     if (!seen.insert(type).second) AddDuplicate(errors, at + ".type", type);
@@ -90,11 +92,18 @@ void ValidateRequestSignature(const Json& spec, FieldErrors& errors) {
                std::string(verified.message()));
 }
 
-void ValidateIssuedCertificate(const Json& status, FieldErrors& errors) {
-  if (!StringAt(status, {"certificate"}).empty() &&
-      BytesAt(status, {"certificate"}).find("-----BEGIN CERTIFICATE-----") == std::string::npos)
-    AddInvalid(errors, "status.certificate", "<certificate data>",
-               "must contain at least one CERTIFICATE PEM block");
+void ValidateIssuedCertificate(const std::string& pem, FieldErrors& errors) {
+  const auto reject = [&](const std::string& why) {
+    AddInvalid(errors, "status.certificate", "<certificate data>", why);
+  };
+  const std::vector<crypto::PemBlock> blocks = crypto::ReadPemBlocks(pem);
+  if (blocks.empty() && !pem.empty()) reject("must contain at least one CERTIFICATE PEM block");
+  for (const crypto::PemBlock& block : blocks) {
+    if (block.type != "CERTIFICATE")
+      return reject("only CERTIFICATE PEM blocks are allowed, found " + Quoted(block.type));
+    if (block.has_headers) return reject("no PEM block headers are permitted");
+    if (!crypto::ReadCertificate(block.der)) return reject("x509: malformed certificate");
+  }
 }
 
 void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& errors) {
@@ -102,6 +111,9 @@ void ValidateSigningRequest(const Json& object, const Json* old, FieldErrors& er
   if (old == nullptr) ValidateRequestSignature(spec, errors);
   ValidateUsages(At(spec, {"usages"}), errors);
   ValidateSignerName(StringAt(spec, {"signerName"}), "spec.signerName", errors);
+  if (At(spec, {"signerName"}) == "kubernetes.io/legacy-unknown")
+    AddInvalid(errors, "spec.signerName", spec["signerName"],
+               "the legacy signerName is not allowed via this API version");
   ValidateDecisions(At(object, {"status", "conditions"}), errors);
   if (old == nullptr) return;
   for (const char* type : {"Approved", "Denied", "Failed"}) {
@@ -130,23 +142,27 @@ Subresource SignerPart() {
   Subresource part = StatusSubresource();
   part.keep = [](Json& object, const Json& old, absl::Time now) {
     DateConditions(object, old, now);
+    for (const char* type : kDecisions) {
+      const std::vector<Json> before = ConditionsOf(old, type);
+      if (ConditionsOf(object, type).size() != before.size()) continue;
+      auto kept = before.begin();
+      ForEach(MakeObject(object, "status"), "conditions", [&](Json& condition) {
+        if (At(condition, {"type"}) == type) condition = *kept++;
+      });
+    }
   };
   part.validate = [](const Json& object, const Json& old, FieldErrors& errors) {
     for (const char* type : kDecisions) {
-      const std::vector<Json> now = ConditionsOf(object, type);
-      const std::vector<Json> before = ConditionsOf(old, type);
-      if (now.size() < before.size() || now == before) continue;
-      AddForbidden(errors, "status.conditions",
-                   std::string("updates may not ") +
-                       (now.size() > before.size() ? "add" : "modify") + " a condition of type \"" +
-                       type + "\"");
+      if (ConditionsOf(object, type).size() > ConditionsOf(old, type).size())
+        AddForbidden(errors, "status.conditions",
+                     "updates may not add a condition of type " + Quoted(type));
     }
     const std::string before = StringAt(old, {"status", "certificate"});
     if (!before.empty() && before != StringAt(object, {"status", "certificate"})) {
       AddForbidden(errors, "status.certificate",
                    "updates may not modify existing certificate content");
     }
-    if (before.empty()) ValidateIssuedCertificate(At(object, {"status"}), errors);
+    ValidateIssuedCertificate(BytesAt(object, {"status", "certificate"}), errors);
   };
   return part;
 }

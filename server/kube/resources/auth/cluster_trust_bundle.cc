@@ -27,6 +27,7 @@ std::string ProblemOfAnchor(const crypto::PemBlock& block) {
 }
 
 void ValidateTrustAnchors(const std::string& pem, FieldErrors& errors) {
+  if (pem.size() > size_t{1} << 20) return;  // the schema rejects it
   const auto reject = [&errors](const std::string& why) {
     AddInvalid(errors, "spec.trustBundle", "<value omitted>", why);
   };

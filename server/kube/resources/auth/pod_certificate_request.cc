@@ -23,14 +23,6 @@ namespace {
 
 constexpr char kChainField[] = "status.certificateChain";
 
-absl::StatusOr<std::string> RequestedKey(const Json& request) {
-  constexpr size_t kMaxStubBytes = 10240;
-  const std::string der = BytesAt(request, {"spec", "stubPKCS10Request"});
-  if (der.size() > kMaxStubBytes)
-    return absl::InvalidArgumentError(StrCat("may not be more than ", kMaxStubBytes, " bytes"));
-  return crypto::ReadPodKey(der);
-}
-
 void ValidatePodCertificateRequest(const Json& object, const Json* old, FieldErrors& errors) {
   constexpr int64_t kMinSeconds = 3600;
   const Json& spec = At(object, {"spec"});
@@ -43,7 +35,11 @@ void ValidatePodCertificateRequest(const Json& object, const Json* old, FieldErr
   if (seconds < kMinSeconds || seconds > most)
     AddInvalid(errors, "spec.maxExpirationSeconds", seconds,
                StrCat("must be in the range [", kMinSeconds, ", ", most, "]"));
-  if (const absl::Status key = RequestedKey(object).status(); !key.ok())
+  constexpr int kMaxStubBytes = 10240;
+  const std::string stub = BytesAt(spec, {"stubPKCS10Request"});
+  if (stub.size() > kMaxStubBytes)
+    return AddTooLong(errors, "spec.stubPKCS10Request", kMaxStubBytes);
+  if (const absl::Status key = crypto::ReadPodKey(stub).status(); !key.ok())
     AddInvalid(errors, "spec.stubPKCS10Request", "<value omitted>", std::string(key.message()));
 }
 
@@ -57,7 +53,7 @@ std::string PodCertificateState(const Json& request) {
 
 void ValidateSingleDecision(const Json& conditions, FieldErrors& errors) {
   for (size_t i = 0; i < conditions.size(); ++i) {
-    const std::string at = Indexed("status.conditions", i);
+    const std::string at = Indexed("status.conditions.", i);  // sic
     ValidateOneOf(conditions[i], "type", at, {"Issued", "Denied", "Failed"}, errors);
     ValidateOneOf(conditions[i], "status", at, {"True"}, errors);
     if (i > 0)
@@ -84,14 +80,19 @@ void ValidateLeafTimes(const Json& request, const crypto::CertificateFacts& leaf
                        FieldErrors& errors) {
   constexpr absl::Duration kMargin = absl::Minutes(10);
   const Json& status = At(request, {"status"});
+  for (const std::string name : {"notBefore", "notAfter", "beginRefreshAt"}) {
+    if (!status.contains(name))
+      AddRequired(errors, "status." + name,
+                  "must be present and consistent with the issued certificate");
+  }
+  if (!errors.empty()) return;
   const auto reject = [&](const std::string& name, const std::string& why) {
-    if (!status.contains(name)) return AddRequired(errors, "status." + name, why);
     AddInvalid(errors, "status." + name, status[name], why);
   };
   if (TimeOf(At(status, {"notBefore"})) != leaf.not_before)
-    reject("notBefore", "must be set to the NotBefore time encoded in the leaf certificate");
+    return reject("notBefore", "must be set to the NotBefore time encoded in the leaf certificate");
   if (TimeOf(At(status, {"notAfter"})) != leaf.not_after)
-    reject("notAfter", "must be set to the NotAfter time encoded in the leaf certificate");
+    return reject("notAfter", "must be set to the NotAfter time encoded in the leaf certificate");
   const absl::Duration lifetime = leaf.not_after - leaf.not_before;
   const int64_t most = IntAt(request, {"spec", "maxExpirationSeconds"});
   if (lifetime < absl::Hours(1) || lifetime > absl::Seconds(most))
@@ -124,7 +125,8 @@ void ValidateIssuedChain(const Json& request, FieldErrors& errors) {
     if (!leaf) leaf = std::move(certificate);
   }
   if (!leaf) return reject("issued certificate chain must contain at least one certificate");
-  if (const absl::StatusOr<std::string> key = RequestedKey(request);
+  if (const absl::StatusOr<std::string> key =
+          crypto::ReadPodKey(BytesAt(request, {"spec", "stubPKCS10Request"}));
       !key.ok() || *key != leaf->public_key)
     return reject("leaf certificate was not issued to the requested public key");
   ValidateLeafNames(*leaf, errors);

@@ -36,11 +36,8 @@ void ValidateEventNamespace(const Json& object, bool newer, FieldErrors& errors)
 // Events with eventTime are of the newer style, which asks for more.
 void ValidateNewer(const Json& object, FieldErrors& errors) {
   const std::string reporter = StringAt(object, {"reportingComponent"});
-  if (reporter.empty()) {
-    AddRequired(errors, "reportingComponent");
-  } else {
-    AddComplaints(errors, "reportingComponent", reporter, CheckQualifiedName(reporter));
-  }
+  if (reporter.empty()) AddRequired(errors, "reportingComponent");
+  AddComplaints(errors, "reportingComponent", reporter, CheckQualifiedName(reporter));
   const std::string instance = StringAt(object, {"reportingInstance"});
   if (instance.empty()) AddRequired(errors, "reportingInstance");
   if (instance.size() > 128) {

@@ -45,6 +45,9 @@ void ValidateSeries(const Json& event, FieldErrors& errors) {
 void ValidateNewEvent(const Json& event, FieldErrors& errors) {
   const std::string name = StringAt(event, {"metadata", "name"});
   AddComplaints(errors, "metadata.name", name, CheckDns1123Subdomain(name));
+  const Json& finalizers = At(event, {"metadata", "finalizers"});
+  for (size_t i = 0; i < finalizers.size(); ++i)
+    ValidateFinalizerOwner(StringAt(finalizers[i], {}), Indexed("metadata.finalizers", i), errors);
   ValidateSeries(event, errors);
   if (!At(event, {"eventTime"}).is_string()) AddRequired(errors, "eventTime");
   const std::string type = StringAt(event, {"type"});
@@ -79,7 +82,12 @@ Resource EventV1Row(const Resource& stored) {
   Resource row = OtherVersion(stored, "io.k8s.api.events.v1", EventFromStored, EventToStored);
   row.group = "events.k8s.io";
   row.validate = [core = row.validate](const Json& object, const Json* old, FieldErrors& errors) {
-    core(object, old, errors);
+    FieldErrors found;
+    core(object, old, found);
+    for (FieldError error : found) {
+      if (error.field == "reportingComponent") error.field = "reportingController";
+      errors.Add(std::move(error));
+    }
     if (old == nullptr) return ValidateNewEvent(object, errors);
     ValidateChangedEvent(object, *old, errors);
   };

@@ -26,7 +26,10 @@ std::string SystemClassProblem(const std::string& name, int64_t value, bool is_d
 void ValidatePriorityClass(const Json& object, const Json* old, FieldErrors& errors) {
   const std::string name = StringAt(object, {"metadata", "name"});
   const int64_t value = IntAt(object, {"value"});
-  if (name.starts_with("system-")) {
+  if (old != nullptr) {
+    if (value != IntAt(*old, {"value"}))
+      AddForbidden(errors, "value", "may not be changed in an update.");
+  } else if (name.starts_with("system-")) {
     const std::string problem =
         SystemClassProblem(name, value, At(object, {"globalDefault"}) == true);
     if (!problem.empty()) {
@@ -39,10 +42,6 @@ void ValidatePriorityClass(const Json& object, const Json* old, FieldErrors& err
     AddForbidden(
         errors, "value",
         "maximum allowed value of a user defined priority is " + std::to_string(kMostUserPriority));
-  }
-  if (old == nullptr) return;
-  if (value != IntAt(*old, {"value"})) {
-    AddForbidden(errors, "value", "may not be changed in an update.");
   }
 }
 

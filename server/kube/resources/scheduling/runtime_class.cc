@@ -1,10 +1,13 @@
+#include <set>
 #include <string>
 
 #include "object/names.h"
 #include "server/kube/document/path.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -14,7 +17,22 @@ void ValidateRuntimeClass(const Json& object, const Json*, FieldErrors& errors) 
   if (!overhead.is_null()) {
     ValidateResources({{"limits", overhead}}, "overhead", PodContext(), errors);
   }
-  ValidateTolerations(At(object, {"scheduling", "tolerations"}), "scheduling.tolerations", errors);
+  const Json& tolerations = At(object, {"scheduling", "tolerations"});
+  ValidateTolerations(tolerations, "scheduling.tolerations", errors);
+  std::set<Json> seen;
+  for (size_t i = 0; i < tolerations.size(); ++i) {
+    Json identity = tolerations[i];
+    if (identity.is_object()) identity.erase("tolerationSeconds");
+    if (!seen.insert(identity).second)
+      AddDuplicate(errors, Indexed("scheduling.tolerations", i), identity);
+  }
+}
+
+void WarnOfRuntimeClass(const Json& object, const Json*, Warnings& warnings) {
+  for (const auto& [key, value] : At(object, {"scheduling", "nodeSelector"}).items()) {
+    if (const std::string text = NodeLabelDeprecation(key); !text.empty())
+      AddWarning(warnings, "scheduling.nodeSelector", text);
+  }
 }
 
 }  // namespace
@@ -26,6 +44,7 @@ Resource RuntimeClassRow() {
   row.unconditional_update = false;
   row.unobeyed = "Pintle stores RuntimeClasses, but its simulated nodes run no containers";
   row.validate = ValidateRuntimeClass;
+  row.warn = WarnOfRuntimeClass;
   row.columns = {NameColumn(), TextColumn("Handler", "Container runtime handler."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"handler"}),
