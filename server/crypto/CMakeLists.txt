@@ -5,6 +5,7 @@ pintle_sources(pintle_etcd
     value_cipher.cc
   COLD
     certificate_request.cc
+    key_pair.cc
     pem_certificates.cc
     public_keys.cc
     sealed.cc

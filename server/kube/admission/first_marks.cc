@@ -15,15 +15,10 @@ void AddIfMissing(Json& list, const Json& value) {
 
 }  // namespace
 
-Result<Done> ProtectClaim(AdmissionRequest& request, Json& claim) {
+Result<Done> ProtectStorage(AdmissionRequest& request, Json& object) {
+  const std::string& kind = request.context.info.resource->short_names.front();  // pv, pvc or vac
   if (request.is_create())
-    AddIfMissing(claim["metadata"]["finalizers"], "kubernetes.io/pvc-protection");
-  return Done{};
-}
-
-Result<Done> ProtectVolume(AdmissionRequest& request, Json& volume) {
-  if (request.is_create())
-    AddIfMissing(volume["metadata"]["finalizers"], "kubernetes.io/pv-protection");
+    AddIfMissing(object["metadata"]["finalizers"], "kubernetes.io/" + kind + "-protection");
   return Done{};
 }
 

@@ -46,8 +46,7 @@ Result<Done> AddDefaultTolerations(AdmissionRequest& request, Json& pod);
 // claim_resize.cc
 Result<Done> CheckClaimResize(AdmissionRequest& request, const Json& claim);
 // first_marks.cc
-Result<Done> ProtectClaim(AdmissionRequest& request, Json& claim);
-Result<Done> ProtectVolume(AdmissionRequest& request, Json& volume);
+Result<Done> ProtectStorage(AdmissionRequest& request, Json& object);
 Result<Done> TaintNewNode(AdmissionRequest& request, Json& node);
 // pod_security.cc
 Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_space);

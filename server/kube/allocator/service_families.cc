@@ -100,6 +100,13 @@ void CheckFamilies(const Json& spec, const Json& configured, FieldErrors& errors
   }
 }
 
+void CheckKeptIps(const Json& ips, const Json& old_ips, FieldErrors& errors) {
+  for (size_t i = 0; i < std::min(ips.size(), old_ips.size()); ++i) {
+    if (ips[i] != old_ips[i])
+      AddInvalid(errors, Indexed("spec.clusterIPs", i), ips, "may not change once set");
+  }
+}
+
 }  // namespace
 
 Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<IpPrefix>& ranges) {
@@ -112,6 +119,8 @@ Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<
   for (const IpPrefix& range : ranges) configured.push_back(range.address.is_v6 ? "IPv6" : "IPv4");
   InferFamilies(spec, configured, errors);
   if (errors.empty() && !IsHeadlessWithoutSelector(spec)) CheckFamilies(spec, configured, errors);
+  if (errors.empty() && old != nullptr)
+    CheckKeptIps(At(spec, {"clusterIPs"}), At(*old, {"spec", "clusterIPs"}), errors);
   if (!errors.empty()) return InvalidKind("", "Service", Name(service), errors);
   FillFamilies(spec, configured);
   return Done{};

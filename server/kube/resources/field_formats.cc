@@ -60,7 +60,7 @@ Complaints HostOrWildcard(std::string_view host) {
 template <Complaints (*kCheck)(std::string_view)>
 Complaints AndNoIp(std::string_view host) {
   Complaints complaints = kCheck(host);
-  if (IsIpAddress(host)) complaints.emplace_back("must be a DNS name, not an IP address");
+  if (ParseLegacyIp(host)) complaints.emplace_back("must be a DNS name, not an IP address");
   return complaints;
 }
 
@@ -209,6 +209,17 @@ void NamedReference(const Json& reference, Text field, FieldErrors& errors) {
   if (StringAt(reference, {"name"}).empty()) AddRequired(errors, field + ".name");
 }
 
+void NamespacedReference(const Json& reference, Text field, FieldErrors& errors) {
+  NamedReference(reference, field, errors);
+  if (StringAt(reference, {"namespace"}).empty()) AddRequired(errors, field + ".namespace");
+}
+
+void RoleSelector(const Json& selector, Text field, FieldErrors& errors) {
+  const size_t before = errors.size();
+  ValidateLabelSelector(selector, field, errors);
+  if (errors.size() != before) AddInvalid(errors, field, nullptr, "invalid label selector.");
+}
+
 void SecretReference(const Json& reference, Text field, FieldErrors& errors) {
   for (const auto& [member, check] :
        {std::pair("name", &CheckDns1123Subdomain), std::pair("namespace", &CheckDns1123Label)}) {
@@ -262,6 +273,7 @@ constexpr FieldFormat kFormats[] = {
     {"labels", ValidateLabels, /*of_whole_map=*/true},
     {"name-prefix", Named<NamePrefix>},
     {"named-reference", NamedReference},
+    {"namespaced-reference", NamespacedReference},
     {"no-backsteps", OfText<ValidateNoBacksteps>},
     {"nonempty-if-set", Named<NonEmpty>},
     {"nonnegative-quantity", NonNegativeQuantity},
@@ -272,6 +284,7 @@ constexpr FieldFormat kFormats[] = {
     {"provisioner", Named<Provisioner>},
     {"qualified-name", Named<CheckQualifiedName>},
     {"relative-path", OfText<ValidateDescendingPath>},
+    {"role-selector", RoleSelector},
     {"routable-ip", OfText<RoutableIp>},
     {"secret-reference", SecretReference},
     {"semver", Named<Semver>},

@@ -74,11 +74,13 @@ void SliceToStored(Json& slice) {
 }  // namespace
 
 std::vector<Resource> OlderVersionRows(std::span<const Resource> rows) {
+  Resource slices = StoredRow(rows, "EndpointSlice");
+  slices.prepare_for_create = [](Json&, absl::Time) {};  // v1 drops the topology there
+  slices.prepare_for_update = [](Json&, const Json&) {};
   return {
       OtherVersion(StoredRow(rows, "HorizontalPodAutoscaler"), "io.k8s.api.autoscaling.v2beta2"),
       OtherVersion(StoredRow(rows, "CronJob"), "io.k8s.api.batch.v1beta1"),
-      OtherVersion(StoredRow(rows, "EndpointSlice"), "io.k8s.api.discovery.v1beta1",
-                   SliceFromStored, SliceToStored),
+      OtherVersion(slices, "io.k8s.api.discovery.v1beta1", SliceFromStored, SliceToStored),
       OtherVersion(StoredRow(rows, "PodDisruptionBudget"), "io.k8s.api.policy.v1beta1",
                    BudgetFromStored, BudgetToStored),
       OtherVersion(StoredRow(rows, "CSIStorageCapacity"), "io.k8s.api.storage.v1beta1"),

@@ -5,6 +5,7 @@
 
 #include "object/names.h"
 #include "object/quantity.h"
+#include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
 
@@ -84,19 +85,35 @@ void ValidateQuotaResourceName(const std::string& name, const std::string& field
 }
 
 void ValidateResourceAmount(std::string_view name, const Json& amount, const std::string& field,
-                            FieldErrors& errors) {
+                            FieldErrors& errors, bool in_pod) {
   const absl::StatusOr<Quantity> quantity = Quantity::Parse(amount.get<std::string>());
   if (!quantity.ok()) return;
   if (quantity->is_negative()) {
     AddInvalid(errors, field, amount, "must be greater than or equal to 0");
   }
-  if (IsHugePages(name) && !IsWholePages(name, *quantity)) {
+  if (in_pod && IsHugePages(name) && !IsWholePages(name, *quantity)) {
     AddInvalid(errors, field, amount,
                quantity->Canonical() + " is not positive integer multiple of " + std::string(name));
   }
   const bool counted = IsAmong(kCountedResources, name) ||
                        (!IsNativeResource(name) && !name.starts_with("requests."));
   if (counted && !quantity->is_whole()) AddInvalid(errors, field, amount, "must be an integer");
+}
+
+void RoundResourceLists(Json& parent, std::initializer_list<const char*> lists) {
+  const auto is_fine = [](const Json& amount) {  // "5u", "5n", "5e-6"
+    return StringAt(amount, {}).find_first_of("un-") != std::string::npos;
+  };
+  for (const char* list : lists) {
+    const Json& amounts = At(parent, {list});
+    if (std::none_of(amounts.begin(), amounts.end(), is_fine)) continue;
+    for (Json& amount : parent[list]) {
+      absl::StatusOr<Quantity> quantity = Quantity::Parse(StringAt(amount, {}));
+      if (!quantity.ok()) continue;
+      quantity->RoundUpToMilli();
+      amount = quantity->Canonical();
+    }
+  }
 }
 
 }  // namespace pintle::server::kube

@@ -21,8 +21,10 @@ void ValidateContainerResourceName(const std::string& name, const std::string& f
                                    FieldErrors& errors);
 void ValidateQuotaResourceName(const std::string& name, const std::string& field,
                                FieldErrors& errors);
-// Not below zero, and whole where things are counted.
+// Not below zero, and whole where things are counted. In a pod, huge pages are whole too.
 void ValidateResourceAmount(std::string_view name, const Json& amount, const std::string& field,
-                            FieldErrors& errors);
+                            FieldErrors& errors, bool in_pod = true);
+// Rounds the amounts in these maps of `parent` up to thousandths.
+void RoundResourceLists(Json& parent, std::initializer_list<const char*> lists);
 
 }  // namespace pintle::server::kube

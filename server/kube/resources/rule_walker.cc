@@ -199,7 +199,9 @@ void WalkWarnings(const RulePlan& plan, const Json& object, const ValuePath* par
     if (IsUnsetValue(*step.field, value) || (parent == nullptr && path.name == "status")) continue;
     if (!step.text.empty()) AddWarning(warnings, path.Text(), step.text);
     const auto visit = [&](const Json& each, const ValuePath& at) {
-      if (step.check != nullptr) step.check(each, at.Text(), warnings);
+      Warnings found;  // as in CheckFormat, a good value needs no path
+      if (step.check != nullptr) step.check(each, {}, found);
+      if (!found.empty()) step.check(each, at.Text(), warnings);
       if (step.below != nullptr) WalkWarnings(*step.below, each, &at, warnings);
     };
     if (!value.is_array()) visit(value, path);

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "object/text.h"
+#include "re2/re2.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/validation.h"
 
@@ -26,44 +26,27 @@ Json WithoutChangedAddresses(const Resource& resource, const Json& object, Json 
   return old;
 }
 
-// `field`, with the name of each list item in the place of its index: "spec.ports[http].port".
-std::string PathByNames(const Json& object, std::string_view field) {
-  std::string path;
-  const Json* value = &object;
-  for (const std::string_view step : Split(field, '.')) {
-    const std::string_view name = step.substr(0, step.find('['));
-    value = &At(*value, {name});
-    int64_t index = 0;
-    const bool is_item =
-        name != step && !value->is_object() &&
-        ParseInteger(step.substr(name.size() + 1, step.size() - name.size() - 2), index);
-    if (is_item && value->is_array() && static_cast<size_t>(index) < value->size())
-      value = &(*value)[static_cast<size_t>(index)];
-    StrAppend(&path, ".",
-              is_item ? StrCat(name, "[", StringAt(*value, {"name"}), "]") : std::string(step));
-  }
-  return path;
-}
-
-std::string ErrorIdentity(const Json& object, const FieldError& error) {
+std::string ErrorIdentity(const FieldError& error) {
+  static const re2::RE2 kIndex(R"(\[\d+\])");
   std::string_view text = error.message;
   const size_t value_end = text.starts_with("Invalid value: {")    ? text.rfind("}: ")
                            : text.starts_with("Invalid value: [{") ? text.rfind("}]: ")
                                                                    : std::string_view::npos;
   if (value_end != std::string_view::npos) text.remove_prefix(value_end);
-  return StrCat(PathByNames(object, error.field), ": ", text);
+  std::string identity = error.field;
+  re2::RE2::GlobalReplace(&identity, kIndex, "[]");
+  return identity.append(text);
 }
 
-// `stored`: the errors of `old`, by two ways to validate it.
-FieldErrors WithoutStoredErrors(const FieldErrors& errors, const Json& object,
-                                const FieldErrors (&stored)[2], const Json& old) {
+// `stored`: the errors of the stored object, by two ways to validate it.
+FieldErrors WithoutStoredErrors(const FieldErrors& errors, const FieldErrors (&stored)[2]) {
   std::multiset<std::string> excuses[2];
   for (const int way : {0, 1}) {
-    for (const FieldError& error : stored[way]) excuses[way].insert(ErrorIdentity(old, error));
+    for (const FieldError& error : stored[way]) excuses[way].insert(ErrorIdentity(error));
   }
   FieldErrors added;
   for (const FieldError& error : errors) {
-    const std::string identity = ErrorIdentity(object, error);
+    const std::string identity = ErrorIdentity(error);
     bool is_excused = false;
     for (auto& each : excuses) is_excused |= !each.extract(identity).empty();
     if (!is_excused) added.Add(error);
@@ -95,8 +78,7 @@ FieldErrors NewErrorsOf(const Resource& resource, const Subresource* subresource
     // changes nothing. A part may reject even that for a valid object: a static pod's resize.
     const Json stored = is_built_in ? WithoutChangedAddresses(resource, object, old) : old;
     errors = WithoutStoredErrors(
-        errors, object,
-        {validate(stored, nullptr), is_part ? FieldErrors() : validate(stored, &stored)}, stored);
+        errors, {validate(stored, nullptr), is_part ? FieldErrors() : validate(stored, &stored)});
   }
   // A custom resource is excused value by value instead, and only where it is unchanged.
   if (!is_built_in) resource.validate(object, &old, errors);

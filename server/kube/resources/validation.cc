@@ -40,24 +40,28 @@ void ValidateNames(const Json& metadata, const Resource& row, FieldErrors& error
 }
 
 void ValidateOwners(const Json& owners, FieldErrors& errors) {
-  int controllers = 0;
-  for (size_t i = 0; i < owners.size(); ++i) {
-    const Json& owner = owners[i];
-    const std::string field = Indexed("metadata.ownerReferences", i);
-    for (const char* part : {"apiVersion", "kind", "name", "uid"}) {
-      if (StringAt(owner, {part}).empty()) {
-        AddInvalid(errors, field + "." + part, StringAt(owner, {part}), "must not be empty");
-      }
+  const std::string field = "metadata.ownerReferences";
+  std::string controller;
+  for (const Json& owner : owners) {
+    const std::string version = StringAt(owner, {"apiVersion"}), kind = StringAt(owner, {"kind"});
+    if (const auto parts = Split(version, '/'); parts.size() > 2 || parts.back().empty())
+      AddInvalid(errors, field + ".apiVersion", version, "version must not be empty");
+    for (const char* part : {"kind", "name", "uid"}) {
+      if (StringAt(owner, {part}).empty())
+        AddInvalid(errors, field + "." + part, "", "must not be empty");
     }
-    if (StringAt(owner, {"apiVersion"}) == "v1" && StringAt(owner, {"kind"}) == "Event") {
-      AddInvalid(errors, "metadata.ownerReferences", owner,
-                 "/v1, Kind=Event is disallowed from being an owner");
+    if (version == "v1" && kind == "Event")
+      AddInvalid(errors, field, owner, "/v1, Kind=Event is disallowed from being an owner");
+    if (At(owner, {"controller"}) != true) continue;
+    const std::string name = StrCat(kind, "/", StringAt(owner, {"name"}));
+    if (controller.empty()) {
+      controller = name;
+    } else if (!errors.full()) {
+      AddInvalid(errors, field, owners,
+                 StrCat("Only one reference can have Controller set to true. Found \"true\" in "
+                        "references for ",
+                        controller, " and ", name));
     }
-    if (At(owner, {"controller"}) == true) ++controllers;
-  }
-  if (controllers > 1) {
-    AddInvalid(errors, "metadata.ownerReferences", owners,
-               "Only one reference can have Controller set to true.");
   }
 }
 
@@ -78,6 +82,13 @@ void ValidateFinalizers(const Json& finalizers, const Resource& row, FieldErrors
   for (const Json& finalizer : finalizers) {
     AddComplaints(errors, "metadata.finalizers", finalizer, CheckQualifiedName(Text(finalizer)));
   }
+  const auto has = [&](const char* name) {
+    return std::find(finalizers.begin(), finalizers.end(), name) != finalizers.end();
+  };
+  // Without the other finalizers, so that a stored object can lose those.
+  if (has("orphan") && has("foregroundDeletion"))
+    AddInvalid(errors, "metadata.finalizers", Json::array({"orphan", "foregroundDeletion"}),
+               "finalizer orphan and foregroundDeletion cannot be both set");
   if (TakesAnyFinalizer(row)) return;
   for (size_t i = 0; i < finalizers.size(); ++i) {
     ValidateFinalizerOwner(Text(finalizers[i]), Indexed("metadata.finalizers", i), errors);
@@ -125,6 +136,8 @@ std::optional<IpPrefix> ParseLegacyCidr(std::string_view text) {
   return IpPrefix{*address, static_cast<int>(length)};
 }
 
+size_t DecodedSize(const Json& bytes) { return (Text(bytes).find_last_not_of('=') + 1) * 3 / 4; }
+
 void AddComplaints(FieldErrors& errors, const std::string& field, const Json& value,
                    const Complaints& complaints) {
   for (const std::string& complaint : complaints) AddInvalid(errors, field, value, complaint);
@@ -153,6 +166,8 @@ void ValidateAnnotations(const Json& annotations, const std::string& field, Fiel
 void ValidateObjectMeta(const Json& object, const Resource& row, FieldErrors& errors) {
   const Json& metadata = At(object, {"metadata"});
   ValidateNames(metadata, row, errors);
+  if (const int64_t generation = IntAt(metadata, {"generation"}); generation < 0)
+    AddInvalid(errors, "metadata.generation", generation, "must be greater than or equal to 0");
   ValidateLabels(At(metadata, {"labels"}), "metadata.labels", errors);
   ValidateAnnotations(At(metadata, {"annotations"}), "metadata.annotations", errors);
   const Json& owners = At(metadata, {"ownerReferences"});
@@ -196,6 +211,9 @@ void ValidateLabelSelector(const Json& selector, const std::string& field, Field
     }
     const std::string key = StringAt(expression, {"key"});
     AddComplaints(errors, at + ".key", key, CheckQualifiedName(key));
+    size_t index = 0;
+    for (const Json& value : At(expression, {"values"}))
+      AddComplaints(errors, Indexed(at + ".values", index++), value, CheckLabelValue(Text(value)));
   }
 }
 
@@ -271,6 +289,18 @@ void ValidateIpAddress(const std::string& value, const std::string& field, Field
   } else if (address->is_v4_mapped()) {
     AddInvalid(errors, field, value, "must not be an IPv4-mapped IPv6 address");
   }
+}
+
+bool ValidateCanonicalIp(const std::string& value, const std::string& field, FieldErrors& errors) {
+  const std::optional<IpAddress> address = IpAddress::Parse(value);
+  if (!address || address->is_v4_mapped()) {
+    ValidateIpAddress(value, field, errors);
+    return false;
+  }
+  if (!address->is_v6 || address->ToString() == value) return true;
+  AddInvalid(errors, field, value,
+             StrCat("must be in canonical form (", Quoted(address->ToString()), ")"));
+  return false;
 }
 
 void ValidateCidr(const std::string& value, const std::string& field, FieldErrors& errors) {

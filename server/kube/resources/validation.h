@@ -19,6 +19,8 @@ bool IsCidr(std::string_view value);  // "10.9.8.0/24"
 // As Kubernetes reads a stored address: leading zeros are ignored, and ::ffff:1.2.3.4 is IPv4.
 std::optional<IpAddress> ParseLegacyIp(std::string_view text);
 std::optional<IpPrefix> ParseLegacyCidr(std::string_view text);
+// Of a field of bytes, which is in base64.
+size_t DecodedSize(const Json& bytes);
 
 // Adds one Invalid error per complaint.
 void AddComplaints(FieldErrors& errors, const std::string& field, const Json& value,
@@ -55,6 +57,7 @@ void ValidatePortNumberOrName(const Json& value, const std::string& field, Field
 void ValidateOneOf(const Json& object, const char* name, const std::string& parent,
                    std::initializer_list<std::string_view> allowed, FieldErrors& errors);
 void ValidateIpAddress(const std::string& value, const std::string& field, FieldErrors& errors);
+bool ValidateCanonicalIp(const std::string& value, const std::string& field, FieldErrors& errors);
 void ValidateCidr(const std::string& value, const std::string& field, FieldErrors& errors);
 // An address that others can reach: not unspecified, loopback or link-local.
 void ValidateRoutableIp(const std::string& value, const std::string& field, FieldErrors& errors);

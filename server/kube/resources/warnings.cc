@@ -40,6 +40,19 @@ void WarnOfLabelKeys(const Json& labels, const std::string& field, Warnings& war
   }
 }
 
+void WarnOfTopologyKey(const Json& key, const std::string& field, Warnings& warnings) {
+  const std::string deprecation = NodeLabelDeprecation(StringAt(key, {}));
+  if (!deprecation.empty()) AddWarning(warnings, field, deprecation);
+}
+
+void WarnOfTopology(const Json& selector, const std::string& field, Warnings& warnings) {
+  size_t i = 0;
+  for (const Json& each : At(selector, {"matchExpressions"}))
+    WarnOfNodeLabel(At(each, {"key"}), StrCat(field, ".matchExpressions[", i++, "].key"), warnings);
+  for (const auto& [key, value] : At(selector, {"matchLabels"}).items())
+    WarnOfTopologyKey(key, StrCat(field, ".matchLabels.", key), warnings);
+}
+
 }  // namespace
 
 void AddWarning(Warnings& warnings, std::string_view field, std::string_view text) {
@@ -110,12 +123,26 @@ void WarnOfFractionalBytes(const Json& value, const std::string& field, Warnings
                       " is invalid, must be an integer"));
 }
 
+void WarnOfLoadBalancer(const Json& object, const Json*, Warnings& warnings) {
+  size_t i = 0;
+  for (const Json& each : At(object, {"status", "loadBalancer", "ingress"}))
+    WarnOfIp(At(each, {"ip"}), StrCat("status.loadBalancer.ingress[", i++, "]"), warnings);
+}
+
+void WarnOfAnnotation(const Json& object, std::string_view key, std::string_view text,
+                      Warnings& warnings) {
+  if (!At(object, {"metadata", "annotations", key}).is_null())
+    AddWarning(warnings, StrCat("metadata.annotations[", key, "]"), text);
+}
+
 WarningCheck FindWarningCheck(std::string_view name) {
   if (name == "bytes") return WarnOfBytes;
   if (name == "node-labels") return WarnOfLabelKeys;
   if (name == "cidr") return WarnOfCidr;
   if (name == "ip") return WarnOfIp;
   if (name == "node-label") return WarnOfNodeLabel;
+  if (name == "topology") return WarnOfTopology;
+  if (name == "topology-key") return WarnOfTopologyKey;
   return name == "storage" ? WarnOfStorage : nullptr;
 }
 

@@ -27,6 +27,12 @@ void WarnOfNodeLabel(const Json& key, const std::string& field, Warnings& warnin
 // A quantity of bytes that is not whole, such as 100m. warn=storage: a map's member "storage".
 void WarnOfFractionalBytes(const Json& value, const std::string& field, Warnings& warnings);
 
+// For the status of a Service or an Ingress.
+void WarnOfLoadBalancer(const Json& object, const Json* old, Warnings& warnings);
+// `key` is deprecated, if the object has that annotation.
+void WarnOfAnnotation(const Json& object, std::string_view key, std::string_view text,
+                      Warnings& warnings);
+
 // Null: there is none of that name.
 WarningCheck FindWarningCheck(std::string_view name);
 

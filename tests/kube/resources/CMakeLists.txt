@@ -15,6 +15,7 @@ pintle_test(kube_resources_test
     rows_test.cc
     schema_test.cc
     storage_kinds_test.cc
+    update_errors_test.cc
     update_test.cc
     validation_test.cc
     versions_test.cc

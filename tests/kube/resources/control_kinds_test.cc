@@ -157,8 +157,8 @@ TEST(ServiceRanges, AreCheckedAndPrinted) {
                      "spec":{"parentRef":{"resource":"services","namespace":"d","name":"s"}}})",
                  {{"{}", {}},
                   {R"({"metadata":{"name":"2001:DB8::1"}})",
-                   {"metadata.name: Invalid value: \"2001:DB8::1\": must be a canonical format IP "
-                    "address"}},
+                   {"metadata.name: Invalid value: \"2001:DB8::1\": must be in canonical form "
+                    "(\"2001:db8::1\")"}},
                   {R"({"spec":null})", {"spec.parentRef: Required value"}}});
   EXPECT_EQ(CellsOf("IPAddress", R"({"spec":{"parentRef":{"resource":"services","namespace":"d",
                                      "name":"s"}}})"),

@@ -135,7 +135,7 @@ TEST(StorageClasses, AreFilledInCheckedAndPrinted) {
       "StorageClass", kClass,
       {{R"({"allowVolumeExpansion":true})", {}},
        {R"({"parameters":{"a":"b"},"volumeBindingMode":"WaitForFirstConsumer"})",
-        {"parameters: Forbidden: updates to parameters are forbidden.",
+        {R"(parameters: Invalid value: {"a":"b"}: field is immutable)",
          "volumeBindingMode: Invalid value: \"WaitForFirstConsumer\": field is immutable"}}});
   EXPECT_EQ(CellsOf("StorageClass", R"({"metadata":{"annotations":{
                        "storageclass.kubernetes.io/is-default-class":"true"}},"provisioner":"p",

@@ -100,10 +100,7 @@ TEST(Update, OfServices) {
       R"({"spec":{"clusterIP":"10.96.0.7","clusterIPs":["10.96.0.7"],"ports":[{"port":80}]}})",
       {{R"({"spec":{"clusterIP":null,"clusterIPs":null}})", {}},
        {R"({"spec":{"type":"NodePort"}})", {}},
-       {R"({"spec":{"type":"ExternalName","externalName":"example.com"}})", {}},
-       {R"({"spec":{"clusterIP":"10.96.3.3"}})",
-        {"spec.clusterIPs[0]: Invalid value: [\"10.96.3.3\"]: may not change once "
-         "set"}}});
+       {R"({"spec":{"type":"ExternalName","externalName":"example.com"}})", {}}});
 }
 
 TEST(Update, OfServicesCarriesOverWhatIsAllocated) {

@@ -389,7 +389,7 @@ TEST(Validation, OfMetadata) {
        {}},
       {"ConfigMap",
        R"({"name":"a","ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"p"}]})",
-       {"metadata.ownerReferences[0].uid: Invalid value: \"\": must not be empty"}},
+       {"metadata.ownerReferences.uid: Invalid value: \"\": must not be empty"}},
       {"ConfigMap", R"({"name":"a","finalizers":["example.com/hold","orphan"]})", {}},
       {"ConfigMap",
        R"({"name":"a","finalizers":["hold"]})",

@@ -51,7 +51,7 @@ void ValidateAutoscaler(const Json& object, const Json*, FieldErrors& errors) {
     AddInvalid(errors, "spec.maxReplicas", most, "must be greater than or equal to `minReplicas`");
   }
   if (const std::string version = StringAt(spec, {"scaleTargetRef", "apiVersion"});
-      version.find('/') == std::string::npos &&
+      (version.find('/') == std::string::npos || version.starts_with('/')) &&
       At(spec, {"scaleTargetRef", "kind"}) != "ReplicationController")
     AddInvalid(errors, "spec.scaleTargetRef.apiVersion", version,
                "apiVersion must specify API group");

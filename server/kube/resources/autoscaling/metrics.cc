@@ -1,5 +1,6 @@
 #include "server/kube/resources/autoscaling/metrics.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "object/names.h"
@@ -90,6 +91,8 @@ std::string FormatMetric(const Json& metric, const Json& status) {
 void ValidateMetric(const Json& metric, const std::string& field, FieldErrors& errors) {
   const std::string type = StringAt(metric, {"type"});
   const MetricKind* wanted = FindMetricKind(type);
+  const auto sources = std::ranges::count_if(
+      kMetricKinds, [&](const MetricKind& kind) { return metric.contains(kind.member); });
   bool first = true;
   for (const MetricKind& kind : kMetricKinds) {
     const Json& source = At(metric, {kind.member});
@@ -102,7 +105,7 @@ void ValidateMetric(const Json& metric, const std::string& field, FieldErrors& e
     }
     if (first) ValidateMetricTarget(kind, At(source, {"target"}), at + ".target", errors);
     first = false;
-    if (&kind != wanted) {
+    if (&kind != wanted && sources > 1) {
       AddForbidden(errors, at, "must populate the given metric source only");
     }
   }

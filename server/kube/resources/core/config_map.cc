@@ -25,7 +25,7 @@ void ValidateData(const Json& object, FieldErrors& errors) {
         AddInvalid(errors, field, key, "duplicate of key present in binaryData");
       }
       const size_t size = value.get_ref<const std::string&>().size();
-      bytes += &data == &binary ? size / 4 * 3 : size;
+      bytes += &data == &binary ? DecodedSize(value) : size;
     }
   }
   if (bytes > kMaxConfigMapBytes) AddTooLong(errors, "[]", static_cast<int>(kMaxConfigMapBytes));

@@ -3,6 +3,7 @@
 
 #include "object/names.h"
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -27,6 +28,7 @@ void AddMissingLimits(Json& item, const char* from, const char* to) {
 
 void SetLimitRangeDefaults(Json& object) {
   ForEach(MakeObject(object, "spec"), "limits", [](Json& item) {
+    for (const char* list : kLimitLists) RoundResourceLists(item, {list});
     if (StringAt(item, {"type"}) != "Container") return;
     AddMissingLimits(item, "max", "default");
     AddMissingLimits(item, "default", "defaultRequest");
@@ -65,12 +67,27 @@ void CompareLimits(const Json& item, const std::string& name, const std::string&
                std::string(order.low_name) + " value " + low + " is greater than " +
                    order.high_name + " value " + high);
   }
-  const std::string ratio = StringAt(item, {"maxLimitRequestRatio", name});
-  const absl::StatusOr<Quantity> parsed = Quantity::Parse(ratio);
-  if (!ratio.empty() && parsed.ok() && *parsed < *Quantity::Parse("1")) {
-    AddInvalid(errors, Keyed(field + ".maxLimitRequestRatio", name), ratio,
-               "ratio " + ratio + " is less than 1");
-  }
+  const auto amount = [&](const char* list) {
+    return Quantity::Parse(StringAt(item, {list, name}));
+  };
+  const auto reject = [&](const char* list, const auto&... why) {
+    AddInvalid(errors, Keyed(field + "." + list, name), At(item, {list, name}), StrCat(why...));
+  };
+  const auto limit = amount("default"), request = amount("defaultRequest");
+  if ((!IsNativeResource(name) || IsHugePages(name)) && limit.ok() && request.ok() &&
+      *limit != *request)
+    reject("defaultRequest", "default value ", limit->Canonical(),
+           " must equal to defaultRequest value ", request->Canonical(), " in ", name);
+  constexpr const char* kRatio = "maxLimitRequestRatio";
+  const auto ratio = amount(kRatio), min = amount("min"), max = amount("max");
+  if (!ratio.ok()) return;
+  if (*ratio < Quantity::Whole(1)) reject(kRatio, "ratio ", ratio->Canonical(), " is less than 1");
+  if (!min.ok() || !max.ok() || min->is_zero()) return;
+  const double span =
+      static_cast<double>(max->Thousandths()) / static_cast<double>(min->Thousandths());
+  if (static_cast<double>(ratio->Thousandths()) / 1000 > span)
+    reject(kRatio, "ratio ", ratio->Canonical(),
+           " is greater than max/min = ", std::to_string(span));
 }
 
 void ValidateLimits(const Json& item, const std::string& field, FieldErrors& errors) {

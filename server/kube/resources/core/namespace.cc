@@ -33,11 +33,12 @@ void PrepareNamespaceForUpdate(Json& object, const Json& old) {
   if (object["spec"]["finalizers"].is_null()) object["spec"].erase("finalizers");
 }
 
-void ValidateNamespace(const Json& object, const Json*, FieldErrors& errors) {
+void ValidateNamespace(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& finalizers = At(object, {"spec", "finalizers"});
   for (size_t i = 0; i < finalizers.size(); ++i) {
     const std::string name = finalizers[i].get<std::string>();
-    const std::string field = Indexed("spec.finalizers", i);
+    const std::string field = old == nullptr ? "spec.finalizers" : Indexed("spec.finalizers", i);
+    AddComplaints(errors, field, name, CheckQualifiedName(name));
     ValidateFinalizerOwner(name, field, errors);
   }
 }

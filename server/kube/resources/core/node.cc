@@ -1,10 +1,14 @@
 #include <set>
 
+#include "absl/strings/str_replace.h"
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
+#include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
+#include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
@@ -22,17 +26,17 @@ void SetNodeDefaults(Json& object) {
     spec["podCIDR"] = cidrs[0];
   }
   Json& status = MakeObject(object, "status");
+  RoundResourceLists(status, {"allocatable", "capacity"});
   if (status.contains("capacity")) {
     const Json capacity = status["capacity"];
     if (At(status, {"allocatable"}).empty()) status["allocatable"] = capacity;
   }
 }
 
-void ValidateTaints(const Json& spec, FieldErrors& errors) {
+void ValidateTaints(const Json& taints, std::string_view list, FieldErrors& errors) {
   std::set<std::string> seen;
-  const Json& taints = At(spec, {"taints"});
   for (size_t i = 0; i < taints.size(); ++i) {
-    const std::string field = Indexed("metadata.taints", i);
+    const std::string field = Indexed(list, i);
     const std::string key = StringAt(taints[i], {"key"});
     const std::string effect = StringAt(taints[i], {"effect"});
     AddComplaints(errors, field + ".key", key, CheckQualifiedName(key));
@@ -59,6 +63,64 @@ void ValidateNodeAddresses(const Json& addresses, FieldErrors& errors) {
   }
 }
 
+// From before Nodes had taints in their spec. Go also accepts capitalized member names.
+void ValidateNodeAnnotations(const Json& annotations, FieldErrors& errors) {
+  constexpr const char* kTaints = "scheduler.alpha.kubernetes.io/taints";
+  constexpr const char* kAvoid = "scheduler.alpha.kubernetes.io/preferAvoidPods";
+  if (const std::string text = StringAt(annotations, {kTaints}); !text.empty()) {
+    const Json taints =
+        ParseJsonBody(
+            absl::StrReplaceAll(text, {{"\"Key\"", "\"key\""}, {"\"Effect\"", "\"effect\""}}),
+            nullptr)
+            .value_or(false);
+    if (taints.is_array() || taints.is_null()) {
+      ValidateTaints(taints, StrCat("metadata.annotations.", kTaints), errors);
+    } else {
+      AddInvalid(errors, "metadata.annotations", kTaints, "must be a JSON list of taints");
+    }
+  }
+  const std::string text = Lower(StringAt(annotations, {kAvoid}));
+  if (text.empty()) return;
+  const Json avoid = ParseJsonBody(text, nullptr).value_or(false);
+  if (!avoid.is_object() && !avoid.is_null())
+    return AddInvalid(errors, "metadata.annotations.AvoidPods", kAvoid, "must be a JSON object");
+  size_t i = 0;
+  for (const Json& entry : At(avoid, {"preferavoidpods"})) {
+    const std::string at = StrCat("metadata.annotations.", kAvoid, "[", i++, "].PodSignature");
+    if (const Json& owner = At(entry, {"podsignature", "podcontroller"}); owner.is_null()) {
+      AddRequired(errors, at);
+    } else if (At(owner, {"controller"}) != true) {
+      AddInvalid(errors, at + ".PodController.Controller", false, "must point to a controller");
+    }
+  }
+}
+
+void ValidateNodeStatus(const Json& status, const Json* old, FieldErrors& errors) {
+  for (const char* list : {"capacity", "allocatable"}) {
+    if (old != nullptr && At(status, {list}) == At(*old, {"status", list})) continue;
+    for (const auto& [name, amount] : At(status, {list}).items())
+      ValidateResourceAmount(name, amount, StrCat("status.", list, ".", name), errors,
+                             /*in_pod=*/false);
+  }
+  const Json& features = At(status, {"declaredFeatures"});
+  for (size_t i = 1; i < features.size(); ++i) {
+    if (features[i] < features[i - 1])
+      AddInvalid(errors, Indexed("status.declaredFeatures", i), features[i],
+                 "list must be sorted alphabetically");
+  }
+  if (old != nullptr) return ValidateNodeAddresses(At(status, {"addresses"}), errors);
+  if (const int64_t swap = IntAt(status, {"nodeInfo", "swap", "capacity"}, 1); swap <= 0)
+    AddInvalid(errors, "metadata.nodeSwapStatus.capacity", swap, "must be greater than zero");
+}
+
+// Dynamic kubelet configuration was removed, so only a Node that has these fields keeps them.
+void DropKubeletConfig(Json& node, const Json& old) {
+  for (const auto& [part, name] : {std::pair("spec", "configSource"), {"status", "config"}}) {
+    if (!At(node, {part, name}).is_null() && At(old, {part, name}).is_null())
+      node[part].erase(name);
+  }
+}
+
 // Free to change: taints, cordoning; addresses and the provider's id once, from nothing.
 void ValidateNodeUpdate(const Json& spec, const Json& old_spec, FieldErrors& errors) {
   if (!At(old_spec, {"podCIDRs"}).empty() && At(spec, {"podCIDRs"}) != At(old_spec, {"podCIDRs"})) {
@@ -74,22 +136,20 @@ void ValidateNodeUpdate(const Json& spec, const Json& old_spec, FieldErrors& err
     AddForbidden(errors, "spec.providerID",
                  "node updates may not change providerID except from \"\" to valid");
   }
-  Json allowed = old_spec.is_object() ? old_spec : Json::object();
-  for (const char* name :
-       {"podCIDR", "podCIDRs", "providerID", "taints", "unschedulable", "configSource"}) {
-    allowed[name] = At(spec, {name});
-  }
-  if (!SemanticEqual(spec, allowed)) {
-    AddForbidden(errors, "",
-                 "node updates may only change labels, taints, or capacity (or configSource, if "
-                 "the DynamicKubeletConfig feature gate is enabled)");
-  }
+  if (StringAt(spec, {"externalID"}) != StringAt(old_spec, {"externalID"}))
+    AddForbidden(errors, "spec.externalID", "may not be updated");
 }
 
 void ValidateNode(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  ValidateTaints(spec, errors);
-  ValidateNodeAddresses(At(object, {"status", "addresses"}), errors);
+  ValidateTaints(At(spec, {"taints"}), "metadata.taints", errors);
+  ValidateNodeAnnotations(At(object, {"metadata", "annotations"}), errors);
+  ValidateNodeStatus(At(object, {"status"}), old, errors);
+  const Json& cidrs = At(spec, {"podCIDRs"});
+  const auto is_v6 = [&](size_t i) { return Contains(StringAt(cidrs[i], {}), ":"); };
+  if (cidrs.size() > 2 || (cidrs.size() == 2 && is_v6(0) == is_v6(1)))
+    AddInvalid(errors, "spec.podCIDRs", cidrs,
+               "may specify no more than one CIDR for each IP family");
   if (old != nullptr) ValidateNodeUpdate(spec, At(*old, {"spec"}), errors);
 }
 
@@ -175,6 +235,11 @@ Resource NodeRow() {
   row.definition = "io.k8s.api.core.v1.Node";
   row.has_status = true;
   row.set_defaults = SetNodeDefaults;
+  row.prepare_for_create = [](Json& node, absl::Time) { DropKubeletConfig(node, {}); };
+  row.prepare_for_update = DropKubeletConfig;
+  row.subresources.back().keep = [](Json& node, const Json& old, absl::Time) {
+    DropKubeletConfig(node, old);
+  };
   row.validate = ValidateNode;
   row.columns = NodeColumns();
   row.row = NodeCells;

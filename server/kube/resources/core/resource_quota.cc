@@ -2,6 +2,8 @@
 #include <set>
 #include <string>
 
+#include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -93,7 +95,7 @@ void ValidateQuotaAmounts(const Json& amounts, const std::string& field, FieldEr
   if (!amounts.is_object()) return;
   for (const auto& [name, amount] : amounts.items()) {
     ValidateQuotaResourceName(name, Keyed(field, name), errors);
-    ValidateResourceAmount(name, amount, Keyed(field, name), errors);
+    ValidateResourceAmount(name, amount, Keyed(field, name), errors, /*in_pod=*/false);
   }
 }
 
@@ -122,6 +124,21 @@ void ValidateResourceQuota(const Json& object, const Json* old, FieldErrors& err
   }
 }
 
+void WarnOfResourceQuota(const Json& object, const Json* old, Warnings& warnings) {
+  if (old != nullptr) return;
+  const Json& hard = At(object, {"spec", "hard"});
+  for (const std::string resource : {"cpu", "memory", "ephemeral-storage"}) {
+    std::string name = "requests." + resource;
+    if (!hard.contains(name) && resource != "ephemeral-storage") name = resource;
+    const auto request = Quantity::Parse(StringAt(hard, {name}));
+    const auto limit = Quantity::Parse(StringAt(hard, {"limits." + resource}));
+    if (request.ok() && limit.ok() && *limit < *request)
+      warnings.push_back(StrCat("ResourceQuota ", name, " (", request->Canonical(),
+                                ") should be less than limits.", resource, " (", limit->Canonical(),
+                                ")"));
+  }
+}
+
 std::vector<Json> ResourceQuotaCells(const Json& object, absl::Time now) {
   std::string requests;
   std::string limits;
@@ -144,6 +161,10 @@ Resource ResourceQuotaRow() {
   row.short_names = {"quota"};
   row.answers_deleted = true;
   GiveStatus(row);
+  row.set_defaults = [](Json& quota) {
+    if (quota.contains("spec")) RoundResourceLists(quota["spec"], {"hard"});
+  };
+  row.warn = WarnOfResourceQuota;
   row.validate = ValidateResourceQuota;
   row.columns = {NameColumn(), TextColumn("Request", "Used and allowed resource requests."),
                  TextColumn("Limit", "Used and allowed resource limits."), AgeColumn()};

@@ -1,5 +1,7 @@
 #include "absl/strings/escaping.h"
 #include "object/names.h"
+#include "object/text.h"
+#include "server/crypto/key_pair.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -33,9 +35,9 @@ void RequireData(const Json& object, std::initializer_list<const char*> keys, Fi
 // One of Docker's files. Nodes would fail with it when they pull an image.
 void RequireJson(const Json& object, const char* key, FieldErrors& errors) {
   RequireData(object, {key}, errors);
-  std::string text;
-  if (!absl::Base64Unescape(StringAt(object, {"data", key}), &text)) return;
-  if (At(object, {"data", key}).is_null() || Json::accept(text)) return;
+  const std::string text = BytesAt(object, {"data", key});
+  const bool is_map = Trim(text).starts_with('{') || Trim(text) == "null";
+  if (At(object, {"data", key}).is_null() || (is_map && Json::accept(text))) return;
   AddInvalid(errors, Keyed("data", key), "<secret contents redacted>", "is not valid JSON");
 }
 
@@ -47,7 +49,8 @@ void ValidateByType(const Json& object, const std::string& type, FieldErrors& er
   } else if (type == "kubernetes.io/dockercfg") {
     RequireJson(object, ".dockercfg", errors);
   } else if (type == "kubernetes.io/ssh-auth") {
-    RequireData(object, {"ssh-privatekey"}, errors);
+    if (DecodedSize(At(object, {"data", "ssh-privatekey"})) == 0)
+      AddRequired(errors, "data[ssh-privatekey]");
   } else if (type == "kubernetes.io/basic-auth") {
     if (At(object, {"data", "username"}).is_null() && At(object, {"data", "password"}).is_null()) {
       RequireData(object, {"username", "password"}, errors);
@@ -75,12 +78,19 @@ void ValidateSecret(const Json& object, const Json* old, FieldErrors& errors) {
   if (data.is_object()) {
     for (const auto& [key, value] : data.items()) {
       AddComplaints(errors, Keyed("data", key), key, CheckConfigKey(key));
-      bytes += value.get_ref<const std::string&>().size() / 4 * 3;
+      bytes += DecodedSize(value);
     }
   }
   if (bytes > kMaxSecretBytes) AddTooLong(errors, "data", static_cast<int>(kMaxSecretBytes));
   ValidateByType(object, StringAt(object, {"type"}), errors);
   if (old != nullptr) ValidateSecretUpdate(object, *old, errors);
+}
+
+void WarnOfSecret(const Json& object, const Json*, Warnings& warnings) {
+  if (StringAt(object, {"type"}) != "kubernetes.io/tls") return;
+  std::string problem = crypto::KeyPairProblem(BytesAt(object, {"data", "tls.crt"}),
+                                               BytesAt(object, {"data", "tls.key"}));
+  if (!problem.empty()) warnings.push_back(std::move(problem));
 }
 
 std::vector<Json> SecretCells(const Json& object, absl::Time now) {
@@ -101,6 +111,7 @@ Resource SecretRow() {
   row.definition = "io.k8s.api.core.v1.Secret";
   row.set_defaults = SetSecretDefaults;
   row.validate = ValidateSecret;
+  row.warn = WarnOfSecret;
   row.columns = {NameColumn(),
                  {"Type", "string", "", "Type of the Secret.", 0},
                  {"Data", "string", "", "Number of keys.", 0},

@@ -4,6 +4,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -105,6 +106,8 @@ Resource ServiceRow() {
   };
   row.prepare_for_update = CarryOverServiceNetwork;
   row.validate = ValidateService;
+  row.warn = WarnOfService;
+  row.subresources.back().warn = WarnOfLoadBalancer;
   row.columns = ServiceColumns();
   row.row = ServiceCells;
   row.field_labels = {{"spec.clusterIP",

@@ -1,6 +1,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -37,6 +38,14 @@ Resource ServiceAccountRow() {
   row.definition = "io.k8s.api.core.v1.ServiceAccount";
   row.prepare_for_create = [](Json& object, absl::Time) { KeepSecretNames(object); };
   row.prepare_for_update = [](Json& object, const Json&) { KeepSecretNames(object); };
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    constexpr const char* kKey = "kubernetes.io/enforce-mountable-secrets";
+    if (old != nullptr && !At(*old, {"metadata", "annotations", kKey}).is_null()) return;
+    WarnOfAnnotation(
+        object, kKey,
+        "deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets",
+        warnings);
+  };
   row.columns = {NameColumn(), {"Secrets", "string", "", "Number of Secrets.", 0}, AgeColumn()};
   row.row = ServiceAccountCells;
   return row;

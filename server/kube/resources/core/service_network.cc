@@ -65,7 +65,11 @@ void CarryOverAllocated(Json& service, const Json& old) {
     if (same_list && ServiceClusterIp(service) != before)
       spec["clusterIPs"] = Json::array({ServiceClusterIp(service)});
   }
-  if (NeedsNodePorts(service) && NeedsNodePorts(old)) CarryOverNodePorts(spec, old_spec);
+  const auto gets_node_ports = [](const Json& each) {
+    return ServiceType(each) == "NodePort" ||
+           (NeedsNodePorts(each) && At(each, {"spec", "allocateLoadBalancerNodePorts"}) != false);
+  };
+  if (gets_node_ports(service) && gets_node_ports(old)) CarryOverNodePorts(spec, old_spec);
   if (NeedsHealthCheckPort(service) && NeedsHealthCheckPort(old) &&
       IntAt(spec, {"healthCheckNodePort"}) == 0)
     spec["healthCheckNodePort"] = At(old_spec, {"healthCheckNodePort"});

@@ -24,5 +24,6 @@ void SetServiceDefaults(Json& service);
 void FillClusterIps(Json& service);
 void CarryOverServiceNetwork(Json& service, const Json& old);
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors);
+void WarnOfService(const Json& service, const Json* old, Warnings& warnings);
 
 }  // namespace pintle::server::kube

@@ -1,33 +1,42 @@
+#include <map>
 #include <set>
 #include <string>
 
-#include "absl/strings/ascii.h"
 #include "object/names.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr const char* kSourceRanges = "service.beta.kubernetes.io/load-balancer-source-ranges";
+constexpr const char* kTopologyHints = "service.kubernetes.io/topology-aware-hints";
+constexpr const char* kTopologyMode = "service.kubernetes.io/topology-mode";
 
-void ValidateServicePorts(const Json& service, FieldErrors& errors) {
+void ValidateServicePorts(const Json& service, bool is_new, FieldErrors& errors) {
   const Json& ports = At(service, {"spec", "ports"});
   std::set<std::string> numbers;
   std::set<std::string> node_ports;
+  std::map<int64_t, int64_t> port_of_node_port;
   for (size_t i = 0; i < ports.size(); ++i) {
     const std::string at = Indexed("spec.ports", i);
     if (ports.size() > 1 && StringAt(ports[i], {"name"}).empty()) AddRequired(errors, at + ".name");
     const std::string protocol = StringAt(ports[i], {"protocol"});
+    const int64_t port = IntAt(ports[i], {"port"});
     const int64_t node_port = IntAt(ports[i], {"nodePort"});
     if (node_port != 0 && ServiceType(service) == "ClusterIP") {
       AddForbidden(errors, at + ".nodePort", "may not be used when `type` is 'ClusterIP'");
     } else if (node_port != 0 && !node_ports.insert(protocol + std::to_string(node_port)).second) {
       AddDuplicate(errors, at + ".nodePort", ports[i]["nodePort"]);
+    } else if (node_port != 0 && is_new &&
+               port_of_node_port.emplace(node_port, port).first->second != port) {
+      AddInvalid(errors, at + ".nodePort", node_port, "provided port is already allocated");
     }
-    const std::string number = protocol + std::to_string(IntAt(ports[i], {"port"}));
+    const std::string number = protocol + std::to_string(port);
     if (!numbers.insert(number).second) {
       AddDuplicate(errors, at, {{"port", At(ports[i], {"port"})}, {"protocol", protocol}});
     }
@@ -73,23 +82,24 @@ void ValidateClusterIps(const Json& service, FieldErrors& errors) {
   } else if (!ips.empty() && ips[0] != first) {
     AddInvalid(errors, "spec.clusterIPs", ips, "first value must match `clusterIP`");
   }
-  if (ips.size() > 1 && ips[0] == "None") {
-    AddInvalid(errors, "spec.clusterIPs", ips, "'None' must be the first and only value");
-    return;
-  }
   if (ips.size() > 2) AddInvalid(errors, "spec.clusterIPs", ips, "may only hold up to 2 values");
+  const size_t before = errors.size();
+  const bool is_none = !ips.empty() && ips[0] == "None";
+  if (is_none && ips.size() > 1)
+    AddInvalid(errors, "spec.clusterIPs", ips, "'None' must be the first and only value");
+  for (size_t i = is_none ? 1 : 0; i < ips.size(); ++i)
+    ValidateIpAddress(StringAt(ips[i], {}), Indexed("spec.clusterIPs", i), errors);
+  if (is_none || errors.size() != before) return;
   std::set<std::string> seen;
-  for (size_t i = 0; i < ips.size() && ips[0] != "None"; ++i) {
+  for (size_t i = 0; i < ips.size(); ++i) {
     const std::string at = Indexed("spec.clusterIPs", i);
     const std::string ip = ips[i].get<std::string>();
-    const size_t before = errors.size();
-    ValidateIpAddress(ip, at, errors);
-    if (errors.size() != before) return;
     const std::string family = ip.find(':') == std::string::npos ? "IPv4" : "IPv6";
     if (!seen.insert(family).second) {
       AddInvalid(errors, "spec.clusterIPs", ips,
                  "may specify no more than one IP for each IP family");
-    } else if (i < families.size() && families[i] != family) {
+    }
+    if (i < families.size() && families[i] == (family == "IPv4" ? "IPv6" : "IPv4")) {
       AddInvalid(errors, at, ip,
                  "expected an " + families[i].get<std::string>() + " value as indicated by `" +
                      Indexed("ipFamilies", i) + "`");
@@ -116,25 +126,18 @@ void ValidateExternalIps(const Json& service, const Json* old, FieldErrors& erro
 // From where a load balancer takes traffic: the field, or the annotation that was there before it.
 void ValidateSourceRanges(const Json& service, FieldErrors& errors) {
   const Json& ranges = At(service, {"spec", "loadBalancerSourceRanges"});
-  const std::string annotated = StringAt(service, {"metadata", "annotations", kSourceRanges});
-  const bool balanced = ServiceType(service) == "LoadBalancer";
-  std::string field = "spec.LoadBalancerSourceRanges";
-  const auto check = [&](std::string_view range, const std::string& at) {
-    const std::string text(
-        absl::StripAsciiWhitespace(absl::string_view(range.data(), range.size())));
-    ValidateCidr(text, at, errors);
-  };
-  if (ranges.empty() && annotated.empty()) return;
-  if (ranges.empty()) field = Keyed("metadata.annotations", kSourceRanges);
-  if (!balanced) AddForbidden(errors, field, "may only be used when `type` is 'LoadBalancer'");
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    check(ranges[i].get_ref<const std::string&>(), Indexed(field, i));
-  }
-  for (size_t at = 0; ranges.empty() && at <= annotated.size();) {
-    const size_t comma = std::min(annotated.find(',', at), annotated.size());
-    check(std::string_view(annotated).substr(at, comma - at), field);
-    at = comma + 1;
-  }
+  const Json& annotation = At(service, {"metadata", "annotations", kSourceRanges});
+  if (ranges.empty() && annotation.is_null()) return;
+  const std::string field = ranges.empty() ? Keyed("metadata.annotations", kSourceRanges)
+                                           : "spec.LoadBalancerSourceRanges";
+  if (ServiceType(service) != "LoadBalancer")
+    AddForbidden(errors, field, "may only be used when `type` is 'LoadBalancer'");
+  for (size_t i = 0; i < ranges.size(); ++i)
+    ValidateCidr(std::string(Trim(StringAt(ranges[i], {}))), Indexed(field, i), errors);
+  const std::string text = StringAt(annotation, {});
+  if (!ranges.empty() || Trim(text).empty()) return;
+  for (const std::string_view range : Split(text, ','))
+    ValidateCidr(std::string(Trim(range)), field, errors);
 }
 
 void ValidateLoadBalancer(const Json& service, FieldErrors& errors) {
@@ -156,6 +159,11 @@ void ValidateTraffic(const Json& service, FieldErrors& errors) {
     AddInvalid(errors, "spec.externalTrafficPolicy", external,
                "may only be set for externally-accessible services");
   }
+  const Json& mode = At(service, {"metadata", "annotations", kTopologyMode});
+  const Json& hints = At(service, {"metadata", "annotations", kTopologyHints});
+  if (!mode.is_null() && !hints.is_null() && mode != hints)
+    AddInvalid(errors, Keyed("metadata.annotations", kTopologyMode), mode,
+               StrCat("must match annotations[", kTopologyHints, "] when both are specified"));
   const Json& health = At(spec, {"healthCheckNodePort"});
   if (health.is_number() && health != 0 && !NeedsHealthCheckPort(service)) {
     AddInvalid(
@@ -164,17 +172,8 @@ void ValidateTraffic(const Json& service, FieldErrors& errors) {
   }
 }
 
-// The first cluster IP stays, as long as the type needs one before and after.
+// A change of the cluster IPs is checked with their families (allocator/service_families.h).
 void ValidateServiceUpdate(const Json& service, const Json& old, FieldErrors& errors) {
-  const Json& ips = At(service, {"spec", "clusterIPs"});
-  const Json& old_ips = At(old, {"spec", "clusterIPs"});
-  if (NeedsClusterIp(service) && NeedsClusterIp(old) && !old_ips.empty()) {
-    if (ips.empty()) {
-      AddInvalid(errors, "spec.clusterIPs[0]", ips, "primary clusterIP can not be unset");
-    } else if (ips[0] != old_ips[0]) {
-      AddInvalid(errors, "spec.clusterIPs[0]", ips, "may not change once set");
-    }
-  }
   if (ServiceType(service) == "LoadBalancer" && ServiceType(old) == "LoadBalancer" &&
       At(service, {"spec", "loadBalancerClass"}) != At(old, {"spec", "loadBalancerClass"})) {
     AddInvalid(errors, "spec.loadBalancerClass", At(service, {"spec", "loadBalancerClass"}),
@@ -204,17 +203,37 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
 
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors) {
   ValidateExternalIps(service, old, errors);
-  if (old != nullptr) {
-    const size_t before = errors.size();
-    ValidateServiceUpdate(service, *old, errors);
-    if (errors.size() != before) return;
-  }
+  if (old != nullptr) ValidateServiceUpdate(service, *old, errors);
   ValidateServiceType(service, errors);
-  ValidateServicePorts(service, errors);
+  ValidateServicePorts(service, old == nullptr, errors);
   ValidateClusterIps(service, errors);
   ValidateLoadBalancer(service, errors);
   ValidateTraffic(service, errors);
   ValidateLoadBalancerStatus(service, errors);
+}
+
+void WarnOfService(const Json& service, const Json*, Warnings& warnings) {
+  const Json& spec = At(service, {"spec"});
+  if (!At(service, {"metadata", "annotations", kTopologyHints}).is_null())
+    warnings.push_back(StrCat("annotation ", kTopologyHints, " is deprecated, please use ",
+                              kTopologyMode, " instead"));
+  const bool is_headless = IsHeadless(service), is_alias = !NeedsClusterIp(service);
+  if (is_headless && spec.contains("loadBalancerIP"))
+    warnings.emplace_back("spec.loadBalancerIP is ignored for headless services");
+  if (!At(spec, {"externalIPs"}).empty())
+    warnings.push_back(
+        StrCat("spec.externalIPs is ",
+               is_headless ? "ignored for headless services"
+               : is_alias  ? R"(ignored when spec.type is "ExternalName")"
+                           : "deprecated and may no longer be implemented in some clusters"));
+  if (is_headless && At(spec, {"sessionAffinity"}) != "None")
+    warnings.emplace_back("spec.SessionAffinity is ignored for headless services");
+  AddFieldWarnings("io.k8s.api.core.v1.Service", service, "", warnings);
+  if (!is_alias && spec.contains("externalName"))
+    warnings.emplace_back(R"(spec.externalName is ignored when spec.type is not "ExternalName")");
+  if (At(spec, {"trafficDistribution"}) == "PreferClose")
+    warnings.emplace_back(
+        R"(spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone")");
 }
 
 }  // namespace pintle::server::kube

@@ -4,10 +4,10 @@
 #include "object/names.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
-#include "server/kube/formats/ip_address.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -17,18 +17,30 @@ void SetEndpointSliceDefaults(Json& object) {
   ForEach(object, "endpoints", [](Json& endpoint) { MakeObject(endpoint, "conditions"); });
 }
 
+// Only v1beta1 may write the topology. A node that it has named moves to nodeName.
+void DropSliceTopology(Json& slice, const Json& old) {
+  if (At(slice, {"endpoints"}) == At(old, {"endpoints"})) return;
+  const auto node_of = [](const Json& endpoint) {
+    return StringAt(endpoint, {"deprecatedTopology", "kubernetes.io/hostname"});
+  };
+  std::set<std::string> known;
+  for (const Json& endpoint : At(old, {"endpoints"})) known.insert(node_of(endpoint));
+  ForEach(slice, "endpoints", [&](Json& endpoint) {
+    if (!endpoint.contains("deprecatedTopology")) return;
+    const std::string node = node_of(endpoint);
+    if (known.contains(node) && CheckDns1123Subdomain(node).empty())
+      SetDefault(endpoint, "nodeName", node);
+    endpoint.erase("deprecatedTopology");
+  });
+}
+
 // Proxies run on the node, so loopback and link-local addresses would lead a Service's clients to
 // what only the node may reach.
 void ValidateSliceIp(bool is_v6, const std::string& text, const std::string& list, size_t index,
                      FieldErrors& errors) {
   const std::string field = Indexed(list, index);
-  const std::optional<IpAddress> address = IpAddress::Parse(text);
-  if (!address || address->is_v4_mapped()) return ValidateIpAddress(text, field, errors);
-  if (is_v6 && address->ToString() != text) {
-    return AddInvalid(errors, field, text,
-                      StrCat("must be in canonical form (\"", address->ToString(), "\")"));
-  }
-  if (address->is_v6 != is_v6)
+  if (!ValidateCanonicalIp(text, field, errors)) return;
+  if (Contains(text, ":") != is_v6)
     AddInvalid(errors, list, text, is_v6 ? "must be an IPv6 address" : "must be an IPv4 address");
   ValidateRoutableIp(text, field, errors);
 }
@@ -114,6 +126,13 @@ Resource EndpointSliceRow() {
   row.has_generation = true;
   row.generation_counts = "labels";
   row.set_defaults = SetEndpointSliceDefaults;
+  row.prepare_for_create = [](Json& slice, absl::Time) { DropSliceTopology(slice, {}); };
+  row.prepare_for_update = DropSliceTopology;
+  row.warn = [](const Json& slice, const Json* old, Warnings& warnings) {
+    if (old == nullptr && At(slice, {"addressType"}) == "FQDN")
+      warnings.emplace_back("spec.addressType: FQDN endpoints are deprecated");
+    AddFieldWarnings("io.k8s.api.discovery.v1.EndpointSlice", slice, "", warnings);
+  };
   row.validate = ValidateEndpointSlice;
   row.columns = {NameColumn(),
                  {"AddressType", "string", "", "Address type of the endpoints.", 0},

@@ -6,6 +6,7 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -29,7 +30,7 @@ void ValidateIngressBackend(const Json& backend, const std::string& field, Field
     return AddInvalid(errors, field, "", "cannot set both resource and service backends");
   }
   const std::string group = StringAt(resource, {"apiGroup"});
-  if (!group.empty()) {
+  if (resource.contains("apiGroup")) {
     AddComplaints(errors, field + ".resource.apiGroup", group, CheckDns1123Subdomain(group));
   }
   ValidateObjectReference(resource, field + ".resource", errors);
@@ -37,10 +38,11 @@ void ValidateIngressBackend(const Json& backend, const std::string& field, Field
 
 void ValidateIngressPath(const Json& path, const std::string& field, FieldErrors& errors) {
   const Json& type = At(path, {"pathType"});
+  if (type.is_null() || type == "") return;
   const std::string text = StringAt(path, {"path"});
   const std::string at = field + ".path";
   const bool compared = type == "Exact" || type == "Prefix";
-  if (!text.starts_with('/') && (compared || !text.empty())) {
+  if (!text.starts_with('/') && (compared || (type == "ImplementationSpecific" && !text.empty()))) {
     AddInvalid(errors, at, text, "must be an absolute path");
   }
   if (compared) {
@@ -147,6 +149,14 @@ Resource IngressRow() {
   row.unobeyed = kNoTraffic;
   GiveStatus(row, {{"loadBalancer", Json::object()}});
   row.validate = ValidateIngress;
+  row.warn = [](const Json& object, const Json* old, Warnings& warnings) {
+    if (old == nullptr && At(object, {"spec", "ingressClassName"}).is_null() &&
+        At(object, {"metadata", "annotations", "kubernetes.io/ingress.class"}).is_string())
+      warnings.emplace_back(
+          "annotation \"kubernetes.io/ingress.class\" is deprecated, please use "
+          "'spec.ingressClassName' instead");
+  };
+  row.subresources.back().warn = WarnOfLoadBalancer;
   row.columns = {NameColumn(),
                  TextColumn("Class", "Name of the IngressClass."),
                  TextColumn("Hosts", "Hosts in the rules."),

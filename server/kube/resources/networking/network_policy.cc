@@ -1,6 +1,4 @@
-#include <arpa/inet.h>
 
-#include <array>
 #include <string>
 
 #include "server/kube/document/path.h"
@@ -35,39 +33,15 @@ void ValidatePolicyPort(const Json& port, const std::string& field, FieldErrors&
   }
 }
 
-struct IpRange {
-  int family = 0;
-  int bits = 0;  // that all addresses have in common
-  std::array<unsigned char, 16> address = {};
-};
-
-// Of a text that is a CIDR.
-IpRange ParseIpRange(const std::string& text) {
-  IpRange range;
-  const size_t slash = text.find('/');
-  range.family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;
-  range.bits = std::stoi(text.substr(slash + 1));
-  inet_pton(range.family, text.substr(0, slash).c_str(), range.address.data());
-  return range;
-}
-
-bool IsWithin(const IpRange& inner, const IpRange& outer) {
-  if (inner.family != outer.family || inner.bits <= outer.bits) return false;
-  for (int bit = 0; bit < outer.bits; ++bit) {
-    const int mask = 0x80 >> bit % 8;
-    if (((inner.address[bit / 8] ^ outer.address[bit / 8]) & mask) != 0) return false;
-  }
-  return true;
-}
-
 void ValidateIpBlock(const Json& block, const std::string& field, FieldErrors& errors) {
-  const std::string cidr = StringAt(block, {"cidr"});
-  if (!IsCidr(cidr)) return;
+  const std::optional<IpPrefix> outer = ParseLegacyCidr(StringAt(block, {"cidr"}));
+  if (!outer) return;
   const Json& exceptions = At(block, {"except"});
   for (size_t i = 0; i < exceptions.size(); ++i) {
     const std::string exception = exceptions[i].get<std::string>();
     const std::string at = Indexed(field + ".except", i);
-    if (IsCidr(exception) && !IsWithin(ParseIpRange(exception), ParseIpRange(cidr))) {
+    const std::optional<IpPrefix> inner = ParseLegacyCidr(exception);
+    if (inner && (inner->length <= outer->length || !outer->Contains(inner->address))) {
       AddInvalid(errors, at, exception, "must be a strict subset of `cidr`");
     }
   }
@@ -105,7 +79,12 @@ void ValidateNetworkPolicy(const Json& object, const Json*, FieldErrors& errors)
   ValidatePolicyRules(At(spec, {"egress"}), "to", "spec.egress", errors);
   const Json& types = At(spec, {"policyTypes"});
   if (types.size() > 2) {
-    AddInvalid(errors, "spec.policyTypes", types, "may not specify more than two policyTypes");
+    return AddInvalid(errors, "spec.policyTypes", types,
+                      "may not specify more than two policyTypes");
+  }
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (types[i] != "Ingress" && types[i] != "Egress")
+      AddNotSupported(errors, Indexed("spec.policyTypes", i), types[i], {"Ingress", "Egress"});
   }
 }
 

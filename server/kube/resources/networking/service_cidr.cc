@@ -1,6 +1,5 @@
 // IPAddress and ServiceCIDR: who has which address, and which there are. Services take theirs from
 // the range that the members were started with.
-#include <arpa/inet.h>
 
 #include <string>
 
@@ -15,46 +14,32 @@
 namespace pintle::server::kube {
 namespace {
 
-bool IsIpv6Text(const std::string& text) { return text.find(':') != std::string::npos; }
-
-// As the C library writes it, which is the canonical form.
-std::string CanonicalIp(const std::string& text) {
-  unsigned char bytes[16];
-  char written[INET6_ADDRSTRLEN] = {};
-  const int family = IsIpv6Text(text) ? AF_INET6 : AF_INET;
-  if (inet_pton(family, text.c_str(), bytes) != 1) return "";
-  return inet_ntop(family, bytes, written, sizeof(written)) == nullptr ? "" : written;
-}
-
 void ValidateIpAddressObject(const Json& object, const Json*, FieldErrors& errors) {
-  const std::string name = StringAt(object, {"metadata", "name"});
-  const std::string canonical = CanonicalIp(name);
-  if (canonical.empty()) {
-    AddInvalid(errors, "metadata.name", name,
-               "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
-  } else if (canonical != name) {
-    AddInvalid(errors, "metadata.name", name, "must be a canonical format IP address");
-  }
+  ValidateCanonicalIp(StringAt(object, {"metadata", "name"}), "metadata.name", errors);
 }
 
 void ValidateServiceCidr(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& ranges = At(object, {"spec", "cidrs"});
-  if (ranges.empty()) return;
-  if (ranges.size() > 2) {
+  if (old != nullptr) {  // a range of the other family may be added, nothing else
+    const Json& before = At(*old, {"spec", "cidrs"});
+    if (before.size() > ranges.size() || ranges.size() > 2)
+      return ValidateImmutable(ranges, before, "spec.cidrs", errors);
+    for (size_t i = 0; i < before.size(); ++i)
+      ValidateImmutable(ranges[i], before[i], Indexed("spec.cidrs", i), errors);
+    if (before.size() == ranges.size()) return;
+  }
+  if (ranges.size() > 2)
     return AddInvalid(errors, "spec.cidrs", ranges, "may only hold up to 2 values");
-  }
-  if (ranges.size() == 2 &&
-      IsIpv6Text(ranges[0].get<std::string>()) == IsIpv6Text(ranges[1].get<std::string>())) {
-    AddInvalid(errors, "spec.cidrs", ranges,
-               "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and "
-               "2001:db8::/64");
-  }
-  if (old == nullptr) return;
-  // A range of the other family may be added, nothing else.
-  const Json& before = At(*old, {"spec", "cidrs"});
-  if (before.size() > ranges.size()) return ValidateImmutable(ranges, before, "spec.cidrs", errors);
-  for (size_t i = 0; i < before.size(); ++i) {
-    ValidateImmutable(ranges[i], before[i], Indexed("spec.cidrs", i), errors);
+  std::set<bool> families;
+  for (size_t i = 0; i < ranges.size(); ++i) {
+    const std::optional<IpPrefix> range = ParseLegacyCidr(StringAt(ranges[i], {}));
+    if (range && range->address.is_v6 && ranges[i] != range->ToString())
+      AddInvalid(errors, Indexed("spec.cidrs", i), ranges[i],
+                 "must be in canonical form (\"" + range->ToString() + "\")");
+    if (range && !families.insert(range->address.is_v6).second)
+      AddInvalid(errors, "spec.cidrs", ranges,
+                 "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and "
+                 "2001:db8::/64");
   }
 }
 

@@ -37,6 +37,7 @@ Resource PodDisruptionBudgetRow() {
   Resource row =
       PlainRow("policy", "io.k8s.api.policy.v1", "PodDisruptionBudget", "poddisruptionbudgets");
   row.short_names = {"pdb"};
+  row.name_rule = NameRule::kPathSegment;
   row.has_generation = true;
   row.unconditional_update = false;
   const Json counts = {

@@ -43,6 +43,16 @@ void ValidateDriver(const Json& object, const Json* old, FieldErrors& errors) {
                     "spec.attachedRequired", errors);
 }
 
+void WarnOfCsiDriver(const Json& object, const Json* old, Warnings& warnings) {
+  const Json& requests = At(object, {"spec", "tokenRequests"});
+  if (requests.empty() || (old != nullptr && requests == At(*old, {"spec", "tokenRequests"})))
+    return;
+  if (At(object, {"spec", "serviceAccountTokenInSecrets"}).is_null())
+    warnings.emplace_back(
+        "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true "
+        "to prevent possible logging of tokens in volume attributes");
+}
+
 std::vector<Json> DriverCells(const Json& object, absl::Time now) {
   const Json& spec = At(object, {"spec"});
   const auto joined = [](const Json& list, const char* member) {
@@ -66,7 +76,7 @@ std::vector<Json> DriverCells(const Json& object, absl::Time now) {
 
 void ValidateNodeDriver(const Json& driver, const std::string& field, FieldErrors& errors) {
   const std::string id = StringAt(driver, {"nodeID"});
-  if (id.size() > 192) AddInvalid(errors, field + ".nodeID", id, "must be 192 characters or less");
+  if (id.size() > 256) AddInvalid(errors, field + ".nodeID", id, "must be 256 characters or less");
   std::set<Json> keys;
   for (const Json& key : At(driver, {"topologyKeys"})) {
     const std::string text = key.get<std::string>();
@@ -94,7 +104,7 @@ void ValidateCsiNode(const Json& object, const Json* old, FieldErrors& errors) {
     Json before = *known.mapped();
     now.erase("allocatable");
     before.erase("allocatable");
-    ValidateImmutable(now, before, "CSINodeDriver", errors);
+    ValidateImmutable(now, before, "spec.drivers", errors);
   }
 }
 
@@ -113,6 +123,9 @@ Resource CSIDriverRow() {
   row.namespaced = false;
   row.set_defaults = SetDriverDefaults;
   row.validate = ValidateDriver;
+  row.warn = WarnOfCsiDriver;
+  row.has_generation = true;  // it starts at 0
+  row.prepare_for_create = [](Json& driver, absl::Time) { driver["metadata"].erase("generation"); };
   row.columns = {
       NameColumn(),
       {"AttachRequired", "boolean", "", "Whether volumes must be attached before mounting.", 0},

@@ -1,5 +1,9 @@
+#include "server/kube/resources/storage/persistent_volume.h"
+
+#include <algorithm>
 #include <string>
 
+#include "object/text.h"
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
@@ -7,17 +11,23 @@
 #include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/resources/pod/storage_systems.h"
 #include "server/kube/resources/pod/volumes.h"
+#include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
+
+constexpr const char* kBetaMountOptions = "volume.beta.kubernetes.io/mount-options";
 
 void SetPersistentVolumeDefaults(Json& object) {
   Json& spec = MakeObject(object, "spec");
   SetDefault(spec, "persistentVolumeReclaimPolicy", "Retain");
   SetDefault(spec, "volumeMode", "Filesystem");
+  RoundResourceLists(spec, {"capacity"});
 }
 
 // In the order in which upstream looks.
@@ -69,6 +79,18 @@ void ValidateVolumePlace(const Json& spec, const std::string& source, FieldError
   ValidateNodeSelector(At(affinity, {"required"}), "spec.nodeAffinity.required", errors);
 }
 
+// Equal, but for keys that change from a beta label to its stable one.
+bool IsSameAffinity(const Json& now, const Json& old) {
+  if (!now.is_structured() || now.type() != old.type() || now.size() != old.size())
+    return SemanticEqual(now, old);
+  if (now.is_array()) return std::equal(now.begin(), now.end(), old.begin(), IsSameAffinity);
+  for (const auto& [name, value] : now.items()) {
+    if (name == "key" && StringAt(value, {}) == CurrentNodeLabel(StringAt(old, {name}))) continue;
+    if (!old.contains(name) || !IsSameAffinity(value, old[name])) return false;
+  }
+  return true;
+}
+
 void ValidateVolumeUpdate(Json spec, const Json& old_spec, FieldErrors& errors) {
   // It may be added later, so that an existing volume can be expanded.
   if (spec.contains("csi") && At(old_spec, {"csi", "controllerExpandSecretRef"}).is_null())
@@ -83,23 +105,63 @@ void ValidateVolumeUpdate(Json spec, const Json& old_spec, FieldErrors& errors) 
   }
   ValidateImmutable(At(spec, {"volumeMode"}), At(old_spec, {"volumeMode"}), "volumeMode", errors);
   const Json& affinity = At(old_spec, {"nodeAffinity"});
-  if (!affinity.is_null()) {
-    ValidateImmutable(At(spec, {"nodeAffinity"}), affinity, "nodeAffinity", errors);
+  const Json& wanted = At(spec, {"nodeAffinity"});
+  if (!affinity.is_null() && !IsSameAffinity(wanted, affinity))
+    AddInvalid(errors, "nodeAffinity", wanted,
+               "field is immutable, except for updating from beta label to GA");
+  if (old_spec.contains("volumeAttributesClassName") && !spec.contains("volumeAttributesClassName"))
+    AddForbidden(errors, "spec.volumeAttributesClassName",
+                 "update from non-nil value to nil is forbidden");
+}
+
+bool IsRootPath(std::string_view path) {
+  int depth = 0;
+  for (const std::string_view part : Split(path, '/')) {
+    if (!part.empty() && part != ".") depth = std::max(0, depth + (part == ".." ? -1 : 1));
   }
+  return path.starts_with('/') && depth == 0;
 }
 
 void ValidatePersistentVolume(const Json& object, const Json* old, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
   ValidateAccessModes(At(spec, {"accessModes"}), "spec.accessModes", {}, errors);
   ValidateVolumeCapacity(At(spec, {"capacity"}), errors);
-  const std::string source = ValidateVolumeSource(spec, kPersistentSources, "spec", errors);
+  const std::string source = ValidatePersistentSource(spec, "spec", errors);
   ValidateVolumePlace(spec, source, errors);
-  if (StringAt(spec, {"hostPath", "path"}) == "/" &&
-      StringAt(spec, {"persistentVolumeReclaimPolicy"}) == "Recycle") {
+  if (spec.contains("volumeAttributesClassName") && !spec.contains("csi"))
+    AddRequired(errors, "spec.csi", "has to be specified when using volumeAttributesClassName");
+  const std::string portal = StringAt(spec, {"iscsi", "targetPortal"});
+  if (!At(spec, {"iscsi", "initiatorName"}).is_null() &&
+      StringAt(object, {"metadata", "name"}).size() + portal.size() >= 64)
+    AddInvalid(errors, "spec.iscsi.targetportal", portal,
+               "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if "
+               "iscsi.initiatorName is specified.");
+  static constexpr std::string_view kWithoutOptions[] = {
+      "csi",     "fc",       "flexVolume", "flocker", "hostPath", "local", "portworxVolume",
+      "scaleIO", "storageos"};
+  if (!At(object, {"metadata", "annotations", kBetaMountOptions}).is_null() &&
+      std::ranges::count(kWithoutOptions, source) > 0)
+    AddForbidden(errors, StrCat("metadata.annotations.", kBetaMountOptions),
+                 "may not specify mount options for this volume type");
+  if (StringAt(spec, {"persistentVolumeReclaimPolicy"}) == "Recycle" &&
+      IsRootPath(StringAt(spec, {"hostPath", "path"}))) {
     AddForbidden(errors, "spec.persistentVolumeReclaimPolicy",
                  "may not be 'recycle' for a hostPath mount of '/'");
   }
   if (old != nullptr) ValidateVolumeUpdate(spec, At(*old, {"spec"}), errors);
+}
+
+void WarnOfPersistentVolume(const Json& object, const Json*, Warnings& warnings) {
+  WarnOfAnnotation(object, kBetaStorageClass, kBetaStorageClassWarning, warnings);
+  WarnOfAnnotation(object, kBetaMountOptions,
+                   R"(deprecated since v1.31; use "mountOptions" attribute instead)", warnings);
+  if (At(object, {"spec", "persistentVolumeReclaimPolicy"}) == "Recycle")
+    AddWarning(warnings, "spec.persistentVolumeReclaimPolicy",
+               "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to "
+               "use dynamic provisioning.");
+  AddFieldWarnings("io.k8s.api.core.v1.PersistentVolume", object, "", warnings);
+  if (!At(object, {"spec", "storageos"}).is_null())
+    AddWarning(warnings, "spec.storageOS", "deprecated in v1.22, non-functional in v1.25+");
 }
 
 std::vector<Json> PersistentVolumeCells(const Json& object, absl::Time now) {
@@ -132,6 +194,11 @@ void DatePhase(Json& object, const Json& old, absl::Time now) {
 
 }  // namespace
 
+std::string ValidatePersistentSource(const Json& spec, const std::string& field,
+                                     FieldErrors& errors) {
+  return ValidateVolumeSource(spec, kPersistentSources, field, errors);
+}
+
 Resource PersistentVolumeRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "PersistentVolume", "persistentvolumes");
   row.short_names = {"pv"};
@@ -147,6 +214,7 @@ Resource PersistentVolumeRow() {
   row.subresources.back().keep = DatePhase;
   row.set_defaults = SetPersistentVolumeDefaults;
   row.validate = ValidatePersistentVolume;
+  row.warn = WarnOfPersistentVolume;
   row.columns = {NameColumn(),
                  TextColumn("Capacity", "Storage capacity."),
                  TextColumn("Access Modes", "Access modes of the volume."),

@@ -1,3 +1,4 @@
+#include <map>
 #include <set>
 #include <string>
 
@@ -7,30 +8,26 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
 
 void ValidateAllowedTopologies(const Json& terms, FieldErrors& errors) {
-  std::set<Json> seen;
+  std::set<std::map<std::string, std::set<Json>>> seen;
   for (size_t i = 0; i < terms.size(); ++i) {
-    const Json& expressions = At(terms[i], {"matchLabelExpressions"});
-    if (expressions.empty() || !seen.insert(expressions).second)
+    std::map<std::string, std::set<Json>> expressions;
+    for (const Json& each : At(terms[i], {"matchLabelExpressions"})) {
+      for (const Json& value : At(each, {"values"}))
+        expressions[StringAt(each, {"key"})].insert(value);
+    }
+    if (At(terms[i], {"matchLabelExpressions"}).empty() || !seen.insert(expressions).second)
       AddDuplicate(errors, Indexed("allowedTopologies", i) + ".matchLabelExpressions", "");
   }
 }
 
-void ValidateStorageClass(const Json& object, const Json* old, FieldErrors& errors) {
+void ValidateStorageClass(const Json& object, const Json*, FieldErrors& errors) {
   ValidateProvisionerParameters(At(object, {"parameters"}), errors);
   ValidateAllowedTopologies(At(object, {"allowedTopologies"}), errors);
-  if (old == nullptr) return;
-  for (const char* name : {"parameters", "provisioner", "reclaimPolicy"}) {
-    if (TypedEqual("storage.v1.StorageClass", {{name, At(object, {name})}},
-                   {{name, At(*old, {name})}}))
-      continue;
-    AddForbidden(errors, name, "updates to " + std::string(name) + " are forbidden.");
-  }
 }
 
 std::vector<Json> StorageClassCells(const Json& object, absl::Time now) {

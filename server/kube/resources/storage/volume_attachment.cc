@@ -6,10 +6,30 @@
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/storage/persistent_volume.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {
+
+constexpr int kMaxAttachmentMetadataBytes = 256 * 1024;
+
+void ValidateInlineVolume(const Json& spec, FieldErrors& errors) {
+  const std::string at = "spec.source.inlineVolumeSpec.",
+                    here = " in the context of inline volumes";
+  if (!spec.contains("csi")) AddRequired(errors, at + "csi", "has to be specified" + here);
+  ValidateAccessModes(At(spec, {"accessModes"}), at + "accessModes", {}, errors);
+  ValidatePersistentSource(spec, "spec.source.inlineVolumeSpec", errors);
+  for (const char* name : {"claimRef", "capacity", "nodeAffinity", "storageClassName"}) {
+    if (spec.contains(name)) AddForbidden(errors, at + name, "may not be specified" + here);
+  }
+  if (const char* name = "persistentVolumeReclaimPolicy";
+      spec.contains(name) && spec[name] != "Retain")
+    AddForbidden(errors, at + name, "may only be Retain" + here);
+  if (At(spec, {"volumeMode"}) == "Block")
+    AddForbidden(errors, at + "volumeMode",
+                 "may not specify volumeMode other than Filesystem" + here);
+}
 
 void ValidateAttachedVolume(const Json& source, FieldErrors& errors) {
   constexpr const char* kOne =
@@ -18,12 +38,7 @@ void ValidateAttachedVolume(const Json& source, FieldErrors& errors) {
   const bool is_inline = !At(source, {"inlineVolumeSpec"}).is_null();
   if (name.is_null()) {
     if (!is_inline) return AddRequired(errors, "spec.source", kOne);
-    const std::string at = "spec.source.inlineVolumeSpec";
-    if (At(source, {"inlineVolumeSpec", "csi"}).is_null())
-      AddRequired(errors, at + ".csi", "has to be specified in the context of inline volumes");
-    ValidateAccessModes(At(source, {"inlineVolumeSpec", "accessModes"}), at + ".accessModes", {},
-                        errors);
-    return;
+    return ValidateInlineVolume(At(source, {"inlineVolumeSpec"}), errors);
   }
   if (is_inline) return AddForbidden(errors, "spec.source", kOne);
   if (name == "")
@@ -53,6 +68,11 @@ Resource VolumeAttachmentRow() {
   GiveStatus(row, {{"attached", false}}, AllClientMetadata());
   row.validate = [](const Json& object, const Json*, FieldErrors& errors) {
     ValidateAttachedVolume(At(object, {"spec", "source"}), errors);
+    size_t bytes = 0;
+    for (const auto& [key, value] : At(object, {"status", "attachmentMetadata"}).items())
+      bytes += key.size() + StringAt(value, {}).size();
+    if (bytes > kMaxAttachmentMetadataBytes)
+      AddTooLong(errors, "status.attachmentMetadata", kMaxAttachmentMetadataBytes);
   };
   row.columns = {NameColumn(),
                  TextColumn("Attacher", "Driver that attaches the volume."),

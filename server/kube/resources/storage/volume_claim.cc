@@ -1,7 +1,9 @@
+#include <algorithm>
 #include <string>
 
 #include "object/names.h"
 #include "object/quantity.h"
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
@@ -9,8 +11,11 @@
 #include "server/kube/resources/pod/volumes.h"
 #include "server/kube/resources/resource_names.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
+#include "server/kube/resources/storage/persistent_volume.h"
 #include "server/kube/resources/typed_equal.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/resources/warnings.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -64,6 +69,10 @@ void SettleDataSource(Json& spec) {
 // A writer that knows only one of the two names does not remove the other.
 void SettleDataSourceUpdate(Json& claim, const Json& old) {
   Json& spec = claim["spec"];
+  // Sources in other namespaces are behind a feature gate that is off.
+  if (!StringAt(spec, {"dataSourceRef", "namespace"}).empty() &&
+      At(old, {"spec", "dataSourceRef"}).is_null())
+    spec.erase("dataSourceRef");
   if (At(old, {"spec", "dataSource"}).is_null()) return SettleDataSource(spec);
   if (At(old, {"spec", "dataSourceRef"}).is_null()) return;
   if (Json old_way = At(spec, {"dataSource"}); !old_way.is_null())
@@ -77,7 +86,23 @@ void ValidateClaimUpdate(const Json& object, const Json& old, FieldErrors& error
   Json allowed = At(old, {"spec"});
   const auto take = [&](const char* name) { allowed[name] = At(spec, {name}); };
   if (StringAt(allowed, {"volumeName"}).empty()) take("volumeName");
-  if (At(allowed, {"storageClassName"}).is_null()) take("storageClassName");
+  // The class may be set once, or move from the annotation to the field.
+  const Json& annotated = At(object, {"metadata", "annotations", kBetaStorageClass});
+  const Json& was_annotated = At(old, {"metadata", "annotations", kBetaStorageClass});
+  const bool gets_class =
+      At(allowed, {"storageClassName"}).is_null() &&
+      (was_annotated.is_null() || was_annotated == At(spec, {"storageClassName"}));
+  if (gets_class) take("storageClassName");
+  if (!gets_class || !annotated.is_null())
+    ValidateImmutable(StringAt(annotated, {}), was_annotated,
+                      StrCat("metadata.annotations.", kBetaStorageClass), errors);
+  const Json& attributes = At(spec, {"volumeAttributesClassName"});
+  if (StringAt(attributes, {}).empty() &&
+      attributes != At(allowed, {"volumeAttributesClassName"}) &&
+      !At(old, {"status", "currentVolumeAttributesClassName"}).is_null())
+    AddForbidden(errors, "spec.volumeAttributesClassName",
+                 StrCat("update to ", attributes.is_null() ? "nil" : "empty string",
+                        " is forbidden when status.currentVolumeAttributesClassName is not nil"));
   if (StringAt(object, {"status", "phase"}) == "Bound") {
     allowed["resources"]["requests"]["storage"] = At(spec, {"resources", "requests", "storage"});
     take("volumeAttributesClassName");
@@ -107,6 +132,13 @@ void ValidateClaimResourceKeys(const Json& status, FieldErrors& errors) {
       if (name != "storage" && IsNativeResource(name))
         AddNotSupported(errors, "status." + map, name, {"storage"});
     }
+  }
+  static const std::vector<std::string> kSteps = {
+      "ControllerResizeInProgress", "ControllerResizeInfeasible", "NodeResizeInProgress",
+      "NodeResizeInfeasible", "NodeResizePending"};
+  for (const auto& [name, step] : At(status, {"allocatedResourceStatuses"}).items()) {
+    if (std::ranges::count(kSteps, StringAt(step, {})) == 0)
+      AddNotSupported(errors, "status.allocatedResourceStatuses", name, kSteps);
   }
 }
 
@@ -142,8 +174,17 @@ void ValidateClaimSpec(const Json& spec, const std::string& field, FieldErrors& 
   ValidateAccessModes(At(spec, {"accessModes"}), field + ".accessModes",
                       "at least 1 access mode is required", errors);
   ValidateStorageSize(spec, field, errors);
-  ValidateDataSource(At(spec, {"dataSource"}), field + ".dataSource", errors);
-  ValidateDataSource(At(spec, {"dataSourceRef"}), field + ".dataSourceRef", errors);
+  const Json &source = At(spec, {"dataSource"}), &reference = At(spec, {"dataSourceRef"});
+  ValidateDataSource(source, field + ".dataSource", errors);
+  ValidateDataSource(reference, field + ".dataSourceRef", errors);
+  if (source.is_null() || reference.is_null()) return;
+  if (!StringAt(reference, {"namespace"}).empty()) {
+    AddInvalidText(errors, field, "{}",
+                   "may not be specified when dataSourceRef.namespace is specified");
+  } else if (!SemanticEqual(source, reference) ||
+             At(source, {"apiGroup"}) != At(reference, {"apiGroup"})) {
+    AddInvalidText(errors, field, "{}", "must match dataSourceRef");
+  }
 }
 
 Resource PersistentVolumeClaimRow() {
@@ -157,7 +198,7 @@ Resource PersistentVolumeClaimRow() {
   GiveStatus(row);
   row.prepare_for_create = [](Json& object, absl::Time) {
     object["status"] = {{"phase", "Pending"}};
-    SettleDataSource(object["spec"]);
+    SettleDataSourceUpdate(object, {});
   };
   row.default_on_read = [](Json& claim) {
     if (Json source = At(claim, {"spec", "dataSource"}); !source.is_null())
@@ -165,6 +206,14 @@ Resource PersistentVolumeClaimRow() {
   };
   row.prepare_for_update = SettleDataSourceUpdate;
   row.validate = ValidatePersistentVolumeClaim;
+  row.set_defaults = [](Json& claim) {
+    if (At(claim, {"spec", "resources"}).is_object())
+      RoundResourceLists(claim["spec"]["resources"], {"limits", "requests"});
+  };
+  row.warn = [](const Json& claim, const Json*, Warnings& warnings) {
+    WarnOfAnnotation(claim, kBetaStorageClass, kBetaStorageClassWarning, warnings);
+    AddFieldWarnings("io.k8s.api.core.v1.PersistentVolumeClaim", claim, "", warnings);
+  };
   row.columns = {NameColumn(),
                  TextColumn("Status", "Phase of the claim."),
                  TextColumn("Volume", "Volume that the claim is bound to."),
