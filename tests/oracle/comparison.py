@@ -94,5 +94,6 @@ def compare(upstream, pintle):
     else:
         found = compare_statuses("stored", upstream.stored, pintle.stored)
     if upstream.response.ok:
+        found += compare_warnings(upstream.response, pintle.response)
         found += compare_objects("webhooks", told(upstream.webhook_calls), told(pintle.webhook_calls))
     return found

@@ -57,13 +57,8 @@ def stores(field):
 KNOWN_FIELDS = {
     "Since 1.35, a device may consume counters that another slice of its pool defines.":
         accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
-    "A CSIDriver's preventPodSchedulingIfMissing, which defaults to false, is newer than 1.35.":
-        lambda difference: difference.path.endswith(".preventPodSchedulingIfMissing") and difference.upstream is None,
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
-    "Pintle keeps an endpoint's deprecatedTopology also when it is written through v1.": stores(r"\.deprecatedTopology\."),
     "Each server dates a device's taint by its own clock.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
-    "Upstream gives a new VolumeAttributesClass the finalizer that its controller would add.":
-        lambda difference: difference.upstream == "kubernetes.io/vac-protection",
     "Upstream fails with 500 when it looks up a runtimeClassName that is no name.":
         lambda difference: statuses(difference)[0] == 500 and re.search("RuntimeClass|runtimeClassName", difference.message),
 }
@@ -121,11 +116,11 @@ KNOWN_IN_SEQUENCES = {
 }
 
 
-def reason_in_sequence(write, difference):
+def reason_in_sequence(write, difference, minor):
     if difference.aspect == "definition":
         return None
     return next((reason for reason, explains in KNOWN_IN_SEQUENCES.items() if explains(write, difference)),
-                reason_in_field(difference))
+                reason_in_field(difference) or reason_in_release(write.kind, difference, minor))
 
 
 # The same for a probe of the sweep.
@@ -136,8 +131,6 @@ KNOWN_IN_SWEEP = {
     "Upstream bug: it accepts an attribute name with more than one slash.":
         lambda probe, difference: probe.field in ("DeviceConstraint.matchAttribute", "DeviceConstraint.distinctAttribute")
         and probe.value.count("/") > 1 and statuses(difference) == (201, 422),
-    "Upstream counts the updates of a CSIDriver's spec in its generation.":
-        lambda probe, difference: probe.body["kind"] == "CSIDriver" and difference.path == ".metadata.generation",
     "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
         lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
         and difference.path.startswith(".status.conditions"),
@@ -158,6 +151,14 @@ CHANGED_IN_RELEASE = [
     # Pods and workloads
 
     # Core, networking and storage
+    (35, "Node", "status.declaredFeatures", "the field exists", r"status\.declaredFeatures"),
+    (35, "ResourceQuota", "spec.hard", "a request above its limit gets a warning", r"None, Pintle .* should be less than limits"),
+    (35, "Service", "spec.trafficDistribution", "PreferClose gets a warning", r'None, Pintle .*"PreferClose" is deprecated'),
+    (36, "Service", "spec.externalIPs", "it gets a warning", r"None, Pintle 'spec\.externalIPs is deprecated"),
+    (36, "Service", "spec.loadBalancerIP", "the warning about leading zeros is worded differently",
+     r"^warnings.*spec\.loadBalancerIP: non-standard IP address"),
+    (35, "CSIDriver", "spec.serviceAccountTokenInSecrets", "the field exists", r"spec\.serviceAccountTokenInSecrets"),
+    (36, "CSIDriver", "spec.preventPodSchedulingIfMissing", "the field exists", r"spec\.preventPodSchedulingIfMissing"),
 
     # Other groups
 ]

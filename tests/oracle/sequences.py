@@ -159,7 +159,7 @@ def compare_write(pair, write, is_custom):
         return []
     objects = [server.request("GET", write.path).json for server in pair]
     theirs, ours = (owners(each) for each in objects)
-    found = comparison.compare_objects("stored", *objects)
+    found = comparison.compare_objects("stored", *objects) + comparison.compare_warnings(*responses)
     contents = [{key: value for key, value in each.items() if key != "metadata"} for each in objects]
     if is_custom and contents[0] != contents[1]:  # here empty values and nulls count
         found.append(comparison.Difference("content", *contents))
@@ -181,6 +181,7 @@ def run_writes(pair, writes, is_custom, report, paths_so_far):
         sent.append(write)
         if found := compare_write(pair, write, is_custom):
             report(sent, found)
+        if any(each.aspect != "warnings" for each in found):
             return len(sent), False
     return len(sent), True
 

@@ -1,11 +1,12 @@
 """Sends good and bad values to every field of every built-in kind, status included, as dry runs. Both servers must accept
-the same ones, and return the same objects. The fields are those of upstream's OpenAPI schemas."""
+the same ones, and return the same objects and warnings. The fields are those of upstream's OpenAPI schemas."""
 
 import collections
 import json
 from dataclasses import dataclass
 
 from tests.oracle import comparison
+from tests.oracle.differences import reason_in_release
 from tests.oracle.kinds import CSR, NAME
 from tests.oracle.openapi_edits import Drawer
 from tests.oracle.samples import BESIDE, SAMPLES, UNIONS, swept_kinds
@@ -101,10 +102,7 @@ def compare(pair, method, path, body):
             print(f"{server.name}: {method} {path} met a conflict")
         return response
     responses = [send(server) for server in pair]
-    found = comparison.compare_statuses("status", *responses)
-    if not found and responses[0].ok:
-        found = comparison.compare_objects("stored", *(each.json for each in responses))
-    return responses[0], found
+    return responses[0], comparison.compare_responses(*responses)
 
 
 def sweep_kind(pair, kind, csr, seen, select):
@@ -128,7 +126,7 @@ def sweep_kind(pair, kind, csr, seen, select):
         if probe.path[0] != "status":
             response, found = compare(pair, "POST", collection, lambda _, probe=probe: probe.body)
             yield probe, response, found
-            if found or not response.ok:
+            if any(each.aspect != "warnings" for each in found) or not response.ok:
                 continue
         elif "status" not in kind.subresources:
             continue
@@ -151,7 +149,7 @@ def run(pair, csr, reason_for, only, select):
             continue
         for probe, response, found in sweep_kind(pair, kind, csr, seen, select):
             statuses[response.status] += 1
-            reasons = [reason_for(probe, each) for each in found]
+            reasons = [reason_for(probe, each) or reason_in_release(kind.kind, each, pair[0].minor) for each in found]
             known.update({reason for reason in reasons if reason})
             if None in reasons:
                 failures += 1
