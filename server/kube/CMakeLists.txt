@@ -147,7 +147,7 @@ pintle_sources(pintle_kube
     admission/node_pod_certificates.cc
     admission/static_manifests.cc
     audit/audit_webhook.cc
-    handlers/filters/missing_keys.cc
+    handlers/settle.cc
     registry/pod_certificates.cc
     storage/encryption/kms_envelope.cc
     storage/encryption/kms_plugin.cc
@@ -215,7 +215,6 @@ pintle_sources(pintle_kube
     authorization/default_policy.cc
     authorization/default_policy_text.cc
     authorization/impersonation_modes.cc
-    authorization/request_authorizer.cc
     authorization/webhook_authorizer.cc
     controlplane/authentication_objects.cc
     controlplane/availability.cc

@@ -9,7 +9,6 @@
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/large_body.h"
-#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/handlers/filters/offload.h"
 #include "server/kube/handlers/filters/resolve.h"
 #include "server/kube/metrics/measured_exchange.h"
@@ -27,7 +26,6 @@ void AuthorizeAgain(const PassPtr& pass);
 
 // clang-format off
 constexpr Filter kFilters[] = {
-    DeferErrorsForKeys,
     Resolve,
     HoldBody,
     AwaitServing,
@@ -44,7 +42,7 @@ constexpr Filter kFilters[] = {
     AwaitNodeGraph,
     AwaitDefaultRoles,
     Authorize,
-    RejectPartialDiscovery,
+    SettleRouting,
     RejectLargeBody,
     TakeSeat,
     AwaitDefaultObjects,

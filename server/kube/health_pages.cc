@@ -12,7 +12,6 @@
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/await.h"
-#include "server/kube/handlers/filters/missing_keys.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/selection/index_set.h"
@@ -121,7 +120,14 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
   }
 
   void CheckKeys() {
-    if (LacksServerState(*call_)) keys_error_ = "roles, CRDs or APIServices are not decrypted yet";
+    const Result<Done> loaded = ResultOrNeed([this]() -> Result<Done> {
+      face_.kinds.registry();
+      face_.apis.All();
+      if (face_.authorizer != nullptr) face_.authorizer->RulesFor(*call_->info.user, "");
+      return Done{};
+    });
+    if (!loaded.ok() && loaded.error().lacks_key && face_.store.uses_kms())
+      keys_error_ = "roles, CRDs or APIServices are not decrypted yet";
     const Encryption::RulesPtr rules = face_.options.encryption->rules();
     for (KmsPlugin* plugin : rules->kms_plugins()) {
       if (const absl::Status health = plugin->CheckHealth(); !health.ok())

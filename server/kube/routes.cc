@@ -2,10 +2,10 @@
 
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/aggregation/proxy.h"
-#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/resolve.h"
 #include "server/kube/handlers/reviews.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/handlers/write/pipeline.h"
 #include "server/kube/health_pages.h"
 #include "server/kube/meta_pages.h"
@@ -75,8 +75,10 @@ void AwaitApiChecks(const CallPtr& call, const RemoteApis::List& apis,
 // A client that the API has served must find it in discovery.
 void DispatchRemote(const CallPtr& call) {
   if (IsLongRunning(call->attributes)) call->ticket->Leave();
-  if (call->face.apis.IsCurrent(*call->remote)) return PassOn(*call);
-  AwaitApiChecks(call, {call->remote}, [](const CallPtr& checked) { PassOn(*checked); });
+  AwaitService(call, call->remote->callee, call->face.store.view(), [call] {
+    if (call->face.apis.IsCurrent(*call->remote)) return PassOn(*call);
+    AwaitApiChecks(call, {call->remote}, [](const CallPtr& checked) { PassOn(*checked); });
+  });
 }
 
 void DispatchPage(const CallPtr& call) {

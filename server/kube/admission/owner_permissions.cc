@@ -20,26 +20,23 @@ bool BlockedBefore(const Json& before, const Json& reference) {
 Result<Done> CheckMayBlock(const AdmissionRequest& request, const Json& object, const Json& owner) {
   const PlanContext& context = request.context;
   const std::string api_version = StringAt(owner, {"apiVersion"}), kind = StringAt(owner, {"kind"});
-  const std::vector<const Resource*>& served = context.registry->resources();
-  const auto row = std::ranges::find_if(served, [&](const Resource* each) {
-    return each->kind == kind && each->group_version() == api_version;
-  });
-  if (row == served.end())
+  const Resource* const row = context.registry->FindKind(api_version, kind);
+  if (row == nullptr)
     return RefusedByAdmission(
         request, object,
         StrCat("cannot set blockOwnerDeletion in this case because cannot find RESTMapping for "
                "APIVersion ",
                api_version, " Kind ", kind, ": no matches for kind ", Quoted(kind), " in version ",
                Quoted(api_version)));
-  const Decision decision = context.authorizer->Authorize(
-      {.user = context.info.user,
-       .verb = "update",
-       .group = (*row)->group,
-       .version = (*row)->version,
-       .resource = (*row)->plural,
-       .subresource = "finalizers",
-       .name_space = (*row)->namespaced ? context.info.name_space : "",
-       .name = StringAt(owner, {"name"})});
+  const Decision decision =
+      context.authorizer->Authorize({.user = context.info.user,
+                                     .verb = "update",
+                                     .group = row->group,
+                                     .version = row->version,
+                                     .resource = row->plural,
+                                     .subresource = "finalizers",
+                                     .name_space = row->namespaced ? context.info.name_space : "",
+                                     .name = StringAt(owner, {"name"})});
   if (decision.allowed) return Done{};
   return RefusedByAdmission(request, object,
                             StrCat("cannot set blockOwnerDeletion if an ownerReference refers to a "

@@ -45,7 +45,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
     for (const auto& [name, amount] : At(quota_.object, {"spec", "hard"}).items())
       used_.emplace(name, Quantity::Whole(0));
     ChooseKinds();
-    MayLackKind() ? done_(KeysUnavailable()) : CountKinds();
+    MayLackKind() ? done_(*registry_->gap()) : CountKinds();
   }
 
  private:

@@ -11,6 +11,7 @@
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
 
@@ -181,10 +182,12 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
     return Done{};
   if (old != nullptr) KUBE_RETURN_IF_ERROR(GuardRules(context, view, txn));
   const Resource& row = QuotaResource();
+  const NeedsMark mark;
   Result<std::vector<Stored>> quotas =
       ReadRange(view, row, CollectionRange(row, context.info.name_space));
   if (!quotas.ok()) {
     if (quotas.error().awaits_key) return std::move(quotas).error();
+    mark.Waive();
     // A removal exceeds nothing, and unreadable quotas must be replaceable. The next count corrects
     // the usage in the readable ones.
     if (next == nullptr || (context.info.resource == &row && !context.info.name.empty()))

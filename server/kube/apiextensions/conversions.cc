@@ -5,6 +5,7 @@
 
 #include "object/text.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/structural/custom_shape.h"
@@ -12,9 +13,6 @@
 
 namespace pintle::server::kube {
 namespace {
-
-// Each webhook or policy that matches another version needs up to two.
-constexpr int kMaxConversionRounds = 200;
 
 // A webhook has no say in what an object is, but for labels and annotations. Returns what is wrong.
 std::string KeepIdentity(const Json& before, Json& after) {
@@ -59,21 +57,23 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
                                   const std::string& api_version) {
   if (resource.converter == nullptr || StringAt(object, {"apiVersion"}) == api_version)
     return Done{};
-  const auto [known, is_new] = known_.emplace(StrCat(api_version, " ", Dump(object)), nullptr);
-  if (!known->second.is_null()) {
-    object = known->second;
+  std::string key = StrCat(api_version, " ", Dump(object));
+  const auto found = known_.find(key);
+  const std::shared_ptr<Conversion> known = found == known_.end() ? nullptr : found->second;
+  if (known != nullptr && known->failure != nullptr) return *known->failure;
+  if (known != nullptr && known->is_converted) {
+    object = known->object;
     resource.crd->PruneFor(api_version, object);
     return Done{};
   }
-  if (const auto failed = failed_.find(known->first); failed != failed_.end())
-    return *failed->second;
-  if (is_new) {
-    auto batch = std::ranges::find_if(pending_, [&](const Batch& each) {
-      return each.webhook == resource.converter && each.api_version == api_version;
-    });
-    if (batch == pending_.end()) batch = pending_.insert(batch, {resource.converter, api_version});
-    batch->keys.push_back(known->first);
-    batch->objects.push_back(object);
+  if (Needs* const needs = Needs::Current()) {
+    ConversionBatch& batch = needs->conversions;
+    const bool fits = batch.empty() || (batch[0]->webhook == resource.converter &&
+                                        batch[0]->api_version == api_version);
+    if (fits && (known == nullptr || std::ranges::count(batch, known) == 0)) {
+      known_[std::move(key)] = batch.emplace_back(
+          std::make_shared<Conversion>(Conversion{resource.converter, api_version, object}));
+    }
   }
   return ConversionFailed(object, "the webhook has not been called yet");
 }
@@ -86,25 +86,10 @@ Result<Done> Conversions::ConvertCustom(const Resource& resource, Json& object,
   return Done{};
 }
 
-Result<std::vector<Conversions::Batch>> Conversions::TakePending() {
-  std::vector<Batch> batches = std::exchange(pending_, {});
-  ++rounds_;
-  if (!exhausted()) return batches;
-  return ConversionFailed(batches.front().objects.front(), "too many conversions for one request");
-}
-
-bool Conversions::exhausted() const { return rounds_ > kMaxConversionRounds; }
-
-void Conversions::AddFailure(const Batch& batch, const StatusError& error) {
-  const auto shared = std::make_shared<const StatusError>(error);
-  for (const std::string& key : batch.keys) failed_[key] = shared;
-}
-
-Result<Done> Conversions::AddResponse(const Batch& batch, const Json& question,
-                                      const Json& review) {
+Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, const Json& review) {
   const Json& response = At(review, {"response"});
   const Json& converted = At(response, {"convertedObjects"});
-  const Json& first = batch.objects.front();
+  const Json& first = batch[0]->object;
   if (StringAt(response, {"result", "status"}) != "Success")
     return ConversionFailed(first, StringAt(response, {"result", "message"}));
   const std::string version = StringAt(question, {"apiVersion"}),
@@ -116,21 +101,25 @@ Result<Done> Conversions::AddResponse(const Batch& batch, const Json& question,
     if (StringAt(response, {"uid"}) != uid)
       return ConversionFailed(first, StrCat("expected response.uid=", Quoted(uid)));
   }
-  if (!converted.is_array() || converted.size() != batch.objects.size())
+  if (!converted.is_array() || converted.size() != batch.size())
     return ConversionFailed(
-        first, StrCat("returned ", converted.size(), " objects, expected ", batch.objects.size()));
-  for (size_t i = 0; i < converted.size(); ++i) {
-    Json object = converted[i];
-    const std::string problem = StringAt(object, {"apiVersion"}) != batch.api_version
-                                    ? StrCat("invalid groupVersion (expected ", batch.api_version,
-                                             ", received ", StringAt(object, {"apiVersion"}), ")")
-                                : MeasureJson(object).depth > kMaxJsonDepth
-                                    ? "exceeded max depth"
-                                    : KeepIdentity(batch.objects[i], object);
+        first, StrCat("returned ", converted.size(), " objects, expected ", batch.size()));
+  Json objects = converted;
+  for (size_t i = 0; i < batch.size(); ++i) {
+    Json& object = objects[i];
+    const std::string problem =
+        StringAt(object, {"apiVersion"}) != batch[i]->api_version
+            ? StrCat("invalid groupVersion (expected ", batch[i]->api_version, ", received ",
+                     StringAt(object, {"apiVersion"}), ")")
+        : MeasureJson(object).depth > kMaxJsonDepth ? "exceeded max depth"
+                                                    : KeepIdentity(batch[i]->object, object);
     if (!problem.empty())
       return ConversionFailed(first,
                               StrCat("invalid converted object at index ", i, ": ", problem));
-    known_[batch.keys[i]] = std::move(object);
+  }
+  for (size_t i = 0; i < batch.size(); ++i) {
+    batch[i]->object = std::move(objects[i]);
+    batch[i]->is_converted = true;
   }
   return Done{};
 }

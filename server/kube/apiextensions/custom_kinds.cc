@@ -50,7 +50,7 @@ RegistryPtr CustomKinds::registry() {
   changed_ = std::exchange(level_, level) != level || changed_;
   if (!follower_.has_news() && !changed_) return registry_;
   follower_.CatchUp();
-  if (std::exchange(changed_, false) || registry_->is_complete() == follower_.is_blind()) {
+  if (std::exchange(changed_, false) || registry_->gap() != follower_.gap()) {
     MakeRegistry();
     OfferFreedNames();
   }
@@ -85,8 +85,8 @@ void CustomKinds::MakeRegistry() {
                    [](const auto& a, const auto& b) { return a->group < b->group; });
   std::vector<const Resource*> built_in = built_in_;
   std::erase_if(built_in, [this](const Resource* row) { return !IsServedAtLevel(*row, level_); });
-  const bool is_complete = !follower_.is_blind();
-  registry_ = std::make_shared<const Registry>(std::move(built_in), std::move(rows), is_complete);
+  registry_ =
+      std::make_shared<const Registry>(std::move(built_in), std::move(rows), follower_.gap());
 }
 
 void CustomKinds::OfferFreedNames() {

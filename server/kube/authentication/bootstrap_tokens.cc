@@ -49,7 +49,6 @@ Result<UserPtr> BootstrapUser(std::string_view token, const StoreView& view, abs
   const std::string_view id = token.substr(0, kTokenIdLength);
   const Result<std::optional<Stored>> found = ReadObject(
       view, *FindResource("", "v1", "secrets"), {"kube-system", StrCat("bootstrap-token-", id)});
-  if (!found.ok() && found.error().lacks_key) return found.error();
   if (!found.ok() || !*found) return UserPtr();
   const Json& secret = (*found)->object;
   // Digests are compared, so that the time it takes says nothing about the secret.

@@ -12,6 +12,7 @@
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/front_proxy.h"
 #include "server/kube/authentication/id_token_claims.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/request/websocket.h"
 
 namespace pintle::server::kube {
@@ -142,7 +143,7 @@ void RequestAuthenticator::ReviewBootstrapToken(std::string token,
   store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
                                   done = std::move(done)](const auto& view) mutable {
     if (!view.ok()) return done(FromMember(view.status(), false));
-    Result<UserPtr> user = BootstrapUser(token, *view, now_());
+    Result<UserPtr> user = ResultOrNeed([&] { return BootstrapUser(token, *view, now_()); });
     if (!user.ok()) return done(std::move(user).error());
     if (*user == nullptr)
       return done(InvalidToken("the bootstrap token is unknown or has expired"));

@@ -9,6 +9,7 @@
 #include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/stored_form.h"
@@ -97,7 +98,7 @@ void ServiceAccountTokens::Verify(std::string token, std::vector<std::string> au
   store_.Read(ResumeOn(executor, [this, token = std::move(token), audiences = std::move(audiences),
                                   done = std::move(done)](const auto& view) mutable {
     if (!view.ok()) return done(FromMember(view.status(), false));
-    done(VerifyNow(token, audiences));
+    done(ResultOrNeed([&] { return VerifyNow(token, audiences); }));
   }));
 }
 

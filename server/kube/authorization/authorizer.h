@@ -11,19 +11,16 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
-#include "net/io/executor.h"
 #include "server/kube/authorization/attributes.h"
 
 namespace pintle::server::kube {
 
 struct Decision {
   bool allowed = false;
-  std::string reason{};        // for people: which binding allows it
-  bool is_open = false;        // not allowed so far: a webhook has to be asked (Authorizer::Ask)
-  bool is_denied = false;      // by a webhook, which is more than that nobody allows it
-  bool has_failed = false;     // not allowed, and a webhook did not answer
-  bool is_overloaded = false;  // no verdict: this member lacked the capacity to ask a webhook
+  std::string reason{};     // for people: which binding allows it
+  bool is_open = false;     // not allowed so far: a webhook has to be asked (meta/needs.h)
+  bool is_denied = false;   // by a webhook, which is more than that nobody allows it
+  bool has_failed = false;  // not allowed, and a webhook did not answer
 };
 
 // Rights as a role has them.
@@ -56,11 +53,6 @@ class Authorizer {
   virtual ~Authorizer() = default;
   virtual Decision Authorize(const Attributes& attributes) = 0;
   virtual bool has_webhooks() const { return false; }
-  // The same with the webhooks' answers. `done` runs on the executor's thread, at once or later.
-  using Decided = absl::AnyInvocable<void(Decision)>;
-  virtual void Ask(const Attributes& attributes, net::Executor& /*executor*/, Decided done) {
-    done(Authorize(attributes));
-  }
   // Everything that the user may do in that namespace.
   virtual HeldRules RulesFor(const User& user, std::string_view name_space) = 0;
   // What a Role gives, or with an empty namespace a ClusterRole; null: there is none of that name.

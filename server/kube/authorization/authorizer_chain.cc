@@ -34,7 +34,7 @@ void AuthorizerChain::Use(const std::vector<AuthorizerOptions>& chain) {
   for (const AuthorizerOptions& options : chain) {
     const bool is_webhook = options.type == AuthorizerOptions::Type::kWebhook;
     links->push_back(
-        {options.type, is_webhook ? std::make_unique<WebhookAuthorizer>(options, now_) : nullptr});
+        {options.type, is_webhook ? std::make_shared<WebhookAuthorizer>(options, now_) : nullptr});
   }
   const base::MutexLock lock(mutex_);
   has_webhooks_ =
@@ -77,36 +77,17 @@ Decision AuthorizerChain::AuthorizeBy(const Link& link, const Attributes& wanted
   return {.reason = "Everything is forbidden."};  // as upstream, a later one may still allow it
 }
 
-Decision AuthorizerChain::Walk(const Links& links, const Attributes& wanted, size_t& next,
-                               Decision so_far) {
-  if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
-  while (next < links.size() && !so_far.allowed && !so_far.is_denied && !so_far.is_open)
-    so_far = Combined(so_far, AuthorizeBy(links[next++], wanted));
-  return so_far;
-}
-
 Decision AuthorizerChain::Authorize(const Attributes& wanted) {
-  size_t next = 0;
-  return Walk(*links(), wanted, next, {});
-}
-
-void AuthorizerChain::Ask(const Attributes& wanted, net::Executor& executor, Decided done) {
-  AskFrom(links(), wanted, 0, {}, executor, std::move(done));
-}
-
-void AuthorizerChain::AskFrom(const LinksPtr& links, Attributes wanted, size_t next,
-                              Decision so_far, net::Executor& executor, Decided done) {
-  so_far = Walk(*links, wanted, next, std::move(so_far));
-  if (!so_far.is_open) return done(std::move(so_far));
-  (*links)[next - 1].webhook->Ask(wanted, executor,
-                                  [this, links, wanted, next, so_far, home = executor.Share(),
-                                   done = std::move(done)](Decision answer) mutable {
-                                    // The webhook might have denied what a later authorizer allows.
-                                    if (answer.is_overloaded) return done(std::move(answer));
-                                    AskFrom(links, std::move(wanted), next,
-                                            Combined(so_far, std::move(answer)), *home,
-                                            std::move(done));
-                                  });
+  if (wanted.user->InGroup(kMastersGroup)) return {.allowed = true};
+  const NeedsMark mark;
+  const LinksPtr chain = links();
+  Decision decision;
+  for (const Link& link : *chain) {
+    decision = Combined(decision, AuthorizeBy(link, wanted));
+    if (decision.allowed || decision.is_denied || decision.is_open) break;
+  }
+  if (decision.allowed) mark.Waive();  // stored objects only add permissions
+  return decision;
 }
 
 }  // namespace pintle::server::kube

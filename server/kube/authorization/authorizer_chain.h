@@ -28,7 +28,6 @@ class AuthorizerChain final : public Authorizer {
 
   Decision Authorize(const Attributes& wanted) override;
   bool has_webhooks() const override { return has_webhooks_; }
-  void Ask(const Attributes& wanted, net::Executor& executor, Decided done) override;
   HeldRules RulesFor(const User& user, std::string_view name_space) override {
     return rbac_.RulesFor(user, name_space);
   }
@@ -40,7 +39,7 @@ class AuthorizerChain final : public Authorizer {
  private:
   struct Link {
     AuthorizerOptions::Type type;
-    std::unique_ptr<WebhookAuthorizer> webhook;
+    std::shared_ptr<WebhookAuthorizer> webhook;
   };
 
   using Links = std::vector<Link>;
@@ -49,10 +48,6 @@ class AuthorizerChain final : public Authorizer {
   void Use(const std::vector<AuthorizerOptions>& chain);
   LinksPtr links() const;
   Decision AuthorizeBy(const Link& link, const Attributes& wanted);
-  // Goes on from link `next`, which it advances. `so_far`: what the earlier ones have said.
-  Decision Walk(const Links& links, const Attributes& wanted, size_t& next, Decision so_far);
-  void AskFrom(const LinksPtr& links, Attributes wanted, size_t next, Decision so_far,
-               net::Executor& executor, Decided done);
 
   RbacAuthorizer rbac_;
   NodeAuthorizer nodes_;

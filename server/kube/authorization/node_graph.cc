@@ -4,6 +4,7 @@
 #include <set>
 
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/stored_form.h"
 
@@ -27,7 +28,6 @@ class NodeGraphWalk {
 
   GraphSearch Run(const Attributes& object) {
     search_.is_related = IsRelated(object);
-    if (!search_.is_related && is_incomplete_) store_.NoteBlindVerdict();
     return search_;
   }
 
@@ -105,14 +105,13 @@ class NodeGraphWalk {
     for (int i = 0; i < kMaxAttempts; ++i) {
       if (indexes_.Of(fan.resource)->ReadEdges(revision_, read)) return;
     }
-    is_incomplete_ = true;
+    Needs::Note(KeysUnavailable());
   }
 
   // Null: it is absent or unreadable.
   Json Read(const std::string& key) {
     ++search_.reads;
     const Result<kv::EncodedKeyValue> found = ReadPair(store_.view(), key);
-    is_incomplete_ = is_incomplete_ || (!found.ok() && found.error().lacks_key);
     kv::KeyValueView pair;
     if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
     return ParseStored(pair.value, Parsing::kLazy);
@@ -123,7 +122,6 @@ class NodeGraphWalk {
   const int64_t revision_ = store_.view().revision();
   Fan pods_;
   GraphSearch search_;
-  bool is_incomplete_ = false;
 };
 
 }  // namespace

@@ -62,23 +62,32 @@ void RbacAuthorizer::CatchUp() {
   index_.Settle();
 }
 
-Decision RbacAuthorizer::Authorize(const Attributes& wanted) {
+// Another thread may have met an unreadable object since this one caught up.
+std::shared_lock<std::shared_mutex> RbacAuthorizer::LockCurrent() {
   CatchUp();
-  const std::shared_lock lock(mutex_);
+  std::shared_lock lock(mutex_);
+  for (const auto& follower : followers_) {
+    Needs::Note(follower->gap());
+    if (follower->has_sealed())
+      Needs::Note(ServiceUnavailable("a role or binding cannot be decrypted: restore its key"));
+  }
+  return lock;
+}
+
+Decision RbacAuthorizer::Authorize(const Attributes& wanted) {
+  const auto lock = LockCurrent();
   return index_.Authorize(wanted);
 }
 
 HeldRules RbacAuthorizer::RulesFor(const User& user, std::string_view name_space) {
   if (user.InGroup(kMastersGroup)) return {Everything()};
-  CatchUp();
-  const std::shared_lock lock(mutex_);
+  const auto lock = LockCurrent();
   return index_.RulesFor(user, name_space);
 }
 
 std::shared_ptr<const PolicyRules> RbacAuthorizer::RulesOfRole(std::string_view name_space,
                                                                std::string_view role) {
-  CatchUp();
-  const std::shared_lock lock(mutex_);
+  const auto lock = LockCurrent();
   return index_.RulesOfRole(name_space, role);
 }
 

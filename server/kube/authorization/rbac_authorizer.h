@@ -31,6 +31,7 @@ class RbacAuthorizer final : public Authorizer {
   using Forget = void (RbacIndex::*)(bool of_cluster);
   void Follow(Store& store, const char* plural, Set set, Forget forget);
   void CatchUp();
+  std::shared_lock<std::shared_mutex> LockCurrent();
 
   std::shared_mutex mutex_;  // guards the index; held alone while changes are taken in
   RbacIndex index_;

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "server/crypto/digest.h"
 #include "server/kube/cel/program/program.h"
 #include "server/kube/document/path.h"
 #include "server/kube/document/selectors.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/other_version.h"
 
 namespace pintle::server::kube {
@@ -68,8 +70,7 @@ Json LabelRequirements(const RequestSelectors& selectors) {
   return all;
 }
 
-}  // namespace
-
+// In v1, with every field, so that expressions need no has().
 Json AccessReviewSpecOf(const Attributes& wanted) {
   const User& user = *wanted.user;
   Json spec = {
@@ -92,6 +93,8 @@ Json AccessReviewSpecOf(const Attributes& wanted) {
     resource["labelSelector"]["requirements"] = std::move(labels);
   return spec;
 }
+
+}  // namespace
 
 WebhookAuthorizer::WebhookAuthorizer(const AuthorizerOptions& options,
                                      std::function<absl::Time()> now)
@@ -123,19 +126,29 @@ Decision WebhookAuthorizer::Authorize(const Attributes& wanted) {
   }
   if (failed) return {.is_denied = options_.denies_on_failure};
   const std::optional<Json> status = webhook_->Cached(InWebhookVersion(spec));
-  return status ? DecisionOfReview(*status) : Decision{.is_open = true};
+  if (status) return DecisionOfReview(*status);
+  Needs* const needs = Needs::Current();
+  if (needs == nullptr || needs->review != nullptr) return {.is_open = true};
+  std::shared_ptr<WebhookReview>& review = needs->reviews[{this, crypto::Sha256(Dump(spec))}];
+  if (review == nullptr)
+    review = std::make_shared<WebhookReview>(WebhookReview{shared_from_this(), wanted});
+  if (!review->decision) needs->review = review;
+  return review->decision.value_or(Decision{.is_open = true});
 }
 
-void WebhookAuthorizer::Ask(const Attributes& wanted, net::Executor& executor,
-                            Authorizer::Decided done) {
+void WebhookAuthorizer::Ask(const std::shared_ptr<WebhookReview>& review, net::Executor& executor,
+                            absl::AnyInvocable<void(Result<Done>)> done) {
+  const Attributes& wanted = review->wanted;
   const User& client = wanted.asked_by != nullptr ? *wanted.asked_by : *wanted.user;
   webhook_->Ask(InWebhookVersion(AccessReviewSpecOf(wanted)), ShareNameOf(client), executor,
-                [this, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
-                  if (status.ok()) return done(DecisionOfReview(*status));
-                  if (IsOverload(status.status())) return done({.is_overloaded = true});
-                  done({.reason = "the authorization webhook failed",
-                        .is_denied = options_.denies_on_failure,
-                        .has_failed = true});
+                [this, review, done = std::move(done)](const absl::StatusOr<Json>& status) mutable {
+                  if (IsOverload(status.status())) return done(Overloaded());
+                  review->decision = status.ok()
+                                         ? DecisionOfReview(*status)
+                                         : Decision{.reason = "the authorization webhook failed",
+                                                    .is_denied = options_.denies_on_failure,
+                                                    .has_failed = true};
+                  done(Done{});
                 });
 }
 

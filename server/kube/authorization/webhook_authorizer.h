@@ -2,23 +2,34 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <optional>
 
 #include "server/kube/authorization/authorization_config.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/webhook/review_webhook.h"
 
 namespace pintle::server::kube {
 
-// In v1, with every field, so that expressions need no has().
-Json AccessReviewSpecOf(const Attributes& wanted);
+class WebhookAuthorizer;
 
-class WebhookAuthorizer {
+// A question of one request, which keeps the response even if the cache does not.
+struct WebhookReview {
+  std::shared_ptr<WebhookAuthorizer> webhook;
+  Attributes wanted;
+  std::optional<Decision> decision{};
+};
+
+class WebhookAuthorizer : public std::enable_shared_from_this<WebhookAuthorizer> {
  public:
   WebhookAuthorizer(const AuthorizerOptions& options, std::function<absl::Time()> now);
 
-  // From the match conditions and the cache; otherwise the decision is open.
+  // From the match conditions and the cache; otherwise the decision is open, and a need.
   Decision Authorize(const Attributes& wanted);
-  void Ask(const Attributes& wanted, net::Executor& executor, Authorizer::Decided done);
+  // Fills in its decision. 429: this member lacks the capacity to ask.
+  void Ask(const std::shared_ptr<WebhookReview>& review, net::Executor& executor,
+           absl::AnyInvocable<void(Result<Done>)> done);
 
  private:
   Json InWebhookVersion(Json spec) const;

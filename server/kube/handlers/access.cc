@@ -3,21 +3,6 @@
 #include <utility>
 
 namespace pintle::server::kube {
-namespace {
-
-void DecideFinally(FaceContext& face, Attributes attributes, net::Executor& executor,
-                   absl::AnyInvocable<void(Result<Decision>)> done) {
-  face.store.Read(ResumeOn(executor, [&face, &executor, attributes = std::move(attributes),
-                                      done = std::move(done)](const auto& view) mutable {
-    if (!view.ok()) return done(FromMember(view.status(), false));
-    face.authorizer->Ask(attributes, executor, [done = std::move(done)](Decision decided) mutable {
-      if (decided.is_overloaded) return done(Overloaded());
-      done(std::move(decided));
-    });
-  }));
-}
-
-}  // namespace
 
 Decision DecideNow(FaceContext& face, const Attributes& attributes) {
   if (face.authorizer != nullptr) return face.authorizer->Authorize(attributes);
@@ -33,12 +18,14 @@ void AwaitDecision(const CallPtr& call, Wait wait, Attributes attributes,
                    absl::AnyInvocable<void(Result<Decision>)> next) {
   Decision decision = DecideNow(call->face, attributes);
   if (decision.allowed || call->face.authorizer == nullptr) return next(std::move(decision));
-  Await<Result<Decision>>(
-      call, wait,
-      [&](auto resume) {
-        DecideFinally(call->face, std::move(attributes), call->executor(), std::move(resume));
-      },
-      std::move(next));
+  auto decide = [&face = call->face, attributes = std::move(attributes)]() -> Result<Decision> {
+    return DecideNow(face, attributes);
+  };
+  auto settle = [=, decide = std::move(decide), next = std::move(next)](const auto& view) mutable {
+    if (!view.ok()) return next(FromMember(view.status(), false));
+    Settle(call, wait, std::move(decide), std::move(next));
+  };
+  AwaitView(call, std::move(settle), wait);
 }
 
 StatusError DenialOf(const Attributes& attributes, const Decision& decision) {

@@ -4,7 +4,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "server/kube/authorization/attributes.h"
-#include "server/kube/handlers/await.h"
+#include "server/kube/handlers/settle.h"
 
 namespace pintle::server::kube {
 
@@ -12,7 +12,7 @@ namespace pintle::server::kube {
 Decision DecideNow(FaceContext& face, const Attributes& attributes);
 
 // A denial rests on a linearizable read: a right may have been given through another member.
-// 429: this member lacks the capacity to ask a webhook.
+// Errors: as AwaitNeeds.
 void AwaitDecision(const CallPtr& call, Wait wait, Attributes attributes,
                    absl::AnyInvocable<void(Result<Decision>)> next);
 

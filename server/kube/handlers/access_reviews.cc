@@ -22,17 +22,6 @@ UserPtr SubjectOf(const Json& spec) {
   return std::make_shared<const User>(std::move(user));
 }
 
-// Who asks for others passes on the selector of a list, taken apart.
-std::string NodeAskedFor(const Json& resource) {
-  for (const Json& each : At(resource, {"fieldSelector", "requirements"})) {
-    const std::vector<std::string> values = StringsOf(At(each, {"values"}));
-    if (StringAt(each, {"key"}) == "spec.nodeName" && StringAt(each, {"operator"}) == "In" &&
-        values.size() == 1)
-      return values[0];
-  }
-  return {};
-}
-
 std::shared_ptr<const RequestSelectors> SelectorsOfReview(const Json& resource) {
   const Json& fields = At(resource, {"fieldSelector"});
   const Json& labels = At(resource, {"labelSelector"});
@@ -56,7 +45,6 @@ Attributes WantedBy(UserPtr user, const Json& spec) {
           .subresource = StringAt(resource, {"subresource"}),
           .name_space = StringAt(resource, {"namespace"}),
           .name = StringAt(resource, {"name"}),
-          .node = NodeAskedFor(resource),
           .selectors = SelectorsOfReview(resource)};
 }
 
@@ -73,8 +61,6 @@ void AnswerAccess(const CallPtr& call, Json review) {
   AwaitDecision(call, Wait::kOutside, std::move(wanted),
                 [call, review = std::move(review)](Result<Decision> decision) mutable {
                   if (!decision.ok()) return call->reply.SendError(decision.error());
-                  if (!decision->allowed && call->may_be_blind())
-                    return call->reply.SendError(KeysUnavailable());
                   review["status"] = {{"allowed", decision->allowed}};
                   if (decision->is_denied) review["status"]["denied"] = true;
                   if (decision->has_failed) review["status"]["evaluationError"] = decision->reason;
@@ -83,14 +69,8 @@ void AnswerAccess(const CallPtr& call, Json review) {
                 });
 }
 
-void AnswerRules(const CallPtr& call, Json review) {
-  const std::string name_space = StringAt(review, {"spec", "namespace"});
-  if (name_space.empty()) return call->reply.SendError(BadRequest("no namespace on request"));
-  HeldRules held{
-      {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
-  Authorizer* authorizer = call->face.authorizer.get();
-  if (authorizer != nullptr) held = authorizer->RulesFor(*call->info.user, name_space);
-  if (call->may_be_blind()) return call->reply.SendError(KeysUnavailable());
+void SendRules(const CallPtr& call, Json review, const HeldRules& held) {
+  const Authorizer* authorizer = call->face.authorizer.get();
   constexpr size_t kCopies = 5;  // the rules, their document and its text
   if (const Result<Done> charged = call->ticket->Hold(kCopies * held.bytes); !charged.ok())
     return call->reply.SendError(charged.error());
@@ -104,6 +84,20 @@ void AnswerRules(const CallPtr& call, Json review) {
       {"incomplete", !held.is_complete || (authorizer != nullptr && authorizer->has_webhooks())}};
   if (!held.is_complete) review["status"]["evaluationError"] = "there are too many rules to list";
   call->reply.Send(201, review);
+}
+
+void AnswerRules(const CallPtr& call, Json review) {
+  const std::string name_space = StringAt(review, {"spec", "namespace"});
+  if (name_space.empty()) return call->reply.SendError(BadRequest("no namespace on request"));
+  const auto find = [call, name_space]() -> Result<HeldRules> {
+    if (call->face.authorizer != nullptr)
+      return call->face.authorizer->RulesFor(*call->info.user, name_space);
+    return HeldRules{
+        {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
+  };
+  Settle(call, Wait::kOutside, find, [call, review = std::move(review)](const auto& held) {
+    held.ok() ? SendRules(call, review, *held) : call->reply.SendError(held.error());
+  });
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/kube/handlers/settle.h"
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/structural/custom_shape.h"
@@ -92,16 +93,6 @@ std::optional<int64_t> CurrentCrdRevision(const Call& call) {
   return crd.revision;
 }
 
-void AwaitKeys(const CallPtr& call, Wait wait, absl::AnyInvocable<void()> next) {
-  Await<Done>(
-      call, wait,
-      [&call](auto resume) {
-        call->face.store.WhenKeysSettled(
-            [resume = std::move(resume)]() mutable { resume(Done{}); });
-      },
-      [next = std::move(next)](Done) mutable { next(); });
-}
-
 void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next) {
   Await<Done>(
       call, Wait::kClient,
@@ -112,8 +103,8 @@ void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> nex
       [next = std::move(next)](Done) mutable { next(); });
 }
 
-void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration timeout,
-                  const Json& review, const StoreView& view, CalleeClient::Done next) {
+void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration timeout, Json review,
+                  const StoreView& view, CalleeClient::Done next) {
   call->ticket->LetOthersParse();
   const auto response = std::make_shared<ResponseCharge>(*call->ticket);
   constexpr size_t kReviewCopies = 3;  // as text: to send, to repeat and to redirect
@@ -122,17 +113,18 @@ void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration time
     const std::shared_ptr<ResponseCharge> alive = weak.lock();
     return alive != nullptr && alive->MayKeep(bytes);
   };
-  Await<absl::StatusOr<Json>>(
-      call, Wait::kOutside,
-      [&](auto resume) {
-        call->face.callees.Ask(callee, timeout, review, view, call->executor(), may_keep,
-                               std::move(resume));
-      },
-      [response, next = std::move(next)](absl::StatusOr<Json> received) mutable {
-        // Not the other server's fault, so no failurePolicy may ignore it.
-        if (response->ran_out) received = absl::ResourceExhaustedError("out of memory");
-        next(std::move(received));
-      });
+  auto take = [response, next = std::move(next)](absl::StatusOr<Json> received) mutable {
+    // Not the other server's fault, so no failurePolicy may ignore it.
+    if (response->ran_out) received = absl::ResourceExhaustedError("out of memory");
+    next(std::move(received));
+  };
+  auto ask = [=, review = std::move(review)](auto resume) {
+    call->face.callees.Ask(callee, timeout, review, view, call->executor(), may_keep,
+                           std::move(resume));
+  };
+  AwaitService(call, callee, view, [call, ask = std::move(ask), take = std::move(take)]() mutable {
+    Await<absl::StatusOr<Json>>(call, Wait::kOutside, std::move(ask), std::move(take));
+  });
 }
 
 void AwaitWorker(const CallPtr& call, net::Executor* worker, absl::AnyInvocable<void()> work,

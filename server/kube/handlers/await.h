@@ -83,16 +83,13 @@ void AwaitView(const CallPtr& call, Next next, Wait wait = Wait::kRead) {
       std::move(next));
 }
 
-// Until the keys that KMS plugins are being asked for have arrived, or failed.
-void AwaitKeys(const CallPtr& call, Wait wait, absl::AnyInvocable<void()> next);
-
 // Until the connection can take a response of `bytes`; 0: that is not known yet (net/io/room.h).
 void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next);
 
 // Posts a review to a webhook, and charges its response to the user. IsOverload if that does not
 // fit. `view`: where a Service is looked up.
-void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration timeout,
-                  const Json& review, const StoreView& view, CalleeClient::Done next);
+void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration timeout, Json review,
+                  const StoreView& view, CalleeClient::Done next);
 
 // Runs `work` on `worker`, or with null on one for heavy requests. `next` must keep alive what
 // `work` uses, and is dropped if that throws.

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "net/http/http.h"
 #include "server/kube/handlers/face_context.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
 #include "server/kube/response/reply.h"
@@ -63,14 +64,13 @@ struct Call {
   std::shared_ptr<const RemoteApi> remote{};
   std::optional<StatusError> refusal{};  // sent once it is authorized
   Attributes attributes{};
+  Needs routing{};  // the CRDs and APIServices that could not be read
 
   ResponseForm form{};
   TicketPtr ticket{};
   Verdicts verdicts{};
   Rechecks rechecks = Rechecks::kEverything;
   int restarts = 0;
-  int key_waits = 0;                 // restarts for a KMS plugin (filters/missing_keys.h)
-  Store::KeyMisses key_misses{};     // at its last start
   bool has_requester = false;        // the audit log and the metrics have been told of its user
   bool is_gathered = false;          // it has waited to share a Raft round
   bool is_confirmed = false;         // it has restarted after a linearizable read
@@ -83,10 +83,6 @@ struct Call {
   net::Executor& executor() const { return reply.exchange->executor(); }
   absl::Time now() const { return face.options.now(); }
   absl::Time monotonic_now() const { return face.options.monotonic_now(); }
-  // Whether something has been taken for absent since it began, because a KMS plugin owes its key.
-  bool may_be_blind() const {
-    return reply.defer_error != nullptr && face.store.key_misses().verdicts != key_misses.verdicts;
-  }
   // Only the first error is sent.
   void Fail(const StatusError& error) {
     if (!std::exchange(is_ended, true)) reply.SendError(error);

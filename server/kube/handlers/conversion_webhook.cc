@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/kube/document/path.h"
-#include "server/kube/handlers/await.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/resources/apiserver/webhook_client.h"
 
@@ -80,39 +80,35 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     pairs_[i] = kv::ShareKeyValue(pair);
   }
 
-  // The first call makes an object pending, and the second takes the result.
-  void Convert(size_t i) {
+  Result<Done> Convert(size_t i) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(*pairs_[i], pair);
-    Result<Json> object = DecodeStored(resource(), pair);
-    if (!object.ok() ||
-        !conversions_.Convert(resource(), *object, resource().group_version()).ok()) {
-      return memory_.Add(pair.value.size() * Ticket::kDocumentFactor);
-    }
-    Replace(i, *object);
+    KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource(), pair));
+    KUBE_RETURN_IF_ERROR(conversions_.Convert(resource(), object, resource().group_version()));
+    Replace(i, object);
     if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
+    return Done{};
   }
 
   void Advance() {
-    if (is_calling_ || next_ == nullptr) return;
+    if (!sent_.empty() || next_ == nullptr) return;
     if (unsent_.empty()) {
       if (awaited_ == 0) Finish(std::move(pairs_));
       return;
     }
-    for (const size_t i : unsent_) Convert(i);
-    const auto called = [self = shared_from_this(),
-                         sent = std::exchange(unsent_, {})](Result<Done> outcome) {
-      self->is_calling_ = false;
-      for (const size_t i : sent) {
-        if (outcome.ok()) self->Convert(i);
-        self->duties_[i].reset();
+    sent_ = std::exchange(unsent_, {});
+    for (const size_t i : sent_) memory_.Add(pairs_[i]->size() * Ticket::kDocumentFactor);
+    const auto convert_all = [this] {
+      Result<Done> last = Done{};  // all are tried, for one call of the webhook
+      for (const size_t i : sent_) {
+        if (Result<Done> converted = Convert(i); !converted.ok()) last = std::move(converted);
       }
-      if (!outcome.ok()) return self->Finish(std::move(outcome).error());
-      self->Advance();
+      return last;
     };
-    is_calling_ = true;
-    if (!conversions_.has_pending()) return called(Done{});
-    CallConversionWebhooks(call_, conversions_, called);
+    Settle(call_, Wait::kOutside, convert_all, [self = shared_from_this()](Result<Done> outcome) {
+      for (const size_t i : std::exchange(self->sent_, {})) self->duties_[i].reset();
+      outcome.ok() ? self->Advance() : self->Finish(std::move(outcome).error());
+    });
   }
 
   void Finish(Result<Pairs> outcome) { std::exchange(next_, nullptr)(std::move(outcome)); }
@@ -120,9 +116,8 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   const CallPtr call_;
   Pairs pairs_;
   std::vector<std::unique_ptr<ConvertedObjects::Duty>> duties_;  // by pair
-  std::vector<size_t> unsent_;
+  std::vector<size_t> unsent_, sent_;
   size_t awaited_ = 0;
-  bool is_calling_ = false;
   Conversions conversions_;
   net::Charge memory_;
   absl::AnyInvocable<void(Self)> on_all_told_;
@@ -131,44 +126,28 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
 
 }  // namespace
 
-void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
-                            absl::AnyInvocable<void(Result<Done>)> next) {
-  struct Round {
-    std::vector<Conversions::Batch> batches;
-    size_t unanswered = 0;
-    Result<Done> outcome = Done{};
-    absl::AnyInvocable<void(Result<Done>)> next;
+void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
+                           absl::AnyInvocable<void(Result<Done>)> next) {
+  const Json& webhook = *batch[0]->webhook;
+  const std::string version = PreferredReviewVersion(At(webhook, {"conversionReviewVersions"}));
+  const Json question = {{"apiVersion", "apiextensions.k8s.io/" + version},
+                         {"request", {{"uid", RandomUid()}}}};
+  Json review = question;
+  review["kind"] = "ConversionReview";
+  review["request"]["desiredAPIVersion"] = batch[0]->api_version;
+  for (const auto& each : batch) review["request"]["objects"].push_back(each->object);
+  auto take = [=, next = std::move(next)](const absl::StatusOr<Json>& response) mutable {
+    if (IsOverload(response.status())) return next(Overloaded());
+    const Result<Done> taken =
+        response.ok()
+            ? TakeConverted(batch, question, *response)
+            : ConversionFailed(batch[0]->object, std::string(response.status().message()));
+    const auto failure = taken.ok() ? nullptr : std::make_shared<const StatusError>(taken.error());
+    for (const auto& each : batch) each->failure = failure;
+    next(Done{});
   };
-  Result<std::vector<Conversions::Batch>> batches = conversions.TakePending();
-  if (!batches.ok()) return next(std::move(batches).error());
-  const auto round = std::make_shared<Round>();
-  round->batches = *std::move(batches);
-  round->unanswered = round->batches.size();
-  round->next = std::move(next);
-  for (const Conversions::Batch& batch : round->batches) {
-    const std::string version =
-        PreferredReviewVersion(At(*batch.webhook, {"conversionReviewVersions"}));
-    const Json question = {{"apiVersion", "apiextensions.k8s.io/" + version},
-                           {"request", {{"uid", RandomUid()}}}};
-    Json review = question;
-    review["kind"] = "ConversionReview";
-    review["request"]["desiredAPIVersion"] = batch.api_version;
-    review["request"]["objects"] = batch.objects;
-    AwaitWebhook(call, Callee::Of(At(*batch.webhook, {"clientConfig"})), kConversionTimeout, review,
-                 call->face.store.view(),
-                 [&conversions, round, &batch, question](const absl::StatusOr<Json>& response) {
-                   Result<Done> added =
-                       response.ok() ? conversions.AddResponse(batch, question, *response)
-                                     : ConversionFailed(batch.objects.front(),
-                                                        std::string(response.status().message()));
-                   if (IsOverload(response.status())) added = Overloaded();
-                   if (!added.ok()) {
-                     conversions.AddFailure(batch, added.error());
-                     round->outcome = std::move(added);
-                   }
-                   if (--round->unanswered == 0) round->next(std::move(round->outcome));
-                 });
-  }
+  AwaitWebhook(call, Callee::Of(At(webhook, {"clientConfig"})), kConversionTimeout,
+               std::move(review), call->face.store.view(), std::move(take));
 }
 
 void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next) {

@@ -10,9 +10,9 @@
 
 namespace pintle::server::kube {
 
-// Resolves what is pending, which must not be empty. `conversions` lives until `next` is called.
-void CallConversionWebhooks(const CallPtr& call, Conversions& conversions,
-                            absl::AnyInvocable<void(Result<Done>)> next);
+// Gives each conversion its result or failure. Fails only with 429.
+void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
+                           absl::AnyInvocable<void(Result<Done>)> next);
 
 // The same pairs with their objects in the version of the request. Pairs that are null or hold no
 // object stay as they are.

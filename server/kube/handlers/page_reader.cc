@@ -6,8 +6,8 @@
 
 #include "kv/errors.h"
 #include "server/kube/document/selectors.h"
-#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
@@ -16,7 +16,6 @@ namespace {
 // Up to so many objects are scanned: always, and instead of waiting for an index to load.
 constexpr int64_t kAlwaysScanned = 32;
 constexpr int64_t kScannedWhileLoading = 2000;
-constexpr int64_t kMaxKeyWaitsPerPage = 1000;
 
 }  // namespace
 
@@ -32,23 +31,10 @@ int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
 }
 
 void PageReader::Read(Request request, Finished done) {
-  if (!call_->face.store.uses_kms()) return ReadOnce(std::move(request), std::move(done));
-  // Candidates of an index are read one by one, and each may have a seed of its own.
-  const int64_t waits = std::min(request.max_read, kMaxKeyWaitsPerPage) + 1;
-  ReadAwaitingKeys(std::move(request), static_cast<int>(waits), std::move(done));
-}
-
-void PageReader::ReadAwaitingKeys(Request request, int waits_left, Finished done) {
-  Request again = request;
-  ReadOnce(std::move(request), [this, again = std::move(again), waits_left,
-                                arrived = call_->face.store.arrived_keys(),
-                                done = std::move(done)](Result<SelectedPage> page) mutable {
-    if (page.ok() || !page.error().awaits_key || waits_left == 0) return done(std::move(page));
-    AwaitKeys(call_, Wait::kOutside, [=, this, done = std::move(done)]() mutable {
-      const bool has_progress = call_->face.store.arrived_keys() != arrived;
-      ReadAwaitingKeys(std::move(again), has_progress ? waits_left - 1 : 0, std::move(done));
-    });
-  });
+  SettleAsync<SelectedPage>(
+      call_, Wait::kOutside,
+      [this, request = std::move(request)](auto read) { ReadOnce(request, std::move(read)); },
+      std::move(done));
 }
 
 void PageReader::ReadOnce(Request request, Finished done) {

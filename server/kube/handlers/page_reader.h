@@ -35,8 +35,6 @@ class PageReader {
   void Read(Request request, Finished done);
 
  private:
-  // A list or a watch that has begun cannot start again, so it waits here for a KMS plugin.
-  void ReadAwaitingKeys(Request request, int waits_left, Finished done);
   void ReadOnce(Request request, Finished done);
   int64_t ObjectsIn(const kv::KeyRange& range);
   void Scan(const Request& request, Finished done);

@@ -1,10 +1,11 @@
 // Get of one object; views for all that reads.
+#include <functional>
 #include <utility>
 
-#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {
@@ -22,23 +23,29 @@ void SendPair(const Call& call, const kv::KeyValueView& pair) {
   SendObject(call, 200, *std::move(object));
 }
 
-void AnswerGet(const CallPtr& asked, const StoreView& view, int64_t at_least) {
+// The pair that the call names, or 404.
+template <typename Next>
+void WithPair(const CallPtr& call, StoreView view, Next next) {
+  auto read = [&info = call->info, view = std::move(view)]() -> Result<kv::EncodedKeyValue> {
+    auto pair = ReadPair(view, StorageKey(*info.resource, {info.name_space, info.name}));
+    if (pair.ok() && *pair == nullptr) return NotFound(*info.resource, info.name);
+    return pair;
+  };
+  Settle(call, Wait::kOutside, std::move(read), std::move(next));
+}
+
+void AnswerGet(const CallPtr& asked, const Result<kv::EncodedKeyValue>& pair) {
   const Call& call = *asked;
-  const Resource& resource = call.resource();
-  if (at_least > view.revision())
-    return call.reply.SendError(TooLargeResourceVersion(at_least, view.revision()));
-  Result<kv::EncodedKeyValue> pair =
-      ReadPair(view, StorageKey(resource, {call.info.name_space, call.info.name}));
   if (!pair.ok()) return call.reply.SendError(pair.error());
-  if (*pair == nullptr) return call.reply.SendError(NotFound(resource, call.info.name));
   kv::KeyValueView parsed;
   if (!kv::ParseKeyValue(**pair, parsed))
     return call.reply.SendError(InternalError("unreadable key-value pair in the store"));
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
   if (!call.reply.exchange->HasRoom(parsed.value.size()))
-    return AwaitRoom(asked, parsed.value.size(),
-                     [asked, at_least] { AnswerGet(asked, asked->face.store.view(), at_least); });
-  if (resource.converter == nullptr) return SendPair(call, parsed);
+    return AwaitRoom(asked, parsed.value.size(), [asked] {
+      WithPair(asked, asked->face.store.view(), std::bind_front(AnswerGet, asked));
+    });
+  if (call.resource().converter == nullptr) return SendPair(call, parsed);
   ConvertPairs(asked, {*pair}, [asked](const Result<Pairs>& converted) {
     if (!converted.ok()) return asked->reply.SendError(converted.error());
     kv::KeyValueView again;
@@ -54,27 +61,27 @@ void HandleGet(CallPtr call) {
   WithView(call, /*newest_local=*/*version == 0,
            [call, at_least = version->value_or(0)](const absl::StatusOr<StoreView>& view) {
              if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-             AnswerGet(call, *view, at_least);
+             if (at_least > view->revision())
+               return call->reply.SendError(TooLargeResourceVersion(at_least, view->revision()));
+             WithPair(call, *view, std::bind_front(AnswerGet, call));
            });
 }
 
 void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use) {
-  WithView(
-      call, /*newest_local=*/false,
-      [call, use = std::move(use)](const absl::StatusOr<StoreView>& view) mutable {
-        if (!view.ok()) return use(FromMember(view.status(), false));
-        const ObjectKey key{call->info.name_space, call->info.name};
-        const Result<kv::EncodedKeyValue> pair = ReadPair(*view, StorageKey(call->resource(), key));
-        if (!pair.ok()) return use(pair.error());
-        if (*pair == nullptr) return use(NotFound(call->resource(), key.name));
-        ConvertPairs(call, {*pair}, [call, use = std::move(use)](Result<Pairs> converted) mutable {
-          if (!converted.ok()) return use(std::move(converted).error());
-          kv::KeyValueView parsed;
-          if (!kv::ParseKeyValue(*converted->front(), parsed))
-            return use(InternalError("unreadable key-value pair in the store"));
-          use(DecodeStored(call->resource(), parsed));
-        });
-      });
+  auto decode = [call, use = std::move(use)](const Result<kv::EncodedKeyValue>& pair) mutable {
+    if (!pair.ok()) return use(pair.error());
+    ConvertPairs(call, {*pair}, [call, use = std::move(use)](Result<Pairs> converted) mutable {
+      if (!converted.ok()) return use(std::move(converted).error());
+      kv::KeyValueView parsed;
+      if (!kv::ParseKeyValue(*converted->front(), parsed))
+        return use(InternalError("unreadable key-value pair in the store"));
+      use(DecodeStored(call->resource(), parsed));
+    });
+  };
+  WithView(call, /*newest_local=*/false, [call, decode = std::move(decode)](auto view) mutable {
+    if (!view.ok()) return decode(FromMember(view.status(), false));
+    WithPair(call, *std::move(view), std::move(decode));
+  });
 }
 
 void SendObject(const Call& call, int http_status, Json object) {

@@ -61,12 +61,6 @@ RemoteApis::List RemoteApis::All() {
   return all;
 }
 
-bool RemoteApis::IsComplete() {
-  const std::lock_guard lock(mutex_);
-  apis_.CatchUp();
-  return !apis_.is_blind();
-}
-
 void RemoteApis::Record(const RemoteApi& api, std::optional<Json> resources) {
   const std::lock_guard lock(mutex_);
   const auto [known, is_new] = checked_.try_emplace(api.backend);

@@ -37,7 +37,6 @@ class RemoteApis {
 
   // Whose is "/apis/<group>/<version>[/…]"? Null: this server's, or nobody's.
   std::shared_ptr<const RemoteApi> Find(std::string_view path);
-  bool IsComplete();  // false: an APIService cannot be read at the moment
   List All();
 
   // The result of this member's last check: the API's resources, or nullopt if it failed.

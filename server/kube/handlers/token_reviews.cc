@@ -3,8 +3,8 @@
 
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
-#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/reviews.h"
+#include "server/kube/handlers/settle.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -35,10 +35,10 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
     call->reply.Send(201, review);
   };
   if (call->face.authenticator == nullptr) return answer(InvalidToken());
-  Await<Result<Authenticator::TokenOwner>>(
+  AwaitSettled<Authenticator::TokenOwner>(
       call, Wait::kOutside,
-      [&](auto resume) {
-        call->face.authenticator->ReviewToken(token, AudiencesOf(review), call->info.user->name,
+      [call, token, audiences = AudiencesOf(review)](auto resume) {
+        call->face.authenticator->ReviewToken(token, audiences, call->info.user->name,
                                               call->executor(), std::move(resume));
       },
       std::move(answer));

@@ -202,7 +202,7 @@ StatusError KeysUnavailable() {
       "the KMS provider has not decrypted the roles, CRDs or rules of the cluster, or one of them "
       "is corrupt on this member");
   error.retry_after_seconds = 1;
-  error.lacks_key = error.awaits_key = true;
+  error.lacks_key = true;
   return error;
 }
 

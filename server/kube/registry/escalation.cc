@@ -7,6 +7,7 @@
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/resources/typed_equal.h"
 
@@ -94,8 +95,11 @@ Result<Done> CheckGrant(const PlanContext& context, const Json& object, const Js
   if (context.authorizer == nullptr || context.info.user == nullptr) return Done{};
   if (resource.group != kRolesGroup) return Done{};
   if (old != nullptr && OnlyCollects(resource, object, *old)) return Done{};
-  if (resource.plural.ends_with("roles")) return CheckRole(context, object, old);
-  return CheckRoleBinding(context, object);
+  const NeedsMark mark;
+  KUBE_RETURN_IF_ERROR(resource.plural.ends_with("roles") ? CheckRole(context, object, old)
+                                                          : CheckRoleBinding(context, object));
+  mark.Waive();  // the user holds enough already
+  return Done{};
 }
 
 Result<Done> CheckMayCreate(const PlanContext& context, const std::string& name) {

@@ -124,7 +124,7 @@ Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
   Result<Done> result = owned.conversion_result();
   // A webhook that is down must not block writes that need no conversion themselves, such as the
   // removal of a finalizer. The managers of other versions are then taken to see this one.
-  if (!result.ok() && !before.is_null() && !attempt.conversions.has_pending()) {
+  if (!result.ok() && !before.is_null()) {
     ownership::Write unconverted = owned.write();
     unconverted.form_of = nullptr;
     owners = before;

@@ -17,10 +17,8 @@ namespace {
 bool MayRead(const PlanContext& context, const Json& param_kind, Attributes attributes) {
   attributes.user = context.info.user;
   attributes.group = attributes.version = attributes.resource = "*";
-  for (const Resource* row : context.registry->resources()) {
-    if (At(param_kind, {"kind"}) != row->kind ||
-        At(param_kind, {"apiVersion"}) != row->group_version())
-      continue;
+  if (const Resource* row = context.registry->FindKind(StringAt(param_kind, {"apiVersion"}),
+                                                       StringAt(param_kind, {"kind"}))) {
     attributes.group = row->group;
     attributes.version = row->version;
     attributes.resource = row->plural;

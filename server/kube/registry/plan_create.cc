@@ -60,7 +60,6 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, nullptr, errors));
   if (!errors.empty()) return Invalid(resource, Name(object), errors);
 
-  if (IsDefinitionKind(resource) && !context.registry->is_complete()) return KeysUnavailable();
   if (IsDefinitionKind(resource)) SettleDefinitionStatus(*context.registry, object, context.now);
   if (ServiceAddresses::Concerns(resource))
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));

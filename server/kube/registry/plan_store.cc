@@ -36,7 +36,7 @@ Result<Done> CheckNameIsFree(const WriteAttempt& attempt, const std::string& key
 }
 
 // With a conversion webhook, plan.object becomes what a read of the result would return: the
-// webhook may lose fields. It stays as it is while a conversion is pending.
+// webhook may lose fields.
 Result<std::string> Encode(WriteAttempt& attempt) {
   const Resource& resource = *attempt.context.info.resource;
   if (resource.converter == nullptr || resource.stored_api_version.empty())
@@ -116,7 +116,6 @@ Result<Done> PlanPut(WriteAttempt& attempt, const StoreView& newest) {
   const PlanContext& context = attempt.context;
   const Json& object = attempt.plan.object;
   StoreTxn& txn = attempt.plan.txn;
-  // First: the step runs again when a conversion is pending.
   KUBE_ASSIGN_OR_RETURN(std::string value, Encode(attempt));
   KUBE_RETURN_IF_ERROR(ProtectUnknownFields(attempt, value));
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;

@@ -136,7 +136,6 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
 
   const bool is_main = info.scope() == UpdateScope::kMain;
   if (IsDefinitionKind(resource) && !IsBeingDeleted(old)) {
-    if (!context.registry->is_complete()) return KeysUnavailable();
     SettleDefinitionStatus(*context.registry, object, context.now);
   }
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/kube/apidocs/document.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
@@ -20,22 +21,26 @@ class Registry {
   using Resources = std::vector<std::shared_ptr<const Resource>>;
 
   // `built_in` and `custom`, of which the first has a name that several want.
-  Registry(std::vector<const Resource*> built_in, Resources custom, bool is_complete = true);
+  Registry(std::vector<const Resource*> built_in, Resources custom, Gap gap = nullptr);
   Registry(const Registry&) = delete;
   Registry& operator=(const Registry&) = delete;
 
-  // In discovery order.
-  const std::vector<const Resource*>& resources() const { return resources_; }
+  // In discovery order. It notes the gap as a need, as does a lookup that finds nothing.
+  const std::vector<const Resource*>& resources() const {
+    Needs::Note(gap_);
+    return resources_;
+  }
   const Resource* Find(std::string_view group, std::string_view version,
                        std::string_view plural) const;
-  // False: a KMS plugin owes the key of a CRD.
-  bool is_complete() const { return is_complete_; }
+  const Resource* FindKind(std::string_view group_version, std::string_view kind) const;
+  const Gap& gap() const { return gap_; }  // a CRD that cannot be read
+  bool is_complete() const { return gap_ == nullptr; }
   // What /openapi answers; made when the first asks.
   OpenApiDocuments& documents() const { return *documents_; }
 
  private:
   const Resources custom_;
-  const bool is_complete_;
+  const Gap gap_;
   std::vector<const Resource*> resources_;
   std::map<std::tuple<std::string_view, std::string_view, std::string_view>, const Resource*>
       by_name_;

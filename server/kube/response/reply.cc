@@ -59,7 +59,6 @@ void Reply::SendText(int status, std::string json) const {
 }
 
 void Reply::SendError(const StatusError& error) const {
-  if (defer_error != nullptr && defer_error(error)) return;
   Body encoded = Encode(Dump(error.ToJson()));
   net::Headers headers = MakeHeaders(encoded.content_type);
   if (error.retry_after_seconds > 0) headers.Add("retry-after", StrCat(error.retry_after_seconds));

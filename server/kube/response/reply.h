@@ -2,7 +2,6 @@
 // warnings, pretty printing. Belongs to its exchange's thread.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,8 +18,6 @@ struct Reply {
   bool pretty = false;
   Encoding encoding = Encoding::kJson;
   std::vector<std::string> warnings;  // Warning: 299 - "…"
-  // Asked before an error is sent; may be null. True: it has taken the response upon itself.
-  std::function<bool(const StatusError&)> defer_error{};
 
   void Send(int status, const Json& body) const;
   // The same, from the text of compact JSON.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -29,7 +30,6 @@ class DecryptedSubscription final : public watch::Subscription {
   }
 
   watch::Batch Next(size_t max_bytes) override {
-    constexpr int kMaxWaits = 3;  // several seeds can fail in turn
     if (held_ && waker_->With([](const Waker& waker) { return waker.is_waiting; }))
       return {.partial = true};
     const bool was_held = held_.has_value();
@@ -37,14 +37,15 @@ class DecryptedSubscription final : public watch::Subscription {
         was_held ? *std::exchange(held_, std::nullopt) : subscription_->Next(max_bytes);
     if (stored.events.empty()) return stored;
     watch::Batch batch = stored;
-    if (Decrypt(batch) || on_pending_ == OnPendingKey::kDeliver || waits_ == kMaxWaits) {
-      waits_ = 0;
+    const std::optional<uint64_t> seed = Decrypt(batch);
+    if (!seed || on_pending_ == OnPendingKey::kDeliver) {
+      awaited_.clear();
       batch.more = batch.more || was_held;  // a wake-up may have been used up meanwhile
       return batch;
     }
-    ++waits_;
+    if (*seed != kAllSeeds) awaited_.insert(*seed);
     held_ = std::move(stored);
-    WakeWhenSettled();
+    WakeWhenSettled(*seed);
     return {.partial = true};  // it may be in the middle of a revision
   }
 
@@ -58,32 +59,38 @@ class DecryptedSubscription final : public watch::Subscription {
     bool is_waiting = false;
   };
 
-  // False: a key is pending.
-  bool Decrypt(watch::Batch& batch) const {
+  // Returns a pending seed that has not been awaited yet.
+  std::optional<uint64_t> Decrypt(watch::Batch& batch) const {
     const Encryption::RulesPtr rules = encryption_->rules();
     const ValueKeys* const keys = rules->For(range_begin_);
-    if (keys == nullptr) return true;
-    bool is_whole = true;
+    if (keys == nullptr) return std::nullopt;
+    std::optional<uint64_t> seed;
+    const auto decrypt = [&](kv::EncodedKeyValue& encoded) {
+      encoded = DecryptPair(*keys, std::move(encoded));
+      kv::KeyValueView pair;
+      if (IsAwaitingKey(encoded) && kv::ParseKeyValue(*encoded, pair) &&
+          !awaited_.contains(PendingSeedIn(pair.value)))
+        seed = PendingSeedIn(pair.value);
+    };
     for (watch::Delivered& each : batch.events) {
-      each.prev_kv = DecryptPair(*keys, std::move(each.prev_kv));
-      is_whole = is_whole && !IsAwaitingKey(each.prev_kv);
+      decrypt(each.prev_kv);
       if (each.event->type == kv::EventType::kDelete) continue;
       auto event = std::make_shared<kv::Event>(*each.event);
-      event->kv = DecryptPair(*keys, std::move(event->kv));
-      is_whole = is_whole && !IsAwaitingKey(event->kv);
+      decrypt(event->kv);
       each.event = std::move(event);
     }
-    return is_whole;
+    return seed;
   }
 
-  void WakeWhenSettled() {
+  void WakeWhenSettled(uint64_t seed) {
     waker_->With([](Waker& waker) { waker.is_waiting = true; });
-    encryption_->kms().WhenSettled([shared = waker_] {
+    auto wake = [shared = waker_] {
       shared->With([](Waker& waker) {
         waker.is_waiting = false;
         if (waker.wake != nullptr) waker.wake();
       });
-    });
+    };
+    encryption_->kms().WhenSettled(std::move(wake), seed);
   }
 
   const std::string range_begin_;
@@ -92,7 +99,7 @@ class DecryptedSubscription final : public watch::Subscription {
   const std::shared_ptr<kv::Guarded<Waker>> waker_ = std::make_shared<kv::Guarded<Waker>>();
   std::unique_ptr<watch::Subscription> subscription_;
   std::optional<watch::Batch> held_;  // as it is stored
-  int waits_ = 0;
+  std::set<uint64_t> awaited_;        // for that batch
 };
 
 }  // namespace

@@ -45,7 +45,6 @@ class KeptObjects {
     current_ = follower_.CatchUp();
     return std::exchange(changed_, false);
   }
-  bool is_blind() const { return follower_.is_blind(); }
   const All& all() const { return all_; }
   // An error if all() may lack an object, as of the last CatchUp.
   Result<Done> CheckComplete() const {

@@ -109,16 +109,12 @@ bool Store::uses_kms() const {
   return encryption_ != nullptr && !encryption_->rules()->kms_plugins().empty();
 }
 
-Store::KeyMisses Store::key_misses() const {
-  return {encryption_ == nullptr ? 0 : encryption_->kms().pending_reads(), blind_verdicts_};
-}
-
 uint64_t Store::arrived_keys() const {
   return encryption_ == nullptr ? 0 : encryption_->kms().arrived_seeds();
 }
 
-void Store::WhenKeysSettled(absl::AnyInvocable<void()> post) {
-  encryption_ == nullptr ? post() : encryption_->kms().WhenSettled(std::move(post));
+void Store::WhenSeedSettled(uint64_t seed, absl::AnyInvocable<void()> post) {
+  encryption_ == nullptr ? post() : encryption_->kms().WhenSettled(std::move(post), seed);
 }
 
 bool Store::Serves(replica::Access access) const { return member_.Serves(access); }

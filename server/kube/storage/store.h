@@ -5,7 +5,6 @@
 // with Await (handlers/await.h), other code with ResumeOn. Errors are the member's (FromMember).
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -65,16 +64,9 @@ class Store {
   void RunInBackground(std::function<void()> work);
 
   // --- KMS (encryption/kms_plugin.h)
-  // Counts that only grow, of what could not be read.
-  struct KeyMisses {
-    uint64_t pending = 0;   // values whose key had been asked for
-    uint64_t verdicts = 0;  // times that roles, CRDs or a node's objects were taken for absent
-  };
   bool uses_kms() const;
-  KeyMisses key_misses() const;
-  void NoteBlindVerdict() { ++blind_verdicts_; }
   uint64_t arrived_keys() const;
-  void WhenKeysSettled(absl::AnyInvocable<void()> post);
+  void WhenSeedSettled(uint64_t seed, absl::AnyInvocable<void()> post);
 
   // --- The member's state, as in LocalMember
   bool Serves(replica::Access access) const;
@@ -96,7 +88,6 @@ class Store {
   replica::LocalMember& member_;
   const std::shared_ptr<const Encryption> encryption_;
   PlaintextGuard plaintext_guard_;
-  std::atomic<uint64_t> blind_verdicts_ = 0;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

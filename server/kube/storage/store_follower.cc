@@ -4,6 +4,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "base/monotonic_clock.h"
+#include "object/text.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -29,9 +30,10 @@ bool StoreFollower::CatchUp() {
     has_news_.store(true, std::memory_order_release);
   };
   const bool current =
-      (subscription_ != nullptr && !WantsSealed() && !HasKeyArrived() && TakeEvents()) || Load();
-  is_blind_ = !current || !key_of_missing_.empty();
-  if (is_blind_) store_.NoteBlindVerdict();
+      (subscription_ != nullptr && !WantsSealed() && !HasGapChanged() && TakeEvents()) || Load();
+  if (!current) gap_ = std::make_shared<const StatusError>(KeysUnavailable());
+  has_gap_ = gap_ != nullptr;
+  Needs::Note(gap_);
   if (current) std::move(reload_later).Cancel();
   return current;
 }
@@ -42,29 +44,33 @@ bool StoreFollower::WantsSealed() const {
          absl::ToUnixNanos(base::MonotonicNow()) - sealed_at >= kSealedNanoseconds;
 }
 
-bool StoreFollower::HasKeyArrived() {
-  if (key_of_missing_.empty()) return false;
+bool StoreFollower::HasGapChanged() {
+  if (gap_ == nullptr) return false;
   const Result<kv::EncodedKeyValue> found =
       ReadPair(store_.view().WithMissingKeys(), key_of_missing_);
   kv::KeyValueView pair;
   return !found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair) ||
-         !IsMissingKey(pair.value);
+         !IsMissingKey(pair.value) || IsAwaitingKey(pair.value) != gap_->awaits_key;
 }
 
 void StoreFollower::Put(const kv::KeyValueView& pair) {
   if (IsSealed(pair.value))
     sealed_at_.store(absl::ToUnixNanos(base::MonotonicNow()), std::memory_order_relaxed);
   // A pending one takes precedence, so that requests wait for it.
-  if (IsAwaitingKey(pair.value) || (key_of_missing_.empty() && IsMissingKey(pair.value))) {
+  if (IsAwaitingKey(pair.value) || (gap_ == nullptr && IsMissingKey(pair.value))) {
     key_of_missing_ = pair.key;
-    is_blind_ = true;
+    StatusError error = KeysUnavailable();
+    error.awaits_key = IsAwaitingKey(pair.value);
+    if (error.awaits_key) StrAppend(&error.message, ": ", WhySealed(pair.value));
+    gap_ = std::make_shared<const StatusError>(std::move(error));
+    has_gap_ = true;
   }
   listener_.put(pair);
 }
 
 bool StoreFollower::TellAll(const StoreView& view) {
   listener_.forget();
-  key_of_missing_.clear();
+  gap_.reset();
   sealed_at_.store(0, std::memory_order_relaxed);
   kv::RangeRequest request;
   request.range = range_;

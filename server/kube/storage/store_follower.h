@@ -3,8 +3,8 @@
 // There is no thread for it. A subscription says that something has changed, and whoever needs the
 // newest takes the changes in first: a load when there are none. Where a value cannot be decrypted
 // everything is loaded again every second: the keys may be there by then. While a KMS plugin
-// owes one, or a value is damaged, each use reads that value again, and counts in
-// Store::key_misses. Threads: has_news() from any; CatchUp() one at a time, which its owner sees
+// owes one, or a value is damaged, each use reads that value again, and notes it as a need
+// (meta/needs.h). Threads: has_news() from any; the rest one at a time, which its owner sees
 // to, and the listener's functions within it.
 #pragma once
 
@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "kv/types.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/storage/store.h"
 #include "watch/hub.h"
 
@@ -34,12 +35,14 @@ class StoreFollower {
 
   // False: all that this member has applied has been told.
   bool has_news() const {
-    return has_news_.load(std::memory_order_acquire) || is_blind_ || WantsSealed();
+    return has_news_.load(std::memory_order_acquire) || has_gap_ || WantsSealed();
   }
   // False: the store could not be read, and the listener may have missed changes.
   bool CatchUp();
-  // As of the last CatchUp, an object may be missing because of damage or a KMS plugin.
-  bool is_blind() const { return is_blind_; }
+  // As of the last CatchUp, which has noted it: because of damage or a KMS plugin.
+  const Gap& gap() const { return gap_; }
+  // Likewise, but also if no configured key decrypts a value.
+  bool has_sealed() const { return sealed_at_.load(std::memory_order_relaxed) != 0; }
 
  private:
   bool Load();
@@ -47,15 +50,16 @@ class StoreFollower {
   bool TakeEvents();  // false: the subscription has ended
   void Put(const kv::KeyValueView& pair);
   bool WantsSealed() const;
-  bool HasKeyArrived();
+  bool HasGapChanged();
 
   Store& store_;
   const kv::KeyRange range_;
   const Listener listener_;
   std::atomic<bool> has_news_ = true;
   std::atomic<int64_t> sealed_at_ = 0;  // when a value was told that is still encrypted; 0: none is
-  std::atomic<bool> is_blind_ = false;
-  std::string key_of_missing_;  // a value whose key a KMS plugin has not returned; empty: none
+  std::atomic<bool> has_gap_ = false;
+  Gap gap_;
+  std::string key_of_missing_;  // the value that `gap_` is about
   std::unique_ptr<watch::Subscription> subscription_;
 };
 

@@ -1,11 +1,19 @@
 #include "server/kube/storage/store_view.h"
 
 #include "base/status_macros.h"
-#include "server/kube/meta/status_error.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
 
 namespace pintle::server::kube {
+namespace {
+
+absl::Status NotedAsNeed(absl::Status unreadable) {
+  Needs::Note(FromMember(unreadable, /*was_write=*/false));
+  return unreadable;
+}
+
+}  // namespace
 
 StoreView StoreView::At(int64_t revision) const {
   StoreView past = *this;
@@ -26,7 +34,8 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
     return Range(past);
   }
   absl::StatusOr<kv::RangeResult> found = view_->Range(request);
-  if (shows_missing_keys_ && absl::IsDataLoss(found.status())) return RangeAroundDamage(request);
+  if (absl::IsDataLoss(found.status()))
+    return shows_missing_keys_ ? RangeAroundDamage(request) : NotedAsNeed(found.status());
   if (rules_ == nullptr || !found.ok() || found->kvs.empty() || request.keys_only) return found;
   const ValueKeys* const keys = rules_->For(request.range.key);
   if (keys == nullptr) return found;
@@ -36,7 +45,8 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
   for (const kv::EncodedKeyValue& encoded : found->kvs) {
     kv::KeyValueView pair;
     if (kv::ParseKeyValue(*encoded, pair) && IsMissingKey(pair.value))
-      return MissingKeyStatus(pair.key, WhySealed(pair.value), IsAwaitingKey(pair.value));
+      return NotedAsNeed(
+          MissingKeyStatus(pair.key, WhySealed(pair.value), IsAwaitingKey(pair.value)));
   }
   return found;
 }

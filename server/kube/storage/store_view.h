@@ -2,7 +2,7 @@
 //
 // A value that no key decrypts is read as sealed (encryption/sealed.h): a request that needs
 // that object fails, and all others go on. A value that is damaged, or whose key a KMS plugin
-// owes, fails the read itself, since nothing may be concluded from it. A cheap, immutable value;
+// owes, fails the read itself, and is noted as a need (meta/needs.h). A cheap, immutable value;
 // any thread.
 #pragma once
 

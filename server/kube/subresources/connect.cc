@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/kube/handlers/settle.h"
 #include "server/kube/handlers/write/pipeline.h"
 
 namespace pintle::server::kube {
@@ -40,9 +41,9 @@ void Connect(const CallPtr& call, Json options, OpenConnection open) {
                    [call, open, owned = std::move(owned)](Result<WritePlan> admitted) {
                      call->ticket->Leave();
                      if (!admitted.ok()) return call->reply.SendError(admitted.error());
-                     const Result<Done> opened =
-                         open(*call, admitted->object, call->face.store.view());
-                     if (!opened.ok()) call->reply.SendError(opened.error());
+                     SettleResponse(call, [call, open, wanted = std::move(admitted->object)] {
+                       return open(*call, wanted, call->face.store.view());
+                     });
                    });
 }
 

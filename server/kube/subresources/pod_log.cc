@@ -10,6 +10,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/formats/times.h"
 #include "server/kube/handlers/proxy/relay.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/request/websocket.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/subresources/backends.h"
@@ -140,8 +141,7 @@ void HandlePodLog(CallPtr call) {  // NOLINT(*-value-param): the route's signatu
   WithView(call, /*newest_local=*/false, [call](const absl::StatusOr<StoreView>& view) {
     call->ticket->Leave();
     if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
-    const Result<Done> opened = OpenLog(*call, *view);
-    if (!opened.ok()) call->reply.SendError(opened.error());
+    SettleResponse(call, [call, from = *view] { return OpenLog(*call, from); });
   });
 }
 

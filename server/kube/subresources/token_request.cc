@@ -7,7 +7,7 @@
 #include "object/times.h"
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/document/path.h"
-#include "server/kube/handlers/await.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
@@ -122,15 +122,17 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
 }
 
 // The member's view is at least as new as the linearizable one that admitted the request.
-void SendToken(Call& call, Json request) {
-  const int64_t wanted = IntAt(request, {"spec", "expirationSeconds"}, kDefault);
-  const Result<Json> response = Issue(call, std::move(request), call.face.store.view());
-  if (!response.ok()) return call.reply.SendError(response.error());
-  if (const int64_t given = IntAt(*response, {"spec", "expirationSeconds"}); given < wanted) {
-    call.reply.warnings.push_back(
-        StrCat("requested expiration of ", wanted, " seconds shortened to ", given, " seconds"));
-  }
-  call.reply.Send(201, *response);
+void SendToken(const CallPtr& call, Json request) {
+  SettleResponse(call, [call, request = std::move(request)]() -> Result<Done> {
+    const int64_t wanted = IntAt(request, {"spec", "expirationSeconds"}, kDefault);
+    KUBE_ASSIGN_OR_RETURN(const Json response, Issue(*call, request, call->face.store.view()));
+    if (const int64_t given = IntAt(response, {"spec", "expirationSeconds"}); given < wanted) {
+      call->reply.warnings.push_back(
+          StrCat("requested expiration of ", wanted, " seconds shortened to ", given, " seconds"));
+    }
+    call->reply.Send(201, response);
+    return Done{};
+  });
 }
 
 void RenewKeysAndSendToken(const CallPtr& call, Json request);
@@ -138,14 +140,14 @@ void RenewKeysAndSendToken(const CallPtr& call, Json request);
 // If another request renews the keys first, the guard breaks and the next plan finds its key.
 void CommitKeysAndSendToken(const CallPtr& call, const Result<WritePlan>& renewal, Json request) {
   if (!renewal.ok()) return call->reply.SendError(renewal.error());
-  if (renewal->txn.empty()) return SendToken(*call, std::move(request));
+  if (renewal->txn.empty()) return SendToken(call, std::move(request));
   Await<absl::StatusOr<Committed>>(
       call, Wait::kCommit,
       [&](auto resume) { call->face.store.Commit(renewal->txn, std::move(resume)); },
       [call, request = std::move(request)](const absl::StatusOr<Committed>& outcome) mutable {
         if (!outcome.ok()) return call->Fail(FromMember(outcome.status(), /*was_write=*/true));
         if (!outcome->succeeded) return RenewKeysAndSendToken(call, std::move(request));
-        SendToken(*call, std::move(request));
+        SendToken(call, std::move(request));
       });
 }
 
@@ -186,7 +188,7 @@ class TokenOperation final : public PostedOperation {
     if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
     if (call->face.tokens->keys().WantsRenewal(call->now()))
       return RenewKeysAndSendToken(call, std::move(plan.object));
-    SendToken(*call, std::move(plan.object));
+    SendToken(call, std::move(plan.object));
   }
 };
 

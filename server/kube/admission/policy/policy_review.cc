@@ -48,7 +48,6 @@ class PolicyReview {
     return ForEachParam(bound, [&]() -> Result<Done> {
       for (const AdmissionPolicy::Change& change : bound.policy->changes) {
         Result<Done> changed = Mutate(bound, change);
-        if (request_.conversions.has_pending()) return changed;
         if (!changed.ok()) KUBE_RETURN_IF_ERROR(Fail(bound, changed.error().message));
       }
       if (bound.policy->reinvokes) request_.reinvocation.NoteInvoked(bound.binding.get());
@@ -88,11 +87,7 @@ class PolicyReview {
 
   const Resource* KindOfParams(const AdmissionPolicy& policy) const {
     if (context_.registry == nullptr) return nullptr;
-    const std::vector<const Resource*>& all = context_.registry->resources();
-    const auto found = std::find_if(all.begin(), all.end(), [&](const Resource* row) {
-      return row->kind == policy.param_kind && row->group_version() == policy.param_version;
-    });
-    return found == all.end() ? nullptr : *found;
+    return context_.registry->FindKind(policy.param_version, policy.param_kind);
   }
 
   Result<std::vector<Json>> FindParams(const BoundPolicy& bound) {
@@ -100,8 +95,6 @@ class PolicyReview {
     if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
     const std::string name = StringAt(wanted, {"name"});
     const Resource* kind = KindOfParams(*bound.policy);
-    if (kind == nullptr && context_.registry != nullptr && !context_.registry->is_complete())
-      return UnreadableGuard("the CRD of a policy's parameters", "the KMS provider owes its key");
     if (kind == nullptr) {
       KUBE_RETURN_IF_ERROR(Misconfigured(
           bound, StrCat("failed to find resource referenced by paramKind: '",
@@ -127,7 +120,6 @@ class PolicyReview {
       if (!converted.ok()) outcome = std::move(converted);
     }
     if (!outcome.ok()) {
-      if (request_.conversions.has_pending()) return std::move(outcome).error();
       KUBE_RETURN_IF_ERROR(Misconfigured(bound, outcome.error().message));
       return std::vector<Json>();
     }
@@ -270,29 +262,14 @@ class PolicyReview {
 
 Result<Done> RunMutatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
   if (request.object.is_null()) return Done{};
-  Json object = request.object;
-  Reinvocation reinvocation = request.reinvocation;
   PolicyReview review(request);
-  for (const BoundPolicy& bound : policies) {
-    Result<Done> changed = review.Change(bound);
-    if (changed.ok()) continue;
-    request.object = std::move(object);
-    request.reinvocation = std::move(reinvocation);
-    return changed;
-  }
+  for (const BoundPolicy& bound : policies) KUBE_RETURN_IF_ERROR(review.Change(bound));
   return Done{};
 }
 
 Result<Done> RunValidatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
-  AuditNotes* const notes = request.context.audit_notes;
-  AuditNotes notes_before = notes == nullptr ? AuditNotes() : *notes;
   PolicyReview review(request);
-  for (const BoundPolicy& bound : policies) {
-    Result<Done> checked = review.Check(bound);
-    if (checked.ok()) continue;
-    if (notes != nullptr && request.conversions.has_pending()) *notes = std::move(notes_before);
-    return checked;
-  }
+  for (const BoundPolicy& bound : policies) KUBE_RETURN_IF_ERROR(review.Check(bound));
   return Done{};
 }
 

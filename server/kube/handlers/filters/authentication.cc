@@ -5,7 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "base/log.h"
 #include "net/io/few_per_second.h"
-#include "server/kube/handlers/await.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/request/websocket.h"
 
@@ -44,7 +44,7 @@ void Authenticate(const PassPtr& pass) {
     pass->user = AnonymousUser();
     return Continue(pass);
   }
-  Await<Result<UserPtr>>(
+  AwaitSettled<UserPtr>(
       pass->call, Wait::kFilter,
       [&call](auto resume) {
         call.face.authenticator->Authenticate(call.request, call.executor(), std::move(resume));
@@ -70,7 +70,7 @@ void AdoptUser(const PassPtr& pass) {
   Call& call = *pass->call;
   call.info.user = call.attributes.user = pass->user;
   call.verdicts.authenticated = call.monotonic_now();
-  if (call.audit != nullptr && call.restarts == call.key_waits && pass->user != call.audit->user)
+  if (call.audit != nullptr && call.restarts == 0 && pass->user != call.audit->user)
     call.audit->impersonated = pass->user;
   Continue(pass);
 }

@@ -5,7 +5,6 @@
 
 #include "object/text.h"
 #include "server/kube/authorization/impersonation_modes.h"
-#include "server/kube/authorization/request_authorizer.h"
 #include "server/kube/handlers/access.h"
 
 namespace pintle::server::kube {
@@ -42,43 +41,28 @@ Result<User> WantedUser(const net::HttpRequest& request) {
 }
 
 // A denial rests on a linearizable read, as in access.h.
-struct Impersonation : std::enable_shared_from_this<Impersonation> {
-  Impersonation(PassPtr own, User user)
-      : pass(std::move(own)),
-        authorizer(*pass->call->face.authorizer),
-        request(pass->call->attributes),
-        wanted(std::move(user)) {
+void DecideImpersonation(const PassPtr& pass, User wanted) {
+  // A node's groups depend on the first mode that allows it, so there a denial counts too.
+  const bool any_mode_will_do = !wanted.name.starts_with("system:node:");
+  const auto decide = [pass, wanted = std::move(wanted)] {
+    Attributes request = pass->call->attributes;
     request.user = pass->user;
-  }
-
-  void Decide() {
-    const CallPtr& call = pass->call;
-    Result<User> user = AuthorizeImpersonation(authorizer, request, wanted);
-    if (user.ok()) {
-      pass->user = std::make_shared<const User>(*std::move(user));
-      return Continue(pass);
-    }
-    if (authorizer.has_open_questions()) {
-      return Await<bool>(
-          call, Wait::kFilter,
-          [&](auto resume) { authorizer.AskOpenQuestions(call->executor(), std::move(resume)); },
-          [self = shared_from_this()](bool is_overloaded) {
-            is_overloaded ? self->pass->call->Fail(Overloaded()) : self->Decide();
-          });
-    }
-    if (std::exchange(is_confirmed, true)) return call->Fail(user.error());
-    const auto again = [self = shared_from_this()](const absl::StatusOr<StoreView>& view) {
-      view.ok() ? self->Decide() : self->pass->call->Fail(FromMember(view.status(), false));
-    };
-    AwaitView(call, again, Wait::kFilter);
-  }
-
-  const PassPtr pass;
-  RequestAuthorizer authorizer;
-  Attributes request;
-  const User wanted;
-  bool is_confirmed = false;
-};
+    return AuthorizeImpersonation(*pass->call->face.authorizer, request, wanted);
+  };
+  const auto take = [pass](Result<User> user) {
+    if (!user.ok()) return pass->call->Fail(user.error());
+    pass->user = std::make_shared<const User>(*std::move(user));
+    Continue(pass);
+  };
+  Needs needs;
+  if (Result<User> user = needs.Collect(decide); user.ok() && (any_mode_will_do || needs.are_met()))
+    return take(std::move(user));
+  const auto settle = [=](const absl::StatusOr<StoreView>& view) {
+    if (!view.ok()) return take(FromMember(view.status(), false));
+    Settle(pass->call, Wait::kFilter, decide, take);
+  };
+  AwaitView(pass->call, settle, Wait::kFilter);
+}
 
 }  // namespace
 
@@ -87,8 +71,7 @@ void Impersonate(const PassPtr& pass) {
   Result<User> wanted = WantedUser(call.request);
   if (!wanted.ok()) return call.Fail(wanted.error());
   if (wanted->name.empty()) return Continue(pass);
-  if (call.face.authorizer != nullptr)
-    return std::make_shared<Impersonation>(pass, *std::move(wanted))->Decide();
+  if (call.face.authorizer != nullptr) return DecideImpersonation(pass, *std::move(wanted));
   const Attributes asked{
       .user = pass->user, .verb = "impersonate", .resource = "users", .name = wanted->name};
   if (const Decision decision = DecideNow(call.face, asked); !decision.allowed)

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "server/kube/handlers/await.h"
 #include "server/kube/handlers/filters/flow_control.h"
+#include "server/kube/handlers/settle.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -46,6 +46,13 @@ bool MayBeAdded(std::string_view path) {
   return path.starts_with("/apis/") || path.starts_with("/openapi/v3/apis/");
 }
 
+// Clients take a resource that is not found, or that discovery does not list, for gone.
+bool DependsOnAllApis(const Call& call) {
+  const std::string& path = call.request.path;
+  return !call.has_resource() && call.remote == nullptr &&
+         (path.starts_with("/apis") || path.starts_with("/openapi"));
+}
+
 // nullopt: served in every state.
 std::optional<replica::Access> AccessOf(const Call& call) {
   using enum replica::Access;
@@ -65,6 +72,10 @@ Attributes ResolveTarget(Call& call) {
   call.remote = call.face.apis.Find(request.path);
   ApiPath path;
   if (!SplitApiPath(request.path, path)) {
+    if (DependsOnAllApis(call)) {
+      call.face.kinds.registry();
+      call.face.apis.All();
+    }
     std::string decoded;
     const bool is_valid = net::PercentDecode(request.path, /*plus_is_space=*/false, decoded);
     return AttributesOfPath(nullptr, request.method, is_valid ? decoded : request.path);
@@ -102,7 +113,8 @@ void NormalizePath(net::HttpRequest& request) {
 
 void Resolve(const PassPtr& pass) {
   Call& call = *pass->call;
-  call.attributes = ResolveTarget(call);
+  call.attributes =
+      *call.routing.Collect([&]() -> Result<Attributes> { return ResolveTarget(call); });
   if (call.audit != nullptr) {
     const base::MutexLock lock(call.audit->mutex);
     call.audit->wanted = call.attributes;
@@ -137,6 +149,16 @@ bool ConfirmNotFound(const CallPtr& call) {
 void ConfirmUnknownResource(const PassPtr& pass) {
   const std::optional<StatusError>& refusal = pass->call->refusal;
   if (!refusal || refusal->code != 404 || !ConfirmNotFound(pass->call)) Continue(pass);
+}
+
+void SettleRouting(const PassPtr& pass) {
+  const CallPtr& call = pass->call;
+  if (call->routing.are_met() || !DependsOnAllApis(*call)) return Continue(pass);
+  AwaitNeeds(call, Wait::kFilter, call->routing, [call](Result<Needs> met) {
+    if (!met.ok()) return call->Fail(met.error());
+    call->routing = *std::move(met);
+    Restart(call);
+  });
 }
 
 void Negotiate(const PassPtr& pass) {

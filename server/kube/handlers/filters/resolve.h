@@ -14,6 +14,8 @@ void Resolve(const PassPtr& pass);
 // Holds the request until the member may serve it (docs/decisions/0020-freshness.md).
 void AwaitServing(const PassPtr& pass);
 void ConfirmUnknownResource(const PassPtr& pass);
+// Starts again if Resolve has lacked a CRD or an APIService that may matter.
+void SettleRouting(const PassPtr& pass);
 // Chooses the response's form; 406 if there is none.
 void Negotiate(const PassPtr& pass);
 

@@ -12,8 +12,7 @@
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/document/path.h"
-#include "server/kube/handlers/await.h"
-#include "server/kube/handlers/conversion_webhook.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/metrics/api_metrics.h"
@@ -132,34 +131,48 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
       : call_(std::move(call)), hooks_(hooks), request_(request), done_(std::move(done)) {}
 
   void CallNext() {
-    for (; next_ < hooks_.size(); ++next_) {
-      if (!request_.reinvocation.ShouldInvoke(&hooks_[next_])) continue;
-      Result<std::optional<Invocation>> found = InvocationOf(hooks_[next_], request_);
-      if (!found.ok()) return FailOrRepeat(std::move(found).error(), &MutatingCalls::CallNext);
-      std::optional<Invocation>& invocation = *found;
-      if (!invocation) continue;
-      invocation_ = *std::move(invocation);
-      invocation_.index = next_;
-      NoteMutation(/*mutated=*/false);
-      return Invoke(call_, "admit", invocation_, request_,
-                    [self = shared_from_this()](Result<Json> patch) {
-                      if (!patch.ok()) return self->done_(std::move(patch).error());
-                      self->patch_ = *std::move(patch);
-                      self->TakePatch();
-                    });
-    }
-    done_(Done{});
+    Settle(
+        call_, Wait::kOutside, [this] { return FindNext(); },
+        [self = shared_from_this()](Result<std::optional<Invocation>> found) {
+          if (!found.ok()) return self->done_(std::move(found).error());
+          *found ? self->Send(**std::move(found)) : self->done_(Done{});
+        });
   }
 
  private:
+  Result<std::optional<Invocation>> FindNext() const {
+    std::optional<Invocation> found;
+    for (size_t i = next_; i < hooks_.size() && !found; ++i) {
+      if (!request_.reinvocation.ShouldInvoke(&hooks_[i])) continue;
+      KUBE_ASSIGN_OR_RETURN(found, InvocationOf(hooks_[i], request_));
+      if (found) found->index = i;
+    }
+    return found;
+  }
+
+  void Send(Invocation invocation) {
+    invocation_ = std::move(invocation);
+    next_ = invocation_.index;
+    NoteMutation(/*mutated=*/false);
+    Invoke(call_, "admit", invocation_, request_, [self = shared_from_this()](Result<Json> patch) {
+      if (!patch.ok()) return self->done_(std::move(patch).error());
+      self->patch_ = *std::move(patch);
+      Settle(
+          self->call_, Wait::kOutside, [self] { return self->TakePatch(); },
+          [self](Result<Done> taken) {
+            taken.ok() ? self->CallNext() : self->done_(std::move(taken));
+          });
+    });
+  }
+
   // A patch that cannot be applied rejects the write whatever the failurePolicy is, as upstream.
-  void TakePatch() {
+  Result<Done> TakePatch() {
     const Webhook& hook = hooks_[next_];
     if (const Result<Done> applied = Mutate(); !applied.ok())
-      return FailOrRepeat(FailedToCall(hook, applied.error().message), &MutatingCalls::TakePatch);
+      return FailedToCall(hook, applied.error().message);
     if (hook.again) request_.reinvocation.NoteInvoked(&hook);
     ++next_;
-    CallNext();
+    return Done{};
   }
 
   Result<Done> Mutate() {
@@ -194,16 +207,6 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
       Note("patch", StrCat(",\"patch\":", Dump(patch_), ",\"patchType\":\"JSONPatch\""));
   }
 
-  // Conversions are resolved here: repeating the whole phase would call webhooks twice.
-  void FailOrRepeat(StatusError error, void (MutatingCalls::*step)()) {
-    if (!request_.conversions.has_pending()) return done_(std::move(error));
-    CallConversionWebhooks(call_, request_.conversions,
-                           [self = shared_from_this(), step](Result<Done> called) {
-                             if (!called.ok()) return self->done_(std::move(called));
-                             ((*self).*step)();
-                           });
-  }
-
   const CallPtr call_;
   const WebhookSet::List& hooks_;
   AdmissionRequest& request_;
@@ -213,24 +216,20 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
   Json patch_;             // its response
 };
 
-}  // namespace
-
-void RunMutatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
-                         AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
-  std::make_shared<MutatingCalls>(call, hooks, request, std::move(done))->CallNext();
-}
-
-void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
-                           AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
+Result<std::vector<Invocation>> InvocationsOf(const WebhookSet::List& hooks,
+                                              AdmissionRequest& request) {
   std::vector<Invocation> invocations;
   for (const Webhook& hook : hooks) {
-    Result<std::optional<Invocation>> found = InvocationOf(hook, request);
-    if (!found.ok()) return done(std::move(found).error());
-    if (std::optional<Invocation>& invocation = *found) {
-      invocation->index = invocations.size();  // upstream counts only those that match
-      invocations.push_back(*std::move(invocation));
-    }
+    KUBE_ASSIGN_OR_RETURN(std::optional<Invocation> found, InvocationOf(hook, request));
+    if (!found) continue;
+    found->index = invocations.size();  // upstream counts only those that match
+    invocations.push_back(*std::move(found));
   }
+  return invocations;
+}
+
+void InvokeAll(const CallPtr& call, const std::vector<Invocation>& invocations,
+               AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
   if (invocations.empty()) return done(Done{});
   struct Round {
     size_t unanswered;
@@ -244,6 +243,22 @@ void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
       if (--round->unanswered == 0) round->done(std::move(round->outcome));
     });
   }
+}
+
+}  // namespace
+
+void RunMutatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
+                         AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
+  std::make_shared<MutatingCalls>(call, hooks, request, std::move(done))->CallNext();
+}
+
+void RunValidatingWebhooks(const CallPtr& call, const WebhookSet::List& hooks,
+                           AdmissionRequest& request, absl::AnyInvocable<void(Result<Done>)> done) {
+  Settle(
+      call, Wait::kOutside, [&] { return InvocationsOf(hooks, request); },
+      [call, &request, done = std::move(done)](const auto& found) mutable {
+        found.ok() ? InvokeAll(call, *found, request, std::move(done)) : done(found.error());
+      });
 }
 
 }  // namespace pintle::server::kube

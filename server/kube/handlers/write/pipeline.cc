@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/log.h"
 #include "server/kube/admission/admission.h"
 #include "server/kube/admission/image_policy.h"
@@ -14,10 +15,8 @@
 #include "server/kube/admission/quota_count.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/admission/quotas.h"
-#include "server/kube/authorization/request_authorizer.h"
-#include "server/kube/handlers/await.h"
-#include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/request_body.h"
+#include "server/kube/handlers/settle.h"
 #include "server/kube/handlers/write/admission_webhooks.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
@@ -47,7 +46,7 @@ void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
 }
 
 // An attempt computes a transaction from one view of the store, guarded by the revisions of what it
-// has read. When a guard breaks, the next attempt starts from OpenView.
+// has read. When a guard breaks, the next attempt starts from FindDynamicAdmission.
 class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
  public:
   WritePipeline(CallPtr call, const RequestInfo& info, WriteOperation& operation,
@@ -57,14 +56,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
         info_(info),
         operation_(operation),
         done_(std::move(done)),
-        authorizer_(face_.authorizer != nullptr && face_.authorizer->has_webhooks()
-                        ? std::make_unique<RequestAuthorizer>(*face_.authorizer)
-                        : nullptr),
         context_{.info = info,
                  .definition = TypeOf(*info.resource, face_.schema).definition,
                  .addresses = &face_.addresses,
                  .registry = call_->registry.get(),
-                 .authorizer = authorizer_ != nullptr ? authorizer_.get() : face_.authorizer.get(),
+                 .authorizer = face_.authorizer.get(),
                  .admission = &face_.admission,
                  .audit_notes = call_->audit == nullptr ? nullptr : &audit_notes_,
                  .indexes = face_.indexes.get(),
@@ -76,7 +72,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void Start() { GoTo(&WritePipeline::AcquireLease); }
 
  private:
-  // --- The steps, in the order of kSteps. Each ends by calling Continue, now or later.
+  // --- The steps, in the order of kSteps. One that waits ends by calling Continue. The others
+  // return their result to Decide.
 
   // For kinds that expire (Events).
   void AcquireLease() {
@@ -101,17 +98,33 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     AwaitStep([this](auto resume) { face_.address_repair.Ensure(executor(), std::move(resume)); });
   }
 
+  Result<Done> FindDynamicAdmission() {
+    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionWebhook)) {
+      KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
+    }
+    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionWebhook)) {
+      KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
+    }
+    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionPolicy)) {
+      KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.policies.Mutating(info_));
+    }
+    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionPolicy)) {
+      KUBE_ASSIGN_OR_RETURN(validating_policies_, face_.policies.Validating(info_));
+    }
+    return Done{};
+  }
+
   // The member's own view costs no round to the leader, and the guards make a write from it safe.
   // They cannot confirm a rejection or a no-op, so those are repeated on a linearizable view.
   // Webhooks are not to be called twice for that, and get a linearizable view at once. So does a
   // member that is behind, because no guard covers the request's authorization.
   void OpenView() {
-    if (Result<Done> found = FindDynamicAdmission(); !found.ok()) return Continue(std::move(found));
     const bool reviews_images = face_.image_policy != nullptr && info_.resource->kind == "Pod" &&
                                 info_.scope() != UpdateScope::kStatus;
     const bool calls_webhooks =
         mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr || reviews_images;
     if (calls_webhooks) Unlock();
+    saves_attempt_ = saves_attempt_ || (calls_webhooks && MayHaveNeeds());
     linearizable_ = linearizable_ || info_.options.dry_run ||
                     info_.resource->converter != nullptr || calls_webhooks ||
                     !call_->verdicts.in_step;
@@ -122,18 +135,18 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     });
   }
 
-  void ReadObject() { Continue(ReadStored(*attempt_)); }
+  Result<Done> ReadObject() { return ReadStored(*attempt_); }
 
-  void BeginOperation() { Continue(operation_.Begin(*attempt_)); }
+  Result<Done> BeginOperation() { return operation_.Begin(*attempt_); }
 
-  void MutateByPlugins() {
+  Result<Done> MutateByPlugins() {
     BeginAdmissionStep("admit");
-    Continue(RunMutatingPlugins(*attempt_));
+    return RunMutatingPlugins(*attempt_);
   }
 
-  void MutateByPolicies() {
-    Continue(mutating_policies_ == nullptr ? Done{}
-                                           : RunMutatingPolicies(*mutating_policies_, *attempt_));
+  Result<Done> MutateByPolicies() {
+    return mutating_policies_ == nullptr ? Done{}
+                                         : RunMutatingPolicies(*mutating_policies_, *attempt_);
   }
 
   void MutateByWebhooks() {
@@ -142,7 +155,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Reinvoke() {
-    if (attempt_->reinvocation.BeginSecondPass()) return GoTo(&WritePipeline::MutateByPlugins);
+    if (attempt_->reinvocation.BeginSecondPass())
+      return GoTo(kDecide<&WritePipeline::MutateByPlugins>);
     EndAdmissionStep(/*rejected=*/false);
     Continue(Done{});
   }
@@ -157,11 +171,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(Done{});
   }
 
-  void ValidateObject() { Continue(operation_.Validate(*attempt_)); }
+  Result<Done> ValidateObject() { return operation_.Validate(*attempt_); }
 
-  void ValidateByPlugins() {
+  Result<Done> ValidateByPlugins() {
     BeginAdmissionStep("validate");
-    Continue(RunValidatingPlugins(*attempt_));
+    return RunValidatingPlugins(*attempt_);
   }
 
   void ValidateImages() {
@@ -171,10 +185,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     });
   }
 
-  void ValidateByPolicies() {
-    Continue(validating_policies_ == nullptr
-                 ? Done{}
-                 : RunValidatingPolicies(*validating_policies_, *attempt_));
+  Result<Done> ValidateByPolicies() {
+    return validating_policies_ == nullptr
+               ? Done{}
+               : RunValidatingPolicies(*validating_policies_, *attempt_);
   }
 
   void ValidateByWebhooks() {
@@ -182,9 +196,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     RunValidatingWebhooks(call_, *validating_webhooks_, *attempt_, AfterWebhooks());
   }
 
-  void PlanOperation() {
+  Result<Done> PlanOperation() {
     EndAdmissionStep(/*rejected=*/false);
-    Continue(operation_.Plan(*attempt_));
+    return operation_.Plan(*attempt_);
   }
 
   // Locks come after the webhooks, which may be slow, or write a Service or to the same namespace.
@@ -217,10 +231,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // usage and addresses: others have changed those while this write waited for its locks.
   void PlanTransaction() {
     const bool is_locked = quota_permit_ != nullptr || address_permit_ != nullptr;
-    Result<Done> planned = PlanStore(*attempt_, is_locked ? face_.store.view() : view_);
-    if (!planned.ok() && attempt_->lost_addresses && ++conflicts_ <= kMaxConflicts) return Retry();
-    if (!planned.ok() && !attempt_->uncounted_quota.empty()) return WaitForQuotaCount();
-    Continue(std::move(planned));
+    auto planned =
+        Decide([&] { return PlanStore(*attempt_, is_locked ? face_.store.view() : view_); });
+    if (!planned) return;
+    if (!planned->ok() && attempt_->lost_addresses && ++conflicts_ <= kMaxConflicts) return Retry();
+    if (!planned->ok() && !attempt_->uncounted_quota.empty()) return WaitForQuotaCount();
+    Continue(*std::move(planned));
   }
 
   void Commit() {
@@ -248,24 +264,32 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
         [self = shared_from_this()](const auto& outcome) { self->OnCommitted(outcome); });
   }
 
+  template <Result<Done> (WritePipeline::*Compute)()>
+  void DecideAndContinue() {
+    if (auto result = Decide([this] { return (this->*Compute)(); })) Continue(*std::move(result));
+  }
+
   using Step = void (WritePipeline::*)();
+  template <auto Compute>
+  static constexpr Step kDecide = &WritePipeline::DecideAndContinue<Compute>;
   static constexpr Step kSteps[] = {
       &WritePipeline::AcquireLease,
       &WritePipeline::AwaitAddressRepair,
+      kDecide<&WritePipeline::FindDynamicAdmission>,
       &WritePipeline::OpenView,
-      &WritePipeline::ReadObject,
-      &WritePipeline::BeginOperation,
-      &WritePipeline::MutateByPlugins,
-      &WritePipeline::MutateByPolicies,
+      kDecide<&WritePipeline::ReadObject>,
+      kDecide<&WritePipeline::BeginOperation>,
+      kDecide<&WritePipeline::MutateByPlugins>,
+      kDecide<&WritePipeline::MutateByPolicies>,
       &WritePipeline::MutateByWebhooks,
       &WritePipeline::Reinvoke,
       &WritePipeline::DropNewerFields,
-      &WritePipeline::ValidateObject,
-      &WritePipeline::ValidateByPlugins,
+      kDecide<&WritePipeline::ValidateObject>,
+      kDecide<&WritePipeline::ValidateByPlugins>,
       &WritePipeline::ValidateImages,
-      &WritePipeline::ValidateByPolicies,
+      kDecide<&WritePipeline::ValidateByPolicies>,
       &WritePipeline::ValidateByWebhooks,
-      &WritePipeline::PlanOperation,
+      kDecide<&WritePipeline::PlanOperation>,
       &WritePipeline::LockAddresses,
       &WritePipeline::LockQuotas,
       &WritePipeline::RecheckBeforeWrite,
@@ -310,12 +334,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
     if (!outcome.ok() && outcome.error().unreadable_guard)
       ReportUnreadableGuard(face_, outcome.error());
-    if (attempt_ != nullptr) AddWarnings(attempt_->warnings);
+    if (attempt_) AddWarnings(attempt_->warnings);
     if (AuditRecord* audit = call_->audit.get()) {
       const base::MutexLock lock(audit->mutex);
       audit->notes.merge(audit_notes_);
       if (audit->policy != nullptr && audit->wanted.name.empty() && info_.verb == Verb::kCreate &&
-          attempt_ != nullptr)
+          attempt_)
         audit->wanted.name = outcome.ok() ? Name(outcome->object) : attempt_->name();
     }
     done_(std::move(outcome));
@@ -329,44 +353,66 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Continue(Result<Done> result) {
-    if (authorizer_ != nullptr && authorizer_->has_open_questions()) {
-      Unlock();
-      return Await<bool>(
-          call_, Wait::kOutside,
-          [this](auto resume) { authorizer_->AskOpenQuestions(executor(), std::move(resume)); },
-          [self = shared_from_this()](bool is_overloaded) {
-            is_overloaded ? self->Finish(Overloaded()) : self->Retry();
-          });
-    }
     if (result.ok()) return (this->**++step_)();
-    if (attempt_ != nullptr && attempt_->conversions.has_pending()) return ConvertAndRepeatStep();
-    if (attempt_ != nullptr && !linearizable_) return Retry();
+    if (attempt_ && !linearizable_) return Retry();
     Finish(std::move(result).error());
   }
 
-  // Also after a failed call: the step decides what that means, as by a failurePolicy.
-  void ConvertAndRepeatStep() {
+  // nullopt: the step had unmet needs. What it did to the attempt is undone, and it runs again.
+  // Most writes have none, so the attempt is saved only after one was lost for that, or if losing
+  // it would call webhooks twice.
+  std::optional<Result<Done>> Decide(absl::FunctionRef<Result<Done>()> compute) {
+    const bool has_attempt = step_ > std::ranges::find(kSteps, &WritePipeline::OpenView);
+    std::optional<std::pair<WriteAttempt, AuditNotes>> saved;
+    if (has_attempt && saves_attempt_) {
+      Conversions conversions = std::exchange(attempt_->conversions, {});
+      saved.emplace(*attempt_, audit_notes_);
+      attempt_->conversions = std::move(conversions);
+    }
+    Result<Done> result = needs_.Collect(compute);
+    if (needs_.are_met()) return result;
     Unlock();
-    step_ = std::min(step_, std::ranges::find(kSteps, &WritePipeline::LockAddresses));
-    CallConversionWebhooks(call_, attempt_->conversions,
-                           [self = shared_from_this()](Result<Done> called) {
-                             const bool is_overloaded = !called.ok() && called.error().code == 429;
-                             if (is_overloaded || self->attempt_->conversions.exhausted())
-                               return self->Finish(std::move(called).error());
-                             self->GoTo(*self->step_);
-                           });
+    if (saved) {
+      saved->first.conversions = std::move(attempt_->conversions);
+      attempt_.emplace(std::move(saved->first));  // in place, since `old` points into it
+      audit_notes_ = std::move(saved->second);
+    }
+    saves_attempt_ = true;
+    has_attempt && !saved ? Retry() : RepeatWhenMet(std::move(result));
+    return std::nullopt;
+  }
+
+  void RepeatWhenMet(Result<Done> discarded) {
+    auto repeat = [self = shared_from_this(), discarded = std::move(discarded)](Result<Needs> met) {
+      const bool names_guard = !discarded.ok() && discarded.error().unreadable_guard;
+      if (!met.ok()) return self->Finish(names_guard ? discarded.error() : met.error());
+      self->needs_ = *std::move(met);
+      if (!self->context_.registry->is_complete()) {
+        self->newer_registry_ = self->face_.kinds.registry();
+        self->context_.registry = self->newer_registry_.get();
+      }
+      self->GoTo(*std::min(self->step_, std::ranges::find(kSteps, &WritePipeline::LockAddresses)));
+    };
+    AwaitNeeds(call_, Wait::kOutside, std::exchange(needs_, {}), std::move(repeat));
+  }
+
+  // A policy's parameters may need a conversion.
+  bool MayHaveNeeds() const {
+    return info_.resource->converter != nullptr || mutating_policies_ != nullptr ||
+           validating_policies_ != nullptr || face_.store.uses_kms() ||
+           (face_.authorizer != nullptr && face_.authorizer->has_webhooks());
   }
 
   void Retry() {
     admission_step_ = {};
     linearizable_ = true;
-    GoTo(&WritePipeline::OpenView);
+    GoTo(kDecide<&WritePipeline::FindDynamicAdmission>);
   }
 
   // The next step follows the operation that `start` begins.
   template <typename Start>
   void AwaitStep(Start start) {
-    Await<Result<Done>>(
+    AwaitSettled<Done>(
         call_, Wait::kOutside, std::move(start),
         [self = shared_from_this()](Result<Done> result) { self->Continue(std::move(result)); });
   }
@@ -382,11 +428,10 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   // --- What the steps share
 
   void AwaitQuotaCount(Wait wait, ObjectKey quota, absl::AnyInvocable<void(Result<Done>)> next) {
-    const auto count = [&](auto resume) {
-      CountQuota(face_.store, face_.kinds, executor(), std::move(quota), face_.options.now,
-                 std::move(resume));
+    const auto count = [this, quota = std::move(quota)](auto resume) {
+      CountQuota(face_.store, face_.kinds, executor(), quota, face_.options.now, std::move(resume));
     };
-    Await<Result<Done>>(call_, wait, count, std::move(next));
+    AwaitSettled<Done>(call_, wait, count, std::move(next));
   }
 
   // Under the namespace's lock, so that only one write of this member counts.
@@ -433,27 +478,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     return face_.quota_locks[std::hash<std::string>()(info_.name_space) % face_.quota_locks.size()];
   }
 
-  Result<Done> FindDynamicAdmission() {
-    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionWebhook)) {
-      KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
-    }
-    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionWebhook)) {
-      KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
-    }
-    if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionPolicy)) {
-      KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.policies.Mutating(info_));
-    }
-    if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionPolicy)) {
-      KUBE_ASSIGN_OR_RETURN(validating_policies_, face_.policies.Validating(info_));
-    }
-    return Done{};
-  }
-
   void NewAttempt(StoreView view) {
     view_ = std::move(view);
     context_.now = call_->now();
     audit_notes_.clear();
-    attempt_ = std::make_unique<WriteAttempt>(context_, view_);
+    attempt_.emplace(context_, view_);
     Continue(Done{});
   }
 
@@ -505,11 +534,13 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   WriteOperation& operation_;
   absl::AnyInvocable<void(Result<WritePlan>)> done_;
   AuditNotes audit_notes_;
-  const std::unique_ptr<RequestAuthorizer> authorizer_;  // null: there are no webhooks
   PlanContext context_;
 
   const Step* step_ = nullptr;
   FairSemaphore::PermitPtr quota_permit_, address_permit_;
+  Needs needs_;
+  RegistryPtr newer_registry_;  // than the call's, which lacked a CRD
+  bool saves_attempt_ = false;
   bool linearizable_ = false;
   int leases_ = 0;
   int conflicts_ = 0;
@@ -521,7 +552,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   WebhookSet::ListPtr mutating_webhooks_, validating_webhooks_;
   PolicySet::ListPtr mutating_policies_, validating_policies_;
   StoreView view_;
-  std::unique_ptr<WriteAttempt> attempt_;
+  std::optional<WriteAttempt> attempt_;
 };
 
 Result<OperationPtr> DecodeWrite(Call& call, MakeOperation make) {

@@ -2,6 +2,7 @@
 #include "server/kube/storage/encryption/kms_plugin.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
@@ -45,6 +46,11 @@ absl::Status KmsError(std::string_view what, const absl::Status& why) {
 
 }  // namespace
 
+uint64_t PendingSeedIn(std::string_view message) {
+  int64_t seed = 0;
+  return ParseInteger(message.substr(message.rfind(' ') + 1), seed) ? seed : kAllSeeds;
+}
+
 KmsPlugin::KmsPlugin(KmsPlugins& owner, net::Executor& executor, Settings settings, Timing timing)
     : owner_(owner),
       executor_(executor),
@@ -86,14 +92,11 @@ absl::StatusOr<std::string> KmsPlugin::FindSeed(const WrappedSeed& wrapped) {
   if (writing_ != nullptr && writing_->wrapped == wrapped) return writing_->bytes;
   const absl::Time now = SteadyNow();
   const auto found = seeds_.find(wrapped);
-  if (found != seeds_.end() && now < found->second.expires) {
-    if (IsSeedPending(found->second.bytes.status())) ++owner_.pending_reads_;
-    return found->second.bytes;
-  }
-  ++owner_.pending_reads_;
-  absl::Status pending =
-      absl::UnavailableError(StrCat("waiting for the KMS provider ", settings_.name));
-  const std::optional<uint64_t> call = owner_.BeginCall();
+  if (found != seeds_.end() && now < found->second.expires) return found->second.bytes;
+  const uint64_t seed = std::hash<std::string>()(wrapped.ciphertext) / 2 | 1;
+  const std::optional<uint64_t> call = owner_.BeginCall(seed);
+  absl::Status pending = absl::UnavailableError(
+      StrCat("waiting for the KMS provider ", settings_.name, ", seed ", call ? seed : kAllSeeds));
   if (!call) return pending;
   if (seeds_.size() >= kMaxCachedSeeds)
     std::erase_if(seeds_,
@@ -257,10 +260,10 @@ void KmsPlugins::PollOnly(const std::vector<KmsPlugin*>& plugins) {
   for (KmsPlugin* plugin : all) plugin->SetPolling(std::ranges::count(plugins, plugin) > 0);
 }
 
-std::optional<uint64_t> KmsPlugins::BeginCall() {
+std::optional<uint64_t> KmsPlugins::BeginCall(uint64_t seed) {
   const base::MutexLock lock(mutex_);
   if (running_.size() >= kMaxKmsCalls) return std::nullopt;
-  return *running_.insert(++last_call_).first;
+  return running_.emplace(++last_call_, seed).first->first;
 }
 
 void KmsPlugins::EndCall(uint64_t call) {
@@ -268,18 +271,23 @@ void KmsPlugins::EndCall(uint64_t call) {
   {
     const base::MutexLock lock(mutex_);
     running_.erase(call);
-    while (!waiters_.empty() && (running_.empty() || *running_.begin() > waiters_.front().first)) {
-      settled.push_back(std::move(waiters_.front().second));
-      waiters_.pop_front();
+    for (auto each = waiters_.begin(); each != waiters_.end();) {
+      const auto awaited = running_.lower_bound(each->first.first);
+      const bool is_over = awaited == running_.end() || awaited->first > each->first.second;
+      if (is_over) std::ranges::move(each->second, std::back_inserter(settled));
+      each = is_over ? waiters_.erase(each) : std::next(each);
     }
   }
   for (auto& post : settled) post();
 }
 
-void KmsPlugins::WhenSettled(absl::AnyInvocable<void()> post) {
+void KmsPlugins::WhenSettled(absl::AnyInvocable<void()> post, uint64_t seed) {
   {
     const base::MutexLock lock(mutex_);
-    if (!running_.empty()) return void(waiters_.emplace_back(last_call_, std::move(post)));
+    for (const auto& [call, its_seed] : running_) {
+      if (seed == its_seed || seed == kAllSeeds)
+        return waiters_[{call, seed == its_seed ? call : last_call_}].push_back(std::move(post));
+    }
   }
   post();
 }

@@ -6,11 +6,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,6 +33,9 @@ namespace pintle::server::kube {
 inline bool IsSeedPending(const absl::Status& status) { return absl::IsUnavailable(status); }
 // The plugin has just failed to return it. It is asked again by a later read.
 inline bool IsSeedMissing(const absl::Status& status) { return absl::IsFailedPrecondition(status); }
+// The seed that a message of IsSeedPending names at its end, also as part of another error.
+uint64_t PendingSeedIn(std::string_view message);
+inline constexpr uint64_t kAllSeeds = 0;
 
 class KmsPlugins;
 
@@ -129,11 +130,10 @@ class KmsPlugins {
   KmsPlugin& FindOrAdd(const KmsPlugin::Settings& settings);
   void PollOnly(const std::vector<KmsPlugin*>& plugins);
 
-  // Calls `post`, which must only post, once the seeds that are pending now have arrived or failed.
-  // That takes at most their plugin's timeout.
-  void WhenSettled(absl::AnyInvocable<void()> post);
-  // These only grow.
-  uint64_t pending_reads() const { return pending_reads_; }
+  // Calls `post`, which must only post, once `seed`, or all that are pending now, have arrived or
+  // failed. That takes at most their plugin's timeout.
+  void WhenSettled(absl::AnyInvocable<void()> post, uint64_t seed = kAllSeeds);
+  // It only grows.
   uint64_t arrived_seeds() const { return arrived_seeds_; }
 
   // Before the threads of those who wait end. They are dropped.
@@ -142,16 +142,17 @@ class KmsPlugins {
  private:
   friend class KmsPlugin;
 
-  std::optional<uint64_t> BeginCall();  // nullopt: too many are running
+  std::optional<uint64_t> BeginCall(uint64_t seed);  // nullopt: too many are running
   void EndCall(uint64_t call);
 
   const KmsPlugin::Timing timing_;
-  std::atomic<uint64_t> pending_reads_ = 0, arrived_seeds_ = 0;
+  std::atomic<uint64_t> arrived_seeds_ = 0;
   base::Mutex mutex_;
-  std::set<uint64_t> running_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, uint64_t> running_ ABSL_GUARDED_BY(mutex_);  // the seed, by call
   uint64_t last_call_ ABSL_GUARDED_BY(mutex_) = 0;
-  // With the last call that each waits for. Bounded by the requests that the server admits.
-  std::deque<std::pair<uint64_t, absl::AnyInvocable<void()>>> waiters_ ABSL_GUARDED_BY(mutex_);
+  // By the first and last call that each waits for. Bounded by the requests that are admitted.
+  std::map<std::pair<uint64_t, uint64_t>, std::vector<absl::AnyInvocable<void()>>> waiters_
+      ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<net::IoThreads> thread_ ABSL_GUARDED_BY(mutex_);  // null: there is no plugin
   std::vector<std::unique_ptr<KmsPlugin>> plugins_ ABSL_GUARDED_BY(mutex_);
 };
