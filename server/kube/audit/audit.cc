@@ -133,6 +133,7 @@ class AuditedExchange final : public net::ForwardingExchange {
   void Respond(int status, net::Headers headers, std::string body) override {
     headers.Add("audit-id", record_->id);
     body_type_ = headers.Get("content-type");
+    if (wants_response() && body.size() > kMaxResponseBytes) Truncate();
     Complete(status, body);
     inner().Respond(status, std::move(headers), std::move(body));
   }
@@ -144,20 +145,20 @@ class AuditedExchange final : public net::ForwardingExchange {
   }
   bool Write(std::string chunk) override {
     if (KeepsChunk(chunk.size())) {
-      body_ += chunk;
-      if (body_charge_.account() == nullptr) body_charge_.MoveTo(account());
-      body_charge_.Set(body_.capacity());
+      if (chunks_.empty() || chunks_.back().size() > kMostTextBytes) chunks_.emplace_back();
+      chunks_.back() += chunk;
     }
     return inner().Write(std::move(chunk));
   }
   bool WritePieces(net::ByteQueue chunk) override {
-    if (!KeepsChunk(chunk.size())) return inner().WritePieces(std::move(chunk));
+    if (!wants_response()) return inner().WritePieces(std::move(chunk));
     std::string bytes;
     chunk.Take(bytes, chunk.size());
     return Write(std::move(bytes));
   }
   void Finish() override {
-    if (record_->policy != nullptr) Complete(stream_status_, body_);
+    if (record_->policy != nullptr) Complete(stream_status_, Join(std::exchange(chunks_, {}), ""));
+    body_charge_.Set(0);
     inner().Finish();
   }
   bool Upgrade(net::Headers headers, absl::AnyInvocable<void(std::string)> on_message) override {
@@ -182,14 +183,20 @@ class AuditedExchange final : public net::ForwardingExchange {
            !record_->is_long_running && !is_truncated_;
   }
 
+  // The client decides how long these are held, so they must fit its share of memory.
   bool KeepsChunk(size_t bytes) {
     if (!wants_response()) return false;
-    if (body_.size() + bytes <= kMaxResponseBytes) return true;
+    if (body_charge_.account() == nullptr) body_charge_.MoveTo(account());
+    if (body_charge_.amount() + bytes > kMaxResponseBytes || !body_charge_.TryAdd(bytes))
+      Truncate();
+    return !is_truncated_;
+  }
+
+  void Truncate() {
     is_truncated_ = true;
     Annotate(record_.get(), "audit.k8s.io/truncated", "true");
-    std::string().swap(body_);
+    chunks_.clear();
     body_charge_.Set(0);
-    return false;
   }
 
   void NoteStart(int status) {
@@ -203,8 +210,7 @@ class AuditedExchange final : public net::ForwardingExchange {
     // Upstream has this one event for a request that is not authenticated.
     const char* stage = record_->rule == nullptr ? "ResponseStarted" : "ResponseComplete";
     const bool is_status = status >= 400 || (IsDeletion(*record_) && body.size() < kMostTextBytes);
-    const bool is_kept = body.data() == body_.data() ? wants_response() : KeepsChunk(body.size());
-    if (!is_kept && (!is_status || body.size() > kMaxPartBytes)) body = {};
+    if (!wants_response() && (!is_status || body.size() > kMaxPartBytes)) body = {};
     if (record_->is_long_running && record_->rule != nullptr && stream_status_ == 0)
       Log("ResponseStarted", status, body);
     Log(stage, status, body);
@@ -223,8 +229,9 @@ class AuditedExchange final : public net::ForwardingExchange {
   const std::shared_ptr<AuditSink> sink_;
   const std::function<absl::Time()> now_;
   bool complete_ = false;
-  int stream_status_ = 0;         // 0: the response is no stream
-  std::string body_type_, body_;  // of a list that is streamed, if the rule asks for it
+  int stream_status_ = 0;  // 0: the response is no stream
+  std::string body_type_;
+  std::vector<std::string> chunks_;  // of a list that is streamed, if the rule asks for it
   net::Charge body_charge_;
   bool is_truncated_ = false;
 };

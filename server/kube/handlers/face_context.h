@@ -81,6 +81,8 @@ struct FaceContext {
   std::atomic<bool> is_stopping{false};  // it still serves, but is not ready
   std::atomic<uint64_t> unreadable_guard_rejections{0};
   std::atomic<int64_t> unreadable_guard_logged_at{0};  // monotonic seconds
+  // By the hash of a list's range: that hash, if the list has failed after its status was sent.
+  std::array<std::atomic<size_t>, 64> broken_lists{};
   // Null, both: everybody may do everything (access.h).
   std::unique_ptr<Authenticator> authenticator{};
   std::unique_ptr<Authorizer> authorizer{};

@@ -2,17 +2,22 @@
 //
 // Work is done in slices with a turn of the event loop between them, so that a list of a hundred
 // thousand objects does not hold up the other connections of its thread. What is small is answered
-// whole, what is large leaves slice by slice, as the client takes it: nothing ever holds more of it
-// than that, and no memory is touched but the same few pages again and again.
+// whole, what is large leaves slice by slice, as the client takes it.
+//
+// A status cannot be taken back, so a list that is likely to fail is read to its end first.
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
+#include "base/log.h"
+#include "net/io/few_per_second.h"
+#include "net/io/guarded_executor.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
 #include "server/kube/response/list_body.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -22,11 +27,13 @@ constexpr int64_t kFirstSlice = 50;
 constexpr int64_t kMostInSlice = 500;
 constexpr size_t kSliceBytes = size_t{128} << 10;
 constexpr size_t kMostUnsent = size_t{256} << 10;
-// Where the length has to be in front so much is kept, by a few lists more; what is larger is
+// Where the end has to be known first so much is kept, by a few lists more; what is larger is
 // measured, and made again.
 constexpr size_t kMostKept = size_t{1} << 20;
 constexpr size_t kMaxKeptWhenIdle = size_t{32} << 20;
 constexpr int64_t kIdleBelowBytes = int64_t{128} << 20;  // that the user holds
+// Of any other list, before its status is sent.
+constexpr size_t kMaxReadAhead = size_t{4} << 20;
 
 class ListJob : public std::enable_shared_from_this<ListJob> {
  public:
@@ -59,7 +66,19 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     const Result<int64_t> revision = options_.RevisionIn(view);
     if (!revision.ok()) return Fail(revision.error());
     revision_ = *revision;
+    needs_end_ = body_->needs_size() || IsLikelyToFail();
     Begin();
+  }
+
+  size_t range_hash() const { return std::hash<std::string_view>()(whole_.key); }
+  std::atomic<size_t>& broken() const {
+    return call_->face.broken_lists[range_hash() % call_->face.broken_lists.size()];
+  }
+
+  bool IsLikelyToFail() const {
+    const auto& encryption = call_->face.options.encryption;
+    return call_->resource().converter != nullptr || broken() == range_hash() ||
+           (encryption != nullptr && encryption->rules()->For(whole_.key) != nullptr);
   }
 
   void Begin() {
@@ -135,10 +154,12 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     if (last && metadata_.is_null())
       metadata_ = ListMetadata(*call_, options_, revision_, more ? &range_ : nullptr);
     if (last) body_->End(metadata_);
+    if (!more && !options_.token && reader_.matcher().matches_all() && broken() == range_hash())
+      broken() = 0;
     if (way_ == Way::kKeep) {
       if (last && body_->size() <= net::Room::kSmallAnswerBytes) return Answer();
       if (!last && MayKeep(body_->size())) return PostStep();
-      way_ = last || !body_->needs_size() ? Way::kSend : Way::kCount;
+      way_ = last || !needs_end_ ? Way::kSend : Way::kCount;
     }
     if (way_ == Way::kSend) return SendPiece();
     measured_ += body_->size();
@@ -150,9 +171,14 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   bool MayKeep(size_t bytes) {
-    if (!body_->needs_size()) return bytes <= net::Room::kSmallAnswerBytes;
+    if (!body_->needs_size()) {
+      if (bytes <= net::Room::kSmallAnswerBytes) return true;
+      body_->EndPiece();
+    }
     kept_.Set(bytes);
     const net::Budget& own = kept_.account()->work;
+    if (!needs_end_)
+      return !own.full() && bytes <= kMaxReadAhead && own.used() < int64_t{2 * kMaxReadAhead};
     return !own.full() &&
            (bytes <= kMostKept || (bytes <= kMaxKeptWhenIdle && own.used() < kIdleBelowBytes));
   }
@@ -165,7 +191,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     call_->reply.SendBytes(200, ContentTypeOf(call_->form.encoding), body_->TakeAll());
   }
 
-  // Only a list that was kept whole leaves in parts: the rest is better counted with the
+  // Only what was kept leaves in parts: the rest is better counted with the
   // connection.
   void SendPiece() {
     if (*gone_) return;
@@ -173,7 +199,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
       if (const Result<Done> held = call_->ticket->Hold(0); !held.ok()) return Fail(held.error());
       StartPieces();
     }
-    exchange().WritePieces(body_->Take(all_seen_ && body_->needs_size() ? kSliceBytes : SIZE_MAX));
+    exchange().WritePieces(body_->Take(kept_.amount() > 0 ? kSliceBytes : SIZE_MAX));
     kept_.Set(body_->size());
     if (all_seen_ && body_->size() == 0) {
       call_->ticket->Leave();
@@ -210,10 +236,15 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     kept_.Set(0);
   }
 
-  // What has begun to leave can only be broken off: the client finds it incomplete.
+  // A response that has begun can only be reset. The client's next try gets the error.
   void Fail(const StatusError& error) {
-    if (started_) return exchange().Finish();
-    call_->reply.SendError(error);
+    if (!started_) return call_->reply.SendError(error);
+    static net::FewPerSecond log_lines;
+    if (log_lines.Take())
+      base::LogWarning("aborted a list of {}: {}", call_->resource().qualified(),
+                       Dump(error.message.substr(0, 1000)));
+    if (error.code >= 500) broken() = range_hash();
+    net::GuardedExecutor::AbortRequest(call_->executor());
   }
 
   // A page whose revision is compacted away: the client may go on, at the price of consistency.
@@ -249,6 +280,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   size_t measured_ = 0;
   absl::AnyInvocable<void(Done)> on_drain_;  // while it waits for the client
   bool all_seen_ = false;                    // what body_ has is the last
+  bool needs_end_ = false;                   // before it starts
   bool started_ = false;
   const std::shared_ptr<bool> gone_ = std::make_shared<bool>(false);  // the client is
 };

@@ -51,6 +51,11 @@ class ListBody {
   net::ByteQueue Take(size_t most_bytes);
   std::string TakeAll();
   void Drop();
+  // Lets Take stop here, and keeps the buffer from growing further.
+  void EndPiece() {
+    bytes_.Append(text_);
+    text_.clear();
+  }
 
  protected:
   // `part` lies in `whole`.

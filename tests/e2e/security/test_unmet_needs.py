@@ -83,7 +83,8 @@ class Keys(NeedsTest):
     def take_out(self, key: str) -> tuple[str, bytes]:
         """Once it is put back, it is like another member's write: nothing has asked for its seed."""
         value = self.api.gateway.get(key)
-        self.api.gateway.must("kv/deleterange", {"key": encoded(key)})
+        kind = "/".join(key.split("/")[:3])  # its default objects have the same seed, and are created again
+        self.api.gateway.must("kv/deleterange", {"key": encoded(kind + "/"), "range_end": encoded(kind + "0")})
         self.old_key = self.plugin.key_id
         self.plugin.rotate()
         self.restart()
@@ -91,8 +92,6 @@ class Keys(NeedsTest):
 
     def robot_binding(self) -> tuple[str, bytes]:
         self.encrypt("rolebindings.rbac.authorization.k8s.io")
-        self.plugin.rotate()
-        self.restart()  # the default bindings keep the first key
         self.api.create(ROLE_BINDINGS, admin_binding(kind="ServiceAccount", name="robot"))
         return self.take_out("/registry/rolebindings/default/robot")
 
@@ -120,7 +119,6 @@ class Keys(NeedsTest):
 
     def test_a_webhook_waits_for_its_service(self) -> None:
         self.encrypt("services")
-        self.restart()
         self.api.create(CORE + "/services", named("hooks", spec={"type": "ExternalName", "externalName": "localhost"}))
         service = self.take_out("/registry/services/specs/default/hooks")
         self.webhook("validating", "w", service={"namespace": "default", "name": "hooks", "port": self.hooks.port, "path": "/w"})
