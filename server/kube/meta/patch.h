@@ -24,6 +24,10 @@ Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
 
 // RFC 6902 (json_patch.cc). Copies may add 3 MiB in all, and the result respects kMaxJsonDepth.
 Result<Json> ApplyJsonPatch(Json document, const Json& patch);
+// The same for admission, whose errors give the reason. FAILED_PRECONDITION: a "test" does not
+// hold. After an error, `document` may only be destroyed.
+absl::Status RunJsonPatch(Json& document, const Json& patch);
+bool IsJsonPatch(const Json& patch);
 
 // 413, for a patch that would take too much work.
 StatusError PatchTooLarge(std::string_view why);

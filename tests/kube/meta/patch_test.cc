@@ -161,6 +161,9 @@ TEST(JsonPatch, AgreesWithTheLibraryOnEveryOperation) {
           const bool adds = patch[0]["op"] == "replace" && patch[0]["path"] == "/a/c";
           Json standard = patch;
           if (adds) standard[0]["op"] = "add";
+          // It also copies one, as null.
+          if (patch[0]["op"] == "copy" && patch[0]["from"] == "/a/c")
+            standard[0].update({{"op", "add"}, {"value", nullptr}});
           expected = document.patch(standard);
         } catch (const Json::exception&) {
           expected = "rejected";
