@@ -72,6 +72,11 @@ def reason_in_field(difference):
 KNOWN_IN_SEQUENCES = {
     "An apply with a mistyped value is rejected for that first. Upstream may find the object absent or invalid first.":
         lambda write, difference: both_reject(difference) and "failed to create typed patch" in difference.message,
+    "metadata.managedFields: since 1.36, a write to a custom resource's status leaves the managers of its metadata alone, "
+    "and since 1.35 those of its spec in other versions.":
+        lambda write, difference: write.kind in ("Thing", "Widget") and write.subresource == "status"
+        and (difference.aspect in ("owners", "managers") or "Apply failed with" in difference.message)
+        and re.search("[:.](metadata|spec)" if write.crosses_versions else "[:.]metadata", str(difference)),
     "Upstream makes the creator of a DaemonSet the owner of an annotation that the server writes.":
         lambda write, difference: write.verb == "create" and "daemonset.template.generation" in str(difference.upstream),
     "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and some atomic lists.":

@@ -54,15 +54,12 @@ void VisitBelow(const FieldSet& node, const std::string& prefix,
 bool IsElement(std::string_view element) {
   if (element.size() < 3 || element[1] != ':') return element == "f:";
   switch (element[0]) {
-    case 'f':
-    case 'v':
-      return true;
     case 'k':
       return element[2] == '{' && element.back() == '}';
     case 'i':
       return element.find_first_not_of("0123456789", 2) == std::string::npos;
     default:
-      return false;
+      return true;
   }
 }
 
@@ -158,5 +155,21 @@ void ForEachPath(const FieldSet& set, const std::function<void(const std::string
 }
 
 bool IsFieldSet(const Json& json) { return IsTree(json, 0); }
+
+FieldSet Canonical(const FieldSet& set) {
+  FieldSet result = Json::object();
+  for (const auto& [element, child] : set.items()) {
+    if (element.find_first_of("fkvi") != 0) continue;
+    std::string spelled = element;
+    if (element[0] != 'f') {
+      const Json value = ParseBoundedJson(element.substr(2));
+      if (!value.is_discarded()) spelled = element.substr(0, 2) + Dump(value);
+    }
+    FieldSet below = Canonical(child);
+    SettleNode(below, IsMember(child));
+    result[spelled] = std::move(below);
+  }
+  return result;
+}
 
 }  // namespace pintle::server::kube::ownership

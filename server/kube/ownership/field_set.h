@@ -36,5 +36,7 @@ std::string ElementText(std::string_view element);  // `f:data` → `.data`
 
 // False for what is no such tree.
 bool IsFieldSet(const Json& json);
+// A client's set as the server spells it, without elements of unknown types.
+FieldSet Canonical(const FieldSet& set);
 
 }  // namespace pintle::server::kube::ownership

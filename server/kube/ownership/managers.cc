@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
@@ -15,16 +17,17 @@ namespace {
 
 constexpr const char* kApply = "Apply";
 constexpr const char* kUpdate = "Update";
+constexpr const char* kAncient = "ancient-changes";
 constexpr const char* kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
 Json NewEntry(const Write& write, std::string_view manager, const char* operation,
-              FieldSet fields) {
+              const std::string& time, FieldSet fields) {
   Json entry = {{"manager", manager},
                 {"operation", operation},
                 {"apiVersion", write.api_version},
-                {"time", write.time},
                 {"fieldsType", "FieldsV1"}};
   entry["fieldsV1"] = std::move(fields);
+  if (!time.empty()) entry["time"] = time;
   if (!write.subresource.empty()) entry["subresource"] = write.subresource;
   return entry;
 }
@@ -49,11 +52,18 @@ VersionedSet EmptySetIn(const Write& write, const std::string& api_version) {
                           : VersionedSet{api_version, other};
 }
 
-// A CRD may have lost a version, or made a field atomic, since the entries were written.
+// Of several entries of one manager, the last counts. A kind may have lost a version, or made a
+// field atomic, since they were written.
 void FitToSchema(Json& managed, const Write& write) {
-  if (!write.is_custom) return;
-  std::erase_if(managed.get_ref<Json::array_t&>(), [&](const Json& entry) {
-    return !FormOf(write, StringAt(entry, {"apiVersion"})).exists;
+  auto& entries = managed.get_ref<Json::array_t&>();
+  std::set<std::tuple<std::string, std::string, std::string>> seen;
+  std::reverse(entries.begin(), entries.end());  // they are sorted in the end
+  std::erase_if(entries, [&](const Json& entry) {
+    const std::string version = StringAt(entry, {"apiVersion"});
+    return !seen.emplace(StringAt(entry, {"manager"}), StringAt(entry, {"subresource"}),
+                         At(entry, {"operation"}) == kApply ? "" : version)
+                .second ||
+           !FormOf(write, version).exists;
   });
   for (Json& entry : managed)
     CollapseAtomic(entry["fieldsV1"],
@@ -66,7 +76,7 @@ class ChangesInVersions {
   ChangesInVersions(const Json& before, const Json& after, const Write& write, bool applied)
       : before_(before), after_(after), write_(write), applied_(applied) {
     own_ = ChangesBetween(before, after, write.definition, applied);
-    if (write.is_custom) whole_ = own_;
+    if (is_bound_to_version()) whole_ = own_;
     KeepWithinReach(own_);
   }
 
@@ -74,7 +84,7 @@ class ChangesInVersions {
   const FieldChanges& In(const std::string& api_version) {
     const Definition* definition = FormOf(write_, api_version).definition;
     if (definition == nullptr)
-      return write_.is_custom && api_version != write_.api_version ? whole_ : own_;
+      return is_bound_to_version() && api_version != write_.api_version ? whole_ : own_;
     const auto known = others_.find(api_version);
     if (known != others_.end()) return known->second;
     Json before = before_, after = after_;
@@ -82,11 +92,14 @@ class ChangesInVersions {
     if (!before.empty()) write_.convert(before, write_.api_version, api_version);
     FieldChanges& changes = others_[api_version] =
         ChangesBetween(before, after, definition, applied_);
-    if (!write_.is_custom) KeepWithinReach(changes);
+    if (!is_bound_to_version()) KeepWithinReach(changes);
     return changes;
   }
 
  private:
+  // As upstream, `out_of_reach` then holds only for entries of the write's version.
+  bool is_bound_to_version() const { return write_.is_custom && write_.subresource.empty(); }
+
   void KeepWithinReach(FieldChanges& changes) const {
     RemoveBranches(changes.set, write_.out_of_reach);
     RemoveBranches(changes.removed, write_.out_of_reach);
@@ -118,13 +131,6 @@ auto AgeOrder(const Json& entry) {
                     StringAt(entry, {"apiVersion"}), StringAt(entry, {"subresource"}));
 }
 
-void SortEntries(Json& managed) {
-  std::sort(managed.begin(), managed.end(), [](const Json& a, const Json& b) {
-    const std::string left = StringAt(a, {"operation"}), right = StringAt(b, {"operation"});
-    return left != right ? left < right : AgeOrder(a) < AgeOrder(b);
-  });
-}
-
 // The oldest updates of each version become one entry, until there are few enough.
 void MergeAncient(Json& managed) {
   const auto is_update = [](const Json& entry) {
@@ -133,6 +139,8 @@ void MergeAncient(Json& managed) {
   size_t count = static_cast<size_t>(std::count_if(managed.begin(), managed.end(), is_update));
   if (count <= kMostUpdaters) return;
   SortEntries(managed);
+  std::stable_partition(managed.begin(), managed.end(),
+                        [](const Json& entry) { return At(entry, {"manager"}) == kAncient; });
   std::map<std::string, size_t> first_of;  // by version
   Json left = Json::array();
   for (Json& entry : managed) {
@@ -144,9 +152,9 @@ void MergeAncient(Json& managed) {
       continue;
     }
     Json& bucket = left[first->second];
-    bucket["manager"] = "ancient-changes";
+    bucket["manager"] = kAncient;
     bucket.erase("subresource");
-    bucket["time"] = entry["time"];
+    if (entry.contains("time")) bucket["time"] = entry["time"];
     Add(bucket["fieldsV1"], entry["fieldsV1"]);
     --count;
   }
@@ -161,12 +169,11 @@ void AddUpdate(Json& managed, const Write& write, std::string_view manager, Fiel
     return IsEntryOf(entry, named, kUpdate);
   });
   if (own == managed.end()) {
-    managed.push_back(NewEntry(write, manager, kUpdate, std::move(fields)));
+    managed.push_back(NewEntry(write, manager, kUpdate, write.time, std::move(fields)));
   } else {
     Add((*own)["fieldsV1"], fields);
     (*own)["time"] = write.time;
   }
-  MergeAncient(managed);
 }
 
 std::string ManagerText(const Json& entry) {
@@ -229,13 +236,25 @@ std::vector<VersionedSet> OwnedByVersion(const Json& others, const FieldSet& app
 
 }  // namespace
 
-void RecordUpdate(Json& managed, const Json& before, const Json& after, const Write& write) {
+void SortEntries(Json& managed) {
+  std::sort(managed.begin(), managed.end(), [](const Json& a, const Json& b) {
+    const std::string left = StringAt(a, {"operation"}), right = StringAt(b, {"operation"});
+    return left != right ? left < right : AgeOrder(a) < AgeOrder(b);
+  });
+}
+
+void RecordUpdate(Json& managed, const Json& before, const Json& after, const Write& write,
+                  bool is_sent) {
   if (!CanBeRead(managed)) managed = Json::array();
   if (managed.empty() && !before.empty()) return;
-  FitToSchema(managed, write);
+  if (is_sent) {
+    for (Json& entry : managed) entry["fieldsV1"] = Canonical(At(entry, {"fieldsV1"}));
+  }
+  if (is_sent || write.is_custom) FitToSchema(managed, write);
   ChangesInVersions changes(before, after, write, /*applied=*/false);
   TakeFromAll(managed, changes);
   AddUpdate(managed, write, write.manager, std::move(changes.own().set));
+  MergeAncient(managed);
   SortEntries(managed);
 }
 
@@ -255,7 +274,9 @@ std::vector<Conflict> Apply(Json& object, Json& managed, const Json& applied, co
   Merge(merged, applied, write.definition);
   const auto own = std::find_if(owners.begin(), owners.end(),
                                 [&](const Json& entry) { return IsEntryOf(entry, write, kApply); });
+  std::string last_time;
   if (own != owners.end()) {
+    last_time = StringAt(*own, {"time"});
     VersionedSet last = EmptySetIn(write, StringAt(*own, {"apiVersion"}));
     last.fields = std::move((*own)["fieldsV1"]);
     owners.erase(own);
@@ -268,7 +289,10 @@ std::vector<Conflict> Apply(Json& object, Json& managed, const Json& applied, co
     if (!conflicts.empty()) return conflicts;
   }
   TakeFromAll(owners, changes);
-  if (!fields.empty()) owners.push_back(NewEntry(write, write.manager, kApply, std::move(fields)));
+  // A new time would reorder the entries, and so turn a repeated apply into a write.
+  const std::string& time = merged == object ? last_time : write.time;
+  if (!fields.empty())
+    owners.push_back(NewEntry(write, write.manager, kApply, time, std::move(fields)));
   SortEntries(owners);
   object = std::move(merged);
   managed = std::move(owners);
@@ -290,14 +314,21 @@ bool ClearsOwners(const Json& managed) {
   return managed.is_array() && (managed.empty() || (managed.size() == 1 && managed[0].empty()));
 }
 
-bool CanBeRead(const Json& managed) {
-  return managed.is_array() && std::all_of(managed.begin(), managed.end(), [](const Json& entry) {
-           const std::string operation = StringAt(entry, {"operation"});
-           return (operation == kApply || operation == kUpdate) &&
-                  !StringAt(entry, {"apiVersion"}).empty() &&
-                  StringAt(entry, {"fieldsType"}) == "FieldsV1" &&
-                  IsFieldSet(At(entry, {"fieldsV1"}));
-         });
+std::string WhyUnreadable(const Json& managed) {
+  for (size_t i = 0; managed.is_array() && i < managed.size(); ++i) {
+    const Json& entry = managed[i];
+    const std::string operation = StringAt(entry, {"operation"});
+    if (operation != kApply && operation != kUpdate) return "operation must be `Apply` or `Update`";
+    if (StringAt(entry, {"apiVersion"}).empty()) return "apiVersion must not be empty";
+    if (const std::string type = StringAt(entry, {"fieldsType"}); type != "FieldsV1")
+      return StrCat(type.empty() ? "missing fieldsType" : "invalid fieldsType " + Quoted(type),
+                    " in managed fields entry ", i);
+    if (const Json& set = At(entry, {"fieldsV1"}); !set.is_null() && !IsFieldSet(set))
+      return StrCat("error decoding versioned set from managed fields entry ", i);
+  }
+  return "";
 }
+
+bool CanBeRead(const Json& managed) { return managed.is_array() && WhyUnreadable(managed).empty(); }
 
 }  // namespace pintle::server::kube::ownership

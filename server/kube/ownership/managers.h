@@ -34,8 +34,7 @@ struct Write {
   std::string time;         // RFC 3339
   const Definition* definition = nullptr;
   FieldSet out_of_reach = Json::object();  // branches that this write cannot change
-  // Its schema may have changed, and `out_of_reach` holds only for entries of `api_version`.
-  bool is_custom = false;
+  bool is_custom = false;                  // its schema may have changed
   // Entries of another version see the object in that version. Empty: all have the same form.
   std::function<Form(std::string_view api_version)> form_of;
   ConvertObject convert;
@@ -43,7 +42,9 @@ struct Write {
 
 // What a create (`before` is an empty object), an update or a patch does to `managed`: the fields
 // that it set are the writer's and nobody else's. An object that was there without owners stays so.
-void RecordUpdate(Json& managed, const Json& before, const Json& after, const Write& write);
+// `is_sent`: `managed` comes from the client.
+void RecordUpdate(Json& managed, const Json& before, const Json& after, const Write& write,
+                  bool is_sent = false);
 
 struct Conflict {
   std::string manager;  // `"probe" using v1`
@@ -56,6 +57,8 @@ struct Conflict {
 std::vector<Conflict> Apply(Json& object, Json& managed, const Json& applied, const Write& write,
                             bool force);
 
+void SortEntries(Json& managed);
+
 // True when the lists differ in nothing but times.
 bool SameOwners(const Json& left, const Json& right);
 
@@ -63,5 +66,6 @@ bool SameOwners(const Json& left, const Json& right);
 bool ClearsOwners(const Json& managed);
 // False for what is no list, and for lists with entries that cannot be read: they count as empty.
 bool CanBeRead(const Json& managed);
+std::string WhyUnreadable(const Json& managed);  // empty: no entry is
 
 }  // namespace pintle::server::kube::ownership

@@ -9,6 +9,7 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/ownership/creator.h"
+#include "server/kube/request/object_body.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/custom_shape.h"
 
@@ -31,7 +32,12 @@ ownership::Form FormOfVersion(const Resource& resource, std::string_view api_ver
     return {.definition = shape->merge_definition()};
   }
   const Resource* other = RowOfVersion(resource, api_version);
-  if (other == nullptr || other->storage_prefix != resource.storage_prefix ||
+  // kube-apiserver still knows the alpha and beta versions that it no longer serves.
+  if (other == nullptr)
+    return {.exists = api_version == "extensions/v1beta1" ||
+                      (api_version.starts_with(resource.group + "/") &&
+                       (Contains(api_version, "alpha") || Contains(api_version, "beta")))};
+  if (other->storage_prefix != resource.storage_prefix ||
       (resource.to_stored == nullptr && other->from_stored == nullptr))
     return {};
   return {.definition = BuiltInSchema().Find(other->definition)};
@@ -49,12 +55,17 @@ Result<Done> ConvertBuiltIn(const Resource& from, const Resource& to, Json& obje
   return Done{};
 }
 
+bool IsSigningRequest(const Resource& resource) {
+  return resource.crd == nullptr && resource.kind == std::string_view("CertificateSigningRequest");
+}
+
 // What an update cannot change (plan_update.cc) it does not own either.
 ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
   const Resource& resource = *context.info.resource;
   ownership::FieldSet fields = Json::object();
   if (scope == UpdateScope::kMain) {
     if (resource.has_status) fields["f:status"] = Json::object();
+    if (IsSigningRequest(resource)) fields["f:spec"] = Json::object();
     return fields;
   }
   if (scope == UpdateScope::kPart) return fields;  // upstream records all that was sent
@@ -62,8 +73,10 @@ ownership::FieldSet OutOfReach(const PlanContext& context, UpdateScope scope) {
   for (const char* name : {"spec", "status"}) {
     if (name != open) fields[StrCat("f:", name)] = Json::object();
   }
-  // Upstream lets a status write own a custom resource's metadata, though it cannot change it.
-  if (resource.crd != nullptr) return fields;
+  if (IsSigningRequest(resource)) {
+    const bool approves = context.info.handler() == SubresourceHandler::kApproval;
+    fields["f:status"][approves ? "f:certificate" : "f:conditions"] = Json::object();
+  }
   for (const char* name : context.info.subresource->fixed_metadata)
     fields["f:metadata"][StrCat("f:", name)] = Json::object();
   return fields;
@@ -75,9 +88,15 @@ OwnedWrite::OwnedWrite(AdmissionRequest& request) {
   const PlanContext& context = request.context;
   const Resource& resource = *context.info.resource;
   write_.manager = context.info.options.field_manager;
-  write_.api_version = resource.group_version();
   write_.subresource = context.info.subresource_name();
   write_.time = Rfc3339Seconds(context.now);
+  if (context.info.handler() == SubresourceHandler::kScale) {
+    const ExpectedType scale = BodyTypeOf(context.info);
+    write_.api_version = scale.group_version();
+    write_.definition = scale.definition;
+    return;
+  }
+  write_.api_version = resource.group_version();
   write_.definition = context.definition;
   write_.is_custom = resource.crd != nullptr;
   write_.out_of_reach = OutOfReach(context, context.info.scope());
@@ -110,17 +129,24 @@ void OwnNewObject(const PlanContext& context, Json& object) {
 }
 
 Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
-  Json& old = attempt.stored->object;
   Json sent = TakeOwners(object);
+  if (!attempt.stored && !ownership::CanBeRead(sent) &&
+      !IsSigningRequest(*attempt.context.info.resource)) {
+    OwnNewObject(attempt.context, object);
+    return Done{};
+  }
   // Through a subresource the list cannot be set.
   const bool counts = attempt.context.info.subresource == nullptr;
-  if (counts && ownership::ClearsOwners(sent)) return Done{};
-  Json stored = TakeOwners(old);
-  Json owners =
-      counts && (sent == stored || ownership::CanBeRead(sent)) ? std::move(sent) : Json(stored);
+  if (attempt.stored && counts && ownership::ClearsOwners(sent)) return Done{};
+  static const Json& nothing = *new Json(Json::object());
+  const Json& old = attempt.stored ? attempt.stored->object : nothing;
+  Json stored = attempt.stored ? TakeOwners(attempt.stored->object) : Json();
+  const bool is_same = counts && sent == stored;
+  const bool is_sent = counts && !is_same && ownership::CanBeRead(sent);
+  Json owners = is_same || is_sent ? std::move(sent) : Json(stored);
   OwnedWrite owned(attempt);
   const Json before = attempt.context.info.resource->converter != nullptr ? owners : Json();
-  ownership::RecordUpdate(owners, old, object, owned.write());
+  ownership::RecordUpdate(owners, old, object, owned.write(), is_sent);
   Result<Done> result = owned.conversion_result();
   // A webhook that is down must not block writes that need no conversion themselves, such as the
   // removal of a finalizer. The managers of other versions are then taken to see this one.
@@ -128,10 +154,13 @@ Result<Done> RecordOwners(WriteAttempt& attempt, Json& object) {
     ownership::Write unconverted = owned.write();
     unconverted.form_of = nullptr;
     owners = before;
-    ownership::RecordUpdate(owners, old, object, unconverted);
+    ownership::RecordUpdate(owners, old, object, unconverted, is_sent);
     result = Done{};
   }
-  PutOwners(old, std::move(stored));
+  if (attempt.stored) PutOwners(attempt.stored->object, std::move(stored));
+  FieldErrors errors;
+  if (!attempt.stored && is_sent) ValidateSentOwners(owners, errors);
+  if (!errors.empty()) return Invalid(*attempt.context.info.resource, Name(object), errors);
   PutOwners(object, std::move(owners));
   return result;
 }

@@ -29,7 +29,7 @@ class OwnedWrite {
 // in what it decides (addresses, ids): that is nobody's.
 void OwnNewObject(const PlanContext& context, Json& object);
 
-// Sets the managedFields of `object`, which is to replace attempt.stored. It comes before
+// Sets the managedFields of `object`, which is new or replaces attempt.stored. It comes before
 // admission, whose changes are nobody's. Managers that the client sent count, and [{}] clears the
 // list.
 Result<Done> RecordOwners(WriteAttempt& attempt, Json& object);

@@ -1,5 +1,7 @@
 // The scale subresource: an autoscaling/v1 Scale as a window on spec.replicas.
 #include <algorithm>
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "object/text.h"
@@ -8,6 +10,7 @@
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
+#include "server/kube/request/registry.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/validation.h"
 #include "server/kube/subresources/subresources.h"
@@ -70,31 +73,63 @@ Result<Json> ApplyScale(const Resource& resource, const Json& scale, Json object
   return object;
 }
 
-// A Scale has no field for zero replicas, so the writer has removed it and nobody owns it. The next
-// apply of the parent, such as helm's, then has no conflict.
-void DisownReplicas(const RequestInfo& info, Json& parent) {
-  Json owners = TakeOwners(parent);
-  if (!owners.is_array()) return;
-  std::erase_if(owners.get_ref<Json::array_t&>(), [&](const Json& entry) {
-    return At(entry, {"subresource"}) == "scale" && At(entry, {"operation"}) == "Update" &&
-           At(entry, {"manager"}) == info.options.field_manager;
-  });
-  PutOwners(parent, std::move(owners));
+// The path of the replicas. Without `paths`, that of a Scale.
+ownership::FieldSet ReplicasField(const ScalePaths& paths = {}) {
+  Json object = Json::object();
+  if (paths.set != nullptr) paths.set(object, 1);
+  if (paths.set == nullptr) object["spec"]["replicas"] = 1;
+  ownership::FieldSet set = Json::object(), *node = &set;
+  for (const Json* part = &object; part->is_object() && !part->empty(); part = &*part->begin())
+    node = &((*node)["f:" + part->begin().key()] = Json::object());
+  return set;
 }
 
-// Applied replicas are owned in the object that is scaled.
-void RetargetToParent(const Resource& resource, AppliedConfiguration& applied) {
-  applied.text.clear();
-  applied.document["kind"] = resource.kind;
-  applied.document["apiVersion"] = resource.group_version();
-  applied.document.erase("status");
-  // Permission to scale does not cover labels, finalizers or owners.
-  applied.document["metadata"] = ScaleOf(resource, applied.document)["metadata"];
-  if (const ScalePaths& own = resource.scale; own.set != nullptr) {
-    const int64_t replicas = IntAt(applied.document, {"spec", "replicas"});
-    applied.document.erase("spec");
-    own.set(applied.document, replicas);
+// What an entry of the parent owns of the replicas, whose path depends on a CRD's version.
+ownership::FieldSet OwnedReplicas(const PlanContext& context, const Json& entry) {
+  const Resource& own = *context.info.resource;
+  const std::string version = StringAt(entry, {"apiVersion"});
+  const Resource* row =
+      context.registry->Find(own.group, version.substr(version.find('/') + 1), own.plural);
+  return ownership::Common(ReplicasField((row == nullptr ? own : *row).scale),
+                           At(entry, {"fieldsV1"}));
+}
+
+// The managers of a Scale are those of its parent's replicas.
+Json ManagersOfScale(const PlanContext& context, const Json& parent) {
+  Json managers = Json::array();
+  for (const Json& entry : At(parent, {"metadata", "managedFields"})) {
+    if (OwnedReplicas(context, entry).empty()) continue;
+    managers.push_back(entry);
+    managers.back()["apiVersion"] = "autoscaling/v1";
+    managers.back()["fieldsV1"] = ReplicasField();
   }
+  return managers;
+}
+
+void ReturnManagers(const PlanContext& context, const Json& of_scale, Json& parent) {
+  const auto id = [](const Json& entry) {
+    return std::tuple(StringAt(entry, {"manager"}), StringAt(entry, {"operation"}),
+                      StringAt(entry, {"subresource"}));
+  };
+  std::map<decltype(id(parent)), Json> gained;
+  for (const Json& entry : of_scale) {
+    if (!ownership::Common(ReplicasField(), At(entry, {"fieldsV1"})).empty())
+      gained[id(entry)] = entry;
+  }
+  Json managers = Json::array();
+  for (Json& entry : TakeOwners(parent)) {
+    const ownership::FieldSet owned = OwnedReplicas(context, entry);
+    if (!owned.empty() && gained.erase(id(entry)) == 0) ownership::Remove(entry["fieldsV1"], owned);
+    if (!At(entry, {"fieldsV1"}).empty()) managers.push_back(std::move(entry));
+  }
+  for (auto& [key, entry] : gained) {
+    entry.erase("time");  // as upstream
+    entry["apiVersion"] = context.info.resource->group_version();
+    entry["fieldsV1"] = ReplicasField(context.info.resource->scale);
+    managers.push_back(std::move(entry));
+  }
+  ownership::SortEntries(managers);
+  PutOwners(parent, std::move(managers));
 }
 
 // Admission sees the Scale. Its parent is attempt.plan.object throughout.
@@ -109,13 +144,18 @@ class ScaleOperation final : public WriteOperation {
     old_scale_ = ScaleOf(*info.resource, stored);
     attempt.operation = Operation::kUpdate;
     attempt.old = &old_scale_;
+    attempt.plan.object = stored;
+    Json managers = ManagersOfScale(attempt.context, stored);
     if (change_.kind == UpdateKind::kApply) {
-      KUBE_ASSIGN_OR_RETURN(attempt.plan.object, ApplyTo(change_.applied, attempt, stored));
-      attempt.object = ScaleOf(*info.resource, attempt.plan.object);
+      Json managed = old_scale_;
+      PutOwners(managed, std::move(managers));
+      KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, managed));
+      managers = TakeOwners(attempt.object);
     } else {
-      attempt.plan.object = stored;
       KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old_scale_, attempt.warnings));
+      ownership::RecordUpdate(managers, old_scale_, attempt.object, OwnedWrite(attempt).write());
     }
+    ReturnManagers(attempt.context, managers, attempt.plan.object);
     return Done{};
   }
 
@@ -127,10 +167,6 @@ class ScaleOperation final : public WriteOperation {
     // The resourceVersion of a Scale is optional even where its parent's is not.
     const bool unconditional = StringAt(parent, {"metadata", "resourceVersion"}).empty();
     if (unconditional) SetResourceVersion(parent, attempt.stored->mod_revision);
-    if (change_.kind != UpdateKind::kApply) {
-      KUBE_RETURN_IF_ERROR(RecordOwners(attempt, parent));
-      if (IntAt(attempt.object, {"spec", "replicas"}) == 0) DisownReplicas(info, parent);
-    }
     KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, parent, change_.kind));
     attempt.object = ScaleOf(*info.resource, parent);
     return Done{};
@@ -158,7 +194,6 @@ void HandleScaleGet(CallPtr call) {
 
 Result<OperationPtr> MakeScale(Call& call) {
   KUBE_ASSIGN_OR_RETURN(Change change, Change::Decode(call));
-  if (change.kind == UpdateKind::kApply) RetargetToParent(call.resource(), change.applied);
   return OperationPtr(std::make_unique<ScaleOperation>(std::move(change)));
 }
 

@@ -37,13 +37,13 @@ Result<Done> CheckDocument(const Json& document, const WriteOptions& options,
                        {{FieldError::Type::kRequired, "fieldManager",
                          "Required value: is required for apply patch"}});
   if (!document.is_object()) return BadRequest("error decoding YAML: an object is expected");
+  const std::string version = StringAt(document, {"apiVersion"}),
+                    kind = StringAt(document, {"kind"});
+  if (version != type.group_version() || kind != type.kind)
+    return BadRequest(StrCat("invalid object type: ", Contains(version, "/") ? "" : "/", version,
+                             ", Kind=", kind));
   if (!At(document, {"metadata", "managedFields"}).is_null())
     return BadRequest("metadata.managedFields must be nil");
-  const std::string version = StringAt(document, {"apiVersion"});
-  if (version != type.group_version())
-    return BadRequest(
-        StrCat("Incorrect version specified in apply patch. Specified patch version: ", version,
-               ", expected: ", type.group_version()));
   if (type.definition == nullptr) return Done{};
   const std::vector<std::string> problems = ownership::ProblemsOf(document, type.definition);
   if (!problems.empty()) return Untyped(type, document, problems);
@@ -106,13 +106,16 @@ Result<AppliedConfiguration> ReadApplied(Call& call) {
     KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), document, nullptr));
   AuditPatch(call, document);
   KUBE_RETURN_IF_ERROR(CheckDocument(document, options, type));
+  if (options.field_validation == FieldValidation::kStrict && !problems.yaml.empty())
+    return BadRequest(
+        "error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  " +
+        Join(problems.yaml, "\n  "));
   AppliedConfiguration applied;
   applied.force = options.force;
   if (options.field_manager == "kubectl") applied.text = TextOf(document);
   // Only a copy is decoded: false, 0, "" and null are applied like any other value.
   KUBE_RETURN_IF_ERROR(
       DecodeAs(type, document, options.field_validation, std::move(problems), call.reply.warnings));
-  document["kind"] = type.kind;
   MakeObject(document, "metadata");
   applied.document = std::move(document);
   return applied;
@@ -129,15 +132,17 @@ Result<Json> ApplyTo(const AppliedConfiguration& applied, WriteAttempt& attempt,
   if (!conflicts.empty()) return ApplyConflict(conflicts);
   KUBE_RETURN_IF_ERROR(CheckListedObjects(resource, object, &old));
   std::vector<std::string> no_warnings;
-  ExpectedType type = TypeOf(resource, BuiltInSchema());
+  ExpectedType type = BodyTypeOf(attempt.context.info);
   type.nulls = Nulls::kKeep;
   KUBE_ASSIGN_OR_RETURN(
       object, DecodeAs(type, std::move(object), FieldValidation::kIgnore, {}, no_warnings));
   if (resource.has_status && At(object, {"status"}).is_null() && !old.contains("status"))
     object.erase("status");
   if (!applied.text.empty()) KeepLastApplied(object, applied.text);
-  resource.set_defaults(object);
-  if (attempt.stored) AddNewDefaults(attempt, object);
+  if (attempt.context.info.handler() != SubresourceHandler::kScale) {
+    resource.set_defaults(object);
+    if (attempt.stored) AddNewDefaults(attempt, object);
+  }
   PutOwners(object, std::move(owners));
   return object;
 }

@@ -22,6 +22,7 @@ struct Change {
   UpdateKind kind = UpdateKind::kPut;
   PatchType patch_type = PatchType::kMerge;
   Json document;                 // the object, or the patch
+  StrictProblems problems;       // of the patch itself
   AppliedConfiguration applied;  // instead, of an apply
 };
 

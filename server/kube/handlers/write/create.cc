@@ -19,6 +19,10 @@ Result<Json> NewObjectOf(const Call& call, Result<Json> decoded) {
   const std::string version = StringAt(object, {"metadata", "resourceVersion"});
   if (!version.empty() && version != "0" && !call.info.options.dry_run)
     return BadRequest("resourceVersion should not be set on objects to be created");
+  Json& metadata = object["metadata"];  // admission must not take these for the server's
+  for (const char* name :
+       {"uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds"})
+    metadata.erase(name);
   return object;
 }
 
@@ -36,11 +40,12 @@ class CreateOperation final : public WriteOperation {
       KUBE_ASSIGN_OR_RETURN(attempt.object, NewObjectOf(call_, DecodeBody(call_.info, call_.request,
                                                                           known_warnings)));
     }
-    OwnNewObject(attempt.context, attempt.object);
-    return Done{};
+    DropRepeatedOwnerReferences(attempt, /*after_admission=*/false);
+    return RecordOwners(attempt, attempt.object);
   }
 
   Result<Done> Validate(WriteAttempt& attempt) override {
+    DropRepeatedOwnerReferences(attempt, /*after_admission=*/true);
     return PrepareCreate(attempt, attempt.object);
   }
 
@@ -52,6 +57,8 @@ class CreateOperation final : public WriteOperation {
   bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
     return !RespondsWithStoredValue(call, plan);
   }
+
+  bool MayDropManagers() const override { return true; }
 
  private:
   const Call& call_;

@@ -1,9 +1,12 @@
 #include "server/kube/handlers/write/operation.h"
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/response/object_messages.h"
 
@@ -46,6 +49,25 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const Result<Done> made = AppendObject(resource, pair, text);
   if (!made.ok()) return call->reply.SendError(made.error());
   call->reply.SendText(plan.http_status, std::move(text));
+}
+
+void WriteOperation::DropRepeatedOwnerReferences(WriteAttempt& attempt, bool after_admission) {
+  if (At(attempt.object, {"metadata", "ownerReferences"}).size() < 2) return;
+  std::set<std::string> seen;
+  std::vector<std::string> uids;
+  std::erase_if(attempt.object["metadata"]["ownerReferences"].get_ref<Json::array_t&>(),
+                [&](const Json& reference) {
+                  if (seen.insert(Dump(reference)).second) return false;
+                  uids.push_back(StringAt(reference, {"uid"}));
+                  return true;
+                });
+  if (uids.empty()) return;
+  attempt.warnings.push_back(
+      StrCat(".metadata.ownerReferences contains duplicate entries",
+             after_admission ? " after mutating admission happens" : "",
+             "; API server dedups owner references in 1.20+, and may reject such requests as early "
+             "as 1.24; please fix your requests; duplicate UID(s) observed: ",
+             Join(uids, ", ")));
 }
 
 }  // namespace pintle::server::kube

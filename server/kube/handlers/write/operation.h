@@ -28,8 +28,12 @@ class WriteOperation {
   virtual bool RespondNeedsObject(const Call& /*call*/, const WritePlan& /*plan*/) const {
     return true;
   }
+  // Whether an object that is too large for the store is tried again without its managedFields.
+  virtual bool MayDropManagers() const { return false; }
 
  protected:
+  // Of attempt.object, with a warning.
+  static void DropRepeatedOwnerReferences(WriteAttempt& attempt, bool after_admission);
   // Whether the default Respond sends the value that the plan stores.
   static bool RespondsWithStoredValue(const Call& call, const WritePlan& plan);
 };

@@ -158,6 +158,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (attempt_->reinvocation.BeginSecondPass())
       return GoTo(kDecide<&WritePipeline::MutateByPlugins>);
     EndAdmissionStep(/*rejected=*/false);
+    if (drops_managers_) TakeOwners(attempt_->object);
     Continue(Done{});
   }
 
@@ -302,6 +303,9 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   void OnCommitted(const absl::StatusOr<Committed>& outcome) {
     if (!outcome.ok()) {
       StatusError error = FromMember(outcome.status(), /*was_write=*/true);
+      if (error.code == 413 && operation_.MayDropManagers() &&
+          !std::exchange(drops_managers_, true))
+        return Retry();
       if (!error.lease_gone || leases_ == 0 || leases_ >= kMaxLeases)
         return Finish(std::move(error));
       face_.leases.Forget(context_.lease);
@@ -542,6 +546,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   RegistryPtr newer_registry_;  // than the call's, which lacked a CRD
   bool saves_attempt_ = false;
   bool linearizable_ = false;
+  bool drops_managers_ = false;
   int leases_ = 0;
   int conflicts_ = 0;
   int quota_counts_ = 0;

@@ -27,6 +27,7 @@ class UpdateOperation final : public WriteOperation {
   }
 
   Result<Done> Validate(WriteAttempt& attempt) override {
+    DropRepeatedOwnerReferences(attempt, /*after_admission=*/true);
     if (attempt.is_create()) return PrepareCreate(attempt, attempt.object);
     return PrepareUpdate(attempt, attempt.object, change_.kind);
   }
@@ -39,6 +40,8 @@ class UpdateOperation final : public WriteOperation {
   bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
     return !RespondsWithStoredValue(call, plan);
   }
+
+  bool MayDropManagers() const override { return change_.kind != UpdateKind::kApply; }
 
  private:
   bool MayCreate(const WriteAttempt& attempt) const {
@@ -55,7 +58,7 @@ class UpdateOperation final : public WriteOperation {
     attempt.operation = Operation::kCreate;
     KUBE_RETURN_IF_ERROR(SetObject(attempt, Json::object()));
     if (change_.kind == UpdateKind::kPut) {
-      OwnNewObject(attempt.context, attempt.object);
+      KUBE_RETURN_IF_ERROR(RecordOwners(attempt, attempt.object));
     } else if (const std::string uid = Uid(attempt.object); !uid.empty()) {
       return Conflict(*info.resource, info.name,
                       StrCat("uid mismatch: the provided object specified uid ", uid,
@@ -77,6 +80,8 @@ class UpdateOperation final : public WriteOperation {
                               info.scope() == UpdateScope::kStatus &&
                               At(attempt.object, {"spec"}) == At(old, {"spec"});
     (is_of_status ? resource.set_status_defaults : resource.set_defaults)(attempt.object);
+    if (change_.kind == UpdateKind::kPut)
+      DropRepeatedOwnerReferences(attempt, /*after_admission=*/false);
     if (attempt.is_create()) return Done{};
     if (AddNewDefaults(attempt, attempt.object) && SetsNewDefaults(attempt))
       attempt.stored_is_outdated = true;
