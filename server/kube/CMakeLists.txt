@@ -174,6 +174,7 @@ pintle_sources(pintle_kube
     admission/pod_standards_restricted.cc
     admission/pod_tolerations.cc
     admission/policy/policy.cc
+    admission/policy/policy_mutation.cc
     admission/policy/policy_review.cc
     admission/policy/policy_set.cc
     admission/privileged.cc

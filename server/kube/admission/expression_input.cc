@@ -5,6 +5,7 @@
 
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
+#include "server/kube/document/path.h"
 #include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
@@ -37,7 +38,8 @@ cel::AccessDecision DecideFor(const PlanContext& context, const cel::AccessQuest
     if (selector.ok()) wanted.node = selector->RequiredValue("spec.nodeName");
   }
   Decision decision = context.authorizer->Authorize(wanted);
-  return {decision.allowed, std::move(decision.reason)};
+  return {decision.allowed, std::move(decision.reason),
+          decision.has_failed ? "an authorization webhook did not respond" : ""};
 }
 
 }  // namespace
@@ -59,7 +61,7 @@ ExpressionInput::ExpressionInput(const AdmissionRequest& request, const Versione
       cel::ResourceCheckValue(decide_, {.group = info.resource->group,
                                         .resource = info.resource->plural,
                                         .subresource = std::string(info.subresource_name()),
-                                        .name_space = info.name_space,
+                                        .name_space = StringAt(attributes, {"namespace"}),
                                         .name = request.name()}));
   values_.push_back(cel::Value::OfLazyFields(*this));
 }
@@ -71,19 +73,21 @@ cel::Value ExpressionInput::Evaluate(const AdmissionExpression& expression) {
   cel::Value value = (*expression.program)->Evaluate(values_, budget_);
   if (!value.is_error() || budget_.exhausted()) return value;
   return cel::Value::Error(
-      StrCat("expression '", Trim(expression.text), "' resulted in error: ", value.text()));
+      StrCat("expression '", expression.text, "' resulted in error: ", value.text()));
 }
 
 cel::Value ExpressionInput::AllHold(const std::vector<AdmissionExpression>& conditions) {
-  cel::Value outcome = cel::Value::Bool(true);
+  std::vector<std::string> errors;
   for (const AdmissionExpression& condition : conditions) {
     cel::Value holds = Evaluate(condition);
     if (holds.is_true()) continue;
     if (holds.is(cel::Kind::kBool)) return holds;
-    outcome = holds.is_error() ? std::move(holds)
-                               : cel::Value::Error("a match condition must evaluate to bool");
+    if (holds.is_error() && budget_.exhausted()) return holds;
+    errors.emplace_back(holds.is_error() ? holds.text()
+                                         : "a match condition must evaluate to bool");
   }
-  return outcome;
+  if (errors.empty()) return cel::Value::Bool(true);
+  return cel::Value::Error(errors.size() == 1 ? errors[0] : StrCat("[", Join(errors, ", "), "]"));
 }
 
 // Each is evaluated once, when it is first used.
@@ -92,7 +96,12 @@ std::optional<cel::Value> ExpressionInput::Find(std::string_view name) {
   if (variable == variables_.end()) return std::nullopt;
   if (const auto known = evaluated_.find(name); known != evaluated_.end()) return known->second;
   const uint64_t mark = budget_.allocation_mark();
-  cel::Value value = Evaluate(variable->second);
+  const auto& program = variable->second.program;
+  cel::Value value =
+      program.ok() ? (*program)->Evaluate(values_, budget_) : Evaluate(variable->second);
+  if (value.is_error())
+    value = cel::Value::Error(
+        StrCat("composited variable ", Quoted(name), " fails to evaluate: ", value.text()));
   budget_.Retain(mark);
   return evaluated_[variable->first] = std::move(value);
 }

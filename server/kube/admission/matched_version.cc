@@ -92,13 +92,17 @@ Result<Done> AcceptMutation(AdmissionRequest& request, const MatchedVersion& mat
   }
   KUBE_ASSIGN_OR_RETURN(changed, decode(own_type, std::move(changed)));
   if (CarriesResource(info)) info.resource->set_defaults(changed);
-  if (const Json& owners = At(changed, {"metadata", "managedFields"});
-      !owners.empty() && !ownership::CanBeRead(owners)) {
+  if (const std::string why = ownership::WhyUnreadable(At(changed, {"metadata", "managedFields"}));
+      !why.empty()) {
     TakeOwners(changed);
-    PutOwners(changed, TakeOwners(request.object));
+    PutOwners(changed, At(request.object, {"metadata", "managedFields"}));
+    request.warnings.push_back(
+        ".metadata.managedFields was in an invalid state after admission; this could be caused by "
+        "an outdated mutating admission controller; please fix your requests: " +
+        why);
   }
+  if (changed != request.object) request.reinvocation.NoteChange();
   request.object = std::move(changed);
-  request.reinvocation.NoteChange();
   return Done{};
 }
 

@@ -13,16 +13,17 @@
 namespace pintle::server::kube {
 namespace {
 
-// A kind that is not known yet may turn out to be any.
+// A kind that is not known yet may turn out to be any of its group.
 bool MayRead(const PlanContext& context, const Json& param_kind, Attributes attributes) {
   attributes.user = context.info.user;
   attributes.group = attributes.version = attributes.resource = "*";
-  if (const Resource* row = context.registry->FindKind(StringAt(param_kind, {"apiVersion"}),
-                                                       StringAt(param_kind, {"kind"}))) {
-    attributes.group = row->group;
-    attributes.version = row->version;
-    attributes.resource = row->plural;
+  const std::string api_version = StringAt(param_kind, {"apiVersion"});
+  if (const size_t slash = api_version.find('/'); !api_version.empty()) {
+    attributes.group = slash == std::string::npos ? "" : api_version.substr(0, slash);
+    attributes.version = api_version.substr(slash + 1);
   }
+  if (const Resource* row = context.registry->FindKind(api_version, StringAt(param_kind, {"kind"})))
+    attributes.resource = row->plural;
   return context.authorizer->Authorize(attributes).allowed;
 }
 
@@ -34,7 +35,7 @@ void CheckPolicyParams(const PlanContext& context, const Json& policy, const Jso
                        FieldErrors& errors) {
   const Json& kind = At(policy, {"spec", "paramKind"});
   if (kind.is_null() || !Changes(policy, old, "paramKind")) return;
-  if (MayRead(context, kind, {.verb = "get"})) return;
+  if (MayRead(context, kind, {.verb = "get", .name_space = "*", .name = "*"})) return;
   AddForbidden(
       errors, "spec.paramKind",
       StrCat("user ", Quoted(context.info.user->name),

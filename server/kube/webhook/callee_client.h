@@ -1,5 +1,5 @@
-// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Redirects are not
-// followed. Ask reuses connections; they belong to the caller's thread (net/client/http_pool.h).
+// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Ask follows a 307 or
+// 308, and reuses connections; they belong to the caller's thread (net/client/http_pool.h).
 //
 // Owner: FaceContext. Threads: any; an answer comes on the thread of the executor that was given.
 // Limits: answers of kMostAnswerBytes; the caller's timeout.

@@ -131,6 +131,17 @@ TEST_F(PoliciesTest, SomeOnlyWarnAndAreNoted) {
               HasSubstr("\"policy\":\"named\""));
 }
 
+TEST_F(PoliciesTest, AnnotationsOfADenialListEachValueOnce) {
+  for (const std::string name : {"a1", "a2", "b1"})
+    Must(201, "POST", kMaps, ConfigMap(name, {{"v", name.substr(0, 1)}}));
+  Validate("all", Json::parse(R"json({"paramKind": {"apiVersion": "v1", "kind": "ConfigMap"},
+      "validations": [{"expression": "false"}],
+      "auditAnnotations": [{"key": "v", "valueExpression": "string(params.data.v)"}]})json"),
+           Json::parse(R"({"paramRef": {"selector": {}, "parameterNotFoundAction": "Deny"}})"));
+  Must(422, "POST", kMaps, ConfigMap("m"));
+  EXPECT_EQ(Json::parse(lines_->all.back())["annotations"]["all/v"], "a, b");
+}
+
 TEST_F(PoliciesTest, FailuresCountAsThePolicySays) {
   const Json broken = Json::array({{{"expression", "object.data.nothing == '1'"}}});
   Validate("strict", {{"validations", broken}}, Json::object());
@@ -239,9 +250,9 @@ TEST_F(PoliciesTest, ObjectsAreChanged) {
   Change("wrong", Rules("", "secrets"),
          {{"patchType", "ApplyConfiguration"},
           {"applyConfiguration", {{"expression", "Object{metadata: 7}"}}}});
-  EXPECT_THAT(Must(422, "POST", std::string(kDefault) + "secrets", {{"metadata", {{"name", "s"}}}})
+  EXPECT_THAT(Must(403, "POST", std::string(kDefault) + "secrets", {{"metadata", {{"name", "s"}}}})
                   .value("message", ""),
-              HasSubstr("MutatingAdmissionPolicy 'wrong' with binding 'wrong' denied request"));
+              HasSubstr("policy 'wrong' with binding 'wrong' denied request"));
 }
 
 }  // namespace

@@ -59,6 +59,14 @@ TEST_F(EscalationTest, APolicyGetsOnlyParamsThatItsWriterMayRead) {
   Must(201, "POST", group + "validatingadmissionpolicies", policy, Admin());
   bind(201, "default");
   bind(422, "kube-system");
+  // For a kind that does not exist yet, permission for its group suffices.
+  Json early = policy;
+  early.merge_patch(Json::parse(
+      R"({"metadata":{"name":"q"},"spec":{"paramKind":{"apiVersion":"a.example/v1"}}})"));
+  Must(422, "POST", group + "validatingadmissionpolicies", early, As("jane"));
+  Allow("joan", "",
+        Json::array({Rule({"*"}, {"admissionregistration.k8s.io", "a.example"}, {"*"})}));
+  Must(201, "POST", group + "validatingadmissionpolicies", early, As("joan"));
 }
 
 TEST_F(EscalationTest, WhoMayEscalateGivesAnything) {

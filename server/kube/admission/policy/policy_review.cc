@@ -3,17 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bounded_json.h"
-#include "base/status_macros.h"
-#include "object/json_selectors.h"
 #include "object/text.h"
+#include "server/kube/admission/policy/policy_mutation.h"
 #include "server/kube/admission/webhook/admission_review.h"
-#include "server/kube/cel/json_values.h"
 #include "server/kube/document/path.h"
-#include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/patch.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/ownership/merge.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/request/registry.h"
 #include "server/kube/selection/selected_objects.h"
@@ -23,6 +17,7 @@ namespace {
 
 constexpr size_t kMaxPolicyMessageBytes = 5 << 10;
 constexpr size_t kMostNoteBytes = 10 << 10;
+constexpr size_t kMaxDenialCauses = 100;
 
 std::string OnOneLine(std::string_view text) {
   std::string line(Trim(text));
@@ -30,48 +25,50 @@ std::string OnOneLine(std::string_view text) {
   return line;
 }
 
+// A denial does not end the review: later policies still warn and annotate.
 class PolicyReview {
  public:
-  explicit PolicyReview(AdmissionRequest& request) : request_(request), context_(request.context) {}
+  PolicyReview(AdmissionRequest& request, bool mutates)
+      : request_(request), context_(request.context), mutates_(mutates) {}
 
-  Result<Done> Check(const BoundPolicy& bound) {
-    return ForEachParam(bound, [&]() -> Result<Done> {
-      ExpressionInput input = InputFor(bound);
-      for (const AdmissionPolicy::Check& check : bound.policy->checks)
-        KUBE_RETURN_IF_ERROR(Apply(bound, check, input));
-      return TakeNotes(bound, input);
-    });
-  }
-
-  Result<Done> Change(const BoundPolicy& bound) {
-    if (!request_.reinvocation.ShouldInvoke(bound.binding.get())) return Done{};
-    return ForEachParam(bound, [&]() -> Result<Done> {
-      for (const AdmissionPolicy::Change& change : bound.policy->changes) {
-        Result<Done> changed = Mutate(bound, change);
-        if (!changed.ok()) KUBE_RETURN_IF_ERROR(Fail(bound, changed.error().message));
-      }
-      if (bound.policy->reinvokes) request_.reinvocation.NoteInvoked(bound.binding.get());
-      return Done{};
-    });
+  Result<Done> Run(const PolicySet::List& policies) {
+    // Selectors see the object as it is before any policy has changed it.
+    std::vector<std::pair<const BoundPolicy*, MatchedVersion>> matches;
+    for (const BoundPolicy& bound : policies) {
+      KUBE_ASSIGN_OR_RETURN(const auto matched, bound.policy->matcher.Match(request_));
+      if (!matched || !KnowsParamKind(bound)) continue;
+      KUBE_ASSIGN_OR_RETURN(const auto bound_here, bound.binding->matcher.Match(request_));
+      if (bound_here) matches.emplace_back(&bound, *matched);
+    }
+    for (const auto& [bound, matched] : matches) KUBE_RETURN_IF_ERROR(Invoke(*bound, matched));
+    if (denial_) return *std::move(denial_);
+    // Unlike a webhook, an IfNeeded policy runs again after any mutation, even its own or a no-op.
+    if (has_mutated_ && !request_.reinvocation.is_second_pass()) request_.reinvocation.NoteChange();
+    return Done{};
   }
 
  private:
-  // If the policy is for this write: with each of its parameters that meets the conditions.
-  template <typename Act>
-  Result<Done> ForEachParam(const BoundPolicy& bound, Act act) {
-    KUBE_ASSIGN_OR_RETURN(const auto matched, bound.policy->matcher.Match(request_));
-    if (!matched) return Done{};
-    KUBE_ASSIGN_OR_RETURN(const auto bound_here, bound.binding->matcher.Match(request_));
-    if (!bound_here) return Done{};
-    KUBE_RETURN_IF_ERROR(ShowVersion(*matched));
+  // With each of its parameters that meets the conditions.
+  Result<Done> Invoke(const BoundPolicy& bound, const MatchedVersion& matched) {
+    if (const Result<Done> shown = ShowVersion(matched); !shown.ok()) {
+      Misconfigured(bound, "failed to convert object version: " + shown.error().message);
+      return Done{};
+    }
     KUBE_RETURN_IF_ERROR(DecodeNamespace(request_));
     KUBE_ASSIGN_OR_RETURN(const std::vector<Json> params, FindParams(bound));
-    // Upstream has a budget for each parameter. Here they share one, as their number has no limit.
+    // Upstream has budgets for each parameter. Here they share them, as their number has no limit.
     budget_ = cel::Budget(cel::kObjectCostLimit);
-    for (const Json& each : params) {
-      params_ = &each;
-      KUBE_ASSIGN_OR_RETURN(const bool wanted, MeetsConditions(bound));
-      if (wanted) KUBE_RETURN_IF_ERROR(act());
+    cel::Budget for_conditions(
+        std::min<uint64_t>(cel::kMatchConditionCostLimit * params.size(), cel::kObjectCostLimit));
+    for (size_t i = 0; i < params.size(); ++i) {
+      params_ = &params[i];
+      if (!MeetsConditions(bound, for_conditions)) continue;
+      if (!mutates_) {
+        Check(bound);
+      } else if (request_.reinvocation.ShouldInvoke(bound.binding.get(), i)) {
+        KUBE_RETURN_IF_ERROR(Change(bound));
+        if (bound.policy->reinvokes) request_.reinvocation.NoteInvoked(bound.binding.get(), i);
+      }
     }
     return Done{};
   }
@@ -90,79 +87,90 @@ class PolicyReview {
     return context_.registry->FindKind(policy.param_version, policy.param_kind);
   }
 
+  // If not, the policy fails whatever its binding selects.
+  bool KnowsParamKind(const BoundPolicy& bound) {
+    const AdmissionPolicy& policy = *bound.policy;
+    if (policy.param_kind.empty() || KindOfParams(policy) != nullptr) return true;
+    Misconfigured({bound.policy, nullptr},
+                  StrCat("failed to find resource referenced by paramKind: '",
+                         Contains(policy.param_version, "/") ? "" : "/", policy.param_version,
+                         ", Kind=", policy.param_kind, "'"));
+    return false;
+  }
+
   Result<std::vector<Json>> FindParams(const BoundPolicy& bound) {
     const Json& wanted = bound.binding->params;
-    if (bound.policy->param_kind.empty()) return std::vector<Json>(1);
-    const std::string name = StringAt(wanted, {"name"});
-    const Resource* kind = KindOfParams(*bound.policy);
-    if (kind == nullptr) {
-      KUBE_RETURN_IF_ERROR(Misconfigured(
-          bound, StrCat("failed to find resource referenced by paramKind: '",
-                        bound.policy->param_version, ", Kind=", bound.policy->param_kind, "'")));
+    if (bound.policy->param_kind.empty() || wanted.is_null()) return std::vector<Json>(1);
+    const auto none = [&](std::string_view why) {
+      Misconfigured(bound, why);
       return std::vector<Json>();
-    }
-    if (wanted.is_null()) return std::vector<Json>(1);
+    };
+    const Resource& kind = *KindOfParams(*bound.policy);
     std::string name_space = StringAt(wanted, {"namespace"});
-    if (name_space.empty() && kind->namespaced) name_space = context_.info.name_space;
+    if (!kind.namespaced && !name_space.empty())
+      return none("paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
+    if (kind.namespaced && name_space.empty()) name_space = StringAt(attributes_, {"namespace"});
+    if (kind.namespaced && name_space.empty())
+      return none(
+          "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources");
     std::vector<Json> params;
-    if (!name.empty()) {
+    if (const std::string name = StringAt(wanted, {"name"}); !name.empty()) {
       KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found,
-                            ReadObject(request_.view, *kind, {name_space, name}));
+                            ReadObject(request_.view, kind, {name_space, name}));
       if (found) params.push_back(std::move(found->object));
     } else {
       KUBE_ASSIGN_OR_RETURN(params,
-                            ReadSelected(request_.view, *kind, name_space, At(wanted, {"selector"}),
+                            ReadSelected(request_.view, kind, name_space, At(wanted, {"selector"}),
                                          context_.indexes, context_.executor));
     }
     Result<Done> outcome = Done{};
     for (Json& each : params) {  // all of them, for one call of the conversion webhook
-      Result<Done> converted = request_.conversions.Convert(*kind, each, kind->group_version());
+      Result<Done> converted = request_.conversions.Convert(kind, each, kind.group_version());
       if (!converted.ok()) outcome = std::move(converted);
     }
-    if (!outcome.ok()) {
-      KUBE_RETURN_IF_ERROR(Misconfigured(bound, outcome.error().message));
-      return std::vector<Json>();
-    }
+    if (!outcome.ok()) return none(outcome.error().message);
     if (params.empty() && StringAt(wanted, {"parameterNotFoundAction"}) != "Allow")
-      KUBE_RETURN_IF_ERROR(Misconfigured(
-          bound, "no params found for policy binding with `Deny` parameterNotFoundAction"));
+      return none("no params found for policy binding with `Deny` parameterNotFoundAction");
     return params;
   }
 
-  ExpressionInput InputFor(const BoundPolicy& bound) {
-    return {request_, objects_, attributes_, *params_, bound.policy->variables, budget_};
+  ExpressionInput InputFor(const BoundPolicy& bound, cel::Budget& budget) {
+    return {request_, objects_, attributes_, *params_, bound.policy->variables, budget};
   }
 
-  Result<bool> MeetsConditions(const BoundPolicy& bound) {
+  bool MeetsConditions(const BoundPolicy& bound, cel::Budget& budget) {
     if (bound.policy->conditions.empty()) return true;
-    const cel::Value holds = InputFor(bound).AllHold(bound.policy->conditions);
-    if (!holds.is_error() || !bound.policy->is_required) return holds.is_true();
-    const std::string why(holds.text());
-    KUBE_RETURN_IF_ERROR(bound.policy->changes.empty() ? TakeActions(bound, 0, why, "")
-                                                       : Fail(bound, why));
-    return false;
+    const cel::Value holds = InputFor(bound, budget).AllHold(bound.policy->conditions);
+    if (holds.is_error() && bound.policy->is_required)
+      TakeActions(bound, 0, std::string(holds.text()));
+    return holds.is_true();
   }
 
-  Result<Done> Apply(const BoundPolicy& bound, const AdmissionPolicy::Check& check,
-                     ExpressionInput& input) {
-    const cel::Value holds = input.Evaluate(check.expression);
-    if (holds.is_true() || (holds.is_error() && !bound.policy->is_required)) return Done{};
-    const auto index = static_cast<size_t>(&check - bound.policy->checks.data());
-    if (holds.is_error()) return TakeActions(bound, index, std::string(holds.text()), "");
-    return TakeActions(bound, index, MessageOf(check, input), check.reason);
+  void Check(const BoundPolicy& bound) {
+    ExpressionInput input = InputFor(bound, budget_);
+    for (size_t i = 0; i < bound.policy->checks.size(); ++i) {
+      const AdmissionPolicy::Check& check = bound.policy->checks[i];
+      const cel::Value holds = input.Evaluate(check.expression);
+      if (holds.is_error()) {
+        if (bound.policy->is_required) TakeActions(bound, i, std::string(holds.text()));
+        if (budget_.exhausted()) return;
+      } else if (!holds.is_true()) {
+        TakeActions(bound, i, MessageOf(check, input), check.reason);
+      }
+    }
+    TakeNotes(bound, input);
   }
 
-  // The binding's validationActions.
-  Result<Done> TakeActions(const BoundPolicy& bound, size_t index, const std::string& why,
-                           const std::string& reason) {
+  // The binding's validationActions. A mutating policy has none, and denies.
+  void TakeActions(const BoundPolicy& bound, size_t index, const std::string& why,
+                   const std::string& reason = "") {
     const PolicyBinding& binding = *bound.binding;
     if (binding.audits) NoteFailure(bound, index, why);
     if (binding.warns)
       request_.warnings.push_back(StrCat("Validation failed for ValidatingAdmissionPolicy '",
                                          bound.policy->name, "' with binding '", binding.name,
                                          "': ", OnOneLine(why)));
-    if (!binding.denies) return Done{};
-    return Denied(bound, why, reason);
+    if (binding.denies || mutates_) Deny(bound, why, reason);
   }
 
   static std::string MessageOf(const AdmissionPolicy::Check& check, ExpressionInput& input) {
@@ -172,31 +180,33 @@ class PolicyReview {
       if (!text.empty() && text.size() <= kMaxPolicyMessageBytes && !Contains(text, "\n"))
         return std::string(text);
     }
-    if (!check.message.empty()) return check.message;
-    return StrCat("failed expression: ", OnOneLine(check.expression.text));
+    if (!Trim(check.message).empty()) return std::string(Trim(check.message));
+    return StrCat("failed expression: ", Trim(check.expression.text));
   }
 
-  StatusError Denied(const BoundPolicy& bound, std::string_view why,
-                     const std::string& reason) const {
-    const bool validates = bound.policy->changes.empty();
-    const std::string message =
-        StrCat(validates ? "Validating" : "Mutating", "AdmissionPolicy '", bound.policy->name,
-               "' with binding '", bound.binding->name, "' denied request: ", why);
-    StatusError error = Forbidden(*context_.info.resource, request_.name(), message);
-    error.reason = reason.empty() ? "Invalid" : reason;
-    error.code = error.reason == "Forbidden"               ? 403
-                 : error.reason == "RequestEntityTooLarge" ? 413
-                                                           : 422;
-    error.details["causes"] = Json::array({{{"message", message}}});
-    return error;
+  // The first denial is the response. Those of mutating policies are all its causes.
+  void Deny(const BoundPolicy& bound, std::string_view why, const std::string& reason = "") {
+    if (denial_ && (!mutates_ || denial_->details["causes"].size() >= kMaxDenialCauses)) return;
+    const char* const quote = mutates_ && bound.binding == nullptr ? "\"" : "'";
+    const std::string message = StrCat(
+        mutates_ ? "policy " : "ValidatingAdmissionPolicy ", quote, bound.policy->name, quote,
+        bound.binding == nullptr ? "" : StrCat(" with binding '", bound.binding->name, "'"),
+        " denied request: ", why);
+    if (!denial_) {
+      denial_ = Forbidden(*context_.info.resource, request_.name(), message);
+      denial_->reason = reason.empty() ? "Invalid" : reason;
+      if (mutates_) denial_->message = message;
+      if (!mutates_ && reason != "Forbidden")
+        denial_->code = reason == "RequestEntityTooLarge" ? 413 : 422;
+    }
+    denial_->details["causes"].push_back(Json::object({{"message", message}}));
   }
 
-  Result<Done> Fail(const BoundPolicy& bound, std::string_view why) const {
-    if (!bound.policy->is_required) return Done{};
-    return Denied(bound, why, "");
-  }
-  Result<Done> Misconfigured(const BoundPolicy& bound, std::string_view why) const {
-    return Fail(bound, StrCat("failed to configure binding: ", why));
+  void Misconfigured(const BoundPolicy& bound, std::string_view why) {
+    if (!bound.policy->is_required) return;
+    Deny(bound,
+         StrCat("failed to configure ", bound.binding == nullptr ? "policy: " : "binding: ", why),
+         mutates_ ? "Forbidden" : "");
   }
 
   void NoteFailure(const BoundPolicy& bound, size_t index, const std::string& why) {
@@ -212,37 +222,36 @@ class PolicyReview {
     if (text.size() <= kMostNoteBytes) note = std::move(text);
   }
 
-  Result<Done> TakeNotes(const BoundPolicy& bound, ExpressionInput& input) {
+  // An annotation lists the distinct values of all bindings and parameters.
+  void TakeNotes(const BoundPolicy& bound, ExpressionInput& input) {
     for (const AdmissionPolicy::Note& each : bound.policy->notes) {
       const cel::Value value = input.Evaluate(each.value);
-      if (value.is_error()) KUBE_RETURN_IF_ERROR(Fail(bound, value.text()));
-      const std::string_view text = value.is(cel::Kind::kString) ? Trim(value.text()) : "";
-      if (!text.empty() && context_.audit_notes != nullptr)
-        (*context_.audit_notes)[StrCat(bound.policy->name, "/", each.key)] =
-            text.substr(0, kMostNoteBytes);
+      if (value.is_error() && bound.policy->is_required) Deny(bound, value.text());
+      if (!value.is(cel::Kind::kString) || context_.audit_notes == nullptr) continue;
+      const std::string_view text = Trim(value.text()).substr(0, kMostNoteBytes);
+      if (text.empty()) continue;
+      std::string& note = (*context_.audit_notes)[StrCat(bound.policy->name, "/", each.key)];
+      if (note.size() < kMostNoteBytes &&
+          !Contains(StrCat(", ", note, ", "), StrCat(", ", text, ", ")))
+        StrAppend(&note, note.empty() ? "" : ", ", text);
+    }
+  }
+
+  Result<Done> Change(const BoundPolicy& bound) {
+    for (const AdmissionPolicy::Change& change : bound.policy->changes) {
+      Result<Done> changed = Mutate(bound, change);
+      has_mutated_ = has_mutated_ || changed.ok();
+      if (!changed.ok() && changed.error().code >= 500) return changed;
+      if (!changed.ok() && bound.policy->is_required) Deny(bound, changed.error().message);
     }
     return Done{};
   }
 
-  Result<Json> EvaluateToJson(const BoundPolicy& bound, const AdmissionExpression& expression) {
-    ExpressionInput input = InputFor(bound);
-    const cel::Value value = input.Evaluate(expression);
-    if (value.is_error()) return BadRequest(std::string(value.text()));
-    std::optional<Json> json = cel::ToJson(value, budget_);
-    if (!json || MeasureJson(*json).depth > kMaxJsonDepth)
-      return BadRequest("the expression's result cannot be converted to JSON");
-    return *std::move(json);
-  }
-
   Result<Done> Mutate(const BoundPolicy& bound, const AdmissionPolicy::Change& change) {
-    KUBE_ASSIGN_OR_RETURN(const Json value, EvaluateToJson(bound, change.expression));
-    Json object = objects_.object;
-    if (change.is_patch) {
-      KUBE_ASSIGN_OR_RETURN(object, ApplyPatch(PatchType::kJson, object, value, nullptr));
-    } else {
-      if (!value.is_object()) return BadRequest("the expression did not evaluate to an Object");
-      ownership::Merge(object, value, TypeIn(context_.info, matched_).definition);
-    }
+    ExpressionInput input = InputFor(bound, budget_);
+    const auto mutate = change.is_patch ? WithPolicyPatch : WithApplyConfiguration;
+    KUBE_ASSIGN_OR_RETURN(Json object, mutate(objects_.object, TypeIn(context_.info, matched_),
+                                              input.Evaluate(change.expression), budget_));
     if (object == objects_.object) return Done{};
     KUBE_RETURN_IF_ERROR(AcceptMutation(request_, matched_, std::move(object)));
     KUBE_ASSIGN_OR_RETURN(objects_, ObjectsIn(request_, matched_));
@@ -251,6 +260,9 @@ class PolicyReview {
 
   AdmissionRequest& request_;
   const PlanContext& context_;
+  const bool mutates_;
+  bool has_mutated_ = false;
+  std::optional<StatusError> denial_;
   MatchedVersion matched_;  // of the next two
   VersionedObjects objects_;
   Json attributes_;               // the variable `request`
@@ -262,15 +274,11 @@ class PolicyReview {
 
 Result<Done> RunMutatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
   if (request.object.is_null()) return Done{};
-  PolicyReview review(request);
-  for (const BoundPolicy& bound : policies) KUBE_RETURN_IF_ERROR(review.Change(bound));
-  return Done{};
+  return PolicyReview(request, /*mutates=*/true).Run(policies);
 }
 
 Result<Done> RunValidatingPolicies(const PolicySet::List& policies, AdmissionRequest& request) {
-  PolicyReview review(request);
-  for (const BoundPolicy& bound : policies) KUBE_RETURN_IF_ERROR(review.Check(bound));
-  return Done{};
+  return PolicyReview(request, /*mutates=*/false).Run(policies);
 }
 
 }  // namespace pintle::server::kube

@@ -6,6 +6,7 @@
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/patch.h"
 #include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {
@@ -104,9 +105,6 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
       return BrokenAnswer{StrCat("received invalid webhook response: ", why)};
   }
   Verdict verdict;
-  for (const Json& warning : At(response, {"warnings"})) {
-    if (warning.is_string()) verdict.warnings.push_back(warning.get<std::string>());
-  }
   if (At(response, {"allowed"}) != true) return DeniedBy(hook, At(response, {"status"}));
   const std::string patch = StringAt(response, {"patch"});
   if (patch.empty()) return verdict;
@@ -115,7 +113,7 @@ std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, 
       !absl::Base64Unescape(patch, &text))
     return BrokenAnswer{"webhook returned a patch that is not a JSONPatch"};
   verdict.patch = ParseBoundedJson(text);
-  if (!verdict.patch.is_array() && !verdict.patch.is_null())
+  if (!IsJsonPatch(verdict.patch))
     return BrokenAnswer{"webhook returned a patch that is not a JSON array"};
   return verdict;
 }

@@ -4,7 +4,6 @@
 
 #include <string>
 #include <variant>
-#include <vector>
 
 #include "server/kube/admission/webhook/webhook.h"
 #include "server/kube/meta/status_error.h"
@@ -20,7 +19,6 @@ Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects
 
 struct Verdict {
   Json patch;  // operations of a JSON patch; null: none
-  std::vector<std::string> warnings;
 };
 // Refusals are worded as kube-apiserver words them. What is no answer is a plain text, for whoever
 // decides what a failure means.

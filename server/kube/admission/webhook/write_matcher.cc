@@ -118,6 +118,8 @@ Result<std::optional<MatchedVersion>> WriteMatcher::Match(AdmissionRequest& requ
     return object != nullptr && !object->is_null() &&
            SelectorMatches(object_selector, At(*object, {"metadata", "labels"}));
   };
+  // The options of a connect have no metadata, so not even DoesNotExist selects them.
+  if (request.operation == Operation::kConnect && !object_selector.empty()) return none;
   if (!selected(&request.object) && !selected(request.old)) return none;
   KUBE_ASSIGN_OR_RETURN(const bool in_namespace, MatchesNamespace(namespace_selector, request));
   return in_namespace ? matched : none;

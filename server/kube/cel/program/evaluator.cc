@@ -144,8 +144,10 @@ class Evaluator {
       if (value) entries.emplace_back(std::move(key), *std::move(value));
     }
     budget_.Charge(node.op == Op::kMap ? kMapCost : kMessageCost);
-    if (node.op == Op::kMessage) return node.message->Build(std::move(entries), budget_);
-    return MakeMap(std::move(entries), /*last_wins=*/true, budget_);
+    if (node.op == Op::kMap) return MakeMap(std::move(entries), /*last_wins=*/true, budget_);
+    Value message = node.message->Build(std::move(entries), budget_);
+    if (node.message->result == nullptr) message.set_schema(node.type.get());
+    return message;
   }
 
   Value RunMacro(const Node& node) {

@@ -60,7 +60,12 @@ std::string PlaceOf(const AdmissionRequest& request, bool is_mutating, size_t in
   return StrCat(".webhook.admission.k8s.io/round_", is_repeated ? 1 : 0, "_index_", index);
 }
 
-void NoteAnnotations(const Webhook& hook, const Json& response, AdmissionRequest& request) {
+// Warnings and audit annotations, also of a denial.
+void TakeRemarks(const Webhook& hook, const Json& response, AdmissionRequest& request) {
+  for (const Json& warning : At(response, {"response", "warnings"})) {
+    if (warning.is_string() && warning != "")
+      request.warnings.push_back(warning.get<std::string>());
+  }
   constexpr size_t kMaxNotes = 100, kMaxNoteBytes = 4096;
   AuditNotes* const notes = request.context.audit_notes;
   if (notes == nullptr) return;
@@ -78,13 +83,9 @@ Result<Json> PatchIn(const Webhook& hook, bool is_mutating, const absl::StatusOr
   if (response.ok()) {
     std::variant<Verdict, StatusError, BrokenAnswer> verdict =
         VerdictOf(hook, is_mutating, *response, uid);
-    if (!std::holds_alternative<BrokenAnswer>(verdict)) NoteAnnotations(hook, *response, request);
+    if (!std::holds_alternative<BrokenAnswer>(verdict)) TakeRemarks(hook, *response, request);
     if (auto* denial = std::get_if<StatusError>(&verdict)) return std::move(*denial);
-    if (auto* allowed = std::get_if<Verdict>(&verdict)) {
-      request.warnings.insert(request.warnings.end(), allowed->warnings.begin(),
-                              allowed->warnings.end());
-      return std::move(allowed->patch);
-    }
+    if (auto* allowed = std::get_if<Verdict>(&verdict)) return std::move(allowed->patch);
     why = std::get<BrokenAnswer>(verdict).why;
   }
   failed = true;
@@ -181,7 +182,9 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
     if (object.is_null())
       return BadRequest(
           "attempted to modify the object, which is not supported for this operation");
-    KUBE_ASSIGN_OR_RETURN(Json changed, ApplyPatch(PatchType::kJson, object, patch_, nullptr));
+    Json changed = object;
+    if (const absl::Status patched = RunJsonPatch(changed, patch_); !patched.ok())
+      return BadRequest(std::string(patched.message()));
     NotePatch();
     if (changed == object) return Done{};
     NoteMutation(/*mutated=*/true);

@@ -65,8 +65,9 @@ cel::TypePtr NamespaceObjectType() {
 }
 
 // What it should have been; null: its type is right.
-const char* ExpectedResult(const cel::Program& program, ExpressionUse use) {
+const char* ExpectedResult(const cel::Program& program, ExpressionUse use, bool is_stored) {
   using enum cel::Kind;
+  const auto is = [&](const char* type) { return is_stored || ToString(*program.type()) == type; };
   switch (use) {
     case ExpressionUse::kVariable:
       return nullptr;
@@ -75,9 +76,9 @@ const char* ExpectedResult(const cel::Program& program, ExpressionUse use) {
     case ExpressionUse::kAuditValue:
       return program.Yields({kString, kNull}) ? nullptr : "one of [string null_type]";
     case ExpressionUse::kApplyConfiguration:
-      return program.Yields({kObject}) ? nullptr : "Object";
+      return program.Yields({kObject}) && is("Object") ? nullptr : "Object";
     case ExpressionUse::kJsonPatch:
-      return program.Yields({kList}) ? nullptr : "list(JSONPatch)";
+      return program.Yields({kList}) && is("list(JSONPatch)") ? nullptr : "list(JSONPatch)";
     default:
       return program.Yields({kBool}) ? nullptr : "bool";
   }
@@ -124,7 +125,7 @@ AdmissionExpression AdmissionCompiler::Compile(std::string text, ExpressionUse u
   if (!program.ok()) {
     program = absl::InvalidArgumentError(
         StrCat("compilation failed: ", std::string(program.status().message())));
-  } else if (const char* expected = ExpectedResult(**program, use)) {
+  } else if (const char* expected = ExpectedResult(**program, use, is_stored_)) {
     program = absl::InvalidArgumentError(
         StrCat("must evaluate to ", expected, " but got ", ToString(*(*program)->type())));
   }
