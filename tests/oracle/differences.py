@@ -77,8 +77,6 @@ KNOWN_IN_SEQUENCES = {
         lambda write, difference: write.kind in ("Thing", "Widget") and write.subresource == "status"
         and (difference.aspect in ("owners", "managers") or "Apply failed with" in difference.message)
         and re.search("[:.](metadata|spec)" if write.crosses_versions else "[:.]metadata", str(difference)),
-    "Upstream makes the creator of a DaemonSet the owner of an annotation that the server writes.":
-        lambda write, difference: write.verb == "create" and "daemonset.template.generation" in str(difference.upstream),
     "An empty list or map is no change. Upstream counts it in a NetworkPolicy, immutable data and some atomic lists.":
         lambda write, difference: re.search(r"\[\]|\{\}|None", str(write.body)) and (
             write.kind == "NetworkPolicy" and (difference.path == ".metadata.generation" or difference.aspect == "owners")

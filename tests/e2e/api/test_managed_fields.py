@@ -14,6 +14,8 @@ SETS = "/apis/apps/v1/namespaces/default/replicasets"
 MAP = {"apiVersion": "v1", "kind": "ConfigMap"}
 SCALE = {"apiVersion": "autoscaling/v1", "kind": "Scale"}
 JSON_PATCH = {"Content-Type": "application/json-patch+json"}
+WORKLOAD = {"selector": {"matchLabels": {"a": "b"}},
+            "template": {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}}
 LONG_AGO = "2020-02-02T00:00:00Z"
 Json = dict[str, Any]
 
@@ -63,6 +65,10 @@ class ManagedFields(ClusterTest):
         created = self.create(managers=[entry("taken", "a"), entry("kept", "b")], data={"a": "1"})
         self.assertEqual(list(fields(created)), ["kept", "creator"])
 
+    def test_the_creator_owns_a_template_generation(self) -> None:
+        created = self.create(SETS.replace("replica", "daemon"), spec=WORKLOAD)
+        self.assertIn("f:deprecated.daemonset.template.generation", str(fields(created)))
+
     def test_sent_managers_are_normalized(self) -> None:
         self.create(data={"a": "1"})
         odd = {"f:metadata": {"f:ownerReferences": {'k:{ "uid": "u" }': {"f:name": {}}}}, "f:data": {".": {}}, "z:new": {}}
@@ -91,9 +97,7 @@ class ManagedFields(ClusterTest):
         self.assertEqual(self.apply(self.map, "a", {"apiVersion": "v1"}, 400)["message"], "invalid object type: /v1, Kind=")
 
     def test_a_scale_has_the_managers_of_the_replicas(self) -> None:
-        labels = {"a": "b"}
-        self.create(SETS, spec={"replicas": 2, "selector": {"matchLabels": labels}, "template": {
-            "metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "i"}]}}})
+        self.create(SETS, spec={"replicas": 2, **WORKLOAD})
         path = f"{SETS}/{self.name}"
 
         def scale(replicas: int) -> list[Json]:

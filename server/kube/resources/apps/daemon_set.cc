@@ -18,7 +18,12 @@
 namespace pintle::server::kube {
 namespace {
 
+// How many templates there have been. Kubelets' tools and old controllers read it.
+constexpr const char* kTemplateGeneration = "deprecated.daemonset.template.generation";
+
 void SetDaemonSetDefaults(Json& object) {
+  if (At(object, {"metadata", "creationTimestamp"}).is_null())  // as upstream, its creator owns it
+    SetDefault(MakeObject(object["metadata"], "annotations"), kTemplateGeneration, "0");
   Json& spec = MakeObject(object, "spec");
   Json& strategy = MakeObject(spec, "updateStrategy");
   if (strategy["type"] == "RollingUpdate") {
@@ -28,9 +33,6 @@ void SetDaemonSetDefaults(Json& object) {
   }
   SetPodTemplateDefaults(spec);
 }
-
-// How many templates there have been. Kubelets' tools and old controllers read it.
-constexpr const char* kTemplateGeneration = "deprecated.daemonset.template.generation";
 
 void CountTemplates(Json& object, const Json& old) {
   const std::string before = StringAt(old, {"metadata", "annotations", kTemplateGeneration});
