@@ -8,6 +8,7 @@
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/random.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"
 
