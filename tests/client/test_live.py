@@ -83,6 +83,8 @@ class OnPintle(unittest.TestCase):
         self.assertEqual([scrape(each).total("leader_election_master_status") for each in (url, standby)], [1, 0])
         leader.stop()
         self.assertEqual(leader.child.returncode, 0)
+        if "releasing the leader lease failed" in leader.log():  # it has only seconds for that
+            self.api.delete(f"/apis/coordination.k8s.io/v1/namespaces/default/leases/{self.namespace}")
         self.api.delete(self.maps + "/good")
         self.api.wait_gone(self.maps + "/good")
         self.assertEqual(self.api.items(self.secrets), [])
@@ -113,7 +115,7 @@ class OnPintle(unittest.TestCase):
         for name in ("listed", "watched"):
             self.api.create(self.secrets, {"metadata": {"name": name, "ownerReferences": [owner]}})
             self.api.wait_gone(f"{self.secrets}/{name}")
-        self.assertGreater(scrape(url).total("workqueue_adds_total", name="garbagecollector"), 0)
+        self.assertGreater(scrape(url).total("workqueue_adds_total", controller="garbagecollector"), 0)
         for address, error in ((url.removeprefix("http://"), "address already in use"), ("8081", "is not [HOST]:PORT")):
             self.assertIn(error, pintle(*command, f"--health-probe-bind-address={address}", check=False).stderr)
 
