@@ -120,6 +120,12 @@ def remove(server: Server, path: str, kind: str) -> None:
     wait_for(f"{server.name} to delete {path}", is_gone)
 
 
+def settled_crd(server: Server, path: str) -> Response | None:
+    """Upstream's controllers write the status of a CRD, and would overwrite any other."""
+    response = server.request("GET", path)
+    return response if re.search(rb"InitialNamesAccepted|InvalidCABundle|NotAccepted", response.raw) else None
+
+
 def send(server: Server, request: Request) -> Outcome:
     """Empty if the server does not have the kind. Leaves no object behind."""
     old, first = request.old, request.old or request.new
@@ -131,7 +137,9 @@ def send(server: Server, request: Request) -> Outcome:
     outcome = {"old": server.request("POST", collection, old)}
     if outcome["old"].ok:
         path = f"{collection}/{old['metadata']['name']}"
-        if any(comparison.leaves(old.get("status"))):
+        if request.kind == "CustomResourceDefinition":
+            outcome["old"] = wait_for(f"the status of {path}", lambda: settled_crd(server, path))
+        elif any(comparison.leaves(old.get("status"))):
             outcome["old status"] = put(server, path, "/status", lambda stored: {**stored, "status": old["status"]})
         outcome["request"] = put(server, path, f"/{request.subresource}".rstrip("/") + "?dryRun=All", lambda _: request.new)
         remove(server, path, request.kind)

@@ -50,7 +50,7 @@ class Server:
 
     def request(self, method, path, body=None, content_type=JSON, headers=(), token=TOKEN, agent="oracle"):
         if body is not None and not isinstance(body, bytes):
-            body = json.dumps(body).encode()
+            body = json.dumps(body, separators=(",", ":")).encode()
         with self.connection.closed_on_error():
             raw = self.connection.raw  # a header may be repeated
             raw.putrequest(method, path)

@@ -63,17 +63,6 @@ NameConflict AcceptNames(const TakenNames& taken, const Json& wanted, Json& acce
   return conflict;
 }
 
-void RememberStoredVersion(Json& definition) {
-  Json& stored = definition["status"]["storedVersions"];
-  if (!stored.is_array()) stored = Json::array();
-  for (const Json& version : At(definition, {"spec", "versions"})) {
-    const Json& name = At(version, {"name"});
-    if (At(version, {"storage"}) == true &&
-        std::find(stored.begin(), stored.end(), name) == stored.end())
-      stored.push_back(name);
-  }
-}
-
 void SettleApproval(Json& definition, absl::Time now) {
   const std::string group = "." + StringAt(definition, {"spec", "group"});
   const std::string approval =
@@ -134,7 +123,6 @@ void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Ti
   }
   SettleApproval(definition, now);
   DropOutdatedSchemaCondition(definition);
-  RememberStoredVersion(definition);
 }
 
 }  // namespace pintle::server::kube

@@ -14,7 +14,8 @@ inline bool IsDefinitionKind(const Resource& resource) {
   return resource.plural == "customresourcedefinitions" && resource.group == "apiextensions.k8s.io";
 }
 
-// Sets acceptedNames, conditions and storedVersions, given the kinds that are served.
+// Sets acceptedNames and conditions, given the kinds that are served. Upstream's controllers do
+// that after the write, so a dry run leaves it out.
 void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Time now);
 
 // Adds the finalizer that keeps it until its objects are gone (definition_cleanup.h).

@@ -60,7 +60,8 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
   KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, nullptr, errors));
   if (!errors.empty()) return Invalid(resource, Name(object), errors);
 
-  if (IsDefinitionKind(resource)) SettleDefinitionStatus(*context.registry, object, context.now);
+  if (IsDefinitionKind(resource) && !context.info.options.dry_run)
+    SettleDefinitionStatus(*context.registry, object, context.now);
   if (ServiceAddresses::Concerns(resource))
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));
   if (resource.warn != nullptr) resource.warn(object, nullptr, attempt.warnings);

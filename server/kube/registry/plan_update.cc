@@ -135,7 +135,7 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
 
   const bool is_main = info.scope() == UpdateScope::kMain;
-  if (IsDefinitionKind(resource) && !IsBeingDeleted(old)) {
+  if (IsDefinitionKind(resource) && !IsBeingDeleted(old) && !info.options.dry_run) {
     SettleDefinitionStatus(*context.registry, object, context.now);
   }
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);

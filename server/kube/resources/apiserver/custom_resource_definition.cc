@@ -90,18 +90,27 @@ void ValidateDefinitionUpdate(const Json& object, const Json& old, FieldErrors& 
   ValidateDefinitionKinds(At(object, {"status", "acceptedNames"}), "status.acceptedNames", errors);
 }
 
-// SettleDefinitionStatus adds the storage version afterwards.
+void RememberStoredVersion(Json& crd) {
+  Json& stored = crd["status"]["storedVersions"];
+  if (!stored.is_array()) stored = Json::array();
+  for (const Json& version : At(crd, {"spec", "versions"})) {
+    if (At(version, {"storage"}) != true) continue;
+    if (std::ranges::count(stored, At(version, {"name"})) == 0)
+      stored.push_back(At(version, {"name"}));
+    return;
+  }
+}
+
 void ValidateStoredVersions(const Json& object, FieldErrors& errors) {
   const Json &spec = At(object, {"spec"}), &stored = At(object, {"status", "storedVersions"});
-  int storage_versions = 0;
+  const std::set<Json> known(stored.begin(), stored.end());
+  if (stored.empty())
+    AddInvalid(errors, "status.storedVersions", stored, "must have at least one stored version");
   for (const Json& version : At(spec, {"versions"})) {
-    if (At(version, {"storage"}) == true && ++storage_versions == 2 &&
-        std::ranges::count(stored, At(version, {"name"})) == 0)
+    if (At(version, {"storage"}) == true && !known.contains(At(version, {"name"})))
       AddInvalid(errors, "status.storedVersions", stored,
                  "must have the storage version " + StringAt(version, {"name"}));
   }
-  if (storage_versions == 0 && stored.empty())
-    AddInvalid(errors, "status.storedVersions", stored, "must have at least one stored version");
   const std::set<std::string> versions = ValuesOf(At(spec, {"versions"}), "name");
   for (size_t i = 0; i < stored.size(); ++i) {
     const std::string name = StringAt(stored[i], {});
@@ -180,6 +189,14 @@ Resource CustomResourceDefinitionRow() {
   row.has_generation = true;
   row.unconditional_update = false;
   GiveStatus(row);
+  row.prepare_for_create = [](Json& crd, absl::Time) {
+    crd["status"] = {{"acceptedNames", {{"plural", ""}, {"kind", ""}}}};
+    RememberStoredVersion(crd);
+  };
+  row.prepare_for_update = [](Json& crd, const Json&) { RememberStoredVersion(crd); };
+  row.subresources.back().keep = [](Json& crd, const Json&, absl::Time) {
+    if (At(crd, {"status", "storedVersions"}).empty()) RememberStoredVersion(crd);
+  };
   row.set_defaults = SetDefinitionDefaults;
   row.validate = ValidateCustomDefinition;
   row.warn = WarnOfUnknownFormats;

@@ -10,6 +10,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/resources/apiserver/flow_defaults.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/field_formats.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/typed_equal.h"
@@ -119,9 +120,14 @@ void ValidateFlowRule(const Json& rule, const std::string& field, FieldErrors& e
   for (size_t i = 0; i < others.size(); ++i) {
     const std::string at = Indexed(field + ".nonResourceRules", i);
     ValidateFlowVerbs(others[i], at, errors);
-    CheckWildcardList(others[i], "nonResourceURLs",
-                      "nonResourceURLs must contain at least one value", "non-resource URLs", at,
-                      errors);
+    if (!CheckWildcardList(others[i], "nonResourceURLs",
+                           "nonResourceURLs must contain at least one value", "non-resource URLs",
+                           at, errors))
+      continue;
+    const Json& urls = others[i]["nonResourceURLs"];
+    for (size_t j = 0; j < urls.size(); ++j)
+      FindFieldFormat("url-pattern")
+          ->validate(urls[j], Indexed(at + ".nonResourceURLs", j), errors);
   }
 }
 

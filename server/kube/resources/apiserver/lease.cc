@@ -5,6 +5,14 @@
 namespace pintle::server::kube {
 namespace {
 
+// Their feature gate is off, so only a Lease that has them keeps them.
+void DropCoordinatedElection(Json& lease, const Json& old) {
+  for (const char* name : {"strategy", "preferredHolder"}) {
+    if (At(lease, {"spec"}).contains(name) && !At(old, {"spec"}).contains(name))
+      lease["spec"].erase(name);
+  }
+}
+
 std::vector<Json> LeaseCells(const Json& object, absl::Time now) {
   return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "holderIdentity"}),
           ObjectAge(object, now)};
@@ -25,6 +33,8 @@ Resource LeaseRow() {
   row.create_on_update = true;
   row.unconditional_update = false;
   row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
+  row.prepare_for_create = [](Json& lease, absl::Time) { DropCoordinatedElection(lease, nullptr); };
+  row.prepare_for_update = DropCoordinatedElection;
   row.columns = {
       NameColumn(), {"Holder", "string", "", "Identity of the lease holder.", 0}, AgeColumn()};
   row.row = LeaseCells;

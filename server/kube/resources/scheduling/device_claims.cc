@@ -7,6 +7,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 #include "server/kube/resources/scheduling/devices.h"
 #include "server/kube/resources/validation.h"
 
@@ -49,6 +50,7 @@ void ValidateDeviceRequest(const Json& request, const std::string& field, FieldE
   if (!exactly.is_null() && !alternatives.empty()) {
     return AddInvalid(errors, field, nullptr, std::string(kOne) + ", but multiple fields are set");
   }
+  ValidateFields("io.k8s.api.resource.v1.ExactDeviceRequest", exactly, field + ".exactly", errors);
   if (!exactly.is_null()) return ValidateDeviceWish(exactly, field + ".exactly", errors);
   const Json& wishes = ListWithin(request, "firstAvailable", 8);
   for (size_t i = 0; i < wishes.size(); ++i)

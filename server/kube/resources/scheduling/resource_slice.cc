@@ -217,6 +217,20 @@ void WarnOfDriverCase(const Json& slice, const Json*, Warnings& warnings) {
                       " contains uppercase characters"));
 }
 
+// Those behind feature gates that are off. Returns whether it had any.
+bool DropAlphaDeviceFields(Json& slice) {
+  size_t dropped = 0;
+  ForEach(MakeObject(slice, "spec"), "devices", [&](Json& device) {
+    dropped += device.erase("nodeAllocatableResourceMappings");
+    if (!device.contains("attributes")) return;
+    for (Json& value : device["attributes"]) {
+      for (const char* name : {"bools", "ints", "strings", "versions"})
+        dropped += value.is_object() ? value.erase(name) : 0;
+    }
+  });
+  return dropped > 0;
+}
+
 // kube-controller-manager counts from this time. Without it, it evicts nothing, or crashes.
 void DateDeviceTaints(Json& slice, absl::Time now) {
   if (!At(slice, {"spec", "devices"}).is_array()) return;
@@ -236,7 +250,13 @@ Resource ResourceSliceRow() {
   row.unobeyed = "Pintle stores ResourceSlices, but its scheduler does not allocate devices";
   row.reconciler = Reconciler::kControllerManager;
   row.answers_deleted = true;
-  row.prepare_for_create = DateDeviceTaints;
+  row.prepare_for_create = [](Json& slice, absl::Time now) {
+    DropAlphaDeviceFields(slice);
+    DateDeviceTaints(slice, now);
+  };
+  row.prepare_for_update = [](Json& slice, Json old) {
+    if (!DropAlphaDeviceFields(old)) DropAlphaDeviceFields(slice);
+  };
   row.date_update = [](Json& slice, const Json&, absl::Time now) { DateDeviceTaints(slice, now); };
   row.validate = ValidateResourceSlice;
   row.warn = WarnOfDriverCase;

@@ -119,6 +119,8 @@ class RuleChecker {
     if (schema.embedded_resource) place.in_resource_fields.clear();
     if (schema.default_value != nullptr && !place.in_map)
       CheckDefault(schema, place, errors_.defaults);
+    if (place.uncorrelated.empty() && bad_keywords_.contains(place.path + ".x-kubernetes-map-type"))
+      place.uncorrelated = place.path;
     const size_t before = errors_.keywords.size();
     VisitParts(schema, place);
     const NodeRules* node = rules_.Find(schema);
