@@ -20,6 +20,7 @@ pintle_test(kube_test
     apiextensions/face_custom_test.cc
     audit/face_audit_test.cc
     audit/audit_body_test.cc
+    audit/audited_response_test.cc
     authentication/face_authentication_test.cc
     cel/cel_test.cc
     controlplane/compactor_test.cc

@@ -11,6 +11,7 @@
 #include "server/kube/audit/audit_body.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
+#include "server/kube/flowcontrol/ticket.h"
 #include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/json_limits.h"
@@ -133,7 +134,6 @@ class AuditedExchange final : public net::ForwardingExchange {
   void Respond(int status, net::Headers headers, std::string body) override {
     headers.Add("audit-id", record_->id);
     body_type_ = headers.Get("content-type");
-    if (wants_response() && body.size() > kMaxResponseBytes) Truncate();
     Complete(status, body);
     inner().Respond(status, std::move(headers), std::move(body));
   }
@@ -192,6 +192,13 @@ class AuditedExchange final : public net::ForwardingExchange {
     return !is_truncated_;
   }
 
+  // Protobuf and YAML become JSON by way of a document.
+  bool CanLog(std::string_view body) const {
+    return body.size() <= kMaxResponseBytes &&
+           (body.size() <= kMaxPartBytes || Contains(body_type_, "json") ||
+            net::Charge(account()).TryAdd(body.size() * Ticket::kDocumentFactor));
+  }
+
   void Truncate() {
     is_truncated_ = true;
     Annotate(record_.get(), "audit.k8s.io/truncated", "true");
@@ -210,6 +217,7 @@ class AuditedExchange final : public net::ForwardingExchange {
     // Upstream has this one event for a request that is not authenticated.
     const char* stage = record_->rule == nullptr ? "ResponseStarted" : "ResponseComplete";
     const bool is_status = status >= 400 || (IsDeletion(*record_) && body.size() < kMostTextBytes);
+    if (wants_response() && !CanLog(body)) Truncate();
     if (!wants_response() && (!is_status || body.size() > kMaxPartBytes)) body = {};
     if (record_->is_long_running && record_->rule != nullptr && stream_status_ == 0)
       Log("ResponseStarted", status, body);

@@ -1,18 +1,13 @@
-"""Lists of many chunks: those that fail at a late object, and those that the audit log copies."""
+"""Lists of many chunks that fail at a late object."""
 
 import json
-import struct
 import unittest
-from pathlib import Path
 from typing import Any
 
 from tests.e2e.security.review_webhooks import ReviewWebhooks
-from tests.lib import http2
 from tests.lib.api import BOXES, CORE, CRDS, box, box_crd
 from tests.lib.api_server import CONFIG, ApiServer
-from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
-from tests.lib.pki import client_tls
 from tests.lib.processes import main
 
 MAPS = CORE + "/configmaps"
@@ -70,33 +65,6 @@ class LongLists(unittest.TestCase):
             "apiVersion": CONFIG, "kind": "EncryptionConfiguration", "resources": [{"resources": ["configmaps"], "providers": [
                 {"aesgcm": {"keys": [{"name": "k", "secret": encoded(32 * "k")}]}}, {"identity": {}}]}]}))
         self.assertEqual(self.api.status(MAPS), 500)
-
-    def test_audited_responses_stay_within_the_memory_limit(self) -> None:
-        streams, window = 40, 2 << 20
-        log = Path(self.api.directory, "audit.log")
-        policy = self.api.write("audit", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
-                                          "rules": [{"level": "RequestResponse", "verbs": ["list"]}]})
-        self.api.start(f"--audit-policy-file={policy}", f"--audit-log-path={log}", etcd_flags=[f"--memory-limit-bytes={256 << 20}"])
-        self.fill(80, 45_000)
-        self.assertEqual(self.api.status(MAPS + "?limit=4"), 200)
-        wait_for("the event", lambda: log.read_text().endswith("\n"))
-        self.assertEqual(len(json.loads(log.read_text())["responseObject"]["items"]), 4)
-        connection = self.enterContext(http2.Connection(self.api.port, tls=client_tls()))
-        connection.send(http2.frame(http2.SETTINGS, payload=struct.pack(">HI", 4, window))
-                        + http2.frame(http2.WINDOW_UPDATE, payload=struct.pack(">I", 1 << 30)))
-        frames = connection.frames()
-        for stream in range(1, 2 * streams, 2):
-            connection.send(http2.frame(http2.HEADERS, http2.END_HEADERS | http2.END_STREAM, stream,
-                                        http2.head(MAPS, [("authorization", "Bearer admin")], "GET", "application/json")))
-            received = 0
-            while received < window:
-                kind, flags, of, payload = next(frames)
-                if of == stream and (kind == http2.RST_STREAM or flags & http2.END_STREAM):
-                    break
-                received += len(payload) if kind == http2.DATA else 0
-        metrics = self.api.metrics()
-        self.assertLessEqual(metrics.total("pintle_api_memory_bytes", kind="work"),
-                             metrics.total("pintle_api_memory_limit_bytes", kind="work"))
 
 
 if __name__ == "__main__":
