@@ -41,7 +41,7 @@ class StoreFollower {
   bool CatchUp();
   // As of the last CatchUp, which has noted it: because of damage or a KMS plugin.
   const Gap& gap() const { return gap_; }
-  // Likewise, but also if no configured key decrypts a value.
+  // Also true if no configured key decrypts a value, which CatchUp does not note.
   bool has_sealed() const { return sealed_at_.load(std::memory_order_relaxed) != 0; }
 
  private:

@@ -22,8 +22,9 @@ class LongLists(unittest.TestCase):
 
     def fill(self, count: int, size: int) -> None:
         for i in range(count):
-            self.api.gateway.put(f"/registry/configmaps/default/m{i}", json.dumps({"kind": "ConfigMap", "apiVersion": "v1", "metadata": {
-                "name": f"m{i}", "annotations": {"filler": "x" * size}}}, separators=(",", ":")))
+            self.api.gateway.put(f"/registry/configmaps/default/m{i}", json.dumps({
+                "kind": "ConfigMap", "apiVersion": "v1",
+                "metadata": {"name": f"m{i}", "annotations": {"filler": "x" * size}}}, separators=(",", ":")))
 
     def assert_fails(self, path: str, reason: bytes) -> None:
         for form in FORMS:

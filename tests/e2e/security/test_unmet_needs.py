@@ -51,7 +51,8 @@ class NeedsTest(unittest.TestCase):
         self.api.create(f"{ADMISSION}{sort}admissionpolicies", named("p", spec={
             "failurePolicy": "Ignore", "matchConstraints": {"resourceRules": RULES}, **spec}))
         actions = {"validationActions": ["Deny"]} if sort == "validating" else {}
-        self.api.create(f"{ADMISSION}{sort}admissionpolicybindings", named("p", spec={"policyName": "p", **actions, **(binding or {})}))
+        self.api.create(f"{ADMISSION}{sort}admissionpolicybindings", named("p", spec={
+            "policyName": "p", **actions, **(binding or {})}))
 
     def webhook(self, sort: str, name: str, condition: str = "true", **more: Any) -> None:
         def admit(_: Any, review: Any) -> Any:
@@ -132,7 +133,8 @@ class Keys(NeedsTest):
         self.restart()
         self.api.create(BOXES, box("b", color="red"))
         crd = self.take_out(key)
-        self.policy(paramKind={"apiVersion": "t.example/v1", "kind": "Box"}, validations=[{"expression": "params.spec.color != 'red'"}],
+        self.policy(paramKind={"apiVersion": "t.example/v1", "kind": "Box"},
+                    validations=[{"expression": "params.spec.color != 'red'"}],
                     binding={"paramRef": {"name": "b", "parameterNotFoundAction": "Allow"}})
         self.api.gateway.put(*crd)
         self.assertEqual(self.write(), 422)
