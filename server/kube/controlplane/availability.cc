@@ -80,19 +80,22 @@ void Availability::Check(const RemoteApis::List& apis, net::Executor& executor,
 void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
                        absl::AnyInvocable<void()> done) {
   auto take_plain = [this, api, &executor, done = std::move(done)](const Response& plain) mutable {
-    if (!plain.ok() || plain->status / 100 != 2) {
+    if (!plain.ok()) {
+      face_.apis.Record(*api, std::nullopt);
       TakeFailure(*api, plain);
       return done();
     }
     Get(*api, "/apis", kAcceptAggregated, executor,
-        [this, api, list = plain->body, done = std::move(done)](const Response& all) mutable {
+        [this, api, plain, done = std::move(done)](const Response& all) mutable {
           std::optional<Json> resources;
           if (all.ok() && all->status == 200)
             resources =
                 ResourcesOfAggregatedList(ParseBoundedJson(all->body), api->group, api->version);
-          if (!resources) resources = ResourcesOfPlainList(ParseBoundedJson(list));
+          if (!resources && plain->status == 200)
+            resources = ResourcesOfPlainList(ParseBoundedJson(plain->body));
           face_.apis.Record(*api, std::move(resources));
-          Tell(*api, true, "Passed", "all checks passed");
+          plain->status / 100 == 2 ? Tell(*api, true, "Passed", "all checks passed")
+                                   : TakeFailure(*api, plain);
           done();
         });
   };
@@ -113,7 +116,6 @@ void Availability::TakeFailure(const RemoteApi& api, const Response& response) {
   const absl::Status& status = response.status();
   std::string why(status.message());
   if (FromMember(status, false).lacks_key) return;  // that says nothing about the Service
-  face_.apis.Record(api, std::nullopt);
   if (absl::IsNotFound(status)) return Tell(api, false, "ServiceNotFound", why);
   const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   if (!status.ok() && !is_silent) return Tell(api, false, "ServiceAccessError", why);

@@ -63,6 +63,11 @@ RemoteApis::List RemoteApis::All() {
 
 void RemoteApis::Record(const RemoteApi& api, std::optional<Json> resources) {
   const std::lock_guard lock(mutex_);
+  // Once another member finds it available, it counts as unchecked.
+  if (!resources && !api.is_available) {
+    checked_.erase(api.backend);
+    return;
+  }
   const auto [known, is_new] = checked_.try_emplace(api.backend);
   if (!resources) {
     known->second = nullptr;

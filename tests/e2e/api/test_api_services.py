@@ -112,6 +112,7 @@ class ApiServices(ClusterTest):
         self.assertEqual(self.discovered()[0]["freshness"], "Current")
 
     def test_its_own_aggregated_discovery_is_preferred(self):
+        self.server.pages[GROUP] = lambda *_: None
         self.server.pages["/apis"] = lambda *_: {"kind": "APIGroupDiscoveryList", "items": [{
             "metadata": {"name": "metrics.k8s.io"}, "versions": [{"version": "v1beta1", "resources": [{"resource": "racks"}]}]}]}
         wait_for("its resources", lambda: [each["resource"] for each in self.discovered()[0].get("resources", ())] == ["racks"])
