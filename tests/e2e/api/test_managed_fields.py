@@ -42,7 +42,8 @@ class ManagedFields(ClusterTest):
         self.map = f"{MAPS}/{self.name}"
 
     def create(self, path: str = MAPS, managers: list[Json] | None = None, **body: Any) -> Json:
-        return self.api.create(path + "?fieldManager=creator", {**body, "metadata": {"name": self.name, "managedFields": managers}})
+        metadata = {"name": self.name, "managedFields": managers}
+        return self.api.create(path + "?fieldManager=creator", {**body, "metadata": metadata})
 
     def apply(self, path: str, manager: str, body: Json, expected: int = 200) -> Json:
         status, value = self.api.request("PATCH", f"{path}?fieldManager={manager}", body,
@@ -91,6 +92,14 @@ class ManagedFields(ClusterTest):
         before = self.set_managers(entry("one", "a", operation="Apply"), entry("two", "a", operation="Apply"))
         self.assertEqual(self.apply(self.map, "one", body), before)
         self.assertEqual([each.get("time") for each in entries(self.apply(self.map, "zed", body))], [None, LONG_AGO, LONG_AGO])
+
+    def test_a_namespace_condition_without_a_time_has_null(self) -> None:
+        change = {"status": {"conditions": [{"type": "Seen", "status": "True"}]}}
+        first = self.api.patch(CORE + "/status", change)
+        self.assertIsNone(first["status"]["conditions"][0]["lastTransitionTime"])
+        self.assertEqual(self.api.patch(CORE + "/status", change), first)
+        self.assertEqual(self.api.patch(CORE, {}), first)
+        self.assertIn(b"Seen", self.api.response("GET", CORE, headers={"Accept": "application/vnd.kubernetes.protobuf"}).body)
 
     def test_an_apply_names_its_kind(self) -> None:
         self.create()
