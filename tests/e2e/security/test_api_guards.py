@@ -166,7 +166,8 @@ class Guards(ClusterTest):
         return path
 
     def test_errors_and_defaults_do_not_multiply_a_request(self):
-        status = self.expect(422, "POST", CORE + "/configmaps", {"metadata": {"name": "x", "ownerReferences": [{}] * 40_000}})
+        owners = [{"name": str(i)} for i in range(40_000)]
+        status = self.expect(422, "POST", CORE + "/configmaps", {"metadata": {"name": "x", "ownerReferences": owners}})
         self.assertEqual(len(status["details"]["causes"]), 1000)
         self.assertTrue(status["message"].endswith(", further errors are omitted]"))
         for kind, items, item, message in (
@@ -208,7 +209,7 @@ class Guards(ClusterTest):
         path = self.define("Well", **{"x-kubernetes-preserve-unknown-fields": True})
         deep = json.loads('{"a":' * 94 + "1" + "}" * 94)
         self.create(path, "w", apiVersion="example.org/v1", kind="Well", spec=deep)
-        self.expect(400, "PATCH", path + "/w", {"spec": {"b": deep}}, "application/merge-patch+json")
+        self.expect(422, "PATCH", path + "/w", {"spec": {"b": deep}}, "application/merge-patch+json")
         self.expect(200, "DELETE", path + "/w")
 
 

@@ -87,6 +87,16 @@ class ReviewRetries(unittest.TestCase):
         self.check({"307": (True, 1), "308": (True, 1)})
         self.assertEqual({spec["token"] for spec in self.hooks.specs["moved-token"]}, {"307", "308"})
 
+    def test_a_policy_sees_that_the_authorizer_failed(self):
+        group = "/apis/admissionregistration.k8s.io/v1/validatingadmission"
+        check = "authorizer.serviceAccount('a', 'b').group('').resource('pods').name('410-410-410').check('get')"
+        self.api.create(group + "policies", {"metadata": {"name": "p"}, "spec": {
+            "validations": [{"expression": f"!{check}.errored()"}], "matchConstraints": {"resourceRules": [
+                {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["limitranges"]}]}}})
+        self.api.create(group + "policybindings",
+                        {"metadata": {"name": "p"}, "spec": {"policyName": "p", "validationActions": ["Deny"]}})
+        self.assertIn("failed expression", str(self.api.request("POST", CORE + "/limitranges", {"metadata": {"name": "l"}})))
+
     def test_an_admission_webhook_may_redirect(self):
         self.hooks.pages["/admit"] = lambda *_: (307, "/moved-admit")
         self.hooks.pages["/moved-admit"] = lambda _, review: {**review, "response": {

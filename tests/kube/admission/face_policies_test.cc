@@ -25,7 +25,7 @@ class PoliciesTest : public FaceTest {
   static Json Rules(const char* group, const char* plural) {
     return {{"resourceRules", Json::array({{{"apiGroups", {group}},
                                             {"apiVersions", {"v1"}},
-                                            {"operations", {"CREATE", "UPDATE", "DELETE"}},
+                                            {"operations", {"*"}},
                                             {"resources", {plural}}}})}};
   }
   // A policy about config maps, with `spec` over it, bound under the same name.
@@ -166,12 +166,8 @@ TEST_F(PoliciesTest, ParametersAreObjects) {
   Must(422, "POST", kMaps, ConfigMap("two", {{"a", "1"}, {"b", "1"}}));
   Patch(200, std::string(kMaps) + "/limit", "merge", {{"data", {{"most", "2"}}}});
   Must(201, "POST", kMaps, ConfigMap("two", {{"a", "1"}, {"b", "1"}}));
-  Must(200, "PUT", std::string(kGroup) + "validatingadmissionpolicybindings/limited",
-       {{"metadata", {{"name", "limited"}}},
-        {"spec",
-         {{"policyName", "limited"},
-          {"validationActions", {"Deny"}},
-          {"paramRef", {{"name", "none"}, {"parameterNotFoundAction", "Deny"}}}}}});
+  Patch(200, std::string(kGroup) + "validatingadmissionpolicybindings/limited", "merge",
+        {{"spec", {{"paramRef", {{"name", "none"}}}}}});
   EXPECT_THAT(Must(422, "POST", kMaps, ConfigMap("m")).value("message", ""),
               HasSubstr("failed to configure binding: no params found for policy binding with "
                         "`Deny` parameterNotFoundAction"));

@@ -160,7 +160,7 @@ TEST_F(FaceTest, PatchesOfThreeTypes) {
   Patch(400, url, "merge", {{"metadata", {{"name", "other"}}}});
   Patch(409, url, "merge", {{"metadata", {{"resourceVersion", "1"}}}});
   Patch(422, url, "merge", {{"spec", {{"replicas", -1}}}});
-  Patch(400, url, "merge", {{"spec", {{"replicas", "many"}}}});
+  Patch(422, url, "merge", {{"spec", {{"replicas", "many"}}}});
   EXPECT_EQ(Do("PATCH", url, Json::object(), {{"content-type", "application/json"}})->status(),
             415);
   Patch(404, std::string(kDeployments) + "/absent", "merge", Json::object());

@@ -90,7 +90,7 @@ TEST(FieldSet, PathsReadAsInMessages) {
 TEST(FieldSet, KnowsWhatIsNone) {
   EXPECT_TRUE(IsFieldSet(Parse(R"({"f:a":{".":{},"k:{\"n\":1}":{},"v:1":{},"i:0":{}}})")));
   for (const char* bad : {"[]", "3", R"({"a":{}})", R"({"f:a":1})", R"({"k:[]":{}})", R"({"f":{}})",
-                          R"({"i:x":{}})", R"({"x:a":{}})", R"({"k:{":{}})", R"({".":1})"})
+                          R"({"i:x":{}})", R"({"k:a":{}})", R"({"k:{":{}})", R"({".":1})"})
     EXPECT_FALSE(IsFieldSet(Parse(bad))) << bad;
 }
 

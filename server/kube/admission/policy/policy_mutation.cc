@@ -1,5 +1,6 @@
 #include "server/kube/admission/policy/policy_mutation.h"
 
+#include <cmath>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,12 +33,24 @@ Result<Done> CheckTypeNames(const cel::Value& value, const std::string& expected
   return outcome;
 }
 
+// Go writes 6.0 as 6, so a computed double can fill an integer field.
+void MakeWholeDoublesIntegers(Json& value) {
+  if (value.is_number_float()) {
+    const double number = value.get<double>();
+    if (std::abs(number) < 0x1p63 && number == std::trunc(number))
+      value = static_cast<int64_t>(number);
+  } else if (value.is_structured()) {
+    for (Json& part : value) MakeWholeDoublesIntegers(part);
+  }
+}
+
 Result<Json> MutationAsJson(const cel::Value& result, cel::Budget& budget) {
   if (result.is_error()) return BadRequest(std::string(result.text()));
   std::optional<Json> json = cel::ToJson(result, budget);  // first, as it bounds the size
   if (!json || MeasureJson(*json).depth > kMaxJsonDepth)
     return BadRequest("the expression's result cannot be converted to JSON");
   KUBE_RETURN_IF_ERROR(CheckTypeNames(result, ""));
+  MakeWholeDoublesIntegers(*json);
   return *std::move(json);
 }
 
