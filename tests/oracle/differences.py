@@ -161,7 +161,8 @@ CHANGED_IN_RELEASE = [
     (36, "Service", "spec.loadBalancerIP", "the warning about leading zeros is worded differently",
      r"^warnings.*spec\.loadBalancerIP: non-standard IP address"),
     (35, "CSIDriver", "spec.serviceAccountTokenInSecrets", "the field exists", r"spec\.serviceAccountTokenInSecrets"),
-    (36, "CSIDriver", "spec.preventPodSchedulingIfMissing", "the field exists", r"spec\.preventPodSchedulingIfMissing"),
+    (36, "CSIDriver", "spec.preventPodSchedulingIfMissing", "the field exists, and its change counts in the generation",
+     r"spec\.preventPodSchedulingIfMissing|generation: upstream None, Pintle 1"),
 
     # Other groups
 ]

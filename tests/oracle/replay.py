@@ -84,7 +84,8 @@ def read(directory: str | pathlib.Path) -> list[Request]:
             request = Request(f"{path.name}:{number}", line, objects[0], objects[1] if is_update else None,
                               part[0] if part else "")
             requests.setdefault(request.key, request)
-    return list(requests.values())
+    # Events come last, as their namespaces stay, and could collide with a replayed Namespace.
+    return sorted(requests.values(), key=lambda request: request.kind == "Event")
 
 
 @functools.cache

@@ -34,7 +34,7 @@ void ValidateServicePorts(const Json& service, bool is_new, FieldErrors& errors)
       AddDuplicate(errors, at + ".nodePort", ports[i]["nodePort"]);
     } else if (node_port != 0 && is_new &&
                port_of_node_port.emplace(node_port, port).first->second != port) {
-      AddInvalid(errors, at + ".nodePort", node_port, "provided port is already allocated");
+      return AddInvalid(errors, at + ".nodePort", node_port, "provided port is already allocated");
     }
     const std::string number = protocol + std::to_string(port);
     if (!numbers.insert(number).second) {
