@@ -150,8 +150,33 @@ def reason_in_sweep(probe, difference):
 
 # What a release after 1.34 changed: the release, the kinds, the field, the change, and a pattern for the difference as it is
 # printed. A row applies only to an older kube-apiserver.
+# A second pattern narrows it to the replayed requests that match.
+POD_LEVEL = r'"dnsPolicy": "\w+", "resources"'  # keys are sorted
 CHANGED_IN_RELEASE = [
     # Pods and workloads
+    (36, "Job", "spec.template.spec", "a suspended Job's resources may change, and other changes have this path",
+     r"^errors\.spec\.template(: .*immutable', Pintle None|\.spec: upstream None.*immutable)|422, Pintle 200 .*invalid: spec\.template: ",
+     '"suspend": true'),
+    (36, ".*", "initContainers.resizePolicy", "only a sidecar may restart", r"'RestartContainer\\?' for non-sidecar"),
+    (36, ".*", "restartPolicyRules", "they may restart all containers, and a sidecar may have them",
+     r'value: "RestartAllContainers"|restartPolicyRules are not allowed for init'),
+    (36, ".*", "initContainers.restartPolicy", "restart rules need it", r"initContainers\[\d+\]\.restartPolicy: .*Required"),
+    (36, "Pod", "projected.sources.podCertificate", "the oracle turns on its gate, as 1.37 does",
+     r"\.podCertificate|no sources provided', Pintle None|sources\[\d+\]: upstream 'EMPTY'|Pintle 422 .*conflicting duplicate",
+     '"podCertificate"'),
+    (36, "Pod", "status.extendedResourceClaimStatus", "a resource may have several requests", r"requestMappings.*Duplicate"),
+    (35, "Pod", "volumeMounts.volumeStatus", "the field exists", r"unknown field .*\.volumeStatus"),
+    (36, "Pod", "status.nodeAllocatableResourceClaimStatuses", "the field exists", r"unknown field .*\.nodeAllocatable"),
+    (36, "Pod", "spec.resources", "it can be resized",
+     r"pod-level resources cannot be resized|(spec: upstream None|422, Pintle 200).*QOS Class may not change", POD_LEVEL),
+    (36, "Pod", "initContainers.resources", "all can be resized, and errors name the container",
+     r"non-sidecar init containers are immutable|sidecar containers are mutable"),
+    (36, "Pod", "containers.resizePolicy", "a resize cannot change it", r"200, Pintle 422 .*only cpu and memory resources are mut",
+     '"resizePolicy"'),
+    (37, "Pod", "spec.resources", "it gets default limits, and no defaults in a plain update",
+     r"^errors\.spec\.resources\.requests: .*Pintle None|200, Pintle 422 .*QOS Class may not change", POD_LEVEL),
+    (37, "Pod", "status.qosClass", "a create cannot set it", r"status\.qosClass", '"qosClass"'),
+    (37, ".*", "securityContext.seLinuxChangePolicy", "it may be MountOption", r'Unsupported value: "MountOption"'),
 
     # Core, networking and storage
     (35, "Node", "status.declaredFeatures", "the field exists", r"status\.declaredFeatures"),
@@ -168,9 +193,10 @@ CHANGED_IN_RELEASE = [
 ]
 
 
-def reason_in_release(kind: str, difference, minor: int) -> str | None:
-    return next((f"{field}: since 1.{release}, {change}." for release, kinds, field, change, pattern in CHANGED_IN_RELEASE
-                 if minor < release and re.fullmatch(kinds, kind) and re.search(pattern, str(difference))), None)
+def reason_in_release(kind: str, difference, minor: int, request: str = "") -> str | None:
+    return next((f"{field}: since 1.{release}, {change}." for release, kinds, field, change, pattern, *only in CHANGED_IN_RELEASE
+                 if minor < release and re.fullmatch(kinds, kind) and re.search(pattern, str(difference))
+                 and (not only or not request or re.search(only[0], request))), None)
 
 
 # Reason → the kind and the paths of the fields.

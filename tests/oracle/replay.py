@@ -155,7 +155,7 @@ def compare(request: Request, upstream: Outcome, pintle: Outcome, minor: int, kn
     for step, theirs in upstream.items():
         ours = pintle[step]
         for each in comparison.compare_responses(theirs, ours) + comparison.compare_error_fields(theirs, ours):
-            if reason := differences.reason_in_release(request.kind, each, minor):
+            if reason := differences.reason_in_release(request.kind, each, minor, request.key):
                 reasons.add(reason)
             else:
                 unknown.append(f"{step}: {each}")

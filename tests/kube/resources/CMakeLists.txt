@@ -10,6 +10,7 @@ pintle_test(kube_resources_test
     job_kinds_test.cc
     network_kinds_test.cc
     pod_parts_test.cc
+    pod_rules_test.cc
     policy_kinds_test.cc
     rbac_test.cc
     rows_test.cc

@@ -26,9 +26,10 @@ void SetDaemonSetDefaults(Json& object) {
     SetDefault(MakeObject(object["metadata"], "annotations"), kTemplateGeneration, "0");
   Json& spec = MakeObject(object, "spec");
   Json& strategy = MakeObject(spec, "updateStrategy");
-  if (strategy["type"] == "RollingUpdate") {
+  const bool rolls = strategy["type"] == "RollingUpdate";
+  if (rolls || strategy.contains("rollingUpdate")) {
     Json& rolling = MakeObject(strategy, "rollingUpdate");
-    SetDefault(rolling, "maxUnavailable", 1);
+    SetDefault(rolling, "maxUnavailable", rolls ? 1 : 0);
     SetDefault(rolling, "maxSurge", 0);
   }
   SetPodTemplateDefaults(spec);

@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <map>
+#include <span>
 
 #include "object/times.h"
 #include "server/kube/document/path.h"
@@ -28,13 +30,40 @@ void SetPodDefaults(Json& object) {
   SetPodStatusDefaults(object);
 }
 
+// `path` leads through every item of a list.
+bool HasNestedField(const Json& value, std::span<const char* const> path) {
+  if (path.empty() || value.is_null()) return !value.is_null();
+  if (!value.is_array()) return HasNestedField(At(value, {path[0]}), path.subspan(1));
+  return std::any_of(value.begin(), value.end(),
+                     [&](const Json& item) { return HasNestedField(item, path); });
+}
+
+void EraseNestedField(Json& value, std::span<const char* const> path) {
+  if (value.is_array()) {
+    for (Json& item : value) EraseNestedField(item, path);
+  } else if (value.contains(path[0])) {
+    if (path.size() > 1) return EraseNestedField(value[path[0]], path.subspan(1));
+    value.erase(path[0]);
+  }
+}
+
+// A field whose feature gate is off stays only in a pod that has it already. Templates keep theirs,
+// or a stored Deployment would never match its new ReplicaSet.
+void DropAlphaPodField(Json& pod, const Json& old, std::initializer_list<const char*> path) {
+  if (HasNestedField(pod, path) && !HasNestedField(old, path)) EraseNestedField(pod, path);
+}
+
+void DropStopSignals(Json& pod, const Json& old) {
+  for (const char* list : {"containers", "initContainers"})
+    DropAlphaPodField(pod, old, {"spec", list, "lifecycle", "stopSignal"});
+}
+
 void PreparePodForCreate(Json& object, absl::Time now) {
+  DropStopSignals(object, Json());
   CopyAppArmorAnnotations(object);
   MergeLabelKeys(object);
   SetPodResourceDefaults(object["spec"]);
-  const std::string sent = StringAt(object, {"status", "qosClass"});  // upstream keeps it
-  object["status"] = {{"phase", "Pending"},
-                      {"qosClass", sent.empty() ? QosClass(At(object, {"spec"})) : sent}};
+  object["status"] = {{"phase", "Pending"}, {"qosClass", QosClass(At(object, {"spec"}))}};
   if (At(object, {"spec", "schedulingGates"}).empty()) return;
   object["status"]["conditions"] =
       Json::array({{{"type", "PodScheduled"},
@@ -80,6 +109,10 @@ void KeepObservedGenerations(Json& pod, const Json& old) {
 
 // An older client omits these. An empty list clears one.
 void KeepOmittedStatus(Json& pod, const Json& old, absl::Time /*now*/) {
+  DropAlphaPodField(pod, old, {"status", "nodeAllocatableResourceClaimStatuses"});
+  for (const char* list :
+       {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"})
+    DropAlphaPodField(pod, old, {"status", list, "volumeMounts", "volumeStatus"});
   KeepObservedGenerations(pod, old);
   for (const char* name : {"qosClass", "observedGeneration", "resourceClaimStatuses",
                            "extendedResourceClaimStatus", "nodeAllocatableResourceClaimStatuses"}) {
@@ -179,7 +212,10 @@ Resource PodRow() {
   row.set_defaults = SetPodDefaults;
   row.set_status_defaults = SetPodStatusDefaults;
   row.prepare_for_create = PreparePodForCreate;
-  row.prepare_for_update = KeepOmittedResources;
+  row.prepare_for_update = [](Json& pod, const Json& old) {
+    DropStopSignals(pod, old);
+    KeepOmittedResources(pod, old);
+  };
   row.validate = ValidatePod;
   row.warn = [](const Json& pod, const Json* old, Warnings& warnings) {
     if (old != nullptr) return;
