@@ -128,6 +128,8 @@ TEST(Defaults, OfWorkloads) {
     kept["spec"]["template"] = Json::parse(kTemplate);
     kept["spec"].update(Json::parse(test.spec));
     kept["status"] = Json::parse(test.status);
+    if (std::string_view(test.kind) == "DaemonSet")
+      kept["metadata"]["annotations"]["deprecated.daemonset.template.generation"] = "0";
     const std::string text = kept.dump();
     CheckDefaults({test.kind, kSentWorkload, text.c_str()});
   }

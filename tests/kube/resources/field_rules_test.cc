@@ -74,7 +74,7 @@ TEST(FieldRules, AreEnforced) {
   ExpectProblems(
       "Node", "{}",
       {{R"({"status":{"capacity":{"cpu":"-1"},"allocatable":{"cpu":"1"}}})",
-        {R"(status.capacity[cpu]: Invalid value: "-1": must be greater than or equal to 0)"}}});
+        {R"(status.capacity.cpu: Invalid value: "-1": must be greater than or equal to 0)"}}});
   ExpectProblems("IPAddress", R"({"metadata":{"name":"10.0.0.1"}})",
                  {{"{}", {"spec.parentRef: Required value"}}});
 }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "server/kube/resources/batch/cron_schedule.h"
+#include "server/kube/resources/update_errors.h"
 #include "tests/kube/resources/kinds.h"
 
 namespace pintle::server::kube {
@@ -158,9 +159,11 @@ TEST(CronJobs, AreFilledInAndChecked) {
 }
 
 TEST(CronJobs, KeepAStoredScheduleThatIsNoLongerValid) {
-  Json stored = Json::parse(kCronJob);
+  Json stored = Created("CronJob", kCronJob);
   stored["spec"]["schedule"] = "@every inf";
-  ExpectUpdateProblems("CronJob", stored.dump().c_str(), {{R"({"spec":{"suspend":true}})", {}}});
+  Json suspended = stored;
+  suspended["spec"]["suspend"] = true;
+  EXPECT_TRUE(NewErrorsOf(Row("CronJob"), nullptr, suspended, stored).empty());
 }
 
 constexpr const char* kController = R"({"spec":{"template":{"metadata":{"labels":{"app":"a"}},

@@ -55,15 +55,15 @@ inline Json Created(std::string_view kind, std::string_view text) {
   return object;
 }
 
-struct Change {
+struct PatchCase {
   const char* patch;  // merge patch on the base of the table
   Lines problems;
 };
 
 // Creates of `base` with each change.
 inline void ExpectProblems(std::string_view kind, const char* base,
-                           const std::vector<Change>& changes) {
-  for (const Change& change : changes) {
+                           const std::vector<PatchCase>& changes) {
+  for (const PatchCase& change : changes) {
     Json sent = Json::parse(base);
     sent.merge_patch(Json::parse(change.patch));
     EXPECT_THAT(Problems(kind, Created(kind, sent.dump())),
@@ -74,9 +74,9 @@ inline void ExpectProblems(std::string_view kind, const char* base,
 
 // Updates of `base`, which is kept.
 inline void ExpectUpdateProblems(std::string_view kind, const char* base,
-                                 const std::vector<Change>& changes) {
+                                 const std::vector<PatchCase>& changes) {
   const Json old = Created(kind, base);
-  for (const Change& change : changes) {
+  for (const PatchCase& change : changes) {
     Json sent = old;
     sent.merge_patch(Json::parse(change.patch));
     const Json changed = Arrive(kind, sent.dump());

@@ -79,8 +79,8 @@ TEST(Update, OfGatedPodsNarrowsWhereTheyMayRun) {
         {"spec.schedulingGates[0].name: Forbidden: only deletion is allowed, but found new "
          "scheduling gate 'a.b/new'"}},
        {R"({"spec":{"nodeSelector":{"disk":"hdd"}}})",
-        {"spec.nodeSelector: Invalid value: {\"disk\":\"hdd\"}: only additions "
-         "are allowed"}}});
+        {"spec.nodeSelector: Invalid value: {\"disk\":\"hdd\"}: only additions to "
+         "spec.nodeSelector are allowed (no mutations or deletions)"}}});
 }
 
 TEST(Update, KeepsSelectors) {

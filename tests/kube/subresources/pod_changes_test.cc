@@ -58,6 +58,10 @@ TEST_F(PodChangeTest, ResizeChangesOnlyCpuAndMemory) {
 }
 
 TEST_F(PodChangeTest, ResizeIsHeldToLimitRangesAndQuotas) {
+  // The quota needs a request of every container.
+  Change(200, "resize",
+         R"({"spec":{"initContainers":[{"name":"i","resources":{"requests":{"cpu":"0"}}},
+      {"name":"s","resources":{"requests":{"cpu":"0"}}}]}})");
   Must(201, "POST", StrCat(kDefault, "limitranges"), Json::parse(R"({"metadata":{"name":"l"},
       "spec":{"limits":[{"type":"Pod","max":{"memory":"30Mi"}}]}})"));
   EXPECT_THAT(Message(Resize(403, R"({"limits":{"memory":"40Mi"}})")),
@@ -128,6 +132,20 @@ TEST_F(PodChangeTest, ANewPodsLabelKeysAreMergedIntoItsSelectors) {
   EXPECT_EQ(Must(201, "POST", dry_run, pod)[term]["labelSelector"], merged);
   pod[term]["matchLabelKeys"].push_back("last");
   Must(422, "POST", dry_run, pod);
+}
+
+TEST_F(PodChangeTest, HostProcessesCountAsPrivilegedUnlessTheyAreStored) {
+  Json pod = Pod("stored");
+  pod["spec"]["hostNetwork"] = true;
+  pod["spec"]["securityContext"]["windowsOptions"]["hostProcess"] = true;
+  Json stored = Must(201, "POST", kPods, pod);
+  KubeOptions options;
+  options.admission.allows_privileged = false;
+  Start(std::move(options));
+  stored["metadata"]["labels"]["a"] = "b";
+  Must(200, "PUT", StrCat(kPods, "/stored"), stored);
+  pod["metadata"]["name"] = "new";
+  Must(422, "POST", kPods, pod);
 }
 
 TEST_F(PodChangeTest, BindingsNameThePodInTheBody) {

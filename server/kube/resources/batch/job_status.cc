@@ -86,7 +86,7 @@ class JobStatusUpdate {
   }
 
   void ValidateCounts() {
-    if (Changes({"ready", "active"}) && Count("ready") > Count("active"))
+    if (Changes({"ready", "active"}) && !Now("ready").is_null() && Count("ready") > Count("active"))
       Reject("ready", "cannot set more ready pods than active");
     if (Count("failed") < IntAt(old_, {"status", "failed"}))
       Reject("failed", "cannot decrease the failed counter");
