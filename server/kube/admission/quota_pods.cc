@@ -100,8 +100,8 @@ bool PodIsInScope(const Json& expression, const Json& pod) {
   if (scope == "PriorityClass")
     return MatchesClasses(expression, {StringAt(pod, {"spec", "priorityClassName"})});
   if (scope == "CrossNamespacePodAffinity") return ReachesOtherNamespaces(pod);
-  std::string qos = StringAt(pod, {"status", "qosClass"});
-  if (qos.empty()) qos = QosClass(At(pod, {"spec"}));
+  // Upstream trusts status.qosClass, with which a pod's creator could choose the scope.
+  const std::string qos = QosClass(At(pod, {"spec"}));
   return scope == (qos == "BestEffort" ? "BestEffort" : "NotBestEffort");
 }
 
@@ -148,7 +148,7 @@ const QuotaEvaluator kPodEvaluator = {
         "spec.affinity spec.overhead spec.priorityClassName spec.resources spec.containers.name "
         "spec.containers.resources spec.initContainers.name spec.initContainers.resources "
         "spec.initContainers.restartPolicy status.conditions.reason status.conditions.type "
-        "status.phase status.qosClass status.containerStatuses.allocatedResources "
+        "status.phase status.containerStatuses.allocatedResources "
         "status.containerStatuses.name status.containerStatuses.resources "
         "status.initContainerStatuses.allocatedResources status.initContainerStatuses.name "
         "status.initContainerStatuses.resources",

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "object/text.h"
+#include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
 #include "server/kube/resources/resource_names.h"
 
