@@ -6,7 +6,6 @@
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/document/path.h"
-#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -32,11 +31,6 @@ cel::AccessDecision DecideFor(const PlanContext& context, const cel::AccessQuest
                     .path = question.path,
                     .selectors = SelectorsOf(question.field_selector, question.label_selector),
                     .asked_by = context.info.user};
-  if (!question.field_selector.empty() && question.resource == "pods") {
-    const absl::StatusOr<FieldSelector> selector =
-        FieldSelector::Parse(FindResource("", "v1", "pods")->field_labels, question.field_selector);
-    if (selector.ok()) wanted.node = selector->RequiredValue("spec.nodeName");
-  }
   Decision decision = context.authorizer->Authorize(wanted);
   return {decision.allowed, std::move(decision.reason),
           decision.has_failed ? "an authorization webhook did not respond" : ""};

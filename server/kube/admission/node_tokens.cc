@@ -39,8 +39,10 @@ Result<Json> ReadExisting(const StoreView& view, const char* group, const char* 
                           const ObjectKey& key) {
   const Resource& resource = *FindResource(group, "v1", plural);
   KUBE_ASSIGN_OR_RETURN(std::optional<Stored> found, ReadObject(view, resource, key));
-  if (!found) return NotFound(resource, key.name);
-  return std::move(found->object);
+  if (found) return std::move(found->object);
+  StatusError error = NotFound(resource, key.name);
+  error.message.replace(0, resource.plural.size(), resource.singular);  // as upstream's listers do
+  return error;
 }
 
 // `sources`: a pod's volume, or the spec of a PersistentVolume. Empty: it has no CSI driver.
@@ -111,7 +113,6 @@ std::string AgainstAudience(const PlanContext& context, const Json& spec, const 
 
 Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node, const Json& spec,
                             const StoreView& view) {
-  static const Resource* const pods = FindResource("", "v1", "pods");
   const std::string& account = context.info.name;
   const Json& reference = At(spec, {"boundObjectRef"});
   const std::string pod = StringAt(reference, {"name"});
@@ -121,11 +122,10 @@ Result<Done> CheckNodeToken(const PlanContext& context, const std::string& node,
   if (StringAt(reference, {"uid"}).empty())
     return Forbidden(*context.info.resource, account,
                      "node requested token with a pod binding without a uid");
-  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> found,
-                        ReadObject(view, *pods, {context.info.name_space, pod}));
-  if (!found) return NotFound(*pods, pod);
-  std::string why = AgainstToken(node, reference, found->object);
-  if (why.empty()) why = AgainstAudience(context, spec, found->object, view);
+  KUBE_ASSIGN_OR_RETURN(const Json bound,
+                        ReadExisting(view, "", "pods", {context.info.name_space, pod}));
+  std::string why = AgainstToken(node, reference, bound);
+  if (why.empty()) why = AgainstAudience(context, spec, bound, view);
   if (why.empty()) return Done{};
   return Forbidden(*context.info.resource, account, why);
 }

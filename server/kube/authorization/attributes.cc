@@ -19,7 +19,6 @@ void NarrowBySelector(const RequestInfo& info, Attributes& attributes) {
   if (!selector.ok()) return;  // the list refuses it
   if (info.verb != Verb::kDeleteCollection)
     attributes.name = selector->RequiredValue("metadata.name");
-  attributes.node = selector->RequiredValue("spec.nodeName");
 }
 
 // The same as the other server will read it.

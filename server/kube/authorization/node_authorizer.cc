@@ -77,6 +77,8 @@ std::span<const NodeRule> NodeRules() {
       {kSingle, "*", "*", kNever, "can only get individual resources of this type"},
       {"serviceaccounts", "", "get", kIfRelated},
       {"serviceaccounts", "token", "create", kIfRelated},
+      {"serviceaccounts", "*", "create", kNever,
+       "can only create token subresource of serviceaccount"},
       {"serviceaccounts", "*", "*", kNever,
        "can only create tokens for individual service accounts"},
       {kCsiNode, "", "get update patch delete", kIfNamesake,

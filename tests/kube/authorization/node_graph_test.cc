@@ -39,7 +39,7 @@ constexpr std::string_view kNotEdges =
     "schedulingGates.name allocatedResourcesStatus.name .schedulerName .signerName .resourceName "
     ".requestName .gmsaCredentialSpecName .runAsUserName .diskName .shareName .datasetName .pdName "
     ".initiatorName .storagePolicyName fileKeyRef.volumeName scaleIO.volumeName "
-    "storageos.volumeName cephfs.secretFile";
+    "storageos.volumeName cephfs.secretFile image.imageRef .persistentVolumeReclaimPolicy";
 
 // Each field's path, and whether it may name an object.
 void ListSchemaPaths(const Definition& definition, const std::string& prefix,

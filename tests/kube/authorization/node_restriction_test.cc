@@ -253,7 +253,7 @@ TEST_F(NodeRestrictionTest, TokensAreForWhomThePodNames) {
       "volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}]})"));
   Must(201, "POST", kPods, pod, Admin());
   EXPECT_THAT(Why("POST", path, wanted("claiming", {"disks"})),
-              HasSubstr("persistentvolumeclaims \"data\" not found"));
+              HasSubstr("persistentvolumeclaim \"data\" not found"));
   Must(201, "POST", std::string(kDefault) + "persistentvolumeclaims", Json::parse(R"({
       "metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"volumeName":"v",
       "resources":{"requests":{"storage":"1Gi"}}}})"),
