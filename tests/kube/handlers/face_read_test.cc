@@ -427,7 +427,7 @@ TEST_F(FaceTest, WatchAsTable) {
 
 TEST_F(FaceTest, DiscoveryShowsTheTable) {
   EXPECT_THAT(Must(200, "GET", "/api")["versions"], ElementsAre("v1"));
-  EXPECT_EQ(Must(200, "GET", "/apis")["groups"][0]["name"], "admissionregistration.k8s.io");
+  EXPECT_EQ(Must(200, "GET", "/apis")["groups"][0]["name"], "apiregistration.k8s.io");
   EXPECT_EQ(Must(200, "GET", "/apis/apps")["preferredVersion"]["groupVersion"], "apps/v1");
   const Json list = Must(200, "GET", "/apis/apps/v1?timeout=32s");
   EXPECT_EQ(list["groupVersion"], "apps/v1");
@@ -449,7 +449,7 @@ TEST_F(FaceTest, DiscoveryShowsTheTable) {
                          "application/json"}});
   EXPECT_EQ(aggregated->headers().Get("content-type"),
             "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
-  EXPECT_EQ(aggregated->json()["items"][0]["metadata"]["name"], "admissionregistration.k8s.io");
+  EXPECT_EQ(aggregated->json()["items"][0]["metadata"]["name"], "apiregistration.k8s.io");
 }
 
 TEST_F(FaceTest, HealthAndDocuments) {
