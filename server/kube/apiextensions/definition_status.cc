@@ -75,11 +75,13 @@ void SettleApproval(Json& definition, absl::Time now) {
                is_approved ? "approved in " + approval : "not approved: " + Quoted(approval), now);
 }
 
-// kube-apiserver has set it on a CRD that was created as v1beta1.
-void DropOutdatedSchemaCondition(Json& definition) {
-  if (!HasCondition(definition, "NonStructuralSchema") ||
-      At(definition, {"spec", "preserveUnknownFields"}) == true)
-    return;
+// Only a CRD that was created as v1beta1 can have it.
+void SettleSchemaCondition(Json& definition, absl::Time now) {
+  const bool preserves = At(definition, {"spec", "preserveUnknownFields"}) == true;
+  if (preserves && !HasCondition(definition, "NonStructuralSchema"))
+    SetCondition(definition, "NonStructuralSchema", true, "Violations",
+                 "spec.preserveUnknownFields: Invalid value: true: must be false", now);
+  if (preserves || !HasCondition(definition, "NonStructuralSchema")) return;
   cel::CompileBudget budget;
   for (const Json& version : At(definition, {"spec", "versions"})) {
     FieldErrors errors;
@@ -122,7 +124,7 @@ void SettleDefinitionStatus(const Registry& registry, Json& definition, absl::Ti
                  now);
   }
   SettleApproval(definition, now);
-  DropOutdatedSchemaCondition(definition);
+  SettleSchemaCondition(definition, now);
 }
 
 }  // namespace pintle::server::kube

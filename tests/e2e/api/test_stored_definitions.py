@@ -103,9 +103,24 @@ class StoredDefinitions(ClusterTest):
         self.assertIn("failed rule: self == 'on'", self.warning(LABEL))
         self.assertEqual(self.warning({"spec": {"lid": "on"}}), "")
 
+    def test_crd_that_preserves_unknown_fields_is_not_structural(self) -> None:
+        crd = self.define()
+        crd["spec"]["preserveUnknownFields"] = True
+        self.store("apiextensions.k8s.io/customresourcedefinitions", crd)
+        self.assertTrue(has_condition(self.api.patch(CRD, LABEL), "NonStructuralSchema"))
+        self.assertFalse(has_condition(self.api.patch(CRD, {"spec": {"preserveUnknownFields": False}}), "NonStructuralSchema"))
+
+    def test_rules_for_the_items_of_an_object_cannot_run(self) -> None:
+        self.define(lids={"type": "array", "items": text("true")})
+        self.api.create(BOXES, box("a", lids=["on"]))
+        self.assertEqual(self.change(version(lids={"type": "object", "items": text("true")})), 200)
+        self.assertIn("rule compiler initialization error", self.api.request("PATCH", BOXES + "/a", LABEL)[1]["message"])
+        self.api.patch(BOXES + "/a", {"spec": {"lids": None}})
+
     def test_established_crd_rejects_an_invalid_ca_bundle(self) -> None:
         self.define()
-        webhook = {"conversionReviewVersions": ["v1"], "clientConfig": {"service": {"namespace": "n", "name": "s"}, "caBundle": "Cg=="}}
+        client = {"service": {"namespace": "n", "name": "s"}, "caBundle": "Cg=="}
+        webhook = {"conversionReviewVersions": ["v1"], "clientConfig": client}
         _, error = self.api.request("PATCH", CRD, {"spec": {"conversion": {"strategy": "Webhook", "webhook": webhook}}})
         self.assertIn("caBundle: Invalid value", error["message"])
 
