@@ -131,9 +131,6 @@ KNOWN_IN_SWEEP = {
     "Upstream does not check the range of a node port in a dry run.":
         lambda probe, difference: probe.field == "ServicePort.nodePort" and statuses(difference)[1] == 422
         and "not in the valid range" in difference.message,
-    "Upstream bug: it accepts an attribute name with more than one slash.":
-        lambda probe, difference: probe.field in ("DeviceConstraint.matchAttribute", "DeviceConstraint.distinctAttribute")
-        and probe.value.count("/") > 1 and statuses(difference) == (201, 422),
     "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
         lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
         and difference.path.startswith(".status.conditions"),
@@ -189,7 +186,23 @@ CHANGED_IN_RELEASE = [
     (36, "CSIDriver", "spec.preventPodSchedulingIfMissing", "the field exists, and its change counts in the generation",
      r"spec\.preventPodSchedulingIfMissing|generation: upstream None, Pintle 1"),
 
-    # Other groups
+    # Other groups. Without a server of 1.35, a changed path of an error is listed under 1.36, which has it.
+    (35, "CustomResourceDefinition", "format", "k8s-short-name and k8s-long-name are checked",
+     r"upstream 'unrecognized format \"k8s-(short|long)-name"),
+    (36, "CustomResourceDefinition", "format", "types other than string get the warning", r"None, Pintle 'unrecognized format"),
+    (36, "RuntimeClass", "scheduling.tolerations", "errors do not name it twice", r"^errors\.scheduling(\.tolerations)+\[\d+\]\."),
+    (36, "ResourceClaim(Template)?|ResourceSlice", "lists with keys", "a duplicate is reported at the item, and not at its key",
+     r"^errors\S*\](\.name|\.uid|\.deviceID|\.counterSet)?: upstream (None, Pintle )?'Duplicate value"),
+    (36, "ResourceClaim", "spec.devices", "the items of a list that is too long, or of an ambiguous request, are not checked",
+     r"^errors\.spec\.devices\.(config|constraints|requests)\[.*, Pintle None"),
+    (36, "ResourceSlice", "attributes, capacity and counters", "an invalid key is reported at the map",
+     r"^errors\S*\.(attributes|capacity|counters)(: upstream None|\[.*\]: upstream .*, Pintle None)"),
+    (35, "ResourceSlice", "spec.sharedCounters", "counters have slices of their own, and other limits",
+     r"must reference a counterSet|only one of `sharedCounters`|number of (shared )?counters|[cC]ounters: .*Too many"),
+    (35, "ResourceSlice", "spec.devices", "the limit with taints or counters is 64", r"spec\.devices: .*at most 64 items"),
+    (36, "ResourceSlice", "lists in attributes, and nodeAllocatableResourceMappings", "the fields exist",
+     r"upstream 'unknown field \S*\.(bools|ints|strings|versions|nodeAllocatableResourceMappings)\""),
+    (36, "ResourceSlice", "spec.driver", "upper case gets a warning", r"None, Pintle .*driver names should be lowercase"),
 ]
 
 

@@ -100,7 +100,7 @@ TEST(AdmissionPolicies, AreChecked) {
          "least one item"}},
        {R"({"spec":{"validations":[{"expression":" ","message":"a\nb"}]}})",
         {"spec.validations[0].expression: Required value: expression is not specified",
-         "spec.validations[0].message: Invalid value: \"a\\nb\": message must not contain line "
+         "spec.validations[0].message: Invalid value: \"a\\nb\": must not contain line "
          "breaks"}},
        {R"({"spec":{"paramKind":{"apiVersion":"a/b/c","kind":"K"}}})",
         {"spec.paramKind.apiVersion: Invalid value: \"a/b/c\": unexpected GroupVersion string: "
@@ -112,10 +112,10 @@ TEST(AdmissionPolicies, AreChecked) {
       "MutatingAdmissionPolicy",
       R"({"spec":{"reinvocationPolicy":"Never","matchConstraints":{"resourceRules":[
           {"operations":["CREATE"],"apiGroups":[""],"apiVersions":["v1"],"resources":["pods"]}]},
-          "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":"[]"}}]}})",
+          "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":"[JSONPatch{}]"}}]}})",
       {{"{}", {}},
        {R"({"spec":{"mutations":[{"patchType":"ApplyConfiguration",
-            "jsonPatch":{"expression":"[]"}}]}})",
+            "jsonPatch":{"expression":"[JSONPatch{}]"}}]}})",
         {"spec.mutations[0].applyConfiguration: Required value: must be specified when patchType "
          "is ApplyConfiguration",
          "spec.mutations[0].jsonPatch: Invalid value: \"{jsonPatch}\": must not be specified when "

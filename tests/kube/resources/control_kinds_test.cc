@@ -26,7 +26,7 @@ TEST(SigningRequests, AreChecked) {
       {{"{}", {}},
        {R"({"spec":{"request":"AAAA"}})",
         {"spec.request: Invalid value: \"AAAA\": PEM block type must be CERTIFICATE REQUEST"}},
-       {R"({"spec":{"usages":[]}})", {"spec.usages: Required value: usages must be provided"}},
+       {R"({"spec":{"usages":[]}})", {"spec.usages: Required value"}},
        {R"({"spec":{"usages":["signing","signing"]}})",
         {"spec.usages[1]: Duplicate value: \"signing\""}},
        {R"({"spec":{"signerName":"signer"}})",
@@ -34,7 +34,7 @@ TEST(SigningRequests, AreChecked) {
          "the form 'example.com/signer-name'"}},
        {R"({"spec":{"expirationSeconds":60}})",
         {"spec.expirationSeconds: Invalid value: 60: may not specify a duration less than 600 "
-         "seconds"}}});
+         "seconds (10 minutes)"}}});
 }
 
 Json WithConditions(const char* conditions) {
@@ -74,7 +74,7 @@ TEST(SigningRequests, AreDecidedThroughThePartForIt) {
   EXPECT_TRUE(errors.empty());
   EXPECT_EQ(issued["status"]["certificate"], kIssuedCertificate);
   Json another = issued;
-  another["status"]["certificate"] = "BBBB";
+  another["status"]["certificate"] = "";
   status.validate(another, issued, errors);
   EXPECT_EQ(errors.size(), 1U);
 }
@@ -89,7 +89,7 @@ TEST(SigningRequests, KeepTheirDecision) {
                                         {"type":"Approved","status":"False"}])")),
       (Lines{"status.conditions[1].status: Unsupported value: \"False\": supported values: "
              "\"True\"",
-             "status.conditions[1].type: Invalid value: \"Approved\": Approved and Denied "
+             "status.conditions: Invalid value: \"Approved\": Approved and Denied "
              "conditions are mutually exclusive"}));
   EXPECT_EQ(CellsOf("CertificateSigningRequest",
                     R"({"spec":{"signerName":"e.com/s","username":"u","expirationSeconds":86400},
@@ -136,7 +136,7 @@ TEST(PriorityLevels, AreCheckedAndPrinted) {
         {"spec.limited.limitResponse.queuing.handSize: Invalid value: 8: should not be greater "
          "than queues (4)"}},
        {R"({"spec":{"type":"Exempt","limited":null}})",
-        {"spec.type: Invalid value: \"Exempt\": type must be 'Exempt' if and only if name is "
+        {"spec.type: Invalid value: \"Exempt\": must be 'Exempt' if and only if `name` is "
          "'exempt'"}}});
   EXPECT_EQ(CellsOf("PriorityLevelConfiguration", R"({"spec":{"type":"Exempt"}})"),
             (Lines{"n", "Exempt", "<none>", "<none>", "<none>", "<none>", "5m"}));
