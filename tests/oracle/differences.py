@@ -152,7 +152,8 @@ POD_LEVEL = r'"dnsPolicy": "\w+", "resources"'  # keys are sorted
 CHANGED_IN_RELEASE = [
     # Pods and workloads
     (36, "Job", "spec.template.spec", "a suspended Job's resources may change, and other changes have this path",
-     r"^errors\.spec\.template(: .*immutable', Pintle None|\.spec: upstream None.*immutable)|422, Pintle 200 .*invalid: spec\.template: ",
+     r"^errors\.spec\.template(: .*immutable', Pintle None|\.spec: upstream None.*immutable)"
+     r"|422, Pintle 200 .*invalid: spec\.template: ",
      '"suspend": true'),
     (36, ".*", "initContainers.resizePolicy", "only a sidecar may restart", r"'RestartContainer\\?' for non-sidecar"),
     (36, ".*", "restartPolicyRules", "they may restart all containers, and a sidecar may have them",

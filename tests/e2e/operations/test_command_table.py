@@ -21,7 +21,8 @@ ARGUMENTS = {
     "member resume": "", "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
     "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
-    "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "", "downgrade": "", "upgrade check": ""}
+    "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "", "downgrade": "",
+    "upgrade check": ""}
 WITHOUT_MEMBER = {"member run", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
 NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback", "downgrade"}
