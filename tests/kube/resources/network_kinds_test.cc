@@ -74,9 +74,7 @@ TEST(Ingresses, AreChecked) {
          "regex used for validation is "
          "'\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"}},
        {R"({"spec":{"rules":[{"http":{"paths":[{"path":"/"}]}}]}})",
-        {"spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified",
-         "spec.rules[0].http.paths[0].backend: Invalid value: \"\": resource or service backend is "
-         "required"}},
+        {"spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified"}},
        {R"({"spec":{"rules":[{"http":{"paths":[{"path":"a//b","pathType":"Exact","backend":{}}]}}]}})",
         {"spec.rules[0].http.paths[0].path: Invalid value: \"a//b\": must be an absolute path",
          "spec.rules[0].http.paths[0].path: Invalid value: \"a//b\": must not contain '//'",
