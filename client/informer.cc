@@ -13,6 +13,7 @@ namespace {
 constexpr int kPageSize = 500;
 constexpr absl::Duration kShortestWatch = absl::Seconds(300);
 constexpr absl::Duration kWatchdogGrace = absl::Seconds(30);
+constexpr absl::Duration kMaxWatchSilence = absl::Seconds(75);  // bookmarks come every minute
 constexpr absl::Duration kFirstListBackoff = absl::Milliseconds(100);
 constexpr absl::Duration kMaxListBackoff = absl::Seconds(5);
 constexpr size_t kRoundsBeforeTakingOlderList = 5;
@@ -173,6 +174,7 @@ void Informer::FinishList(uint64_t version) {
   for (ObjectPtr& object : listed) Upsert(std::move(object));
   synced_ = true;
   Watch();
+  was_interrupted_ = false;
 }
 
 void Informer::Watch() {
@@ -194,7 +196,7 @@ void Informer::OpenStream() {
   stream_status_ = 0;
   relist_ = false;
   line_.clear();
-  stream_opened_ = loop_.monotonic_now();
+  heard_at_ = stream_opened_ = loop_.monotonic_now();
   std::weak_ptr<bool> alive = alive_;
   const auto current = [this, alive, id] { return !alive.expired() && id == stream_id_; };
   net::HttpClient::StreamCallbacks callbacks;
@@ -213,15 +215,26 @@ void Informer::OpenStream() {
   auto stream = client_.Stream(request, std::move(callbacks), stream_endpoint_);
   if (id != stream_id_) return;  // it ended at once
   stream_ = std::move(stream);
-  watchdog_ = loop_.After(watch.timeout + kWatchdogGrace, [this] {
-    base::LogWarning("the watch of {} did not end at its timeout; restarting it", type_.Id());
-    OnStreamEnd(absl::DeadlineExceededError("the stream exceeded its timeout"));
-  });
+  CheckSilence(stream_opened_ + watch.timeout + kWatchdogGrace);
+}
+
+// Behind a load balancer, no probe can reach the server that has this stream.
+void Informer::CheckSilence(absl::Time deadline) {
+  const absl::Time limit =
+      client_.endpoints().count() > 1 ? deadline : std::min(deadline, heard_at_ + kMaxWatchSilence);
+  watchdog_ =
+      loop_.After(limit - loop_.monotonic_now(), [this, deadline, limit, heard = heard_at_] {
+        if (limit == deadline)
+          return OnStreamEnd(absl::DeadlineExceededError("the stream exceeded its timeout"));
+        // Not an error: a cluster without writes sends no bookmarks.
+        heard == heard_at_ ? Watch() : CheckSilence(deadline);
+      });
 }
 
 void Informer::CloseStream() {
   ++stream_id_;
   live_ = false;
+  was_interrupted_ = true;
   dial_.reset();
   watchdog_.reset();
   // A handle may be on the call stack: it is let go from the loop.
@@ -230,6 +243,7 @@ void Informer::CloseStream() {
 
 void Informer::OnPiece(std::string_view piece) {
   const uint64_t id = stream_id_;
+  heard_at_ = loop_.monotonic_now();
   while (!piece.empty()) {
     const size_t end = piece.find('\n');
     if (line_.size() + std::min(end, piece.size()) > kMaxEventBytes) {

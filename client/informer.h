@@ -12,10 +12,11 @@
 // vanished between two lists is told as a deletion of the last known state. A list older than what
 // was seen before (a member behind, or restored from a backup) is refused and tried elsewhere; when
 // every member insists for a whole round of attempts it is taken, as the store itself has gone
-// back. A stream that falls silent is noticed by its timeout, or when its member fails a probe. An
-// exception in a handler or an index function is logged, and skips that one call. Handlers see each
-// change once, in the order of resourceVersions; a handler added late is told of everything first.
-// Thread: the Loop's. Limits: one event at most kMaxEventBytes; the cache is the collection itself.
+// back. A stream that falls silent is noticed by its timeout, when its member fails a probe, or,
+// with a single address, after 75 s without an event or a bookmark. An exception in a handler or an
+// index function is logged, and skips that one call. Handlers see each change once, in the order of
+// resourceVersions; a handler added late is told of everything first. Thread: the Loop's. Limits:
+// one event at most kMaxEventBytes; the cache is the collection itself.
 #pragma once
 
 #include <functional>
@@ -76,6 +77,8 @@ class Informer {
   absl::Duration live_for() const {
     return live_ ? loop_.monotonic_now() - stream_opened_ : absl::ZeroDuration();
   }
+  // Since its last list it has lost a watch, and the next one has not had time to catch up.
+  bool lags() const { return was_interrupted_ && live_for() < absl::Seconds(1); }
   bool list_failed() const { return list_failed_; }  // the last attempt to list
   const ResourceType& type() const { return type_; }
   uint64_t last_resource_version() const { return last_version_; }
@@ -98,6 +101,7 @@ class Informer {
   bool RefuseOldList(uint64_t version);
   void Watch();
   void OpenStream();
+  void CheckSilence(absl::Time deadline);
   void OnPiece(std::string_view piece);
   void OnLine(std::string_view line);
   void OnStreamEnd(absl::Status status);
@@ -126,6 +130,7 @@ class Informer {
   bool started_ = false;
   bool synced_ = false;
   bool live_ = false;
+  bool was_interrupted_ = false;
   bool list_failed_ = false;
   uint64_t last_version_ = 0;
   std::vector<ObjectPtr> listed_;
@@ -138,6 +143,7 @@ class Informer {
   bool relist_ = false;
   std::string line_;
   absl::Time stream_opened_;
+  absl::Time heard_at_;
   size_t failures_ = 0;
   std::unique_ptr<DialLimiter::Permit> dial_;  // until the response begins
   Loop::Timer timer_;

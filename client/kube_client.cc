@@ -32,7 +32,8 @@ bool MayHaveBeenApplied(const absl::StatusOr<net::HttpClientResponse>& answer,
   if (reply.code == 503) return !answer->headers.Has("retry-after");
   // kube-apiserver reports etcd's timeouts with this status too.
   if (reply.code == 500) return !absl::StrContains(reply.message, "failed calling webhook");
-  return reply.code == 0 || reply.code == 502 || reply.code == 504;
+  // Proxies have further codes for a lost response. 507 is a full database.
+  return reply.code == 0 || reply.code == 408 || (reply.code >= 502 && reply.code != 507);
 }
 
 absl::Duration RetryAfter(const net::HttpClientResponse& response) {
@@ -47,6 +48,7 @@ absl::Duration RetryAfter(const net::HttpClientResponse& response) {
 struct KubeClient::Call {
   ApiRequest request;
   Done done;
+  std::shared_ptr<Trace> trace;
   absl::Time deadline;
   absl::Time last_retry;
   absl::Duration late;             // short enough to change the member before the deadline
@@ -73,11 +75,31 @@ KubeClient::~KubeClient() { endpoints_.Unsubscribe(subscription_); }
 
 void KubeClient::CheckMember() { probe_->Check(); }
 
+bool KubeClient::GeneratesName(const ApiRequest& request) {
+  return request.method == "POST" && Name(request.body).empty() &&
+         !Str(request.body, "metadata.generateName").empty();
+}
+
+void KubeClient::RunTraced(const std::shared_ptr<Trace>& trace, std::string_view name,
+                           absl::FunctionRef<void()> work) {
+  const std::weak_ptr<bool> alive = alive_;
+  std::shared_ptr<Trace> outer = std::exchange(trace_, trace);
+  bool returned = false;
+  net::InvokeGuarded(name, [&] {
+    work();
+    returned = true;
+  });
+  if (!returned && trace != nullptr) trace->threw = true;
+  if (!alive.expired()) trace_ = std::move(outer);
+}
+
 void KubeClient::Send(ApiRequest request, Done done) {
   const uint64_t id = next_id_++;
   auto call = std::make_unique<Call>();
   call->request = std::move(request);
   call->done = std::move(done);
+  call->trace = trace_;
+  if (call->request.method == "GET") probe_->NoteRead(call->request.path, /*has_worked=*/false);
   calls_.emplace(id, std::move(call));
   if (waiting_.size() >= options_.max_waiting) {
     ApiReply refused;
@@ -177,6 +199,8 @@ void KubeClient::CheckWhileWaiting(Call& call) {
 void KubeClient::OnMemberLeft(size_t endpoint) {
   for (const auto& [id, call] : calls_) {
     if (call->endpoint != endpoint) continue;
+    if (endpoint == endpoints_.current() && !IsRepeatable(call->request))
+      continue;  // it may yet respond
     const absl::Duration grace =
         IsRepeatable(call->request) ? absl::ZeroDuration() : kGraceOnLeftMember;
     call->timer = loop_.After(grace, [this, id = id] {
@@ -229,7 +253,11 @@ void KubeClient::Finish(uint64_t id, ApiReply reply) {
   std::unique_ptr<Call> call = std::move(found->second);
   calls_.erase(found);
   reply.retried = call->retried;
-  net::InvokeGuarded("a response's callback", [&] { call->done(std::move(reply)); });
+  if (call->request.method == "GET" && reply.ok())
+    probe_->NoteRead(call->request.path, /*has_worked=*/true);
+  if (call->trace != nullptr && reply.OutcomeUnknown() && GeneratesName(call->request))
+    call->trace->has_unknown_name = true;
+  RunTraced(call->trace, "a response's callback", [&] { call->done(std::move(reply)); });
 }
 
 std::unique_ptr<Transport::Handle> KubeClient::Stream(const ApiRequest& request,

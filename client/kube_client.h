@@ -22,6 +22,7 @@
 #include <unordered_map>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "client/api_request.h"
 #include "client/dial_limiter.h"
@@ -57,6 +58,16 @@ class KubeClient {
   [[nodiscard]] std::unique_ptr<Transport::Handle> Stream(
       const ApiRequest& request, net::HttpClient::StreamCallbacks callbacks, size_t& endpoint);
 
+  // For Controller: what went wrong in one piece of work. The requests that `work` sends, and those
+  // that their callbacks send, own the trace until they end. It may be null.
+  struct Trace {
+    bool threw = false;
+    bool has_unknown_name = false;  // a create with generateName may have been applied
+  };
+  void RunTraced(const std::shared_ptr<Trace>& trace, std::string_view name,
+                 absl::FunctionRef<void()> work);
+  static bool GeneratesName(const ApiRequest& request);
+
   // Leaves the current member if it is not ready and another one is.
   void CheckMember();
 
@@ -85,6 +96,7 @@ class KubeClient {
   const std::unique_ptr<MemberProbe> probe_;
   const int subscription_;
 
+  std::shared_ptr<Trace> trace_;  // of the work that runs now
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, std::unique_ptr<Call>> calls_;
   std::deque<uint64_t> waiting_;  // for the rate limit

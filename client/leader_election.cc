@@ -10,6 +10,7 @@ namespace pintle::client {
 namespace {
 
 constexpr absl::Duration kReleaseTimeout = absl::Seconds(3);
+constexpr absl::Duration kMinReconnectGap = absl::Minutes(1);  // spares an overloaded server
 
 Json Released(Json lease, absl::Time at) {
   const std::string now = Rfc3339Micro(at);
@@ -53,9 +54,22 @@ void LeaderElection::Try() {
   });
 }
 
+// A single address may be a load balancer's. If a read got no response and a later one does, the
+// server behind the older connections may be gone, and the leader would act on frozen caches.
+void LeaderElection::ReconnectAfterSilence(const ApiReply& read) {
+  was_silent_ |= read.code == 0 && read.OutcomeUnknown() && client_.endpoints().count() == 1;
+  if (!was_silent_ || !reads_lease_ || loop_.monotonic_now() - reconnected_at_ < kMinReconnectGap)
+    return;
+  was_silent_ = false;
+  reconnected_at_ = loop_.monotonic_now();
+  base::LogInfo("the API server responds again; reopening the watches");
+  client_.endpoints().MoveTo(0);
+}
+
 void LeaderElection::OnRead(ApiReply reply) {
   if (stopped_) return;
   reads_lease_ = reply.ok() || reply.NotFound();
+  ReconnectAfterSilence(reply);
   if (reply.NotFound()) {
     Json lease;
     lease["metadata"] = {{"name", options_.name}, {"namespace", options_.name_space}};

@@ -48,6 +48,7 @@ class LeaderElection {
  private:
   void Try();
   void OnRead(ApiReply reply);
+  void ReconnectAfterSilence(const ApiReply& read);
   void Write(Json lease, bool create);
   void OnWritten(ApiReply reply);
   void Observe(const Json& lease);
@@ -65,6 +66,8 @@ class LeaderElection {
   bool leading_ = false;
   bool reads_lease_ = false;
   bool stopped_ = false;
+  bool was_silent_ = false;
+  absl::Time reconnected_at_ = absl::InfinitePast();
   Json observed_spec_;
   absl::Time observed_at_ = absl::InfinitePast();
   absl::Time renewed_at_ = absl::InfinitePast();

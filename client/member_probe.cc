@@ -48,20 +48,31 @@ void MemberProbe::CheckPeriodically() {
   });
 }
 
+void MemberProbe::NoteRead(const std::string& path, bool has_worked) {
+  if (substitute_has_worked_) return;
+  substitute_ = path + "?limit=1";
+  substitute_has_worked_ = has_worked;
+}
+
 void MemberProbe::Ask(size_t member) {
-  if (std::exchange(requests_[member].is_pending, true)) return;
-  net::HttpClientRequest request{.target = "/readyz", .timeout = kProbeTimeout};
+  if (!std::exchange(requests_[member].is_pending, true)) Read(member, "/readyz");
+}
+
+void MemberProbe::Read(size_t member, const std::string& target) {
+  net::HttpClientRequest request{.target = target, .timeout = kProbeTimeout};
   request.headers.Add("user-agent", user_agent_);
-  requests_[member].handle =
-      transport_.Send(member, std::move(request),
-                      [this, member](const absl::StatusOr<net::HttpClientResponse>& response) {
-                        // A member that does not let this user read the page has responded at
-                        // least.
-                        OnHealth(member, !response.ok()            ? Health::kSilent
-                                         : response->status >= 500 ? Health::kUnready
-                                                                   : Health::kReady);
-                        requests_[member].is_pending = false;
-                      });
+  auto done = [this, member, target](const absl::StatusOr<net::HttpClientResponse>& response) {
+    const int status = response.ok() ? response->status : 0;
+    if (status == 403 && target == "/readyz" && !substitute_.empty()) {
+      // A handle is let go only after its own callback has returned.
+      loop_.executor.Post([handle = std::move(requests_[member].handle)] {});
+      return Read(member, substitute_);
+    }
+    const bool serves = status < 500 && status != 401 && status != 403;
+    OnHealth(member, status == 0 ? Health::kSilent : serves ? Health::kReady : Health::kUnready);
+    requests_[member].is_pending = false;
+  };
+  requests_[member].handle = transport_.Send(member, std::move(request), std::move(done));
 }
 
 void MemberProbe::AskOthers() {

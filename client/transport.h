@@ -30,6 +30,8 @@ class Transport {
       net::HttpClient::StreamCallbacks callbacks) = 0;
 };
 
+// After a timeout, later requests get new connections: the idle ones may have died too, and each
+// would cost another timeout.
 class HttpTransport final : public Transport {
  public:
   HttpTransport(net::Executor& executor, const std::vector<net::Endpoint>& endpoints,
@@ -40,7 +42,15 @@ class HttpTransport final : public Transport {
                                  net::HttpClient::StreamCallbacks callbacks) override;
 
  private:
-  std::vector<std::unique_ptr<net::HttpClient>> clients_;
+  struct Pool;
+  struct Call;
+
+  std::unique_ptr<Call> NewCall(size_t endpoint);
+
+  net::Executor& executor_;
+  const std::vector<net::Endpoint> endpoints_;
+  net::HttpClientOptions options_;
+  std::vector<std::shared_ptr<Pool>> pools_;  // by endpoint; may be null
 };
 
 class EndpointSet {
@@ -51,7 +61,7 @@ class EndpointSet {
   size_t current() const { return current_; }
   // Moves to the next one, if `endpoint` is the current one.
   void Failed(size_t endpoint);
-  void MoveTo(size_t next);
+  void MoveTo(size_t next);  // to the current one: its connections are replaced
 
   // Called with the endpoint that was given up. Unsubscribe by id.
   int Subscribe(std::function<void(size_t failed)> callback);

@@ -123,6 +123,33 @@ class LoopbackTest : public ::testing::Test {
   std::unique_ptr<Manager> manager_;
 };
 
+TEST_F(LoopbackTest, IdleConnectionsAreReplacedAfterATimeout) {
+  std::vector<std::unique_ptr<Transport::Handle>> calls;
+  int ended = 0;
+  const auto send = [&](absl::Duration timeout) {
+    calls.push_back(
+        transport_->Send(0, {.target = "/api", .timeout = timeout}, [&](const auto&) { ++ended; }));
+  };
+  OnLoop([&] {
+    transport_ = std::make_unique<HttpTransport>(executor(), endpoints_, 64);
+    for (int i = 0; i < 5; ++i) send(absl::InfiniteDuration());
+  });
+  EXPECT_TRUE(Eventually([&] { return ended == 5; }));
+  OnLoop([&] {
+    server_->Freeze(0);
+    send(absl::Milliseconds(1));
+  });
+  EXPECT_TRUE(Eventually([&] { return ended == 6; }));
+  OnLoop([&] {
+    server_->Up(0);
+    calls.clear();
+    send(absl::InfiniteDuration());
+  });
+  EXPECT_TRUE(
+      Eventually([&] { return ended == 7 && listeners_[0]->counters().connections_open <= 2; }));
+  OnLoop([&] { calls.clear(); });
+}
+
 TEST_F(LoopbackTest, ADeploymentRunsAndGoesOnWhenItsMemberIsGone) {
   OnLoop([this] {
     transport_ = std::make_unique<HttpTransport>(executor(), endpoints_, 64);

@@ -119,7 +119,7 @@ TEST_F(SickClusterTest, RepeatsNoCreateOrJsonPatchThatMayHaveBeenApplied) {
   for (const ApiRequest& request :
        {NewAccount(), NewAccount("name"),
         PatchObject(Pods(), "default", "p", PatchType::kJson, Json::array())}) {
-    for (const int status : {201 /* without a body */, 500, 502, 503, 504}) {
+    for (const int status : {201 /* without a body */, 408, 500, 502, 503, 504, 524}) {
       server_.log.clear();
       Reject(request.method, "", status);
       EXPECT_TRUE(Wait(request).OutcomeUnknown()) << status;
@@ -164,6 +164,82 @@ TEST_F(SickClusterTest, AKeyWaitsUntilItsCacheCanShowAnUnknownCreate) {
   Pass(20);
   EXPECT_EQ(Sent("POST"), 1);
   EXPECT_EQ(controller_.runs, 2);
+}
+
+TEST_F(SickClusterTest, AKeyAlsoWaitsForAnUnknownCreateOutsideAPlan) {
+  controller_.script = [&](ScriptedController::SyncDone done) {
+    client_.Send(NewAccount(),
+                 [done = std::move(done)](const ApiReply&) mutable { done({.ok = false}, {}); });
+    if (controller_.runs == 2) throw 7;
+  };
+  Reject("POST", "", 504);
+  Create(ConfigMaps(), "owner");
+  Pass(120);
+  EXPECT_EQ(Sent("POST"), 2);
+}
+
+TEST_F(SickClusterTest, ANewLeaderWaitsForInterruptedWatchesButNotForEver) {
+  Informer& services = informers_.Of(Services());
+  Create(ConfigMaps(), "owner");
+  Pass(1);
+  server_.RefuseStreams(true);
+  server_.EndStreams(absl::OkStatus());
+  Create(ConfigMaps(), "owned");
+  Pass(60);
+  server_.RefuseStreams(false);
+  const Context context{v_.loop, client_, events_, informers_};
+  ScriptedController next(context), with_failing_watch(context);
+  with_failing_watch.Read(services, {});
+  next.plan = [&](const std::string&) {
+    EXPECT_EQ(informers_.Of(ConfigMaps()).objects().size(), 2);
+    return Plan();
+  };
+  next.Start();
+  with_failing_watch.Start();
+  Pass(11);
+  EXPECT_EQ(next.runs, 2);
+  EXPECT_EQ(with_failing_watch.runs, 2);
+}
+
+TEST_F(SickClusterTest, AUserWithoutReadyzLeavesOnlyAFailedMemberAndOnlyForOneThatServesIt) {
+  server_.intercept = [&](size_t member, const net::HttpClientRequest& request) {
+    std::optional<net::HttpClientResponse> response;
+    if (member == 0 && Exists(Nodes(), "outage")) response.emplace().status = 504;
+    if (request.target == "/readyz") response.emplace().status = 403;
+    if (member == 1) response.emplace().status = 401;
+    return response;
+  };
+  Pass(20);
+  EXPECT_EQ(moves_, 0);
+  Create(Nodes(), "outage");
+  Pass(20);
+  EXPECT_EQ(moves_, 1);
+  EXPECT_EQ(members_.current(), 2);
+}
+
+TEST_F(SickClusterTest, SilentWatchesOfASingleAddressAreReopened) {
+  EndpointSet address(1);
+  KubeClient client(v_.loop, server_, address, {});
+  Informer nodes(v_.loop, client, Nodes(), {});
+  nodes.Start();
+  for (const char* name : {"a", "b", "c"}) {
+    Pass(60);
+    Create(Nodes(), name);
+  }
+  EXPECT_EQ(Sent("GET", "/nodes?"), 2) << "a list and a watch";
+  Pass(80);
+  EXPECT_EQ(Sent("GET", "/nodes?"), 3);
+
+  LeaderElection election(v_.loop, client, {.identity = "me"}, {[] {}, [] { ADD_FAILURE(); }, {}});
+  election.Start();
+  for (int round = 0; round < 2; ++round) {
+    Pass(1);
+    server_.Freeze(0);
+    Pass(3);
+    server_.Up(0);
+    Pass(10);
+    EXPECT_EQ(Sent("GET", "/nodes?"), 4) << "at most once a minute";
+  }
 }
 
 TEST_F(SickClusterTest, AReplicaSetKeepsTheNameOfAPodThatMayExist) {
@@ -248,6 +324,7 @@ TEST_F(SickClusterTest, AnExceptionFailsOneReconcile) {
     RunPlan(client_, events_, {{std::move(action), {NewAccount()}}},
             [done = std::move(done)](const PlanResult& result) mutable { done(result, {}); });
   };
+  EXPECT_THAT(v_.loop.metrics.Text(), HasSubstr("result=\"error\"} 0\n"));
   Done kept;
   const std::vector<std::function<void(Done)>> scripts = {
       [](Done) { throw 7; },
@@ -266,17 +343,22 @@ TEST_F(SickClusterTest, AnExceptionFailsOneReconcile) {
             std::move(done));
       },
       [&](Done done) {
+        kept = std::move(done);
+        client_.Send(
+            read, [&](const ApiReply&) { client_.Send(read, [](const ApiReply&) { throw 7; }); });
+      },
+      [&](Done done) {
         kept({}, {});
         done({}, absl::InfiniteDuration());
       }};
   controller_.script = [&](Done done) { scripts.at(controller_.runs - 1)(std::move(done)); };
   Create(ConfigMaps(), "a");
   Pass(10);
-  EXPECT_EQ(controller_.runs, 6);
+  EXPECT_EQ(controller_.runs, 7);
   EXPECT_EQ(Sent("POST"), 0);
-  for (const char* line : {"panics_total{controller=\"script\"} 5\n", "result=\"success\"} 1\n",
+  for (const char* line : {"panics_total{controller=\"script\"} 6\n", "result=\"success\"} 1\n",
                            "active_workers{controller=\"script\"} 0\n",
-                           "time_seconds_bucket{controller=\"script\",le=\"+Inf\"} 6\n"})
+                           "time_seconds_bucket{controller=\"script\",le=\"+Inf\"} 7\n"})
     EXPECT_THAT(v_.loop.metrics.Text(), HasSubstr(line));
 }
 

@@ -11,7 +11,15 @@ namespace pintle::client::controllers {
 namespace {
 
 constexpr std::string_view kActiveWorkers = "controller_runtime_active_workers";
+constexpr std::string_view kReconcileErrors = "controller_runtime_reconcile_errors_total";
+constexpr std::string_view kReconcilePanics = "controller_runtime_reconcile_panics_total";
 constexpr absl::Duration kWatchLag = absl::Seconds(1);
+constexpr absl::Duration kMaxWaitForWatches = absl::Seconds(10);  // exceeds an informer's backoff
+
+double& ReconcileCount(Loop& loop, const std::string& label, const char* result) {
+  return loop.metrics.Counter("controller_runtime_reconcile_total",
+                              label + "," + LoopMetrics::Label("result", result));
+}
 
 }  // namespace
 
@@ -20,13 +28,16 @@ class Controller::SyncInProgress {
  public:
   static void Run(Controller& controller, const std::string& key) {
     const auto sync = std::make_shared<SyncInProgress>(controller, key);
-    net::InvokeGuarded(controller.name_, [&] {
-      controller.SyncAsync(key, [sync](const PlanResult& result, absl::Duration requeue_after) {
-        sync->End(result, requeue_after);
-      });
-      sync->returned_ = controller.context_.loop.monotonic_now();
+    // After an exception, it ends with its last request, even if the subclass has kept `done`.
+    const std::shared_ptr<KubeClient::Trace> trace(&sync->trace_, [sync](const auto* ended) {
+      if (ended->threw) sync->AbortLater();
     });
-    if (sync->returned_ == absl::InfiniteFuture()) sync->Abort();
+    controller.context_.client.RunTraced(trace, controller.name_, [&] {
+      controller.SyncAsync(key, [sync](PlanResult result, absl::Duration requeue_after) {
+        sync->End(std::move(result), requeue_after);
+      });
+    });
+    sync->returned_ = controller.context_.loop.monotonic_now();
   }
 
   SyncInProgress(Controller& controller, std::string key)
@@ -35,32 +46,39 @@ class Controller::SyncInProgress {
         key_(std::move(key)),
         start_(controller.context_.loop.monotonic_now()) {}
 
-  // Through the loop, because the controller's own destruction may be the cause.
-  ~SyncInProgress() {
-    if (open_.expired()) return;
-    controller_.context_.loop.executor.Post([controller = &controller_, open = open_, key = key_] {
-      if (!open.expired()) SyncInProgress(*controller, key).Abort();
-    });
-  }
+  ~SyncInProgress() { AbortLater(); }
 
  private:
-  void Abort() {
-    End({.ok = false, .error = "the reconcile threw, or dropped its callback", .threw = true}, {});
+  // Through the loop, because the controller's own destruction may be the cause.
+  void AbortLater() {
+    if (open_.expired()) return;
+    trace_.threw = true;
+    controller_.context_.loop.executor.Post(
+        [controller = &controller_, open = std::exchange(open_, {}), key = key_, trace = trace_] {
+          if (open.expired()) return;
+          SyncInProgress aborted(*controller, key);
+          aborted.trace_ = trace;
+          aborted.End({}, {});
+        });
   }
 
-  void End(const PlanResult& result, absl::Duration requeue_after) {
+  void End(PlanResult result, absl::Duration requeue_after) {
     if (std::exchange(open_, {}).expired()) return;
+    if (trace_.threw)
+      result = {false, false, "the reconcile threw, or dropped its callback", true,
+                result.unknown_create};
+    if (trace_.has_unknown_name) result.unknown_create = PlanResult::UnknownCreate::kUnnamed;
     Loop& loop = controller_.context_.loop;
     const absl::Time now = loop.monotonic_now();
     const std::string& label = controller_.metric_label_;
     const char* outcome = !result.ok                                  ? "error"
                           : requeue_after == absl::InfiniteDuration() ? "success"
                                                                       : "requeue_after";
-    ++loop.metrics.Counter("controller_runtime_reconcile_total",
-                           label + ",result=\"" + outcome + '"');
-    loop.metrics.Counter("controller_runtime_reconcile_errors_total", label) += result.ok ? 0 : 1;
-    loop.metrics.Counter("controller_runtime_reconcile_panics_total", label) +=
-        result.threw ? 1 : 0;
+    ++ReconcileCount(loop, label, outcome);
+    if (!result.ok) ++loop.metrics.Counter(kReconcileErrors, label);
+    if (result.threw) ++loop.metrics.Counter(kReconcilePanics, label);
+    loop.metrics.Observe("workqueue_work_duration_seconds", controller_.queue_.metric_labels(),
+                         now - start_);
     loop.metrics.Observe("controller_runtime_reconcile_time_seconds", label, now - start_);
     // Only the time on this thread counts, not the wait for responses.
     controller_.Release(key_, result, std::min(returned_, now) - start_);
@@ -71,6 +89,7 @@ class Controller::SyncInProgress {
   std::weak_ptr<bool> open_;  // until it ends, or the controller does
   const std::string key_;
   const absl::Time start_;
+  KubeClient::Trace trace_;
   absl::Time returned_ = absl::InfiniteFuture();
 };
 
@@ -129,18 +148,29 @@ InformerHandler Controller::Each(std::function<void(const ObjectPtr&)> enqueue) 
   return handler;
 }
 
-void Controller::Start() { WaitForCaches(); }
+void Controller::Start() {
+  // A counter that first appears as 1 shows no increase.
+  Loop& loop = context_.loop;
+  for (const char* result : {"error", "requeue_after", "success"})
+    ReconcileCount(loop, metric_label_, result);
+  for (const std::string_view name : {kReconcileErrors, kReconcilePanics})
+    loop.metrics.Counter(name, metric_label_);
+  loop.metrics.Gauge(kActiveWorkers, metric_label_);
+  loop.metrics.Gauge("workqueue_depth", queue_.metric_labels());
+  loop.metrics.Gauge("controller_runtime_max_concurrent_reconciles", metric_label_) = workers_;
+  WaitForCaches(loop.monotonic_now() + kMaxWaitForWatches);
+}
 
-void Controller::WaitForCaches() {
-  const bool synced = std::all_of(needs_.begin(), needs_.end(),
-                                  [](const Informer* informer) { return informer->HasSynced(); });
-  if (!synced) {
-    timer_ = context_.loop.After(absl::Milliseconds(50), [this] { WaitForCaches(); });
+// After an outage the Lease can come back before the watches do, and the caches then lack what the
+// last leader created. But a watch that always fails must not stop the controller.
+void Controller::WaitForCaches(absl::Time patience) {
+  if (!std::ranges::all_of(needs_, &Informer::HasSynced) ||
+      (std::ranges::any_of(needs_, &Informer::lags) && context_.loop.monotonic_now() < patience)) {
+    timer_ =
+        context_.loop.After(absl::Milliseconds(50), [this, patience] { WaitForCaches(patience); });
     return;
   }
   started_ = true;
-  context_.loop.metrics.Gauge("controller_runtime_max_concurrent_reconciles", metric_label_) =
-      workers_;
   net::InvokeGuarded(name_, [this] { OnStarted(); });
   Work();
 }
@@ -187,8 +217,7 @@ void Controller::Release(const std::string& key, const PlanResult& result,
 void Controller::ReleaseKeyAfter(const std::string& key, absl::Duration delay, bool needs_watches) {
   resting_[key] = context_.loop.After(delay, [this, key, needs_watches] {
     const auto fired = resting_.extract(key);
-    const auto lags = [](const Informer* informer) { return informer->live_for() < kWatchLag; };
-    if (needs_watches && std::ranges::any_of(needs_, lags))
+    if (needs_watches && std::ranges::any_of(needs_, &Informer::lags))
       return ReleaseKeyAfter(key, kWatchLag, true);
     queue_.Done(key);
   });

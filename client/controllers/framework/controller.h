@@ -6,8 +6,8 @@
 // the Loop's. Owner: ControllerSet, which drops the client (and so all answers under way) before
 // controllers.
 //
-// An exception fails the reconcile, as does destroying SyncAsync's `done` without a call. So let
-// the callbacks that continue a reconcile own `done`.
+// An exception in Sync, SyncAsync or the callback of one of their requests fails the reconcile, as
+// does destroying `done` without a call. So let a timer that continues a reconcile own `done`.
 //
 // After a create with an unknown outcome, the key waits until the caches can show the object. With
 // generateName, that is the server's timeout, and then until all watches are open. With a name it
@@ -74,7 +74,7 @@ class Controller {
  private:
   class SyncInProgress;
 
-  void WaitForCaches();
+  void WaitForCaches(absl::Time patience);
   void Work();
   void WorkLater();
   void Finished(const std::string& key, const PlanResult& result, absl::Duration requeue_after);

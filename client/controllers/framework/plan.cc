@@ -114,11 +114,9 @@ class Runner : public std::enable_shared_from_this<Runner> {
       Set(request.body, "metadata.resourceVersion", write.version);
     }
     using Unknown = PlanResult::UnknownCreate;
-    const Unknown create =
-        request.method != "POST" ? Unknown::kNone
-        : Name(request.body).empty() && !Str(request.body, "metadata.generateName").empty()
-            ? Unknown::kUnnamed
-            : Unknown::kNamed;
+    const Unknown create = request.method != "POST"             ? Unknown::kNone
+                           : KubeClient::GeneratesName(request) ? Unknown::kUnnamed
+                                                                : Unknown::kNamed;
     client_.Send(std::move(request), [self = shared_from_this(), create, action = std::move(action),
                                       write = std::move(write)](ApiReply reply) mutable {
       if (reply.ok() && !write.version.empty() && !Uid(reply.body).empty()) {
