@@ -20,6 +20,7 @@ from tests.lib.processes import BINARY, BUILD, Process, main, pintle, temporary_
 
 CONTROLLER = f"{BUILD}/tests/client/live_controller"
 EXEC_V1 = "client.authentication.k8s.io/v1"
+CREDENTIAL_SECONDS = 4  # not a limit: an expired credential stays in use
 PLUGIN = 'cd "$0"; test -e hang && echo $$ >hung && exec sleep 1000; cat credential'
 
 
@@ -96,7 +97,7 @@ class OnPintle(unittest.TestCase):
         self.assertEqual([http1.get(url + path).status for path in ("/healthz", "/readyz")], [200, 500])
         certificate, key = (Path(each).read_text() for each in self.certificate)
         self.issue(clientCertificateData=certificate, clientKeyData=key,
-                   expirationTimestamp=(datetime.now(UTC) + timedelta(seconds=4)).isoformat())
+                   expirationTimestamp=(datetime.now(UTC) + timedelta(seconds=CREDENTIAL_SECONDS)).isoformat())
         self.wait_ready(url)
         hung = self.home / "hung"
         (self.home / "hang").touch()
