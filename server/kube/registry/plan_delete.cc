@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kOrphan = "orphan";
 constexpr std::string_view kForeground = "foregroundDeletion";
+// Go's longest duration. A timestamp with a year of five digits would break every client's list.
+constexpr int64_t kMaxGraceSeconds = INT64_MAX / 1'000'000'000;
 
 struct DeleteInput {
   const PlanContext& context;
@@ -50,11 +52,20 @@ void ApplyPropagation(const DeleteInput& input, Json& object) {
   }
   if (propagation == Propagation::kOrphan) finalizers.push_back(kOrphan);
   if (propagation == Propagation::kForeground) finalizers.push_back(kForeground);
+  if (finalizers.size() == before.size() &&
+      (before.empty() ||
+       std::find(before.begin(), before.end(), finalizers.back()) != before.end()))
+    return;  // the same ones, which keep their order
   if (finalizers.empty()) {
     object["metadata"].erase("finalizers");
   } else {
     object["metadata"]["finalizers"] = std::move(finalizers);
   }
+}
+
+// Only an explicit 0 removes a pod without waiting for its kubelet.
+int64_t BoundedGrace(int64_t seconds) {
+  return seconds < 0 ? 1 : std::min(seconds, kMaxGraceSeconds);
 }
 
 // Seconds that the object's own keeper has to finish it; 0: it may go at once.
@@ -64,7 +75,7 @@ int64_t GraceOf(const DeleteInput& input, const Json& object) {
   if (StringAt(object, {"spec", "nodeName"}).empty() || phase == "Succeeded" || phase == "Failed")
     return 0;
   const int64_t own = IntAt(object, {"spec", "terminationGracePeriodSeconds"});
-  return std::max<int64_t>(0, input.options.grace_period_seconds.value_or(own));
+  return BoundedGrace(input.options.grace_period_seconds.value_or(own));
 }
 
 // First deletion: sets the deletion fields. True when it may be removed at once.
@@ -86,15 +97,22 @@ bool BeginDeletion(const DeleteInput& input, Json& object) {
 // Deletion is under way already. While somebody has time to finish it, only a shorter one counts;
 // else the cascade may still be chosen anew.
 bool ContinueDeletion(const DeleteInput& input, Json& object) {
-  const std::optional<int64_t> asked = input.options.grace_period_seconds;
-  const int64_t left = GracePeriod(object);
-  const bool shorter = input.context.info.resource->graceful_deletion && asked && *asked < left;
-  if (left > 0 && !shorter) return false;
-  if (shorter) {
-    const int64_t grace = std::max<int64_t>(0, *asked);
-    const absl::Time until = TimeOf(At(object, {"metadata", "deletionTimestamp"}))
-                                 .value_or(input.context.now + absl::Seconds(left));
-    MarkDeleted(object, until - absl::Seconds(left - grace), grace);
+  const Resource& resource = *input.context.info.resource;
+  if (IsNamespace(resource) && !At(object, {"spec", "finalizers"}).empty()) return false;
+  const absl::Time now = input.context.now;
+  const int64_t left = resource.graceful_deletion ? BoundedGrace(GracePeriod(object)) : 0;
+  const int64_t grace =
+      std::min(left, BoundedGrace(input.options.grace_period_seconds.value_or(left)));
+  if (left > 0 && grace == left) return false;
+  const absl::Time until =
+      TimeOf(At(object, {"metadata", "deletionTimestamp"})).value_or(now + absl::Seconds(left)) -
+      absl::Seconds(left - grace);
+  if (left == 0) {
+    MarkDeleted(object, std::min(until, now), 0);
+  } else if (until < now) {
+    MarkDeleted(object, now, std::min<int64_t>(grace, 1));
+  } else {
+    MarkDeleted(object, until, grace);
   }
   ApplyPropagation(input, object);
   return NothingHoldsIt(object);
@@ -106,17 +124,16 @@ Result<Done> CheckPreconditions(const WriteAttempt& attempt, const DeleteOptions
   const RequestInfo& info = attempt.context.info;
   const Stored& stored = *attempt.stored;
   const std::string uid = Uid(stored.object);
-  if (!options.uid_precondition.empty() && options.uid_precondition != uid)
+  if (options.uid_precondition && options.uid_precondition != uid)
     return PreconditionFailed(*info.resource, info.name,
-                              StrCat("the UID in the precondition (", options.uid_precondition,
+                              StrCat("the UID in the precondition (", *options.uid_precondition,
                                      ") does not match the UID in record (", uid,
                                      "). The object might have been deleted and then recreated"));
   const std::string version = StrCat(stored.mod_revision);
-  if (!options.resource_version_precondition.empty() &&
-      options.resource_version_precondition != version)
+  if (options.resource_version_precondition && options.resource_version_precondition != version)
     return PreconditionFailed(
         *info.resource, info.name,
-        StrCat("the ResourceVersion in the precondition (", options.resource_version_precondition,
+        StrCat("the ResourceVersion in the precondition (", *options.resource_version_precondition,
                ") does not match the ResourceVersion in record (", version,
                "). The object might have been modified"));
   return Done{};

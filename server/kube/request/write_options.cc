@@ -30,15 +30,15 @@ Result<bool> ParseDryRun(std::string_view kind, const std::vector<std::string>& 
   return !values.empty();
 }
 
-StatusError BadPropagation(std::string_view value) {
+StatusError BadPropagation(const Json& value) {
   FieldErrors errors;
-  AddNotSupported(errors, "propagationPolicy", std::string(value),
+  AddNotSupported(errors, "propagationPolicy", value,
                   {"Foreground", "Background", "Orphan", "nil"});
   return InvalidKind(kMetaGroup, "DeleteOptions", "", errors);
 }
 
-Result<Propagation> ParsePropagation(std::string_view value) {
-  if (value.empty()) return Propagation::kUnspecified;
+Result<Propagation> ParsePropagation(const Json& value) {
+  if (value.is_null()) return Propagation::kUnspecified;
   if (value == "Orphan") return Propagation::kOrphan;
   if (value == "Background") return Propagation::kBackground;
   if (value == "Foreground") return Propagation::kForeground;
@@ -46,13 +46,13 @@ Result<Propagation> ParsePropagation(std::string_view value) {
 }
 
 // The old field for the same thing: true is Orphan, false is Background.
-Result<Propagation> SettlePropagation(std::string_view policy, std::optional<bool> orphan) {
+Result<Propagation> SettlePropagation(const Json& policy, std::optional<bool> orphan) {
   KUBE_ASSIGN_OR_RETURN(Propagation propagation, ParsePropagation(policy));
   if (!orphan) return propagation;
   if (propagation == Propagation::kUnspecified)
     return *orphan ? Propagation::kOrphan : Propagation::kBackground;
   FieldErrors errors;
-  AddInvalid(errors, "propagationPolicy", std::string(policy),
+  AddInvalid(errors, "propagationPolicy", policy,
              "orphanDependents and deletionPropagation cannot be both set");
   return InvalidKind(kMetaGroup, "DeleteOptions", "", errors);
 }
@@ -70,13 +70,18 @@ std::string ProgramOf(std::string_view user_agent) {
   return program.empty() ? "unknown" : program;
 }
 
-Result<Json> DeleteOptionsInQuery(const QueryParameters& query) {
+Result<Json> DeleteOptionsInQuery(const RequestInfo& info) {
+  const QueryParameters& query = info.query;
   Json sent = Json::object();
   if (query.Has("dryRun")) sent["dryRun"] = query.All("dryRun");
   KUBE_ASSIGN_OR_RETURN(const std::optional<int64_t> grace, query.Integer("gracePeriodSeconds"));
   if (grace) sent["gracePeriodSeconds"] = *grace;
-  if (const std::string_view policy = query.Get("propagationPolicy"); !policy.empty())
-    sent["propagationPolicy"] = policy;
+  if (query.Has("propagationPolicy")) sent["propagationPolicy"] = query.Get("propagationPolicy");
+  for (const char* name : {"uid", "resourceVersion"}) {
+    // A collection's resourceVersion is that of its list.
+    if (info.verb == Verb::kDelete && !query.Get(name).empty())
+      sent["preconditions"][name] = query.Get(name);
+  }
   if (query.Has("orphanDependents")) sent["orphanDependents"] = query.Flag("orphanDependents");
   if (query.Has(kIgnoreReadError)) sent[kIgnoreReadError] = query.Flag(kIgnoreReadError);
   return sent;
@@ -85,7 +90,7 @@ Result<Json> DeleteOptionsInQuery(const QueryParameters& query) {
 Result<WriteOptions> ParseDeleteOptions(const RequestInfo& info, const net::HttpRequest& request) {
   WriteOptions options;
   KUBE_ASSIGN_OR_RETURN(options.sent, request.body.empty()
-                                          ? DeleteOptionsInQuery(info.query)
+                                          ? DeleteOptionsInQuery(info)
                                           : ParseBody(request, DeleteOptionsType(), nullptr));
   KUBE_ASSIGN_OR_RETURN(options.deletion, DeleteOptionsOf(options.sent));
   options.dry_run = options.deletion.dry_run;
@@ -162,10 +167,12 @@ Result<DeleteOptions> DeleteOptionsOf(Json& body) {
   const Json& orphan = At(body, {"orphanDependents"});
   KUBE_ASSIGN_OR_RETURN(
       options.propagation,
-      SettlePropagation(StringAt(body, {"propagationPolicy"}),
+      SettlePropagation(At(body, {"propagationPolicy"}),
                         orphan.is_null() ? std::nullopt : std::optional<bool>(orphan == true)));
-  options.uid_precondition = StringAt(body, {"preconditions", "uid"});
-  options.resource_version_precondition = StringAt(body, {"preconditions", "resourceVersion"});
+  const Json& given = At(body, {"preconditions"});
+  if (given.contains("uid")) options.uid_precondition = StringAt(given, {"uid"});
+  if (given.contains("resourceVersion"))
+    options.resource_version_precondition = StringAt(given, {"resourceVersion"});
   std::vector<std::string> dry_run;
   for (const Json& each : At(body, {"dryRun"})) {
     if (each.is_string()) dry_run.push_back(each.get<std::string>());

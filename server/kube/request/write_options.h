@@ -20,8 +20,7 @@ struct DeleteOptions {
   bool dry_run = false;
   std::optional<int64_t> grace_period_seconds;
   Propagation propagation = Propagation::kUnspecified;
-  std::string uid_precondition;
-  std::string resource_version_precondition;
+  std::optional<std::string> uid_precondition, resource_version_precondition;
   bool ignores_read_error = false;  // ignoreStoreReadErrorWithClusterBreakingPotential
 };
 

@@ -9,6 +9,7 @@
 #include "object/times.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
@@ -162,7 +163,14 @@ Result<Done> AskBudget(const PlanContext& context, const Json& pod, const StoreV
 }
 
 Result<DeleteOptions> DeleteOptionsIn(const Json& eviction) {
+  constexpr char kUnsafe[] = "ignoreStoreReadErrorWithClusterBreakingPotential";
   Json wanted = At(eviction, {"deleteOptions"});
+  if (At(wanted, {kUnsafe}) == true) {
+    FieldErrors errors;
+    AddInvalid(errors, StrCat("deleteOptions.", kUnsafe), true,
+               "can not be set for pod eviction, try after removing the option");
+    return InvalidKind("policy", "Eviction", Name(eviction), errors);
+  }
   return wanted.is_object() ? DeleteOptionsOf(wanted) : DeleteOptions();
 }
 

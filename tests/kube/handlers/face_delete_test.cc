@@ -117,6 +117,9 @@ TEST_F(FaceTest, PodsAreDeletedGracefully) {
   const Json shorter = Must(200, "DELETE", url, {{"gracePeriodSeconds", 10}});
   EXPECT_EQ(shorter["metadata"]["deletionGracePeriodSeconds"], 10);
   EXPECT_EQ(shorter["metadata"]["deletionTimestamp"], "2023-11-14T22:13:30Z");
+  const Json overdue = Must(200, "DELETE", url, {{"gracePeriodSeconds", 2}});
+  EXPECT_EQ(overdue["metadata"]["deletionGracePeriodSeconds"], 1);
+  EXPECT_EQ(overdue["metadata"]["deletionTimestamp"], "2023-11-14T22:13:23Z");
   EXPECT_EQ(Must(200, "DELETE", url, {{"gracePeriodSeconds", 0}})["kind"], "Pod");
   Must(404, "GET", url);
 }

@@ -63,7 +63,14 @@ class DeleteOperation final : public WriteOperation {
 
 }  // namespace
 
-Result<OperationPtr> MakeDelete(Call& /*call*/) {
+Result<OperationPtr> MakeDelete(Call& call) {
+  const Resource& resource = call.resource();
+  if (resource.orphans_dependents && resource.kind == "Job" &&
+      call.info.options.deletion.propagation == Propagation::kUnspecified)
+    call.reply.warnings.emplace_back(
+        "child pods are preserved by default when jobs are deleted; set "
+        "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress "
+        "this warning");
   return OperationPtr(std::make_unique<DeleteOperation>());
 }
 
