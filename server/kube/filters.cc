@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "net/io/few_per_second.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/access.h"
@@ -22,6 +23,7 @@ void AwaitNodeGraph(const PassPtr& pass);
 void AwaitDefaultRoles(const PassPtr& pass);
 void Authorize(const PassPtr& pass);
 void AwaitDefaultObjects(const PassPtr& pass);
+void NoteLegacyToken(const PassPtr& pass);
 void AuthorizeAgain(const PassPtr& pass);
 
 // clang-format off
@@ -31,6 +33,7 @@ constexpr Filter kFilters[] = {
     AwaitServing,
     Authenticate,
     NoteRequester,
+    NoteLegacyToken,
     Impersonate,
     AdoptUser,
     RejectCrossSiteWebSocket,
@@ -53,6 +56,19 @@ constexpr Filter kFilters[] = {
 // After a wait (Rechecks).
 constexpr Filter kFullRecheck[] = {Authenticate, Impersonate, AuthorizeAgain};
 constexpr Filter kAuthorizationRecheck[] = {AuthorizeAgain};
+
+// Its Secret gets today's date, for which the request does not wait.
+void NoteLegacyToken(const PassPtr& pass) {
+  if (pass->user->legacy_token == User::LegacyToken::kNone) return Continue(pass);
+  Call& call = *pass->call;
+  static net::FewPerSecond rounds;  // the label may be unwritable
+  if (call.face.tokens->HasUsedSecrets() && rounds.Take()) call.face.control_plane->RunSoon();
+  if (pass->user->legacy_token == User::LegacyToken::kGenerated)
+    call.reply.warnings.emplace_back(
+        "Use tokens from the TokenRequest API or manually created secret-based tokens instead of "
+        "auto-generated secret-based tokens.");
+  Continue(pass);
+}
 
 // The node authorizer would hold up the thread to load them.
 void AwaitIndexes(const PassPtr& pass, std::vector<const Resource*> resources) {

@@ -12,11 +12,17 @@ bool MetaPages::HandleIssuer(const net::HttpRequest& request, const Reply& reply
   if (request.method != "GET" || (!about && request.path != "/openid/v1/jwks")) return false;
   const std::shared_ptr<const TokenKeySet> keys = face_.tokens->keys().Current(face_.options.now());
   if (keys->checking.empty()) return false;
-  if (!about) {
-    reply.SendBytes(200, "application/jwk-set+json",
-                    Dump(CopyJsonAs<Json>(crypto::KeySetOf(keys->checking))));
+  const auto send = [&](std::string_view type, const Json& document) {
+    net::Headers headers;
+    headers.Add("content-type", std::string(type));
+    // A generated key signs as soon as it exists.
+    headers.Add("cache-control", face_.tokens->keys().are_generated() ? "no-cache, private"
+                                                                      : "public, max-age=3600");
+    reply.exchange->Respond(200, std::move(headers), Dump(document));
     return true;
-  }
+  };
+  if (!about)
+    return send("application/jwk-set+json", CopyJsonAs<Json>(crypto::KeySetOf(keys->checking)));
   std::string uri = face_.tokens->options().key_set_uri;
   if (uri.empty()) uri = StrCat("https://", face_.options.advertised_address, "/openid/v1/jwks");
   Json algorithms = Json::array();
@@ -24,13 +30,11 @@ bool MetaPages::HandleIssuer(const net::HttpRequest& request, const Reply& reply
     if (std::find(algorithms.begin(), algorithms.end(), key.checks->name()) == algorithms.end())
       algorithms.push_back(key.checks->name());
   }
-  reply.SendBytes(200, kJsonType,
-                  Dump({{"issuer", face_.tokens->issuer()},
-                        {"jwks_uri", uri},
-                        {"response_types_supported", {"id_token"}},
-                        {"subject_types_supported", {"public"}},
-                        {"id_token_signing_alg_values_supported", algorithms}}));
-  return true;
+  return send(kJsonType, {{"issuer", face_.tokens->issuer()},
+                          {"jwks_uri", uri},
+                          {"response_types_supported", {"id_token"}},
+                          {"subject_types_supported", {"public"}},
+                          {"id_token_signing_alg_values_supported", algorithms}});
 }
 
 }  // namespace pintle::server::kube

@@ -353,7 +353,11 @@ std::string AuditLine(const AuditRecord& record, std::string_view stage, int sta
   const bool has_bodies = record.rule != nullptr && status != 0;
   if (has_bodies) AddStatus(response, line);
   if (!record.user_agent.empty()) line["userAgent"] = record.user_agent;
-  if (record.impersonated != nullptr) line["impersonatedUser"] = AuditedUser(*record.impersonated);
+  if (record.impersonated != nullptr) {
+    line["impersonatedUser"] = AuditedUser(*record.impersonated);
+    if (const std::string& verb = record.impersonated->impersonation_constraint; !verb.empty())
+      line["authenticationMetadata"] = {{"impersonationConstraint", verb}};
+  }
   if (!record.wanted.resource.empty()) line["objectRef"] = ObjectReference(record);
   if (!record.notes.empty()) line["annotations"] = AuditedNotes(record.notes);
   std::string text = Dump(line);

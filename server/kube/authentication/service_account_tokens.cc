@@ -46,7 +46,8 @@ UserPtr UserOf(const Json& claims, const std::string& name_space) {
     if (bound.is_null() || std::string_view(kind.claim) == "secret") continue;
     const std::string prefix = StrCat("authentication.kubernetes.io/", kind.claim);
     user.extra[prefix + "-name"] = {StringAt(bound, {"name"})};
-    user.extra[prefix + "-uid"] = {StringAt(bound, {"uid"})};
+    if (const std::string uid = StringAt(bound, {"uid"}); !uid.empty())
+      user.extra[prefix + "-uid"] = {uid};
   }
   const std::string id = StringAt(claims, {"jti"});
   if (!id.empty()) user.extra["authentication.kubernetes.io/credential-id"] = {"JTI=" + id};
@@ -61,6 +62,18 @@ bool IsRight(const Json& object, const std::string& uid, absl::Time now) {
 
 bool HoldsToken(const Json& secret, const std::string& digest) {
   return !IsBeingDeleted(secret) && crypto::Sha256(SecretValue(secret, "token")) == digest;
+}
+
+bool ListsSecret(const Json& account, std::string_view secret_key) {
+  const Json& listed = At(account, {"secrets"});
+  return std::any_of(listed.begin(), listed.end(), [&](const Json& each) {
+    return secret_key.ends_with("/" + StringAt(each, {"name"}));
+  });
+}
+
+UserPtr WithLegacyToken(User user, bool is_generated) {
+  user.legacy_token = is_generated ? User::LegacyToken::kGenerated : User::LegacyToken::kManual;
+  return std::make_shared<const User>(std::move(user));
 }
 
 }  // namespace
@@ -131,6 +144,8 @@ Result<Authenticator::TokenOwner> ServiceAccountTokens::VerifyNow(
   UserPtr user = known->user;
   if (!same) {
     Checked checked = *known;
+    if (!needed.back().token_digest.empty())
+      user = checked.user = WithLegacyToken(*user, needed.front().lists_secret);
     checked.needed = std::move(needed);
     Remember(digest, std::move(checked));
   }
@@ -148,6 +163,11 @@ void ServiceAccountTokens::NoteUse(const Needed& secret) {
 std::set<std::string> ServiceAccountTokens::TakeUsedSecrets() {
   const std::lock_guard lock(mutex_);
   return std::exchange(used_secrets_, {});
+}
+
+bool ServiceAccountTokens::HasUsedSecrets() {
+  const std::lock_guard lock(mutex_);
+  return !used_secrets_.empty();
 }
 
 void ServiceAccountTokens::Remember(const std::string& digest, Checked checked) {
@@ -248,6 +268,7 @@ Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) {
     if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
                                   : !HoldsToken(object, each.token_digest))
       return invalidated(" has been replaced or deleted");
+    each.lists_secret = ListsSecret(object, needed.back().key);
     if (!absl::ParseCivilTime(StringAt(object, {"metadata", "labels", kLastUsedLabel}),
                               &each.last_used))
       each.last_used = {};

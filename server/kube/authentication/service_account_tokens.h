@@ -36,6 +36,7 @@ class ServiceAccountTokens {
 
   // The Secrets whose tokens have been used since the last call, and whose label does not say so.
   std::set<std::string> TakeUsedSecrets();
+  bool HasUsedSecrets();
 
   // Whether it is this one's to judge, by what the token says of its issuer.
   bool Concerns(const Jwt& token) const;
@@ -51,6 +52,7 @@ class ServiceAccountTokens {
     int64_t mod_revision = 0;    // at which it was the right one
     std::string token_digest{};  // set: instead of the uid, it is a Secret that holds this token
     absl::CivilDay last_used{};  // by that Secret's label
+    bool lists_secret = false;   // it is the ServiceAccount, and lists that Secret
   };
   struct Checked {
     UserPtr user;

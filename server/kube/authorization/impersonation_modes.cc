@@ -71,8 +71,16 @@ std::vector<std::string> ConstrainedModes(const User& requester, const User& wan
   return {"arbitrary-node"};
 }
 
-bool ModeAllows(Authorizer& authorizer, const std::string& mode, Attributes request,
-                const User& wanted) {
+Result<Done> RequireAll(Authorizer& authorizer, const std::vector<Attributes>& needed) {
+  for (const Attributes& each : needed) {
+    if (const Decision decision = authorizer.Authorize(each); !decision.allowed)
+      return ForbiddenTo(each, decision.reason);
+  }
+  return Done{};
+}
+
+Result<Done> RequireMode(Authorizer& authorizer, const std::string& mode, Attributes request,
+                         const User& wanted) {
   std::vector<Attributes> needed =
       PartsOfIdentity(request.user, wanted, "impersonate:" + mode, kAuthenticationGroup);
   if (mode.ends_with("-node")) {
@@ -80,9 +88,8 @@ bool ModeAllows(Authorizer& authorizer, const std::string& mode, Attributes requ
     needed.front().name = mode == "associated-node" ? "*" : NodeInName(wanted.name);
   }
   request.verb = StrCat("impersonate-on:", mode, ":", request.verb);
-  return authorizer.Authorize(request).allowed &&
-         std::ranges::all_of(
-             needed, [&](const Attributes& each) { return authorizer.Authorize(each).allowed; });
+  needed.insert(needed.begin(), std::move(request));
+  return RequireAll(authorizer, needed);
 }
 
 }  // namespace
@@ -100,16 +107,21 @@ User WithImpliedGroups(User user) {
 
 Result<User> AuthorizeImpersonation(Authorizer& authorizer, const Attributes& request,
                                     const User& wanted) {
+  std::optional<StatusError> first_denial;
   for (const std::string& mode : ConstrainedModes(*request.user, wanted)) {
-    if (!ModeAllows(authorizer, mode, request, wanted)) continue;
+    if (const Result<Done> allowed = RequireMode(authorizer, mode, request, wanted);
+        !allowed.ok()) {
+      if (!first_denial) first_denial = allowed.error();
+      continue;
+    }
     User user = wanted;
+    user.impersonation_constraint = "impersonate:" + mode;
     if (mode.ends_with("-node")) user.groups = {"system:nodes"};
     return WithImpliedGroups(std::move(user));
   }
-  for (const Attributes& part : PartsOfIdentity(request.user, wanted, "impersonate", "")) {
-    if (const Decision decision = authorizer.Authorize(part); !decision.allowed)
-      return ForbiddenTo(part, decision.reason);
-  }
+  const Result<Done> allowed =
+      RequireAll(authorizer, PartsOfIdentity(request.user, wanted, "impersonate", ""));
+  if (!allowed.ok()) return first_denial.value_or(allowed.error());
   return WithImpliedGroups(wanted);
 }
 

@@ -21,6 +21,10 @@ struct User {
   std::string uid{};
   std::vector<std::string> groups{};
   std::map<std::string, std::vector<std::string>> extra{};
+  std::string impersonation_constraint{};  // the verb that allowed it, unless that is "impersonate"
+  // Known by a token in a Secret. A generated one is listed by its ServiceAccount.
+  enum class LegacyToken { kNone, kManual, kGenerated };
+  LegacyToken legacy_token = LegacyToken::kNone;
 
   bool InGroup(std::string_view group) const {
     return std::find(groups.begin(), groups.end(), group) != groups.end();

@@ -9,6 +9,7 @@
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/resources/field_error.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 
@@ -47,7 +48,7 @@ Result<Json> BoundClaims(const Call& call, const Json& reference, const StoreVie
   const std::string kind = StringAt(reference, {"kind"});
   const std::string name = StringAt(reference, {"name"});
   const std::string version = StringAt(reference, {"apiVersion"});
-  if (version != "v1" || (kind != "Pod" && kind != "Secret" && kind != "Node"))
+  if (Contains(version, "/") || (kind != "Pod" && kind != "Secret" && kind != "Node"))
     return BadRequest(StrCat("cannot bind token for serviceaccount ", Quoted(call.info.name),
                              " to object of type ", version, ", Kind=", kind));
   const Resource& row = *FindResourceByKind("", "v1", kind);
@@ -96,6 +97,11 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
                         ReadObject(view, accounts, {call.info.name_space, call.info.name}));
   if (!account) return NotFound(accounts, call.info.name);
   TokenWish wish{call.info.name_space, call.info.name, Uid(account->object)};
+  if (const std::string uid = Uid(request); !uid.empty() && uid != wish.account_uid)
+    return Conflict(
+        accounts, call.info.name,
+        StrCat("the UID in the token request (", uid,
+               ") does not match the UID of the service account (", wish.account_uid, ")"));
   for (const Json& audience : At(spec, {"audiences"}))
     wish.audiences.push_back(audience.get<std::string>());
   if (wish.audiences.empty()) wish.audiences = tokens.own_audiences();
@@ -116,6 +122,8 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   request["spec"]["expirationSeconds"] = absl::ToInt64Seconds(wish.lifetime);
   request["metadata"]["name"] = call.info.name;
   request["metadata"]["namespace"] = call.info.name_space;
+  request["metadata"]["uid"] = wish.account_uid;
+  request["metadata"]["creationTimestamp"] = Rfc3339Seconds(call.now());
   request["status"] = {{"token", token->text},
                        {"expirationTimestamp", Rfc3339Seconds(token->ends)}};
   return request;
@@ -170,10 +178,10 @@ class TokenOperation final : public PostedOperation {
 
   Result<Done> Validate(WriteAttempt& attempt) override {
     const RequestInfo& info = attempt.context.info;
-    if (const std::string name = Name(attempt.object); !name.empty() && name != info.name)
-      return BadRequest("the name in the TokenRequest does not match the name in the URL");
     KUBE_RETURN_IF_ERROR(RequireStored(attempt));
-    const FieldErrors errors = WrongLifetime(At(attempt.object, {"spec"}));
+    FieldErrors errors = WrongLifetime(At(attempt.object, {"spec"}));
+    if (const std::string name = Name(attempt.object); !name.empty() && name != info.name)
+      AddInvalid(errors, "metadata.name", name, "must match the service account name if specified");
     if (!errors.empty())
       return InvalidKind("authentication.k8s.io", "TokenRequest", info.name, errors);
     return Done{};

@@ -85,6 +85,13 @@ class Defaults(TokenTest):
         wait_for("the labels", lambda: all(self.last_used(name) >= began for name in tokens))
         self.assertEqual(self.last_used("unused"), "")
 
+    def test_a_generated_legacy_token_gets_a_warning(self) -> None:
+        client = self.api.client(self.legacy_token("generated"))
+        client.wait_for("/version")
+        self.assertIsNone(client.response("GET", "/version").headers["Warning"])
+        self.api.client().patch(CORE + "/serviceaccounts/ci", {"secrets": [{"name": "generated"}]})
+        wait_for("the warning", lambda: "auto-generated" in client.response("GET", "/version").headers.get("Warning", ""))
+
     def test_the_use_of_an_invalidated_legacy_token_is_recorded(self):
         """Or kube-controller-manager deletes a Secret that a client still depends on."""
         token = self.legacy_token("invalid", **{"kubernetes.io/legacy-token-invalid-since": "2020-01-01"})

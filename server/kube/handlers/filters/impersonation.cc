@@ -13,6 +13,14 @@ namespace {
 constexpr std::string_view kExtra = "impersonate-extra-";
 constexpr size_t kMaxImpersonationHeaders = 200;  // each is a decision
 
+// Upstream prints its Go value, of which this abridges the lists.
+StatusError NamelessUser(const User& user) {
+  return BadRequest(StrCat("requested &user.DefaultInfo{Name:\"\", UID:", Quoted(user.uid),
+                           ", Groups:[]string", user.groups.empty() ? "(nil)" : "{...}",
+                           ", Extra:map[string][]string", user.extra.empty() ? "(nil)" : "{...}",
+                           "} without impersonating a user name"));
+}
+
 // Without a name: nobody.
 Result<User> WantedUser(const net::HttpRequest& request) {
   User user;
@@ -35,8 +43,7 @@ Result<User> WantedUser(const net::HttpRequest& request) {
     }
     if (++count > kMaxImpersonationHeaders) return BadRequest("too many impersonation values");
   }
-  if (user.name.empty() && count > 0)
-    return BadRequest("groups, uids and extras can only be impersonated together with a user");
+  if (user.name.empty() && count > 0) return NamelessUser(user);
   return user;
 }
 
