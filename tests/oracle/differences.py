@@ -20,9 +20,6 @@ KNOWN = {
     "An update that creates an object is authorized as a create before it is validated. Upstream validates first.":
         lambda case, difference: case.verb in ("put", "apply") and statuses(difference) == (422, 403)
         and "cannot create resource" in difference.message,
-    "Webhooks are told the name of each object of a deletecollection, so rules with resourceNames hold there too.":
-        lambda case, difference: case.verb == "deletecollection" and difference.aspect == "webhooks"
-        and difference.path.endswith(".name"),
     "Webhooks see DeleteOptions as they were sent. Upstream fills in the grace period of a pod.":
         lambda case, difference: difference.aspect == "webhooks" and difference.path.endswith("options.gracePeriodSeconds"),
     "Upstream bug: a write to the status of an absent Service creates it.":

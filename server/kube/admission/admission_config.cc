@@ -222,6 +222,13 @@ absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
     config.manifest_directories[name] = origin.Named(directory).path;
     document.erase("staticManifestsDir");
   }
+  if (const std::string path = StringAt(document, {"kubeConfigFile"});
+      !path.empty() && name.ends_with("AdmissionWebhook")) {
+    WebhookUsers& users =
+        name.starts_with("Mutating") ? config.mutating_users : config.validating_users;
+    PINTLE_ASSIGN_OR_RETURN(users, ReadWebhookUsers(origin.Named(path)));
+    document.erase("kubeConfigFile");
+  }
   for (const auto& [field, value] : document.items()) {
     if (field != "apiVersion" && field != "kind" && !value.empty() && value != "")
       return absl::InvalidArgumentError(field + " is not supported");

@@ -13,6 +13,7 @@
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/document/json.h"
 #include "server/kube/request/config_object.h"
+#include "server/kube/webhook/kubeconfig.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
 namespace pintle::server::kube {
@@ -49,6 +50,7 @@ struct AdmissionConfig {
   Json default_tolerations{}, allowed_tolerations{};  // PodTolerationRestriction; null: none, all
 
   std::map<std::string, std::string> manifest_directories{};  // by plugin (static_manifests.h)
+  WebhookUsers mutating_users{}, validating_users{};
 
   int64_t not_ready_toleration_seconds = 300, unreachable_toleration_seconds = 300;
   bool allows_privileged = true;

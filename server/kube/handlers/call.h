@@ -68,6 +68,7 @@ struct Call {
 
   ResponseForm form{};
   TicketPtr ticket{};
+  absl::Time deadline = absl::InfiniteFuture();  // monotonic
   Verdicts verdicts{};
   Rechecks rechecks = Rechecks::kEverything;
   int restarts = 0;

@@ -8,6 +8,8 @@
 #include "net/tls/memory_file.h"
 #include "net/tls/tls_policy.h"
 #include "object/kubeconfig.h"
+#include "object/text.h"
+#include "server/kube/document/path.h"
 #include "server/kube/formats/https_url.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/config_object.h"
@@ -43,16 +45,30 @@ absl::Status ReadKubeconfigUser(const Kubeconfig& config, Callee& callee) {
   return net::TlsPolicy::Create(std::move(pair), [](auto, auto) {}).status();
 }
 
+absl::StatusOr<Kubeconfig> ParseForWebhook(const ConfigFile& origin, const Json& kubeconfig) {
+  const KubeconfigFile file{.name = origin.path,
+                            .text = Dump(kubeconfig),
+                            .locate = [&](const auto& name) { return origin.Named(name).path; },
+                            .is_for_webhook = true};
+  return ParseKubeconfig({file});
+}
+
+WebhookUsers::const_iterator FindWebhookUser(const WebhookUsers& users, const std::string& target) {
+  auto found = users.find(target);
+  for (size_t dot = target.find('.'); found == users.end() && dot != std::string::npos;
+       dot = target.find('.', dot + 1))
+    found = users.find("*" + target.substr(dot));
+  if (found != users.end()) return found;
+  return target.ends_with(":443") ? FindWebhookUser(users, target.substr(0, target.rfind(':')))
+                                  : users.find("*");
+}
+
 }  // namespace
 
 absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin) {
   const std::string& path = origin.path;
   PINTLE_ASSIGN_OR_RETURN(const Json kubeconfig, ReadConfigDocument(path, /*is_lenient=*/true));
-  const KubeconfigFile file{.name = path,
-                            .text = Dump(kubeconfig),
-                            .locate = [&](const auto& name) { return origin.Named(name).path; },
-                            .is_for_webhook = true};
-  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config, ParseKubeconfig({file}));
+  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config, ParseForWebhook(origin, kubeconfig));
   Callee callee;
   callee.url = config.server;
   callee.allows_http = true;
@@ -70,6 +86,41 @@ absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin) {
     PINTLE_ASSIGN_OR_RETURN(callee.authorities, base::ReadSmallFile(ca_file));
   }
   PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(config, callee));
+  return callee;
+}
+
+absl::StatusOr<WebhookUsers> ReadWebhookUsers(const ConfigFile& origin) {
+  PINTLE_ASSIGN_OR_RETURN(const Json file, ReadConfigDocument(origin.path, /*is_lenient=*/true));
+  WebhookUsers users;
+  for (const Json& entry : At(file, {"users"})) {
+    PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config,
+                            ParseForWebhook(origin, {{"users", Json::array({entry})}}));
+    for (const auto& [status, field] : config.problems) {
+      if (PreventsCalls(field, /*is_secure=*/true))
+        return absl::InvalidArgumentError(status.message());
+    }
+    PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(config, users[StringAt(entry, {"name"})]));
+  }
+  for (const Json& context : At(file, {"contexts"})) {
+    const auto user = users.find(StringAt(context, {"context", "user"}));
+    if (user != users.end() && At(file, {"current-context"}) == StringAt(context, {"name"}))
+      users.try_emplace("*", user->second);
+  }
+  return users;
+}
+
+Callee WithCredentials(Callee callee, const WebhookUsers& users) {
+  if (users.empty()) return callee;
+  const std::optional<HttpsUrl> url = HttpsUrl::Parse(callee.url);
+  std::string host =
+      url ? url->host : StrCat(callee.service_name, ".", callee.service_namespace, ".svc");
+  if (Contains(host, ":")) host = StrCat("[", host, "]");
+  const auto user =
+      FindWebhookUser(users, StrCat(host, ":", url ? url->port : callee.service_port));
+  if (user == users.end()) return callee;
+  callee.client_cert_file = user->second.client_cert_file;
+  callee.client_key_file = user->second.client_key_file;
+  callee.token = user->second.token;
   return callee;
 }
 

@@ -77,7 +77,7 @@ Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched) {
   const std::string name = request.name();
   const std::string& name_space =
       info.resource->qualified() == "namespaces" ? name : info.name_space;
-  if (!name.empty()) said["name"] = name;
+  if (!name.empty() && info.verb != Verb::kDeleteCollection) said["name"] = name;
   if (!name_space.empty()) said["namespace"] = name_space;
   if (info.subresource != nullptr)
     said["subResource"] = said["requestSubResource"] = info.subresource->name;

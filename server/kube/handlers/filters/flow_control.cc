@@ -44,22 +44,18 @@ class FlowExchange final : public net::ForwardingExchange {
   static void SetDeadline(const std::shared_ptr<FlowExchange>& exchange, absl::Duration timeout,
                           Encoding encoding, std::shared_ptr<MeasuredExchange> measured) {
     const std::weak_ptr<FlowExchange> weak = exchange;
-    exchange->timer_ =
-        exchange->executor().After(timeout, [weak, encoding, measured = std::move(measured)] {
-          const std::shared_ptr<FlowExchange> self = weak.lock();
-          if (self == nullptr) return;
-          measured->NoteTerminated();
-          if (self->started_) {
-            net::GuardedExecutor::AbortRequest(self->executor());
-          } else {
-            Reply{.exchange = self, .encoding = encoding, .warnings = {}}.SendError(
-                {.code = 504,
-                 .reason = "Timeout",
-                 .message = "Timeout: request did not complete within the allotted timeout",
-                 .details = Json::object()});
-          }
-          self->expired_ = true;
-        });
+    exchange->timer_ = exchange->executor().After(timeout, [weak, encoding,
+                                                            measured = std::move(measured)] {
+      const std::shared_ptr<FlowExchange> self = weak.lock();
+      if (self == nullptr) return;
+      measured->NoteTerminated();
+      if (self->started_) {
+        net::GuardedExecutor::AbortRequest(self->executor());
+      } else {
+        Reply{.exchange = self, .encoding = encoding, .warnings = {}}.SendError(RequestOutOfTime());
+      }
+      self->expired_ = true;
+    });
     // Here, because the handler may let go of the exchange on another thread.
     exchange->OnClose([weak] {
       if (const std::shared_ptr<FlowExchange> self = weak.lock()) self->timer_.reset();
@@ -99,6 +95,16 @@ absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& reques
 }
 
 }  // namespace
+
+// The text that client-go shows for upstream's response.
+StatusError RequestOutOfTime() {
+  return {.code = 504,
+          .reason = "Timeout",
+          .message =
+              "the server was unable to return a response in the time allotted, but may still be "
+              "processing the request",
+          .details = Json::object()};
+}
 
 // With the handler's state, and the parsed query: a selector's terms and values are separated by
 // commas, which may be escaped.
@@ -140,8 +146,9 @@ void Admit(const PassPtr& pass) {
     return call.Fail(held.error());
   }
   if (call.face.options.request_timeout > absl::ZeroDuration() && !IsLongRunning(call.attributes)) {
-    FlowExchange::SetDeadline(exchange, TimeoutOf(call.face, call.request), call.reply.encoding,
-                              call.measured);
+    const absl::Duration timeout = TimeoutOf(call.face, call.request);
+    call.deadline = call.monotonic_now() + timeout;
+    FlowExchange::SetDeadline(exchange, timeout, call.reply.encoding, call.measured);
   }
   Continue(pass);
 }

@@ -19,6 +19,8 @@ void MeterCpu(const PassPtr& pass);
 void GatherHeartbeats(const PassPtr& pass);
 void TakeSeat(const PassPtr& pass);
 
+StatusError RequestOutOfTime();
+
 // What a request makes the server keep.
 size_t BytesOfRequest(const net::HttpRequest& request);
 

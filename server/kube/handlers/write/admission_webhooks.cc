@@ -12,6 +12,7 @@
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/document/path.h"
+#include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/meta/random.h"
@@ -98,31 +99,39 @@ void Invoke(const CallPtr& call, std::string_view type, const Invocation& invoca
             AdmissionRequest& request, absl::AnyInvocable<void(Result<Json> patch)> done) {
   const Webhook& hook = *invocation.hook;
   const std::string uid = RandomUid();
-  AwaitWebhook(call, hook.callee, hook.timeout,
-               ReviewOf(hook, invocation.attributes, invocation.objects, uid), request.view,
-               [&face = call->face, &hook, &request, type, uid, index = invocation.index,
-                start = call->monotonic_now(),
-                done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
-                 if (IsOverload(response.status())) return done(Overloaded());
-                 constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
-                 bool failed = false;
-                 Result<Json> patch =
-                     PatchIn(hook, type == "admit", response, uid, request, failed);
-                 if (AuditNotes* notes = request.context.audit_notes;
-                     notes != nullptr && failed && patch.ok()) {
-                   (*notes)[StrCat("failed-open.", type == "admit" ? "mutation" : "validating",
-                                   PlaceOf(request, type == "admit", index))] = hook.name;
-                 }
-                 const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
-                 face.metrics->RecordWebhookCall({.name = hook.name,
-                                                  .type = type,
-                                                  .operation = OperationName(request.operation),
-                                                  .code = failed ? 503 : verdict,
-                                                  .failed = failed,
-                                                  .rejected = !patch.ok(),
-                                                  .took = face.options.monotonic_now() - start});
-                 done(std::move(patch));
-               });
+  const AdmissionConfig& config = call->face.admission.config();
+  const WebhookUsers& users = type == "admit" ? config.mutating_users : config.validating_users;
+  const absl::Duration left =
+      std::max(call->deadline - call->monotonic_now(), absl::Milliseconds(1));
+  AwaitWebhook(
+      call, WithCredentials(hook.callee, users), std::min(hook.timeout, left),
+      ReviewOf(hook, invocation.attributes, invocation.objects, uid), request.view,
+      [&face = call->face, &hook, &request, type, uid, left, index = invocation.index,
+       start = call->monotonic_now(),
+       done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
+        if (IsOverload(response.status())) return done(Overloaded());
+        const absl::Duration took = face.options.monotonic_now() - start;
+        // Whatever the failurePolicy, or a client could skip a webhook with ?timeout=.
+        if (took >= left || (left < hook.timeout && absl::IsDeadlineExceeded(response.status())))
+          return done(RequestOutOfTime());
+        constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
+        bool failed = false;
+        Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);
+        if (AuditNotes* notes = request.context.audit_notes;
+            notes != nullptr && failed && patch.ok()) {
+          (*notes)[StrCat("failed-open.", type == "admit" ? "mutation" : "validating",
+                          PlaceOf(request, type == "admit", index))] = hook.name;
+        }
+        const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
+        face.metrics->RecordWebhookCall({.name = hook.name,
+                                         .type = type,
+                                         .operation = OperationName(request.operation),
+                                         .code = failed ? 503 : verdict,
+                                         .failed = failed,
+                                         .rejected = !patch.ok(),
+                                         .took = took});
+        done(std::move(patch));
+      });
 }
 
 class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
