@@ -21,6 +21,8 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
+constexpr std::string_view kMetricsText = "text/plain; version=0.0.4; charset=utf-8";
+constexpr std::string_view kIndicatorsPath = "/metrics/slis";  // /readyz as metrics
 
 // What a check requires beyond a member that serves requests. Each includes kQuorum.
 enum class Condition {
@@ -135,8 +137,19 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     }
   }
 
+  void SendIndicators() {
+    admin::Page page;
+    for (const HealthCheck& check : checks_) {
+      page.Gauge("kubernetes_healthcheck", "1 if the check passes.",
+                 ErrorOf(check.condition).empty() ? 1 : 0,
+                 {{"name", std::string(check.name)}, {"type", page_}});
+    }
+    reply_.SendBytes(200, kMetricsText, page.Text());
+  }
+
   void Respond() {
     if (Needs(Condition::kHasKeys)) CheckKeys();
+    if (call_->request.path == kIndicatorsPath) return SendIndicators();
     std::string lines;
     std::string_view failure;
     for (const HealthCheck& check : checks_) {
@@ -219,7 +232,7 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
   page.Gauge("pintle_selector_index_bytes", "Estimated memory of the label and field indexes.",
              static_cast<double>(face.indexes->budget().used_bytes));
   if (face.options.add_process_metrics != nullptr) face.options.add_process_metrics(page);
-  reply.SendBytes(200, "text/plain; version=0.0.4; charset=utf-8", page.Text());
+  reply.SendBytes(200, kMetricsText, page.Text());
 }
 
 }  // namespace
@@ -232,7 +245,8 @@ bool HandleHealthPage(const CallPtr& call) {
     SendMetrics(call->face, reply);
     return true;
   }
-  const std::string_view path = std::string_view(request.path).substr(1);
+  const std::string_view path =
+      request.path == kIndicatorsPath ? "readyz" : std::string_view(request.path).substr(1);
   const std::string_view page = path.substr(0, path.find('/'));
   if (page != "healthz" && page != "livez" && page != "readyz") return false;
   std::vector<HealthCheck> checks =

@@ -53,6 +53,7 @@ struct AdmissionRequest {
   std::vector<std::string> warnings{};
   Conversions conversions{};
   Reinvocation reinvocation{};
+  std::vector<std::string> pod_security_verdicts{};  // for ApiMetrics::RecordPodSecurity
 
   // Read once a step has asked for them.
   kv::EncodedKeyValue name_space{};

@@ -9,12 +9,14 @@
 #include <utility>
 #include <vector>
 
+#include "object/release.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/pod_standards.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/metrics/metric_family.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
@@ -88,7 +90,9 @@ const char* ExemptionOf(const AdmissionRequest& request, const Json& spec) {
 
 Result<SecurityPolicies> PoliciesFor(AdmissionRequest& request, const Json& spec) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
+  request.pod_security_verdicts.clear();  // the step may be repeated
   if (const char* exemption = ExemptionOf(request, spec)) {
+    request.pod_security_verdicts.emplace_back();
     if (AuditNotes* notes = request.context.audit_notes)
       (*notes)[StrCat(kSecurityLabel, "exempt")] = exemption;
     return SecurityPolicies();
@@ -121,20 +125,34 @@ void WarnOfExemption(AdmissionRequest& request, const Json& name_space,
                                     Join(ignored, ", "), ") will be ignored"));
 }
 
+void CountVerdict(AdmissionRequest& request, const char* mode, const SecurityPolicy& policy,
+                  bool allows) {
+  const std::string text = policy.Text();  // "baseline:v1.30"
+  const size_t colon = text.find(':');
+  std::string version =
+      policy.level == SecurityLevel::kPrivileged ? "latest" : text.substr(colon + 1);
+  if (version != "latest" && policy.minor > kKubernetesMinor) version = "future";
+  request.pod_security_verdicts.push_back(
+      LabelValues({allows ? "allow" : "deny", text.substr(0, colon), version, mode}));
+}
+
 void WarnOf(AdmissionRequest& request, const SecurityPolicy& policy, const Json& metadata,
             const Json& spec) {
   const std::vector<Violation> violations = FindViolations(policy, metadata, spec);
   if (violations.empty()) return;
+  CountVerdict(request, "warn", policy, /*allows=*/false);
   request.warnings.push_back(
       StrCat("would violate PodSecurity ", Quoted(policy.Text()), ": ", DetailsOf(violations)));
 }
 
-void NoteOf(const AdmissionRequest& request, const SecurityPolicy& policy, const Json& metadata,
+void NoteOf(AdmissionRequest& request, const SecurityPolicy& policy, const Json& metadata,
             const Json& spec) {
   AuditNotes* const notes = request.context.audit_notes;
-  if (notes == nullptr || policy.level == SecurityLevel::kPrivileged) return;
+  if (policy.level == SecurityLevel::kPrivileged) return;
   const std::vector<Violation> violations = FindViolations(policy, metadata, spec);
   if (violations.empty()) return;
+  CountVerdict(request, "audit", policy, /*allows=*/false);
+  if (notes == nullptr) return;
   (*notes)[StrCat(kSecurityLabel, "audit-violations")] =
       StrCat("would violate PodSecurity ", Quoted(policy.Text()), ": ", DetailsOf(violations));
 }
@@ -229,14 +247,14 @@ Result<Done> CheckNamespaceSecurity(AdmissionRequest& request, const Json& name_
 Result<Done> CheckPodSecurity(AdmissionRequest& request, const Json& pod) {
   if (!request.is_create() && !HasOtherImages(pod, *request.old)) return Done{};
   KUBE_ASSIGN_OR_RETURN(const SecurityPolicies policies, PoliciesFor(request, At(pod, {"spec"})));
-  if (AuditNotes* notes = request.context.audit_notes;
-      notes != nullptr && ExemptionOf(request, At(pod, {"spec"})) == nullptr)
+  if (ExemptionOf(request, At(pod, {"spec"})) != nullptr) return Done{};
+  if (AuditNotes* notes = request.context.audit_notes)
     (*notes)[StrCat(kSecurityLabel, "enforce-policy")] = policies.enforce.Text();
-  if (!policies.matter()) return Done{};
   const Json& metadata = At(pod, {"metadata"});
   const Json& spec = At(pod, {"spec"});
   NoteOf(request, policies.audit, metadata, spec);
   const std::vector<Violation> violations = FindViolations(policies.enforce, metadata, spec);
+  CountVerdict(request, "enforce", policies.enforce, violations.empty());
   if (!violations.empty())
     return RefusedByAdmission(request, pod,
                               StrCat("violates PodSecurity ", Quoted(policies.enforce.Text()), ": ",

@@ -15,6 +15,8 @@
 namespace pintle::server::kube {
 namespace {
 
+constexpr char kResourceListType[] = "io.k8s.apimachinery.pkg.apis.meta.v1.APIResourceList";
+
 // Tells one text from another; nothing hangs on its strength.
 std::string HashOf(std::string_view bytes) {
   static constexpr char kDigits[] = "0123456789ABCDEF";
@@ -94,6 +96,7 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
   collect(schema_.FindByKind("", "v1", "Status"));
   collect(schema_.FindByKind("", "v1", "DeleteOptions"));
   collect(schema_.FindByKind("", "v1", "WatchEvent"));
+  collect(schema_.Find(kResourceListType));
   Json& schemas = document["components"]["schemas"] = Json::object();
   for (const Resource* resource : resources_) {
     if (GroupVersionPath(*resource) != group_version_path) continue;
@@ -122,6 +125,8 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
                         ? scalars[name]
                         : DefinitionSchema(*definition, Dialect::kOpenApi3, group_versions);
   }
+  schemas[kResourceListType]["x-kubernetes-group-version-kind"] =
+      Json::array({{{"group", ""}, {"version", "v1"}, {"kind", "APIResourceList"}}});
   return document;
 }
 

@@ -211,12 +211,14 @@ Result<ListOptions> ParseListOptions(const Resource& resource, const QueryParame
   options.limit = std::max<int64_t>(0, limit.value_or(0));
   KUBE_RETURN_IF_ERROR(RefuseIfAny(CheckListCombination(query)));
   options.match = MatchOf(query);
-  KUBE_ASSIGN_OR_RETURN(options.resource_version, ParseResourceVersion(query));
+  const Result<std::optional<int64_t>> version = ParseResourceVersion(query);
   if (const std::string_view token = query.Get("continue"); !token.empty()) {
-    if (options.resource_version.value_or(0) != 0)
-      return BadRequest("specifying resource version is not allowed when using continue");
     KUBE_ASSIGN_OR_RETURN(options.token, ContinueToken::Parse(token));
+    if (!version.ok() || version->value_or(0) != 0)
+      return BadRequest("specifying resource version is not allowed when using continue");
   }
+  if (!version.ok()) return version.error();
+  options.resource_version = *version;
   return options;
 }
 

@@ -56,6 +56,9 @@ void AnswerGet(const CallPtr& asked, const Result<kv::EncodedKeyValue>& pair) {
 }  // namespace
 
 void HandleGet(CallPtr call) {
+  if (call->info.query.Flag("export"))
+    return call->reply.SendError(
+        BadRequest("the export parameter, deprecated since v1.14, is no longer supported"));
   Result<std::optional<int64_t>> version = ParseResourceVersion(call->info.query);
   if (!version.ok()) return call->reply.SendError(version.error());
   WithView(call, /*newest_local=*/*version == 0,

@@ -47,6 +47,7 @@ void AddApiServices(admin::Page& page, const StoreView& view) {
 
 ApiMetrics::ApiMetrics() {
   for (const char* kind : {"mutating", "readOnly"}) in_flight_.Record(LabelValues({kind}), 0);
+  pod_exemptions_.Record(LabelValues({"create", "pod", ""}), 0);
 }
 
 void ApiMetrics::RecordClientCertificate(absl::Duration remaining) {
@@ -84,6 +85,14 @@ void ApiMetrics::RecordWebhookCall(const WebhookCall& call) {
   }
 }
 
+void ApiMetrics::RecordPodSecurity(const RequestInfo& info, bool is_create,
+                                   const std::string& verdict) {
+  const std::string labels = LabelValues(
+      {is_create ? "create" : "update", info.resource->kind == "Pod" ? "pod" : "controller",
+       info.subresource == nullptr ? "" : info.subresource->name});
+  (verdict.empty() ? pod_exemptions_ : pod_verdicts_).Record(verdict + labels, 1);
+}
+
 void ApiMetrics::RecordWatchEvents(const Resource& resource, size_t count) {
   watch_events_.Record(LabelValues({resource.group, resource.version, resource.plural}),
                        static_cast<double>(count));
@@ -94,7 +103,7 @@ void ApiMetrics::AddTo(admin::Page& page, const Registry& registry, const StoreV
        {&requests_, &durations_, &sli_durations_, &terminations_, &certificate_lifetimes_,
         &deprecated_uses_, &unavailable_apis_, &in_flight_, &long_running_, &watch_events_,
         &admission_steps_, &webhook_durations_, &webhook_requests_, &webhook_rejections_,
-        &webhooks_failed_open_})
+        &webhooks_failed_open_, &pod_verdicts_, &pod_exemptions_})
     family->AddTo(page);
   AddBuildInfo(page);
   AddApiServices(page, view);

@@ -35,6 +35,8 @@ class ApiMetrics {
     absl::Duration took;
   };
   void RecordWebhookCall(const WebhookCall& call);
+  // `verdict`: the LabelValues of decision, level, version and mode. Empty: it is exempt.
+  void RecordPodSecurity(const RequestInfo& info, bool is_create, const std::string& verdict);
   void RecordWatchEvents(const Resource& resource, size_t count);
 
   // With the objects that `view` holds of each resource.
@@ -103,6 +105,15 @@ class ApiMetrics {
                                       "Failed calls to webhooks with failurePolicy Ignore.",
                                       Type::kCounter,
                                       {"name", "type"}}};
+  MetricFamily pod_verdicts_{{"pod_security_evaluations_total",
+                              "Verdicts of the PodSecurity plugin.",
+                              Type::kCounter,
+                              {"decision", "policy_level", "policy_version", "mode",
+                               "request_operation", "resource", "subresource"}}};
+  MetricFamily pod_exemptions_{{"pod_security_exemptions_total",
+                                "Requests that are exempt from the PodSecurity plugin.",
+                                Type::kCounter,
+                                {"request_operation", "resource", "subresource"}}};
   MetricFamily certificate_lifetimes_{
       {"apiserver_client_certificate_expiration_seconds",
        "Remaining lifetime of the certificate of each request that has one.",

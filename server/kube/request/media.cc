@@ -46,10 +46,12 @@ struct Offer {
                                   info.resource->kind) != nullptr),
         table(!info.resource->is_review) {}
 
-  StatusError Refusal() const {
+  StatusError Refusal(const MediaClause& first) const {
     std::string offered(kOffered);
-    if (watch) offered = "application/json;stream=watch";
-    if (watch && protobuf && !text_only) StrAppend(&offered, ", ", kProtobufType, ";stream=watch");
+    if (watch && (first.type != kProtobufType || first.Parameter("as") != "Table")) {
+      offered = "application/json;stream=watch";
+      if (!text_only) StrAppend(&offered, ", ", kProtobufType, ";stream=watch");
+    }
     if (!watch && !protobuf) offered = "application/json, application/yaml";
     return NotAcceptable(StrCat("only the following media types are accepted: ", offered));
   }
@@ -57,8 +59,8 @@ struct Offer {
 
 bool SetTransform(const MediaClause& clause, ResponseForm& form) {
   const std::string_view as = clause.Parameter("as");
-  if (as.empty()) return true;
   const std::string_view version = clause.Parameter("v");
+  if (as.empty()) return version.empty() && clause.Parameter("g").empty();
   if (clause.Parameter("g") != "meta.k8s.io" || (version != "v1" && version != "v1beta1"))
     return false;
   form.meta_version = std::string(version);
@@ -139,6 +141,7 @@ Encoding EncodingOfPages(const net::HttpRequest& request) {
   const std::string_view accept = request.headers.Get("accept");
   if (!Contains(accept, "yaml") && !Contains(accept, "protobuf")) return Encoding::kJson;
   for (const MediaClause& clause : ParseAccept(accept)) {
+    if (clause.Parameter("as") == "Table") continue;
     if (const std::optional<Encoding> each = EncodingOf(clause.type)) return *each;
   }
   return Encoding::kJson;
@@ -158,7 +161,7 @@ Result<ResponseForm> NegotiateForm(const net::HttpRequest& request, const Reques
   }
   // Accept is then meant for the backend; only errors are ours to encode.
   if (!found && IsRelayed(info.handler())) return form;
-  if (!found) return offer.Refusal();
+  if (!found) return offer.Refusal(clauses.front());
   if (form.transform == Transform::kTable) {
     KUBE_ASSIGN_OR_RETURN(form.include_object, FindIncludeObject(info.query));
   }

@@ -39,7 +39,8 @@ Result<Done> CheckType(const ExpectedType& type, Json& body) {
                              " cannot be handled as a ", type.kind, ": converting (", kind,
                              ") to (", type.kind, "): unknown conversion"));
   }
-  if (!api_version.empty() && api_version != type.group_version())
+  if (!api_version.empty() && api_version != type.group_version() &&
+      api_version != StrCat(type.group, "/", type.version))
     return BadRequest(StrCat("the API version in the data (", api_version,
                              ") does not match the expected API version (", type.group_version(),
                              ")"));

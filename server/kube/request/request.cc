@@ -192,6 +192,10 @@ Result<RequestInfo> ParseResourceRequest(const Registry& registry, std::string_v
   info.proxy_path = proxy_path;
   const bool scoped = !info.resource->namespaced || place.in_namespace;
   if (!scoped && !info.name.empty()) return UnknownResource();
+  // Bindings and reviews have no objects to name.
+  if (!info.name.empty() && info.resource->verbs.size() == 1 &&
+      info.resource->verbs.front() == "create")
+    return UnknownResource();
   KUBE_ASSIGN_OR_RETURN(info.verb, FindVerb(request, info, watch_alias));
   if (!scoped && info.verb != Verb::kList && info.verb != Verb::kWatch)
     return info.resource->shape == nullptr ? MethodNotAllowed() : UnknownResource();

@@ -79,7 +79,9 @@ Result<Json> ParseYaml(std::string_view body, StrictProblems* problems) {
     StrictProblems met;
     absl::StatusOr<Json> parsed = ParseJsonBody(text, &met);
     if (parsed.ok()) {
-      if (problems != nullptr) *problems = std::move(met);
+      // Duplicate keys are reported by their lines.
+      if (problems != nullptr && !met.empty() && !ReadYamlStream(text, problems).ok())
+        *problems = std::move(met);
       return *std::move(parsed);
     }
   }

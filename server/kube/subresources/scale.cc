@@ -12,7 +12,9 @@
 #include "server/kube/registry/owners.h"
 #include "server/kube/request/registry.h"
 #include "server/kube/resources/field_error.h"
+#include "server/kube/resources/row_parts.h"
 #include "server/kube/resources/validation.h"
+#include "server/kube/response/table.h"
 #include "server/kube/subresources/subresources.h"
 
 namespace pintle::server::kube {
@@ -52,6 +54,23 @@ Json ScaleOf(const Resource& resource, const Json& object) {
           {"metadata", std::move(metadata)},
           {"spec", std::move(spec)},
           {"status", std::move(status)}};
+}
+
+void SendScale(const Call& call, const Json& parent) {
+  Resource scales;
+  scales.group = "autoscaling";
+  scales.kind = "Scale";
+  scales.columns = {NameColumn(),
+                    {"Desired", "integer", "", "The desired number of replicas."},
+                    {"Available", "integer", "", "The observed number of replicas."},
+                    AgeColumn()};
+  scales.row = [](const Json& scale, absl::Time now) {
+    return std::vector<Json>{Name(scale), IntAt(scale, {"spec", "replicas"}),
+                             IntAt(scale, {"status", "replicas"}), ObjectAge(scale, now)};
+  };
+  const Result<Json> rendered =
+      RenderObject(scales, call.form, ScaleOf(call.resource(), parent), call.now());
+  rendered.ok() ? call.reply.Send(200, *rendered) : call.reply.SendError(rendered.error());
 }
 
 // `object` with the replicas, and the precondition, that `scale` asks for.
@@ -174,9 +193,7 @@ class ScaleOperation final : public WriteOperation {
 
   Result<Done> Plan(WriteAttempt& /*attempt*/) override { return Done{}; }
 
-  void Respond(const CallPtr& call, WritePlan plan) override {
-    call->reply.Send(200, ScaleOf(call->resource(), plan.object));
-  }
+  void Respond(const CallPtr& call, WritePlan plan) override { SendScale(*call, plan.object); }
 
  private:
   const Change change_;
@@ -188,7 +205,7 @@ class ScaleOperation final : public WriteOperation {
 void HandleScaleGet(CallPtr call) {
   WithObject(call, [call](const Result<Json>& object) {
     if (!object.ok()) return call->reply.SendError(object.error());
-    call->reply.Send(200, ScaleOf(call->resource(), *object));
+    SendScale(*call, *object);
   });
 }
 

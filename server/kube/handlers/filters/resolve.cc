@@ -60,7 +60,7 @@ std::optional<replica::Access> AccessOf(const Call& call) {
   const bool accepts_local_copy = call.origin == Origin::kOutageView;
   if (path.starts_with("/api")) return accepts_local_copy ? kLocalCopy : kObjects;
   if (IsHealthPath(path)) return std::nullopt;
-  if (!accepts_local_copy && path != "/metrics") return kObjects;
+  if (!accepts_local_copy && path != "/metrics" && path != "/metrics/slis") return kObjects;
   if (call.face.authorizer == nullptr) return std::nullopt;
   return kStatus;
 }

@@ -2,6 +2,7 @@
 #include <utility>
 #include <vector>
 
+#include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/operation.h"
@@ -16,8 +17,9 @@ Result<Json> NewObjectOf(const Call& call, Result<Json> decoded) {
   KUBE_RETURN_IF_ERROR(CheckListedObjects(call.resource(), object, nullptr));
   call.resource().set_defaults(object);
   KUBE_RETURN_IF_ERROR(CheckPlace(call.info, object));
-  const std::string version = StringAt(object, {"metadata", "resourceVersion"});
-  if (!version.empty() && version != "0" && !call.info.options.dry_run)
+  int64_t version = 0;  // as upstream, any other text is ignored
+  if (ParseInteger(StringAt(object, {"metadata", "resourceVersion"}), version) && version > 0 &&
+      !call.info.options.dry_run)
     return BadRequest("resourceVersion should not be set on objects to be created");
   Json& metadata = object["metadata"];  // admission must not take these for the server's
   for (const char* name :

@@ -338,7 +338,11 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
     if (!outcome.ok() && outcome.error().unreadable_guard)
       ReportUnreadableGuard(face_, outcome.error());
-    if (attempt_) AddWarnings(attempt_->warnings);
+    if (attempt_) {
+      AddWarnings(attempt_->warnings);
+      for (const std::string& verdict : attempt_->pod_security_verdicts)
+        face_.metrics->RecordPodSecurity(info_, attempt_->is_create(), verdict);
+    }
     if (AuditRecord* audit = call_->audit.get()) {
       const base::MutexLock lock(audit->mutex);
       audit->notes.merge(audit_notes_);

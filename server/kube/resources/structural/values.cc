@@ -117,7 +117,10 @@ class Pruner {
     }
   }
 
-  PruneReport TakeReport() { return std::move(report_); }
+  PruneReport TakeReport() {
+    for (const std::string& path : unknown_metadata_) NoteUnknown(path);
+    return std::move(report_);
+  }
 
  private:
   // These two return whether the member stays.
@@ -148,7 +151,9 @@ class Pruner {
     if (!decoded.ok()) NoteError(std::string(decoded.message()));
     for (const std::string& message : problems.messages) {  // unknown field "x"
       const size_t quote = message.find('"');
-      NoteUnknown(StrCat(path_, ".", message.substr(quote + 1, message.size() - quote - 2)));
+      if (unknown_metadata_.size() == kMaxStrictProblems) break;
+      unknown_metadata_.push_back(
+          StrCat(path_, ".", message.substr(quote + 1, message.size() - quote - 2)));
     }
     for (const char* part :
          {"labels", "annotations", "ownerReferences", "finalizers", "managedFields"}) {
@@ -167,6 +172,7 @@ class Pruner {
   const Nulls nulls_;
   std::string path_;
   PruneReport report_;
+  std::vector<std::string> unknown_metadata_;  // of embedded objects; upstream lists them last
 };
 
 void FillDefaults(const StructuralSchema& schema, Json& value, size_t& added_bytes) {
