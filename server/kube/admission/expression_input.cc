@@ -56,7 +56,7 @@ ExpressionInput::ExpressionInput(const AdmissionRequest& request, const Versione
                                         .resource = info.resource->plural,
                                         .subresource = std::string(info.subresource_name()),
                                         .name_space = StringAt(attributes, {"namespace"}),
-                                        .name = request.name()}));
+                                        .name = StringAt(attributes, {"name"})}));
   values_.push_back(cel::Value::OfLazyFields(*this));
 }
 
