@@ -33,7 +33,6 @@ struct Attributes {
   std::string subresource{};
   std::string name_space{};
   std::string name{};
-  std::string node{};  // only what is on this node is meant: fieldSelector=spec.nodeName=…
   std::string path{};  // of what is no resource: "/healthz"
   // It is about the resource named "", and no path: the API's own token audience is one.
   bool has_empty_resource = false;
