@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -55,6 +56,10 @@ void ReadGroups(const char* path, const ApiReply& reply, Discovered& out) {
 }
 
 }  // namespace
+
+bool MayHide(const std::string& failure, const ResourceType& type) {
+  return absl::StrContains(failure, " /api") || absl::StrContains(failure, " " + type.group + "/");
+}
 
 void Discover(KubeClient& client, DiscoveryDone done) {
   client.Send(DiscoveryRequest("/api"), [&client, done = std::move(done)](ApiReply core) {

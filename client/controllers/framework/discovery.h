@@ -29,5 +29,7 @@ struct ApiResource {
 // everything.
 using DiscoveryDone = std::function<void(std::string failure, std::vector<ApiResource> resources)>;
 void Discover(KubeClient& client, DiscoveryDone done);
+// Whether `type` may be missing from the result only because of that failure.
+bool MayHide(const std::string& failure, const ResourceType& type);
 
 }  // namespace pintle::client::controllers

@@ -69,9 +69,11 @@ void ResourceMonitors::RunDiscovery() {
     if (!complete && failing_since_ == absl::InfiniteFuture())
       base::LogWarning("garbagecollector: {}", failure);
     failing_since_ = complete ? absl::InfiniteFuture() : std::min(failing_since_, last_discovery_);
-    Apply(resources, complete);
+    Apply(resources, failure);
     discovering_ = false;
-    const bool soon = !complete || last_discovery_ < last_api_change_ + kDiscoveryLag;
+    // An aggregated API may be stale for months.
+    const bool soon = (!complete && last_discovery_ - failing_since_ < kDiscoveryPeriod) ||
+                      last_discovery_ < last_api_change_ + kDiscoveryLag;
     DiscoverAfter(soon ? kDiscoveryLag : kDiscoveryPeriod);
     auto callers = std::exchange(waiting_, {});
     std::move(callers.begin() + served, callers.end(), std::back_inserter(waiting_));
@@ -79,12 +81,15 @@ void ResourceMonitors::RunDiscovery() {
   });
 }
 
-void ResourceMonitors::Apply(const std::vector<ApiResource>& resources, bool complete) {
+void ResourceMonitors::Apply(const std::vector<ApiResource>& resources,
+                             const std::string& failure) {
   std::map<std::string, ResourceType> types;
   for (const ApiResource& resource : resources) {
     types.emplace(GroupKind(resource.type.ApiVersion(), resource.type.kind), resource.type);
   }
-  if (!complete) types.insert(types_.begin(), types_.end());
+  for (const auto& [kind, type] : types_) {
+    if (MayHide(failure, type)) types.emplace(kind, type);
+  }
   if (types == types_) return;
   for (const auto& [kind, type] : types_) {
     if (!types.contains(kind) || types.at(kind) != type) Unwatch(type);

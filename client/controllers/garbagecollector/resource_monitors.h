@@ -55,7 +55,7 @@ class ResourceMonitors {
 
   void DiscoverAfter(absl::Duration delay);
   void RunDiscovery();
-  void Apply(const std::vector<ApiResource>& resources, bool complete);
+  void Apply(const std::vector<ApiResource>& resources, const std::string& failure);
   void Watch(const ResourceType& type);
   void Unwatch(const ResourceType& type);
 
