@@ -77,7 +77,11 @@ void DispatchRemote(const CallPtr& call) {
   if (IsLongRunning(call->attributes)) call->ticket->Leave();
   AwaitService(call, call->remote->callee, call->face.store.view(), [call] {
     if (call->face.apis.IsCurrent(*call->remote)) return PassOn(*call);
-    AwaitApiChecks(call, {call->remote}, [](const CallPtr& checked) { PassOn(*checked); });
+    AwaitApiChecks(call, {call->remote}, [](const CallPtr& checked) {
+      if (!checked->face.control_plane->availability().IsHung(*checked->remote))
+        return PassOn(*checked);
+      checked->reply.SendError(ServiceUnavailable("service unavailable"));
+    });
   });
 }
 

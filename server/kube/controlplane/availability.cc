@@ -16,7 +16,9 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr absl::Duration kAnswerWithin = absl::Seconds(4);
+constexpr absl::Duration kAnswerWithin = absl::Seconds(5);
+// As in kube-apiserver, so that one bad replica does not take an API out of discovery.
+constexpr int kAttemptsAfterFailure = 5;
 constexpr const char* kAcceptAggregated =
     "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,"
     "application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList";
@@ -30,17 +32,37 @@ std::string DiscoveryPath(const RemoteApi& api) {
   return StrCat("/apis/", api.group, "/", api.version);
 }
 
+bool PassesCheck(const absl::StatusOr<net::HttpClientResponse>& response) {
+  return response.ok() && response->status / 100 == 2;
+}
+
 }  // namespace
 
 void Availability::Run(const RoundPtr& round) {
-  for (const std::shared_ptr<const RemoteApi>& api : face_.apis.All()) {
+  const RemoteApis::List apis = face_.apis.All();
+  for (const std::shared_ptr<const RemoteApi>& api : apis) {
     if (api->is_local()) {
       Tell(*api, true, "Local", "Local APIServices are always available");
       DropIfUnserved(round, *api);
     } else {
-      Ask(api, round->executor, [round] {});
+      Ask(api, face_.apis.IsCurrent(*api) ? 1 : kAttemptsAfterFailure, round->executor, [round] {});
     }
   }
+  const base::MutexLock lock(mutex_);
+  std::erase_if(hung_, [&](const std::string& backend) {
+    return std::ranges::count(apis, backend, &RemoteApi::backend) == 0;
+  });
+}
+
+bool Availability::IsHung(const RemoteApi& api) {
+  const base::MutexLock lock(mutex_);
+  return hung_.contains(api.backend);
+}
+
+void Availability::SetHung(const RemoteApi& api, bool is_hung) {
+  const base::MutexLock lock(mutex_);
+  hung_.erase(api.backend);
+  if (is_hung) hung_.insert(api.backend);
 }
 
 // kube-apiserver registers the group versions of CRDs like this, and would remove them again.
@@ -63,13 +85,14 @@ void Availability::DropIfUnserved(const RoundPtr& round, const RemoteApi& api) {
            {.guards = {{key, (*found)->mod_revision}}, .puts = {}, .deletes = {key}});
 }
 
-void Availability::Check(const RemoteApis::List& apis, net::Executor& executor,
+void Availability::Check(RemoteApis::List apis, net::Executor& executor,
                          absl::AnyInvocable<void()> done) {
+  std::erase_if(apis, [this](const auto& api) { return IsHung(*api); });
   if (apis.empty()) return done();
   const auto left = std::make_shared<size_t>(apis.size());
   const auto finish = std::make_shared<absl::AnyInvocable<void()>>(std::move(done));
   for (const auto& api : apis) {
-    Ask(api, executor, [left, finish] {
+    Ask(api, /*attempts=*/1, executor, [left, finish] {
       if (--*left == 0) (*finish)();
     });
   }
@@ -77,15 +100,18 @@ void Availability::Check(const RemoteApis::List& apis, net::Executor& executor,
 
 // As in kube-apiserver, the group version's own page decides availability, but its content counts
 // only if the server has no aggregated discovery.
-void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
-                       absl::AnyInvocable<void()> done) {
-  auto take_plain = [this, api, &executor, done = std::move(done)](const Response& plain) mutable {
+void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, int attempts,
+                       net::Executor& executor, absl::AnyInvocable<void()> done) {
+  auto take_plain = [=, this, &executor, done = std::move(done)](const Response& plain) mutable {
+    if (!PassesCheck(plain) && attempts == 1 && face_.apis.IsCurrent(*api))
+      return Ask(api, kAttemptsAfterFailure, executor, std::move(done));
+    SetHung(*api, absl::IsDeadlineExceeded(plain.status()));
     if (!plain.ok()) {
       face_.apis.Record(*api, std::nullopt);
       TakeFailure(*api, plain);
       return done();
     }
-    Get(*api, "/apis", kAcceptAggregated, executor,
+    Get(*api, "/apis", kAcceptAggregated, /*attempts=*/1, executor,
         [this, api, plain, done = std::move(done)](const Response& all) mutable {
           std::optional<Json> resources;
           if (all.ok() && all->status == 200)
@@ -94,28 +120,36 @@ void Availability::Ask(const std::shared_ptr<const RemoteApi>& api, net::Executo
           if (!resources && plain->status == 200)
             resources = ResourcesOfPlainList(ParseBoundedJson(plain->body));
           face_.apis.Record(*api, std::move(resources));
-          plain->status / 100 == 2 ? Tell(*api, true, "Passed", "all checks passed")
-                                   : TakeFailure(*api, plain);
+          PassesCheck(plain) ? Tell(*api, true, "Passed", "all checks passed")
+                             : TakeFailure(*api, plain);
           done();
         });
   };
-  Get(*api, DiscoveryPath(*api), "application/json", executor, std::move(take_plain));
+  Get(*api, DiscoveryPath(*api), "application/json", attempts, executor, std::move(take_plain));
 }
 
-void Availability::Get(const RemoteApi& api, std::string path, const char* accept,
-                       net::Executor& executor, absl::AnyInvocable<void(const Response&)> done) {
+void Availability::Get(const RemoteApi& api, const std::string& path, const char* accept,
+                       int attempts, net::Executor& executor,
+                       absl::AnyInvocable<void(const Response&)> done) {
   static const User& self = *new User{"system:kube-aggregator", {}, {std::string(kMastersGroup)}};
-  net::HttpClientRequest request{.target = std::move(path), .timeout = kAnswerWithin};
+  net::HttpClientRequest request{.target = path, .timeout = kAnswerWithin};
   request.headers.Add("accept", accept);
   AddRemoteUser(self, request.headers);
-  face_.callees.Send(api.callee, /*shows_certificate=*/true, std::move(request), face_.store.view(),
-                     executor, std::move(done));
+  const auto take =
+      [left = std::make_shared<int>(attempts),
+       finish = std::make_shared<decltype(done)>(std::move(done))](const Response& response) {
+        if (*finish != nullptr && (--*left == 0 || PassesCheck(response)))
+          std::exchange(*finish, nullptr)(response);
+      };
+  for (int i = 0; i < attempts; ++i)
+    face_.callees.Send(api.callee, /*shows_certificate=*/true, request, face_.store.view(),
+                       executor, take);
 }
 
 void Availability::TakeFailure(const RemoteApi& api, const Response& response) {
   const absl::Status& status = response.status();
   std::string why(status.message());
-  if (FromMember(status, false).lacks_key) return;  // that says nothing about the Service
+  if (IsOverload(status) && api.is_available) return;  // this member lacks a key or memory
   if (absl::IsNotFound(status)) return Tell(api, false, "ServiceNotFound", why);
   const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   if (!status.ok() && !is_silent) return Tell(api, false, "ServiceAccessError", why);

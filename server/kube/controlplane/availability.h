@@ -6,7 +6,10 @@
 #pragma once
 
 #include <memory>
+#include <set>
+#include <string>
 
+#include "base/mutex.h"
 #include "server/kube/handlers/face_context.h"
 #include "server/kube/handlers/remote_apis.h"
 #include "server/kube/storage/round.h"
@@ -17,23 +20,28 @@ class Availability {
  public:
   explicit Availability(FaceContext& face) : face_(face) {}
   void Run(const RoundPtr& round);
-  // Checks the APIs now, and then calls `done` on the executor's thread.
-  void Check(const RemoteApis::List& apis, net::Executor& executor,
-             absl::AnyInvocable<void()> done);
+  // Checks the APIs now, except hung ones, and then calls `done` on the executor's thread.
+  void Check(RemoteApis::List apis, net::Executor& executor, absl::AnyInvocable<void()> done);
+  // Whether this member's last check timed out. No request waits for such an API.
+  bool IsHung(const RemoteApi& api);
 
  private:
   using Response = absl::StatusOr<net::HttpClientResponse>;
 
   void DropIfUnserved(const RoundPtr& round, const RemoteApi& api);
-  void Ask(const std::shared_ptr<const RemoteApi>& api, net::Executor& executor,
+  void Ask(const std::shared_ptr<const RemoteApi>& api, int attempts, net::Executor& executor,
            absl::AnyInvocable<void()> done);
-  void Get(const RemoteApi& api, std::string path, const char* accept, net::Executor& executor,
-           absl::AnyInvocable<void(const Response&)> done);
+  // Gives the first success of `attempts` parallel requests, or the last failure.
+  void Get(const RemoteApi& api, const std::string& path, const char* accept, int attempts,
+           net::Executor& executor, absl::AnyInvocable<void(const Response&)> done);
+  void SetHung(const RemoteApi& api, bool is_hung);
   void TakeFailure(const RemoteApi& api, const Response& response);
   void Tell(const RemoteApi& api, bool available, const std::string& reason,
             const std::string& message);
 
   FaceContext& face_;
+  base::Mutex mutex_;
+  std::set<std::string> hung_ ABSL_GUARDED_BY(mutex_);  // by backend
 };
 
 }  // namespace pintle::server::kube

@@ -1,6 +1,7 @@
 """Another server behind the same API, as metrics-server is: found, asked in the user's name, and gone again."""
 
 import functools
+import threading
 
 from tests.lib.api import BINDINGS, CORE, Api, has_condition
 from tests.lib.cluster import ClusterTest
@@ -101,6 +102,22 @@ class ApiServices(ClusterTest):
         self.assertIn("error trying to reach service", self.api.response("GET", GROUP + "/nodes").text)
         self.cluster.kubectl("get", "pods")
         self.assertEqual(self.discovered(), [{"version": "v1beta1", "freshness": "Stale"}])
+
+    def test_no_request_waits_for_one_that_hangs(self):
+        released = threading.Event()
+        self.addCleanup(released.set)
+        self.server.pages["/apis/hung.example"] = lambda *_: released.wait()
+        self.create(API_SERVICES, "v1.hung.example", spec={
+            **self.api.get(f"{API_SERVICES}/{NAME}")["spec"], "group": "hung.example", "version": "v1"})
+        self.assertEqual([self.api.response("GET", "/apis/hung.example/v1").status for _ in range(2)], [503, 503])
+
+    def test_one_failed_check_changes_nothing(self):
+        self.api.get(GROUP)
+        before = self.api.wait_for(f"{API_SERVICES}/{NAME}", lambda found: has_condition(found, "Available"))
+        responses = [KINDS] * 5 + [(500, "")]
+        self.server.pages[GROUP] = lambda *_: responses.pop() if responses else KINDS
+        wait_for("further attempts", lambda: not responses)
+        self.assertEqual(self.api.get(f"{API_SERVICES}/{NAME}"), before)
 
     def discovered(self):
         groups = self.api.must("GET", "/apis", headers={
