@@ -124,7 +124,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     const bool calls_webhooks =
         mutating_webhooks_ != nullptr || validating_webhooks_ != nullptr || reviews_images;
     if (calls_webhooks) Unlock();
-    saves_attempt_ = saves_attempt_ || (calls_webhooks && MayHaveNeeds());
+    saves_attempt_ = saves_attempt_ || (reviews_images && MayHaveNeeds());
     linearizable_ = linearizable_ || info_.options.dry_run ||
                     info_.resource->converter != nullptr || calls_webhooks ||
                     !call_->verdicts.in_step;
@@ -426,6 +426,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   absl::AnyInvocable<void(Result<Done>)> AfterWebhooks() {
+    saves_attempt_ = saves_attempt_ || MayHaveNeeds();
     return [self = shared_from_this(), start = call_->monotonic_now()](Result<Done> result) {
       if (self->call_->measured != nullptr)
         self->call_->measured->AddWebhookTime(self->call_->monotonic_now() - start);
