@@ -10,6 +10,7 @@
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
@@ -38,7 +39,10 @@ bool MayUseSigner(const PlanContext& context, const char* verb, const std::strin
                             .name = std::move(name)};
     return context.authorizer->Authorize(wanted).allowed;
   };
-  return may_use(signer) || may_use(StrCat(signer.substr(0, signer.find('/')), "/*"));
+  const NeedsMark mark;
+  if (!may_use(signer) && !may_use(StrCat(signer.substr(0, signer.find('/')), "/*"))) return false;
+  mark.Waive();  // either permission is enough
+  return true;
 }
 
 absl::StatusOr<crypto::CertificateRequest> ReadSigningRequest(const Json& object) {

@@ -7,6 +7,7 @@
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -67,11 +68,13 @@ Result<Done> CheckOwnerPermissions(AdmissionRequest& request, const Json& object
                                   .version = "*",
                                   .resource = "*",
                                   .subresource = "finalizers"};
+  const NeedsMark mark;
   for (const Json& owner : owners) {
     if (At(owner, {"blockOwnerDeletion"}) != true || BlockedBefore(before, owner)) continue;
     if (context.authorizer->Authorize(any_finalizers).allowed) break;
     KUBE_RETURN_IF_ERROR(CheckMayBlock(request, object, owner));
   }
+  mark.Waive();  // either permission is enough
   return Done{};
 }
 

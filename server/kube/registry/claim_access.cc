@@ -8,6 +8,7 @@
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/typed_equal.h"
 
@@ -47,11 +48,15 @@ void CheckDeviceAccess(Authorizer& authorizer, Attributes wanted, const Json& st
   for (const std::string& driver :
        DriversOfChangedDevices(At(status, {"devices"}), At(old, {"devices"}))) {
     wanted.name = driver;
+    const NeedsMark mark;
     const bool is_allowed = std::ranges::any_of(verbs, [&](const std::string& verb) {
       wanted.verb = verb;
       return authorizer.Authorize(wanted).allowed;
     });
-    if (is_allowed) continue;
+    if (is_allowed) {
+      mark.Waive();  // either permission is enough
+      continue;
+    }
     wanted.verb = verbs.front();
     AddForbidden(
         errors, "status.devices",

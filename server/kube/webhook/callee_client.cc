@@ -24,10 +24,9 @@ namespace {
 
 constexpr size_t kMaxTlsPolicies = 100;
 
-// A key that a KMS plugin owes is not the callee's fault, so no failure policy may ignore it.
+// It is not the callee's fault, so no failure policy may ignore it.
 absl::Status UnreadableService(const StatusError& error) {
-  return {error.lacks_key ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable,
-          error.message};
+  return absl::ResourceExhaustedError("cannot read its Service: " + error.message);
 }
 
 // One of the Service's ready endpoints, at random.

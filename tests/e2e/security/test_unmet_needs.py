@@ -11,11 +11,13 @@ from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, box, box_crd
 from tests.lib.api_server import CONFIG, ApiServer
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import encoded
+from tests.lib.pki import certificate_request
 from tests.lib.processes import main
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1/"
 ROLE_BINDINGS = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings"
 MAPS, SECRETS = CORE + "/configmaps", CORE + "/secrets"
+LOST = "k8s:enc:aesgcm:v1:retired:0123456789"
 RULES = [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["CREATE"]}]
 ROBOT_MAY = "authorizer.serviceAccount('default', 'robot').group('').resource('pods').namespace('default').check('get').allowed()"
 
@@ -111,7 +113,7 @@ class Keys(NeedsTest):
                     validations=[{"expression": "false"}])
         for sort in ("mutating", "validating"):
             self.webhook(sort, sort, f"object.metadata.name == '{sort}' && !{ROBOT_MAY}")
-        for value in (binding[1], "k8s:enc:aesgcm:v1:retired:0123456789"):
+        for value in (binding[1], LOST):
             self.api.gateway.put(binding[0], value)
             self.assertEqual([self.write(name) for name in ("policy", "mutating", "validating")], [503] * 3)
             # This denial has another reason.
@@ -153,6 +155,44 @@ class Keys(NeedsTest):
         self.assertEqual((self.api.status(SECRETS + "/quick"), slow.done()), (200, False))
         self.plugin.released.set()
         self.assertEqual(slow.result(), 200)
+
+
+class RetiredKeys(NeedsTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.hooks.serve("access", lambda _, spec: {"allowed": spec.get("resourceAttributes", {}).get("verb") == "impersonate"})
+        self.api.start("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
+                       "--authorization-config=" + self.api.authorization_config(RBAC, self.hooks.authorizer("access")))
+
+    def test_the_second_of_two_permissions_is_enough(self) -> None:
+        self.api.create("/apis/rbac.authorization.k8s.io/v1/clusterroles", named("some", rules=[
+            {"apiGroups": ["*"], "verbs": ["*"], "resources": ["configmaps", "secrets/finalizers", "*/approval"]},
+            {"apiGroups": ["*"], "verbs": ["approve"], "resources": ["signers"], "resourceNames": ["t.example/*"]}]))
+        self.api.create(BINDINGS, {**admin_binding(kind="User", name="jane"), "roleRef": {"kind": "ClusterRole", "name": "some"}})
+        requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+        request = self.api.create(requests, named("r", spec={
+            "signerName": "t.example/s", "usages": ["client auth"],
+            "request": encoded(certificate_request("/CN=r", self.api.directory + "/r.key"))}))
+        request["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
+        owner = {"apiVersion": "v1", "kind": "Secret", "name": "s", "uid": "1", "blockOwnerDeletion": True}
+        self.api.gateway.put("/registry/rolebindings/elsewhere/lost", LOST)
+        self.assertEqual([
+            self.api.request("POST", MAPS, {"metadata": {"name": "m", "ownerReferences": [owner]}}, "jane")[0],
+            self.api.request("PUT", requests + "/r/approval", request, "jane")[0],
+            self.api.status(MAPS, "bob", headers={"Impersonate-User": "jane"})], [201, 200, 200])
+
+    def test_a_policy_is_not_ignored_for_its_crd(self) -> None:
+        self.policy(paramKind={"apiVersion": "t.example/v1", "kind": "Box"}, validations=[{"expression": "false"}])
+        for name, status in (("boxes.other.example", 201), ("boxes.t.example", 500)):
+            self.api.gateway.put("/registry/apiextensions.k8s.io/customresourcedefinitions/" + name, LOST)
+            self.assertEqual(self.write(name), status)
+
+    def test_a_webhook_is_not_ignored_for_its_service(self) -> None:
+        self.webhook("validating", "w", service={"namespace": "default", "name": "hooks"})
+        self.api.gateway.put("/registry/services/specs/default/hooks", LOST)
+        status, error = self.api.request("POST", MAPS, named("m"))
+        self.assertEqual(status, 429)
+        self.assertIn("w.t.example", error["message"])
 
 
 class Webhooks(NeedsTest):

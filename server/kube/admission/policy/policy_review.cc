@@ -7,6 +7,7 @@
 #include "server/kube/admission/policy/policy_mutation.h"
 #include "server/kube/admission/webhook/admission_review.h"
 #include "server/kube/document/path.h"
+#include "server/kube/meta/needs.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/request/registry.h"
@@ -23,6 +24,21 @@ std::string OnOneLine(std::string_view text) {
   std::string line(Trim(text));
   std::replace(line.begin(), line.end(), '\n', ' ');
   return line;
+}
+
+// The registry leaves out a CRD that no configured key decrypts, and it may define the kind.
+void NoteSealedCrds(const StoreView& view, std::string_view group_version) {
+  const Resource& crds = *FindResource("apiextensions.k8s.io", "v1", "customresourcedefinitions");
+  const std::string suffix = StrCat(".", group_version.substr(0, group_version.find('/')));
+  const auto all = view.Range({.range = CollectionRange(crds, ""), .keys_only = true});
+  if (!all.ok()) return;
+  for (const kv::EncodedKeyValue& each : all->kvs) {
+    kv::KeyValueView pair;
+    if (!kv::ParseKeyValue(*each, pair) || !pair.key.ends_with(suffix)) continue;
+    const Result<kv::EncodedKeyValue> crd = ReadPair(view, std::string(pair.key));
+    if (crd.ok() && *crd != nullptr && kv::ParseKeyValue(**crd, pair) && IsSealed(pair.value))
+      Needs::Note(UnreadableGuard(pair.key, "it cannot be decrypted"));
+  }
 }
 
 // A denial does not end the review: later policies still warn and annotate.
@@ -91,6 +107,7 @@ class PolicyReview {
   bool KnowsParamKind(const BoundPolicy& bound) {
     const AdmissionPolicy& policy = *bound.policy;
     if (policy.param_kind.empty() || KindOfParams(policy) != nullptr) return true;
+    NoteSealedCrds(request_.view, policy.param_version);
     Misconfigured({bound.policy, nullptr},
                   StrCat("failed to find resource referenced by paramKind: '",
                          Contains(policy.param_version, "/") ? "" : "/", policy.param_version,

@@ -51,10 +51,13 @@ Result<User> WantedUser(const net::HttpRequest& request) {
 void DecideImpersonation(const PassPtr& pass, User wanted) {
   // A node's groups depend on the first mode that allows it, so there a denial counts too.
   const bool any_mode_will_do = !wanted.name.starts_with("system:node:");
-  const auto decide = [pass, wanted = std::move(wanted)] {
+  const auto decide = [=, wanted = std::move(wanted)] {
     Attributes request = pass->call->attributes;
     request.user = pass->user;
-    return AuthorizeImpersonation(*pass->call->face.authorizer, request, wanted);
+    const NeedsMark mark;
+    Result<User> user = AuthorizeImpersonation(*pass->call->face.authorizer, request, wanted);
+    if (user.ok() && any_mode_will_do) mark.Waive();
+    return user;
   };
   const auto take = [pass](Result<User> user) {
     if (!user.ok()) return pass->call->Fail(user.error());

@@ -109,7 +109,12 @@ void Invoke(const CallPtr& call, std::string_view type, const Invocation& invoca
       [&face = call->face, &hook, &request, type, uid, left, index = invocation.index,
        start = call->monotonic_now(),
        done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
-        if (IsOverload(response.status())) return done(Overloaded());
+        if (IsOverload(response.status())) {
+          StatusError error = Overloaded();
+          StrAppend(&error.message, " Webhook ", Quoted(hook.name), ": ",
+                    std::string(response.status().message()));
+          return done(std::move(error));
+        }
         const absl::Duration took = face.options.monotonic_now() - start;
         // Whatever the failurePolicy, or a client could skip a webhook with ?timeout=.
         if (took >= left || (left < hook.timeout && absl::IsDeadlineExceeded(response.status())))
