@@ -17,6 +17,7 @@
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
 #include "server/kube/webhook/environment_proxy.h"
+#include "server/kube/webhook/redirect.h"
 #include "server/kube/webhook/webhook_token.h"
 
 namespace pintle::server::kube {
@@ -280,11 +281,12 @@ void CalleeClient::PostAndFollow(const std::shared_ptr<Review>& review,
     const std::string& location = response.redirect;
     if (location.empty() || ++review->redirects > kMaxRedirects || left <= absl::ZeroDuration())
       return review->done(std::move(response));
-    Callee next = review->callee;
+    const char* const scheme = to->origin.tls == nullptr ? "http://" : "https://";
+    Callee& next = review->callee;
     // A workload must not lead the call out of its proxy, into the control plane's network.
     if (next.url.empty()) next.proxy = egress_.cluster;
-    const char* const scheme = to->origin.tls == nullptr ? "http://" : "https://";
-    next.url = ResolveLocation(StrCat(scheme, to->authority, to->path), location);
+    next.url = StrCat(scheme, to->authority, to->path);
+    next = Redirected(next, location);
     absl::StatusOr<Destination> there = ResolveUrl(next, /*shows_certificate=*/false);
     if (there.ok() &&
         (there->authority == to->authority || there->authority + ":443" == to->authority))

@@ -12,6 +12,7 @@
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/schema.h"
+#include "server/kube/webhook/redirect.h"
 #include "server/kube/webhook/waiter.h"
 
 namespace pintle::server::kube {
@@ -82,16 +83,6 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
     const absl::Duration jitter = delay_ * static_cast<int64_t>(RandomBelow(200)) / 1000;
     timer_ = executor_->After(delay_ + jitter, [self = shared_from_this()] { self->Attempt(); });
     delay_ *= 1.5;
-  }
-
-  // A review that began with TLS keeps it, and a token stays with its host.
-  static Callee Redirected(Callee callee, const std::string& location) {
-    const std::optional<HttpsUrl> from = HttpsUrl::Parse(callee.url, callee.allows_http);
-    callee.url = ResolveLocation(callee.url, location);
-    callee.allows_http = from && !from->is_secure;
-    const std::optional<HttpsUrl> to = HttpsUrl::Parse(callee.url, callee.allows_http);
-    if (!from || !to || from->host != to->host) callee.token.reset();
-    return callee;
   }
 
   const std::shared_ptr<ReviewWebhook> webhook_;
