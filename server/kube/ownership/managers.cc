@@ -191,7 +191,11 @@ FieldSet AppliedByClient(const Json& object, const Write& write) {
   const std::string text = StringAt(object, {"metadata", "annotations", kLastApplied});
   if (write.manager != "kubectl" || text.empty()) return Json::object();
   absl::StatusOr<Json> last = ParseJsonBody(text, nullptr);
-  if (!last.ok() || StringAt(*last, {"apiVersion"}) != write.api_version) return Json::object();
+  if (!last.ok() || StringAt(*last, {"apiVersion"}) != write.api_version ||
+      StringAt(*last, {"kind"}).empty())
+    return Json::object();
+  if (write.definition != nullptr && !ProblemsOf(*last, write.definition).empty())
+    return Json::object();
   if (write.definition != nullptr && !write.is_custom &&
       !DecodeObject(*write.definition, *last, nullptr).ok())
     return Json::object();

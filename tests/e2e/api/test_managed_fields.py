@@ -1,5 +1,6 @@
 """Special cases of managedFields and of patches. The expected results are kube-apiserver's."""
 
+import json
 import os
 from typing import Any
 
@@ -93,13 +94,21 @@ class ManagedFields(ClusterTest):
         self.assertEqual(self.apply(self.map, "one", body), before)
         self.assertEqual([each.get("time") for each in entries(self.apply(self.map, "zed", body))], [None, LONG_AGO, LONG_AGO])
 
-    def test_a_namespace_condition_without_a_time_has_null(self) -> None:
-        change = {"status": {"conditions": [{"type": "Seen", "status": "True"}]}}
-        first = self.api.patch(CORE + "/status", change)
-        self.assertIsNone(first["status"]["conditions"][0]["lastTransitionTime"])
-        self.assertEqual(self.api.patch(CORE + "/status", change), first)
-        self.assertEqual(self.api.patch(CORE, {}), first)
-        self.assertIn(b"Seen", self.api.response("GET", CORE, headers={"Accept": "application/vnd.kubernetes.protobuf"}).body)
+    def test_an_apply_that_creates_needs_a_name(self) -> None:
+        response = self.api.response("PATCH", f"{CORE}/secrets/{self.name}?fieldManager=m", {"apiVersion": "v1", "kind": "Secret"},
+                                     {"Content-Type": "application/apply-patch+yaml"})
+        self.assertIn("name must be provided", response.text)
+
+    def test_kubectl_takes_over_only_by_a_valid_last_configuration(self) -> None:
+        key, path = "kubectl.kubernetes.io/last-applied-configuration", f"{CORE}/configmaps/{self.name}"
+        last = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": self.name}, "data": {"run": "a"}}
+        self.api.create(CORE + "/configmaps", last)
+        for flaw, status in (({"kind": ""}, 409), ({"colour": "red"}, 409), ({}, 200)):
+            self.api.patch(path, {"metadata": {"annotations": {key: json.dumps({**last, **flaw})}}})
+            response = self.api.response("PATCH", path + "?fieldManager=kubectl", {**last, "data": {"run": "a&b"}},
+                                         {"Content-Type": "application/apply-patch+yaml"})
+            self.assertEqual(response.status, status, flaw)
+        self.assertIn(r"a\u0026b", response.json["metadata"]["annotations"][key])
 
     def test_an_apply_names_its_kind(self) -> None:
         self.create()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
@@ -92,7 +93,10 @@ std::string TextOf(Json document) {
     if (annotations != metadata->end() && annotations->is_object())
       annotations->erase(kLastAppliedAnnotation);
   }
-  return Dump(document) + "\n";
+  // As Go writes it, or the next client-side apply would find a change.
+  return absl::StrReplaceAll(Dump(document),
+                             {{"<", "\\u003c"}, {">", "\\u003e"}, {"&", "\\u0026"}}) +
+         "\n";
 }
 
 }  // namespace

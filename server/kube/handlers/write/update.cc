@@ -71,6 +71,9 @@ class UpdateOperation final : public WriteOperation {
     const RequestInfo& info = attempt.context.info;
     if (change_.kind == UpdateKind::kApply) {
       KUBE_ASSIGN_OR_RETURN(attempt.object, ApplyTo(change_.applied, attempt, old));
+      if (Name(attempt.object).empty())
+        return BadRequest(StrCat("the name of the object (", info.name,
+                                 " based on URL) was undeterminable: name must be provided"));
       return CheckPlace(info, attempt.object);
     }
     KUBE_ASSIGN_OR_RETURN(attempt.object, change_.Of(info, old, attempt.warnings));
