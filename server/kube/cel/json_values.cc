@@ -156,6 +156,8 @@ std::optional<Json> ToJson(const Value& value, Budget& budget) {
     case Kind::kMap:
     case Kind::kObject:
       return ContainerToJson(value, budget);
+    case Kind::kOptional:
+      return value.optional() == nullptr ? std::nullopt : ToJson(*value.optional(), budget);
     default:
       return std::nullopt;
   }

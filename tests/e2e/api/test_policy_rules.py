@@ -147,6 +147,29 @@ class PolicyRules(ClusterTest):
             self.assertRaisesRegex(AssertionError, "must evaluate to " + why, self.mutate, mutation)
         self.mutate({"patchType": "JSONPatch", "jsonPatch": {"expression": f"has(object.spec.os) ? [] : [{NAME_HOST}]"}})
 
+    def test_only_mutations_have_patch_types(self) -> None:
+        for field in ("variables", "matchConditions"):
+            spec: Json = {field: [{"name": "x", "expression": "has(Object{}.spec)"}]}
+            self.assertRaisesRegex(AssertionError, "undeclared reference", self.mutate, patch(NAME_HOST), **spec)
+
+    def test_a_value_may_be_optional_or_an_unset_part_of_a_patch(self) -> None:
+        self.mutate(append("object.metadata.?name"), append(NAME_HOST + ".from"))
+        self.assertEqual(self.spec()["containers"][0]["args"], ["run", "p", ""])
+
+    def test_a_patch_of_the_kind_is_never_ignored(self) -> None:
+        self.mutate(patch("JSONPatch{op: 'add', path: '/kind', value: 'Box'}"), failurePolicy="Ignore")
+        self.expect(self.pod(), 500)
+
+    def test_each_parameter_and_mutation_adds_a_cost_budget(self) -> None:
+        costly = "object.metadata.annotations.a.contains(object.metadata.annotations.a)"  # 810,000 of 10 million
+        for name in "abcdefghijklmn":
+            self.add(MAPS, name, {"for": "v"})
+        self.mutate(*[append(f"string({costly})")] * 14)
+        self.validate(costly + " && params.metadata.name != 'n'", paramKind=MAP_KIND, failurePolicy="Ignore",
+                      matchConditions=[{"name": "c", "expression": costly}],
+                      binding={"paramRef": {"selector": {"matchLabels": {"for": "v"}}, "parameterNotFoundAction": "Deny"}})
+        self.expect(self.pod(annotations={"a": "x" * 9000}), 422, "failed expression")
+
     def test_a_policy_is_reinvoked_after_its_own_mutation(self) -> None:
         self.mutate(append("'x'"), reinvocationPolicy="IfNeeded")
         self.assertEqual(self.spec()["containers"][0]["args"], ["run", "x", "x"])

@@ -1,5 +1,6 @@
 """Audit events reach a webhook in batches. A backend that fails or hangs delays no request, and costs bounded memory."""
 
+import json
 import socket
 import threading
 import unittest
@@ -48,6 +49,30 @@ class AuditWebhook(unittest.TestCase):
             wait_for("the log", lambda: log.seek(0) or len(log.readlines()) == 5)
         self.api.processes[-1].stop()
         self.assertEqual([len(batch) for batch in self.batches], [2, 2, 1])
+
+    @pintle_only
+    def test_a_redirect_keeps_tls_and_takes_no_token_to_another_host(self):
+        places, arrivals = [f"https://127.0.0.1:{self.hooks.port}/tls"], []
+        self.hooks.pages["/audit"] = lambda *_: (307, places.pop())
+        self.hooks.pages["/"] = lambda request, _: arrivals.append((request.path[:4], request.headers["Authorization"])) or {}
+        self.start("--audit-webhook-batch-max-size=1", "--audit-webhook-initial-backoff=50ms")
+        self.hooks.drop_tls()
+        places.append(self.hooks.origin + "/raw")
+        self.create("a")
+        self.assertEqual(wait_for("the batch", lambda: arrivals), [("/tls", None)])
+
+    @pintle_only
+    def test_an_event_lists_fifty_failed_validations(self):
+        self.start("--audit-webhook-batch-max-size=3", "--audit-webhook-batch-max-wait=1h")
+        group = "/apis/admissionregistration.k8s.io/v1/validatingadmission"
+        self.api.create(group + "policies", {"metadata": {"name": "p"}, "spec": {
+            "validations": [{"expression": "false"}] * 51, "matchConstraints": {"resourceRules": [
+                {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}]}}})
+        self.api.create(group + "policybindings",
+                        {"metadata": {"name": "p"}, "spec": {"policyName": "p", "validationActions": ["Audit"]}})
+        self.create("a")
+        notes = wait_for("the batch", lambda: self.batches)[0][2]["annotations"]
+        self.assertEqual(len(json.loads(notes["validation.policy.admission.k8s.io/validation_failure"])), 50)
 
     def test_a_batch_is_sent_again_and_a_large_event_loses_its_body(self):
         failures = iter([500, 400, 307])

@@ -66,6 +66,14 @@ class StaticAdmission(unittest.TestCase):
         self.start("ValidatingAdmissionWebhook", "WebhookAdmissionConfiguration")
         self.assertEqual([self.status("a"), self.status("b")], [400, 201])
 
+    def test_a_mutation_that_an_earlier_release_loaded_still_runs(self):
+        self.write(manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}), manifest("MutatingAdmissionPolicy", spec={
+            "matchConstraints": {"resourceRules": RULES}, "reinvocationPolicy": "Never",
+            "variables": [{"name": "lock", "expression": "JSONPatch{op: 'add', path: '/immutable', value: true}"}],
+            "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[variables.lock]"}}]}))
+        self.start("MutatingAdmissionPolicy", "MutatingAdmissionPolicyConfiguration")
+        self.assertTrue(self.api.create(MAPS, {"metadata": {"name": "a"}})["immutable"])
+
     def test_a_bad_manifest_stops_the_start(self):
         self.write(policy("a", "guard"))
         with self.assertRaisesRegex(AssertionError, "must have a name ending with"):

@@ -7,6 +7,7 @@
 
 #include "object/text.h"
 #include "server/kube/cel/json_values.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/patch.h"
 #include "server/kube/openapi/decode.h"
 #include "server/kube/ownership/merge.h"
@@ -81,7 +82,11 @@ Result<Json> WithPolicyPatch(const Json& object, const ExpectedType& type, const
   absl::Status status = RunJsonPatch(patched, patch);
   if (absl::IsFailedPrecondition(status)) return object;
   if (!status.ok()) return BadRequest(StrCat("JSON Patch: ", std::string(status.message())));
-  if (type.shape != nullptr || type.definition == nullptr || !patched.is_object()) return patched;
+  for (const char* name : {"apiVersion", "kind"}) {
+    if (!patched.is_object() || (patched.contains(name) && patched[name] != At(object, {name})))
+      return InternalError(StrCat("the patch changes the object's ", name));
+  }
+  if (type.shape != nullptr || type.definition == nullptr) return patched;
   StrictProblems problems;
   status = DecodeObject(*type.definition, patched, &problems);
   if (!status.ok()) return InternalError(std::string(status.message()));

@@ -19,6 +19,7 @@ namespace {
 constexpr size_t kMaxPolicyMessageBytes = 5 << 10;
 constexpr size_t kMostNoteBytes = 10 << 10;
 constexpr size_t kMaxDenialCauses = 100;
+constexpr size_t kMaxAuditedFailures = 50;  // as upstream since 1.37
 
 std::string OnOneLine(std::string_view text) {
   std::string line(Trim(text));
@@ -72,15 +73,17 @@ class PolicyReview {
     }
     KUBE_RETURN_IF_ERROR(DecodeNamespace(request_));
     KUBE_ASSIGN_OR_RETURN(const std::vector<Json> params, FindParams(bound));
-    // Upstream has budgets for each parameter. Here they share them, as their number has no limit.
-    budget_ = cel::Budget(cel::kObjectCostLimit);
-    cel::Budget for_conditions(
-        std::min<uint64_t>(cel::kMatchConditionCostLimit * params.size(), cel::kObjectCostLimit));
+    // Upstream has a cost budget for each parameter and mutation. Here they are pooled, so that one
+    // limit on steps bounds the time: a tenant may create any number of parameters.
+    const uint64_t cost = cel::kObjectCostLimit * params.size();
+    budget_ = cel::Budget(mutates_ ? cost * bound.policy->changes.size() : cost);
+    cel::Budget for_notes(cost), for_conditions(cel::kMatchConditionCostLimit * params.size());
     for (size_t i = 0; i < params.size(); ++i) {
       params_ = &params[i];
       if (!MeetsConditions(bound, for_conditions)) continue;
       if (!mutates_) {
         Check(bound);
+        if (!bound.policy->notes.empty() && !budget_.exhausted()) TakeNotes(bound, for_notes);
       } else if (request_.reinvocation.ShouldInvoke(bound.binding.get(), i)) {
         KUBE_RETURN_IF_ERROR(Change(bound));
         if (bound.policy->reinvokes) request_.reinvocation.NoteInvoked(bound.binding.get(), i);
@@ -175,7 +178,6 @@ class PolicyReview {
         TakeActions(bound, i, MessageOf(check, input), check.reason);
       }
     }
-    TakeNotes(bound, input);
   }
 
   // The binding's validationActions. A mutating policy has none, and denies.
@@ -227,20 +229,22 @@ class PolicyReview {
   }
 
   void NoteFailure(const BoundPolicy& bound, size_t index, const std::string& why) {
-    if (context_.audit_notes == nullptr) return;
+    if (context_.audit_notes == nullptr || ++audited_failures_ > kMaxAuditedFailures) return;
     std::string& note =
         (*context_.audit_notes)["validation.policy.admission.k8s.io/validation_failure"];
     // In upstream's order of keys, for those who match the text.
     std::string text =
         StrCat(note.empty() ? "[" : note.substr(0, note.size() - 1) + ",",
-               "{\"message\":", Dump(why), ",\"policy\":", Dump(bound.policy->name),
-               ",\"binding\":", Dump(bound.binding->name), ",\"expressionIndex\":", index,
+               "{\"message\":", Dump(why.substr(0, kMaxPolicyMessageBytes)),
+               ",\"policy\":", Dump(bound.policy->name), ",\"binding\":", Dump(bound.binding->name),
+               ",\"expressionIndex\":", index,
                ",\"validationActions\":", Dump(bound.binding->actions), "}]");
-    if (text.size() <= kMostNoteBytes) note = std::move(text);
+    if (text.size() <= kMostNoteBytes) note = std::move(text);  // the log would cut longer JSON
   }
 
   // An annotation lists the distinct values of all bindings and parameters.
-  void TakeNotes(const BoundPolicy& bound, ExpressionInput& input) {
+  void TakeNotes(const BoundPolicy& bound, cel::Budget& budget) {
+    ExpressionInput input = InputFor(bound, budget);
     for (const AdmissionPolicy::Note& each : bound.policy->notes) {
       const cel::Value value = input.Evaluate(each.value);
       if (value.is_error() && bound.policy->is_required) Deny(bound, value.text());
@@ -279,6 +283,7 @@ class PolicyReview {
   const PlanContext& context_;
   const bool mutates_;
   bool has_mutated_ = false;
+  size_t audited_failures_ = 0;
   std::optional<StatusError> denial_;
   MatchedVersion matched_;  // of the next two
   VersionedObjects objects_;

@@ -86,7 +86,11 @@ class Evaluator {
     if (node.op == Op::kHas) return Value::Bool(field.has_value());
     budget_.Charge(1);
     if (is_optional) return field ? Value::Some(*field) : Value::None();
-    return field ? *field : Value::Error(StrCat("no such key: ", node.name));
+    if (field) return *field;
+    if (operand.schema() != nullptr && operand.schema()->name == "JSONPatch" &&
+        node.name != "value")
+      return Value::String("");  // a Go struct upstream
+    return Value::Error(StrCat("no such key: ", node.name));
   }
 
   // optional.or(other) and optional.orValue(value) evaluate their argument only if they need it.

@@ -119,7 +119,9 @@ AdmissionExpression AdmissionCompiler::Compile(std::string text, ExpressionUse u
                     {named(authorizes, "authorizer.requestResource"), cel::ResourceCheckType()},
                     {named(use != ExpressionUse::kCondition || is_stored_, "variables"),
                      variables_}},
-      .has_patch_types = mutates_,
+      // Release 1.1.0 also allowed them in variables and conditions.
+      .has_patch_types = use == ExpressionUse::kApplyConfiguration ||
+                         use == ExpressionUse::kJsonPatch || (mutates_ && is_stored_),
       .is_stored = is_stored_};
   absl::StatusOr<cel::ProgramPtr> program = cel::Program::Compile(text, environment, budget_);
   if (!program.ok()) {

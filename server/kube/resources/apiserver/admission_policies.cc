@@ -175,7 +175,7 @@ void ValidateMutatedOperations(const Json& object, const char* match, FieldError
 
 void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  AdmissionCompiler compiler(spec, /*is_stored=*/false);
+  AdmissionCompiler compiler(spec, /*is_stored=*/HasStaticName(object));  // exempt as above
   ValidatePolicy(spec, compiler, errors);
   ValidateMutatedOperations(object, "matchConstraints", errors);
   const Json& mutations = At(spec, {"mutations"});
