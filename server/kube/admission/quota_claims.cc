@@ -118,9 +118,9 @@ Result<Amounts> DeviceClaimUsage(const Json& claim, UsageContext& context) {
   Amounts usage;
   for (const auto& [name, count] : DevicesByClass(claim)) {
     usage[StrCat(name, kOfDeviceClass)] = count;
+    usage[StrCat(kDeviceClassRequests, name)] = count;
     KUBE_ASSIGN_OR_RETURN(const Json found,
                           ReadForUsage(context, "resource.k8s.io", "deviceclasses", name));
-    if (!found.is_null()) usage[StrCat(kDeviceClassRequests, name)] = count;
     const std::string extended = StringAt(found, {"spec", "extendedResourceName"});
     if (!extended.empty()) usage["requests." + extended] += count;
   }

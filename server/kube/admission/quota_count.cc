@@ -32,13 +32,13 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   void Start() {
     view_ = store_.view();
     Result<std::optional<Stored>> found = ReadObject(view_, QuotaResource(), key_);
-    const Result<kv::EncodedKeyValue> recount = ReadPair(view_, recount_key_);
+    const Result<std::string> recount = ReadRecount(view_, recount_key_);
     if (!found.ok() || !recount.ok() || ++counts_ > kMostCounts) return done_(Done{});
-    has_recount_key_ = *recount != nullptr;
+    has_recount_key_ = !recount->empty();
     if (!*found) return Commit({});
     // A correction has lost to writers, which do not wait for a quota that has a count.
-    if (std::exchange(correcting_, false) && !has_recount_key_)
-      return Propose({.puts = {{recount_key_, "true", kv::LeaseId()}}}, /*then_count=*/true);
+    if (std::exchange(correcting_, false) && *recount != kAllWait)
+      return Propose({.puts = {{recount_key_, kAllWait, kv::LeaseId()}}}, /*then_count=*/true);
     quota_ = **std::move(found);
     usage_ = {view_, key_.name_space, now_()};
     used_.clear();
@@ -120,12 +120,12 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   void Write() {
     const Json status = {{"hard", At(quota_.object, {"spec", "hard"})},
                          {"used", WriteAmounts(used_)}};
+    correcting_ = HasCount(quota_.object);
     if (At(quota_.object, {"status"}) == status)
       return Commit({.guards = {{StorageKey(QuotaResource(), key_), quota_.mod_revision}}});
-    const bool had_count = HasCount(quota_.object);
     quota_.object["status"] = status;
     StoreTxn txn;
-    correcting_ = AddRewrite(QuotaResource(), quota_, quota_.object, txn).ok() && had_count;
+    correcting_ = AddRewrite(QuotaResource(), quota_, quota_.object, txn).ok() && correcting_;
     Commit(std::move(txn));
   }
 
@@ -152,7 +152,7 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   absl::AnyInvocable<void(Result<Done>)> done_;
   const std::string recount_key_ = RecountKey(key_.name_space, key_.name);
   bool has_recount_key_ = false;
-  bool correcting_ = false;  // the last write was to replace a wrong count
+  bool correcting_ = false;  // the last write was to replace or confirm a count
   int counts_ = 0;
   StoreView view_;
   UsageContext usage_;

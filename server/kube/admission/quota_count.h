@@ -1,10 +1,12 @@
 // Counts a quota's usage from scratch and writes status.hard and status.used, as a quota controller
-// would. From then on, every write keeps them exact (quotas.h).
+// would. From then on, every write updates them (quotas.h).
 //
 // The count is of one view, and is written only if the quota is unchanged. Every write that changes
 // the usage changes the quota, so writers would starve the count. They therefore wait while a quota
-// has no count, or has a recount key. A count sets that once it has lost to them, and a writer
-// does when it cannot tell what it releases.
+// has no count, or once a count has lost to them and set the recount key to kAllWait.
+//
+// A writer that cannot tell what it releases leaves that in status.used, and sets kRefusedWait. The
+// usage is then too high at worst, so a write that fits need not wait, and many share one count.
 //
 // Thread: the executor's, a few objects at a time.
 #pragma once

@@ -70,7 +70,7 @@ Result<Done> CheckStated(const Charge& charge, const Json& quota, const Json& ha
   return RefusedByQuota(charge, StrCat("failed quota: ", Name(quota), ": must specify ", missing));
 }
 
-Result<Done> ChargeQuota(const Charge& charge, Json& quota) {
+Result<Done> ChargeQuota(const Charge& charge, bool recounts, Json& quota) {
   Json& status = MakeObject(quota, "status");
   const Json& hard = At(status, {"hard"});
   if (!hard.is_object()) return Done{};  // not counted yet
@@ -85,7 +85,8 @@ Result<Done> ChargeQuota(const Charge& charge, Json& quota) {
   }
   for (const auto& [name, change] : grown) {
     const auto now = used.find(name);
-    if (now == used.end()) continue;
+    const bool is_left_to_count = recounts && change.is_negative() && !name.starts_with("count/");
+    if (now == used.end() || is_left_to_count) continue;
     now->second += change;
     if (now->second.is_negative()) now->second = Quantity::Whole(0);
   }
@@ -111,11 +112,11 @@ Result<Done> GuardRules(const PlanContext& context, const StoreView& view, Store
   return Done{};
 }
 
-bool AwaitsCount(const StoreView& view, const Charge& charge, const Json& quota) {
+bool AwaitsCount(const UsageContext& usage, const Json& quota, bool is_refused) {
   if (!HasCount(quota)) return true;
-  const Result<kv::EncodedKeyValue> recount =
-      ReadPair(view, RecountKey(charge.context.info.name_space, Name(quota)));
-  return recount.ok() && *recount != nullptr;
+  const Result<std::string> recount =
+      ReadRecount(usage.view, RecountKey(usage.name_space, Name(quota)));
+  return recount.ok() && (is_refused ? !recount->empty() : *recount == kAllWait);
 }
 
 // A quota that counts the object is written even if nothing in it changes: a count that runs at the
@@ -139,16 +140,16 @@ Result<Done> ChargeAll(Charge& charge, std::vector<Stored>& quotas, UsageContext
         old != nullptr && charge.evaluator != nullptr &&
         charge.evaluator->needs_recount != nullptr &&
         charge.evaluator->needs_recount(At(each.object, {"spec", "hard"}), *old, usage);
-    // A series of such removals shares one count.
-    const bool may_wait = charge.context.may_wait_for_quota && (!recounts || next != nullptr);
-    if (may_wait && AwaitsCount(usage.view, charge, each.object)) {
+    Result<Done> charged = ChargeQuota(charge, recounts, each.object);
+    if (charge.context.may_wait_for_quota && AwaitsCount(usage, each.object, !charged.ok())) {
       uncounted = name;
       return ServiceUnavailable(StrCat("status unknown for quota: ", name));
     }
-    KUBE_RETURN_IF_ERROR(ChargeQuota(charge, each.object));
+    if (!charged.ok()) return charged;
     Result<Done> added = AddRewrite(QuotaResource(), each, each.object, txn);
     if (!added.ok() && next != nullptr) return added;  // deletion always works
-    if (recounts) txn.puts.push_back({RecountKey(usage.name_space, name), "true", kv::LeaseId()});
+    if (recounts)
+      txn.puts.push_back({RecountKey(usage.name_space, name), kRefusedWait, kv::LeaseId()});
   }
   return Done{};
 }
@@ -168,6 +169,13 @@ bool HasCount(const Json& quota) {
 
 std::string RecountKey(std::string_view name_space, std::string_view name) {
   return StrCat(kRecountPrefix, "/", name_space, "/", name);
+}
+
+Result<std::string> ReadRecount(const StoreView& view, const std::string& key) {
+  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
+  kv::KeyValueView pair;
+  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return std::string();
+  return std::string(pair.value);
 }
 
 Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, const Json* old,

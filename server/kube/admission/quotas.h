@@ -2,9 +2,8 @@
 //
 // status.used of a quota is a part of every transaction that changes what is used: creates,
 // deletes, pods that have ended, claims and services that change. It is read in the plan, written
-// with the object and guarded, so that it is exact at every revision and two creates cannot spend
-// the same rest. quota_count.h counts a new or changed quota, and what changes with time or with
-// other objects. Pure; any thread.
+// with the object and guarded, so that two creates cannot spend the same rest. quota_count.h counts
+// a new or changed quota, and releases what depends on time or on other objects. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -24,9 +23,12 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
 const Resource& QuotaResource();
 // Whether the status is for the present spec.
 bool HasCount(const Json& quota);
-// While this key exists, writers wait for a count of the quota (quota_count.h).
+// This key asks for a count of the quota (quota_count.h). Its value says which writers wait for it.
 inline constexpr std::string_view kRecountPrefix = "/registry/pintle/quota-recounts";
 std::string RecountKey(std::string_view name_space, std::string_view name);
+inline constexpr char kAllWait[] = "true", kRefusedWait[] = "due";
+// Empty: there is no such key.
+Result<std::string> ReadRecount(const StoreView& view, const std::string& key);
 
 // Whether there is a quota at all: then writes take turns, as all of them write it.
 bool HasQuotas(const StoreView& view, std::string_view name_space);

@@ -89,6 +89,20 @@ TEST_F(QuotaEvaluatorTest, OverduePodIsReleasedOnceWhetherOrNotACountHasSeenIt) 
   }
 }
 
+TEST_F(QuotaEvaluatorTest, UncertainReleasesShareOneCountUntilTheQuotaSeemsFull) {
+  Limit("pods", "3");
+  for (const char* used : {"1", "2", "3", "1"}) {
+    MakePod("brief", "");
+    Must(200, "DELETE", Path("pods/brief?gracePeriodSeconds=2"));
+    Report("pods/brief", R"({"phase":"Succeeded"})");
+    Must(200, "DELETE", Path("pods/brief?gracePeriodSeconds=0"));
+    EXPECT_EQ(Used(), used);
+  }
+  face_->KeepUp(executor_);
+  for (int i = 0; i < 6; ++i) executor_.Advance(absl::Seconds(1));
+  EXPECT_EQ(Used(), "0");
+}
+
 TEST_F(QuotaEvaluatorTest, KeeperReleasesAnOverduePodWithoutAnyWrite) {
   Limit("pods", "1");
   MakePod("lost", "");
@@ -141,8 +155,7 @@ TEST_F(QuotaEvaluatorTest, VolumeClaimCountsWholeAllocatedBytesUnderEachOfItsCla
   ExpectUsed("30");
 }
 
-TEST_F(QuotaEvaluatorTest, PodsAndClaimsShareTheImplicitNameOfAClass) {
-  MakeDeviceClass();
+TEST_F(QuotaEvaluatorTest, PodsAndClaimsShareTheImplicitNameOfAClassEvenBeforeItExists) {
   Limit("requests.deviceclass.resource.kubernetes.io/fpga", "3");
   MakePod("p", R"("deviceclass.resource.kubernetes.io/fpga":2)");
   MakeDeviceClaim("c", 2, 403);
@@ -167,7 +180,8 @@ TEST_F(QuotaEvaluatorTest, PodCoversOneClaimForItsExtendedResource) {
   Must(200, "DELETE", Path("pods/p?gracePeriodSeconds=0"));
   MakeDeviceClaim("own", 2, 403);
   Must(200, "DELETE", Path("resourceclaims/z"));
-  ExpectUsed("0");
+  MakeDeviceClaim("own", 4, 201);
+  ExpectUsed("4");
 }
 
 TEST_F(QuotaEvaluatorTest, ClaimFromBeforeItsClassReleasesNothingOfOthers) {
