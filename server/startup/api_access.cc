@@ -84,6 +84,13 @@ absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
     if (std::ranges::count(enabled, name) + std::ranges::count(disabled, name) == 0)
       (is_on ? enabled : disabled).push_back(name);
   }
+  if (options.authorization == kube::Authorization::kRbac &&
+      std::ranges::count(options.authorizers, kube::AuthorizerOptions::Type::kNode,
+                         &kube::AuthorizerOptions::type) > 0 &&
+      std::ranges::count(disabled, "NodeRestriction") > 0)
+    base::LogWarning(
+        "the admission plugin NodeRestriction is off, so any node can change other Nodes and their "
+        "pods");
   options.admission.allows_privileged = api.allow_privileged;
   options.admission.not_ready_toleration_seconds = api.default_not_ready_toleration_seconds;
   options.admission.unreachable_toleration_seconds = api.default_unreachable_toleration_seconds;

@@ -1,12 +1,15 @@
 // A node's role lets it write nodes, pods and more. Here it is held to its own, so that who has one
 // node has neither the others nor secrets that no pod of that node uses.
 // Source: kube-apiserver, plugin/pkg/admission/noderestriction.
+#include "server/kube/admission/node_restriction.h"
+
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "object/text.h"
+#include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/node_authorizer.h"
@@ -132,6 +135,20 @@ std::string AgainstNewPod(const std::string& node, const Json& pod) {
   return AgainstOwners(node, At(pod, {"metadata", "ownerReferences"}));
 }
 
+std::string AgainstReferences(const std::string& node, const Json& pod) {
+  if (const std::string reference = FirstReferenceOf(pod); !reference.empty())
+    return StrCat("node ", Quoted(node), " can not create pods that reference ", reference);
+  for (const Json& volume : At(pod, {"spec", "volumes"})) {
+    for (const Json& source : At(volume, {"projected", "sources"})) {
+      if (!source.contains("downwardAPI"))
+        return "error checking mirror pod for API references: unknown source for projected "
+               "volume " +
+               Quoted(StringAt(volume, {"name"}));
+    }
+  }
+  return {};
+}
+
 std::string AgainstPodStatus(const std::string& node, const Json& pod, const Json& old) {
   const std::string who = StrCat("node ", Quoted(node));
   if (StringAt(old, {"spec", "nodeName"}) != node)
@@ -237,17 +254,15 @@ Result<Done> CheckOwnerUid(const AdmissionRequest& request, const std::string& n
 Result<Done> CheckNodeWrite(const AdmissionRequest& request, const std::string& node) {
   if (request.context.info.resource->qualified() == kPodCertificateKind)
     return CheckNodePodCertificate(request, node);
-  const std::string why = AgainstWrite(node, request, request.object);
+  std::string why = AgainstWrite(node, request, request.object);
   if (!why.empty()) return RefusedByAdmission(request, request.object, why);
   const bool is_new_pod =
       request.is_create() && request.context.info.resource->qualified() == "pods";
   if (!is_new_pod) return Done{};
   KUBE_RETURN_IF_ERROR(CheckOwnerUid(request, node, request.object));
-  const std::string reference = FirstReferenceOf(request.object);
-  if (reference.empty()) return Done{};
-  return RefusedByAdmission(
-      request, request.object,
-      StrCat("node ", Quoted(node), " can not create pods that reference ", reference));
+  why = AgainstReferences(node, request.object);
+  if (why.empty()) return Done{};
+  return RefusedByAdmission(request, request.object, why);
 }
 
 // Of a deletion or an eviction.
@@ -266,6 +281,21 @@ Result<Done> CheckNodeEviction(const AdmissionRequest& request, const std::strin
 }
 
 }  // namespace
+
+Result<Done> CheckNodePatchTarget(const PlanContext& context, const Json& stored) {
+  const RequestInfo& info = context.info;
+  if (info.verb != Verb::kPatch || context.admission == nullptr ||
+      !context.admission->Has(AdmissionPlugin::kNodeRestriction))
+    return Done{};
+  const std::optional<std::string> node = NodeOf(*info.user);
+  if (!node || node->empty() || StringAt(stored, {"spec", "nodeName"}) == *node) return Done{};
+  const bool is_pod_status =
+      info.resource->qualified() == "pods" && info.handler() == SubresourceHandler::kStatus;
+  const std::string why = is_pod_status ? AgainstPodStatus(*node, stored, stored)
+                                        : AgainstName(*node, context, info.name);
+  if (why.empty()) return Done{};
+  return Forbidden(*info.resource, info.name, why);
+}
 
 Result<Done> RestrictNode(AdmissionRequest& request, Json& object) {
   const PlanContext& context = request.context;

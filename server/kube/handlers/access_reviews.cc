@@ -1,8 +1,10 @@
 // Who may do what, asked by POST: the same answer as the request itself would get.
 
+#include <algorithm>
 #include <utility>
 
 #include "server/kube/authentication/claims.h"
+#include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
 #include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
@@ -83,6 +85,12 @@ void SendRules(const CallPtr& call, Json review, const HeldRules& held) {
       {"nonResourceRules", std::move(paths)},
       {"incomplete", !held.is_complete || (authorizer != nullptr && authorizer->has_webhooks())}};
   if (!held.is_complete) review["status"]["evaluationError"] = "there are too many rules to list";
+  if (authorizer != nullptr && NodeOf(*call->info.user) &&
+      std::ranges::count(call->face.options.authorizers, AuthorizerOptions::Type::kNode,
+                         &AuthorizerOptions::type) > 0) {
+    review["status"]["incomplete"] = true;
+    review["status"]["evaluationError"] = "node authorizer does not support user rule resolution";
+  }
   call->reply.Send(201, review);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "object/text.h"
+#include "server/kube/admission/node_restriction.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/document/path.h"
@@ -179,7 +180,7 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
   attempt.stored = {*std::move(object), pair.mod_revision, found};
-  return Done{};
+  return CheckNodePatchTarget(attempt.context, attempt.stored->object);
 }
 
 Result<Done> RequireStored(const WriteAttempt& attempt) {

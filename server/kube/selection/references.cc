@@ -1,5 +1,6 @@
 #include "server/kube/selection/references.h"
 
+#include <algorithm>
 #include <map>
 
 #include "absl/functional/function_ref.h"
@@ -103,6 +104,9 @@ GraphEdges EdgesOfPod(const Json& pod) {
       if (!name.empty()) edges.to.push_back(GraphVertex(field.resource, name_space, name));
     });
   }
+  // Many variables often come from one Secret.
+  std::ranges::sort(edges.to);
+  edges.to.erase(std::unique(edges.to.begin(), edges.to.end()), edges.to.end());
   return edges;
 }
 

@@ -131,6 +131,7 @@ class ProgramsTest(EnvtestCase):
             "runtime-config api/all=true: Pintle does not serve",
             "--feature-gates=A=true,B=false has no effect",
             "--v=4 has no effect",
+            "NodeRestriction is off",
         ):
             self.assertIn(warning, self.plane.processes["kube-apiserver"].log())
 

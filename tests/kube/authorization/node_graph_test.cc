@@ -155,6 +155,13 @@ TEST_F(NodeGraphTest, FollowsNamesThatAreNotInTheSpec) {
   EXPECT_TRUE(Search("n", "persistentvolumeclaims", "a", "p-v").is_related);
 }
 
+TEST(NodeGraph, RepeatedReferencesAreOneEdge) {
+  const Json pod = Json::parse(R"({"metadata":{"namespace":"a"},"spec":{"nodeName":"n",
+      "imagePullSecrets":[{"name":"s"},{"name":"t"},{"name":"s"}]}})");
+  EXPECT_THAT(EdgesOf(*FindResource("", "v1", "pods"), pod).to,
+              ::testing::ElementsAre("secrets/a/s", "secrets/a/t"));
+}
+
 TEST_F(NodeGraphTest, CostsTheSameWhateverOthersStore) {
   Put("p", {"s0", "n", "own", "c"});
   Put("v", {"s0", "", "driver", "c"});

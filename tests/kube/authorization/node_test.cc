@@ -68,6 +68,34 @@ TEST_F(NodeTest, AdmissionConfinesItsWritesToPods) {
   Must(403, "DELETE", pod, nullptr, Node("n2"));
 }
 
+TEST_F(NodeTest, FailingPatchShowsNothingOfAnotherNode) {
+  Must(201, "POST", "/api/v1/nodes", {{"metadata", {{"name", "n1"}}}}, Admin());
+  const Json patch = {{"metadata", {{"name", "renamed"}}}};
+  for (const char* path :
+       {"/api/v1/nodes/n1", "/api/v1/nodes/n1/status", "/api/v1/namespaces/default/pods/p/status"})
+    EXPECT_THAT(Refusal("PATCH", path, patch, Node("n2")), HasSubstr("node \"n2\""));
+}
+
+TEST_F(NodeTest, MirrorPodProjectsOnlyItsOwnFields) {
+  const Json node = Must(201, "POST", "/api/v1/nodes", {{"metadata", {{"name", "n1"}}}}, Admin());
+  Json pod =
+      Json::parse(R"({"metadata":{"name":"m","annotations":{"kubernetes.io/config.mirror":"h"},
+      "ownerReferences":[{"apiVersion":"v1","kind":"Node","name":"n1","controller":true}]},
+      "spec":{"nodeName":"n1","containers":[{"name":"c","image":"i"}],
+      "volumes":[{"name":"v","projected":{"sources":[{"downwardAPI":{}},{}]}}]}})");
+  pod["metadata"]["ownerReferences"][0]["uid"] = node["metadata"]["uid"];
+  EXPECT_THAT(Refusal("POST", kPods, pod, Node("n1")), HasSubstr("unknown source"));
+  pod["spec"]["volumes"][0]["projected"]["sources"].erase(1);
+  Must(201, "POST", kPods, pod, Node("n1"));
+}
+
+TEST_F(NodeTest, ListOfItsRulesIsIncomplete) {
+  const std::string path = "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews";
+  const Json review = {{"spec", {{"namespace", "default"}}}};
+  EXPECT_EQ(Must(201, "POST", path, review, Node("n1"))["status"]["incomplete"], true);
+  EXPECT_EQ(Must(201, "POST", path, review, Admin())["status"]["incomplete"], false);
+}
+
 TEST_F(NodeTest, SelectorForItsOwnNodeShowsNoOtherPod) {
   const std::string own = "?fieldSelector=spec.nodeName%3Dn2";
   EXPECT_TRUE(
