@@ -433,10 +433,20 @@ Json WithoutHash(const Json& pod_template) {
   return copy;
 }
 
+// Earlier releases stored templates without this default, and a rollback to one adds it.
+void EraseZeroDivisors(Json& value) {
+  if (!value.is_structured()) return;
+  if (Str(value, "resourceFieldRef.divisor") == "0") value["resourceFieldRef"].erase("divisor");
+  for (Json& member : value) EraseZeroDivisors(member);
+}
+
 }  // namespace
 
 bool SameTemplate(const Json& a, const Json& b) {
-  return SemanticEqual(WithoutHash(a), WithoutHash(b));
+  Json templates[] = {WithoutHash(a), WithoutHash(b)};
+  if (SemanticEqual(templates[0], templates[1])) return true;
+  for (Json& each : templates) EraseZeroDivisors(each);
+  return SemanticEqual(templates[0], templates[1]);
 }
 
 std::string PodTemplateHash(const Json& pod_template, const Json& collision_count) {
