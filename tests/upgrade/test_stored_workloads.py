@@ -1,9 +1,11 @@
 """Pods and workloads that release 1.1.0 accepted, and that break a newer rule, before and after the upgrade."""
 
+import json
+import pathlib
 import re
 import unittest
 
-from tests.lib.api import CORE
+from tests.lib.api import BINDINGS, CORE
 from tests.lib.cluster import Cluster
 from tests.lib.processes import BINARY, main, pintle, temporary_directory
 from tests.upgrade import released
@@ -93,6 +95,39 @@ class StoredWorkloadsTest(unittest.TestCase):
                         volumeClaimTemplates=[{"metadata": {"name": "d"}, "spec": {**CLAIM, "selector": selector}}])])
         self.cluster.stop()
         self.assertEqual(pintle("upgrade", "check", env=self.cluster.environment(), check=False).returncode, 1)
+
+    def test_the_check_fails_for_what_it_cannot_list(self) -> None:
+        self.create("DaemonSet", "agent", INVALID["keys"])
+        self.api.create(BINDINGS, {"metadata": {"name": "viewer"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
+                                   "subjects": [{"kind": "ServiceAccount", "namespace": "default", "name": "default"}]})
+        token = self.api.create(CORE + "/serviceaccounts/default/token", {"spec": {}})["status"]["token"]
+        self.api.wait_for(BINDINGS.replace("binding", "") + "/view", lambda role: role.get("rules"))
+        kubeconfig = pathlib.Path(self.cluster.folder, "viewer")
+        kubeconfig.write_text(json.dumps({
+            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+            "clusters": [{"name": "a", "cluster": {"server": self.api.url, "insecure-skip-tls-verify": True}}],
+            "users": [{"name": "a", "user": {"token": token}}]}))
+        done = pintle("upgrade", "check", f"--kubeconfig={kubeconfig}", check=False)
+        self.assertIn("DaemonSet default/agent", done.stdout)
+        self.assertIn("incomplete: this user may not list podtemplates", done.stderr)
+        self.assertEqual(done.returncode, 1)
+
+    def test_a_rollback_finds_the_stored_replica_set(self) -> None:
+        path = collection("Deployment") + "/web"
+
+        def reach(revision: str) -> None:
+            self.api.wait_for(path, lambda web: revision in web["metadata"].get("annotations", {}).values())
+
+        self.create("Deployment", "web", template(), replicas=0)
+        self.create("ReplicaSet", "web-old", template(), replicas=0)
+        self.api.patch(collection("ReplicaSet") + "/web-old", {"metadata": {"labels": LABELS}})  # to be adopted
+        self.run_binary(BINARY)
+        self.cluster.start_controllers()
+        reach("1")
+        for revision, pod in (("2", template(containers=[{"name": "c", "image": "typo"}])), ("3", template())):
+            self.api.patch(path, {"spec": {"template": pod}})
+            reach(revision)
+        self.assertEqual(len(self.api.items(collection("ReplicaSet"))), 2)
 
     def test_no_new_rule_traps_a_stored_object(self) -> None:
         stored = [self.create(kind, name, pod) for kind in ("Pod", *KINDS) for name, pod in INVALID.items()]

@@ -13,6 +13,7 @@
 #include "server/cli/undo/member_api.h"
 #include "server/health/finding.h"
 #include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/resources/apps/template_check.h"
 
 namespace pintle::server::cli {
@@ -24,7 +25,7 @@ struct CheckedWorkloads {
 
 void CheckWorkload(const kube::Resource& resource, const nlohmann::json& item,
                    CheckedWorkloads& counts) {
-  kube::Json object = kube::Json::parse(item.dump());
+  kube::Json object = kube::ParseJsonText(item.dump());
   const absl::Status decoded =
       kube::DecodeObject(*kube::BuiltInSchema().Find(resource.definition), object, nullptr);
   if (decoded.ok()) resource.set_defaults(object);
@@ -48,8 +49,11 @@ absl::Status CheckWorkloads(LiveApi& api, const kube::Resource& resource,
   for (std::string next;;) {
     const absl::StatusOr<nlohmann::json> page = api.Read(path + next);
     // A group may be disabled, but a server without the core group is no Kubernetes API.
-    if (absl::IsNotFound(page.status()) && !resource.group.empty()) return absl::OkStatus();
+    if (absl::IsNotFound(page.status()) && !resource.group.empty() && next.empty())
+      return absl::OkStatus();
     PINTLE_RETURN_IF_ERROR(page.status());
+    if (Str(*page, "kind") != resource.kind + "List")
+      return absl::InvalidArgumentError("the response is not a list");
     for (const nlohmann::json& item : Array(*page, "items")) CheckWorkload(resource, item, counts);
     if (Str(*page, "metadata.continue").empty()) return absl::OkStatus();
     next = "&continue=" + base::PercentEncode(Str(*page, "metadata.continue"));
@@ -76,9 +80,20 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(LiveApi api, ApiToCheck(kubeconfig, context));
   CheckedWorkloads counts;
+  std::vector<std::string> forbidden;
   for (const kube::Resource& resource : kube::AllResources()) {
-    if (kube::HasTemplates(resource)) PINTLE_RETURN_IF_ERROR(CheckWorkloads(api, resource, counts));
+    if (!kube::HasTemplates(resource)) continue;
+    const absl::Status listed = CheckWorkloads(api, resource, counts);
+    if (absl::IsPermissionDenied(listed)) {
+      forbidden.push_back(resource.plural);
+    } else if (!listed.ok()) {
+      return {listed.code(),
+              StrCat("cannot list ", resource.plural, ": ", std::string(listed.message()))};
+    }
   }
+  if (!forbidden.empty())
+    return Obstacle("the check is incomplete: this user may not list " + Join(forbidden, ", "),
+                    "Run it as a user who may list them in all namespaces.");
   if (counts.invalid > 0)
     return Obstacle(StrCat(counts.invalid, " of ", counts.all,
                            " workloads would create objects that this release rejects"),
