@@ -174,7 +174,7 @@ Complaints CheckPortName(std::string_view value) {
   if (value.size() > 15) complaints.push_back(TooLong(15));
   if (!std::all_of(value.begin(), value.end(),
                    [](char c) { return c == '-' || IsLowerAlnum(c); })) {
-    complaints.push_back("must contain only alphanumeric characters (a-z, 0-9), and hyphens (-)");
+    complaints.push_back("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)");
   }
   if (std::none_of(value.begin(), value.end(), [](char c) { return absl::ascii_islower(c); })) {
     complaints.push_back("must contain at least one letter (a-z)");

@@ -147,7 +147,7 @@ def reason_in_sweep(probe, difference):
 # A second pattern narrows it to the replayed requests that match.
 POD_LEVEL = r'"dnsPolicy": "\w+", "resources"'  # keys are sorted
 CHANGED_IN_RELEASE = [
-    # Pods and workloads
+    # Pods and workloads. A change without a gate or a release note is listed under 1.36, which has it.
     (36, "Job", "spec.template.spec", "a suspended Job's resources may change, and other changes have this path",
      r"^errors\.spec\.template(: .*immutable', Pintle None|\.spec: upstream None.*immutable)"
      r"|422, Pintle 200 .*invalid: spec\.template: ",
@@ -159,7 +159,7 @@ CHANGED_IN_RELEASE = [
     (36, "Pod", "projected.sources.podCertificate", "the oracle turns on its gate, as 1.37 does",
      r"\.podCertificate|no sources provided', Pintle None|sources\[\d+\]: upstream 'EMPTY'|Pintle 422 .*conflicting duplicate",
      '"podCertificate"'),
-    (36, "Pod", "status.extendedResourceClaimStatus", "a resource may have several requests", r"requestMappings.*Duplicate"),
+    (35, "Pod", "status.extendedResourceClaimStatus", "a resource may have several requests", r"requestMappings.*Duplicate"),
     (35, "Pod", "volumeMounts.volumeStatus", "the field exists", r"unknown field .*\.volumeStatus"),
     (36, "Pod", "status.nodeAllocatableResourceClaimStatuses", "the field exists", r"unknown field .*\.nodeAllocatable"),
     (36, "Pod", "spec.resources", "it can be resized",

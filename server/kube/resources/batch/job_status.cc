@@ -147,6 +147,7 @@ class JobStatusUpdate {
     });
   }
   void Reject(const std::string& name, const std::string& detail) {
+    if (name == "conditions") return AddInvalidText(errors_, "status.conditions", detail, {});
     AddInvalid(errors_, "status." + name, Now(name), detail);
   }
 

@@ -1,5 +1,6 @@
 #include "server/kube/resources/pod/pod_annotations.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -18,6 +19,14 @@ constexpr const char* kAppArmorAnnotation = "container.apparmor.security.beta.ku
 constexpr const char* kSeccompOfContainer = "container.seccomp.security.alpha.kubernetes.io/";
 constexpr const char* kSeccompOfPod = "seccomp.security.alpha.kubernetes.io/pod";
 constexpr const char* kAnnotatedTolerations = "scheduler.alpha.kubernetes.io/tolerations";
+
+// Few pods have one, so most need no search for each container's key.
+bool HasAlphaOrBetaKey(const Json& annotations) {
+  const auto items = annotations.items();
+  return std::any_of(items.begin(), items.end(), [](const auto& each) {
+    return Contains(each.key(), ".alpha.") || Contains(each.key(), ".beta.");
+  });
+}
 
 // The field for an annotation's value. Null: it names no profile.
 Json AnnotatedProfile(const Json& value, bool is_seccomp) {
@@ -84,7 +93,7 @@ void DropInitContainerAnnotations(Json& pod) {
 void CopyAppArmorAnnotations(Json& pod) {
   const Json& annotations = At(pod, {"metadata", "annotations"});
   Json& spec = pod["spec"];
-  if (annotations.empty() || StringAt(spec, {"os", "name"}) == "windows") return;
+  if (!HasAlphaOrBetaKey(annotations) || StringAt(spec, {"os", "name"}) == "windows") return;
   for (const char* list : {"initContainers", "containers"}) {
     ForEach(spec, list, [&](Json& container) {
       const Json profile =
@@ -132,7 +141,7 @@ void ValidatePodAnnotations(const Json& pod, const std::string& field, FieldErro
 void ValidateAnnotatedProfiles(const Json& pod, const std::string& prefix, FieldErrors& errors) {
   const Json& annotations = At(pod, {"metadata", "annotations"});
   const Json& spec = At(pod, {"spec"});
-  if (annotations.empty()) return;
+  if (!HasAlphaOrBetaKey(annotations)) return;
   CompareWithAnnotation(At(spec, {"securityContext", "seccompProfile"}),
                         At(annotations, {kSeccompOfPod}), /*is_seccomp=*/true, prefix + "spec",
                         errors);
@@ -169,7 +178,7 @@ void ValidatePodAnnotationsUpdate(const Json& pod, const Json& old, FieldErrors&
 
 void WarnOfIgnoredAnnotations(const Json& pod, const std::string& prefix, Warnings& warnings) {
   const Json& annotations = At(pod, {"metadata", "annotations"});
-  if (annotations.empty()) return;
+  if (!HasAlphaOrBetaKey(annotations)) return;
   const auto warn = [&](std::string_view key, const char* since, const char* field) {
     if (At(annotations, {key}).is_null()) return;
     AddWarning(warnings, Keyed(prefix + "metadata.annotations", key),
@@ -188,7 +197,8 @@ void WarnOfIgnoredAnnotations(const Json& pod, const std::string& prefix, Warnin
 
 void WarnOfAppArmorAnnotations(const Json& pod, const std::string& prefix, Warnings& warnings) {
   const Json& annotations = At(pod, {"metadata", "annotations"});
-  if (annotations.empty() || (prefix.empty() && At(pod, {"spec", "os", "name"}) == "windows"))
+  if (!HasAlphaOrBetaKey(annotations) ||
+      (prefix.empty() && At(pod, {"spec", "os", "name"}) == "windows"))
     return;
   const Json& shared = At(pod, {"spec", "securityContext", "appArmorProfile"});
   ForEachContainer(At(pod, {"spec"}), "", [&](const Json& container, const std::string&) {

@@ -75,7 +75,8 @@ void ValidateNothingRemoved(const Json& holder, const Json& old, const std::stri
   }
 }
 
-// `old`, with the CPU and memory of `holder`.
+// `old`, with the CPU and memory of `holder`. Its claims stay: 1.36 loses them here, and so rejects
+// every resize of such a container (kubernetes/kubernetes#138641).
 Json WithNewCpuAndMemory(const Json& holder, Json old) {
   for (const char* amounts : {"requests", "limits"}) {
     for (const char* name : {"cpu", "memory"})

@@ -146,6 +146,7 @@ void WarnOfRepeatedKeys(const Json& spec, const std::string& field, const char* 
 }
 
 void WarnOfHiddenVariables(const Json& env, const std::string& field, Warnings& warnings) {
+  if (env.size() < 2) return;
   std::set<std::string_view> seen;
   for (size_t i = 0; i < env.size(); ++i) {
     const std::string_view name = TextOfMember(env[i], "name");
