@@ -94,6 +94,14 @@ class ManagedFields(ClusterTest):
         self.assertEqual(self.apply(self.map, "one", body), before)
         self.assertEqual([each.get("time") for each in entries(self.apply(self.map, "zed", body))], [None, LONG_AGO, LONG_AGO])
 
+    def test_a_namespace_condition_without_a_time_has_null(self) -> None:
+        change = {"status": {"conditions": [{"type": "Seen", "status": "True"}]}}
+        first = self.api.patch(CORE + "/status", change)
+        self.assertIsNone(first["status"]["conditions"][0]["lastTransitionTime"])
+        self.assertEqual(self.api.patch(CORE + "/status", change), first)
+        self.assertEqual(self.api.patch(CORE, {}), first)
+        self.assertIn(b"Seen", self.api.response("GET", CORE, headers={"Accept": "application/vnd.kubernetes.protobuf"}).body)
+
     def test_an_apply_that_creates_needs_a_name(self) -> None:
         response = self.api.response("PATCH", f"{CORE}/secrets/{self.name}?fieldManager=m", {"apiVersion": "v1", "kind": "Secret"},
                                      {"Content-Type": "application/apply-patch+yaml"})

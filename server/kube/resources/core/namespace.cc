@@ -15,6 +15,9 @@ void SetNamespaceDefaults(Json& object) {
   const std::string name = StringAt(metadata, {"name"});
   if (!name.empty()) MakeObject(metadata, "labels")["kubernetes.io/metadata.name"] = name;
   MakeObject(object, "spec");
+  ForEach(MakeObject(object, "status"), "conditions", [](Json& condition) {
+    condition.emplace("lastTransitionTime", nullptr);  // as upstream writes a zero time
+  });
 }
 
 // Content is deleted by a controller before the namespace goes; "kubernetes" is its finalizer.
