@@ -103,8 +103,8 @@ class ManagedFields(ClusterTest):
         self.assertIn(b"Seen", self.api.response("GET", CORE, headers={"Accept": "application/vnd.kubernetes.protobuf"}).body)
 
     def test_an_apply_that_creates_needs_a_name(self) -> None:
-        response = self.api.response("PATCH", f"{CORE}/secrets/{self.name}?fieldManager=m", {"apiVersion": "v1", "kind": "Secret"},
-                                     {"Content-Type": "application/apply-patch+yaml"})
+        response = self.api.response("PATCH", f"{CORE}/secrets/{self.name}?fieldManager=m",
+                                     {"apiVersion": "v1", "kind": "Secret"}, {"Content-Type": "application/apply-patch+yaml"})
         self.assertIn("name must be provided", response.text)
 
     def test_kubectl_takes_over_only_by_a_valid_last_configuration(self) -> None:

@@ -44,7 +44,8 @@ class StoredDefinitions(ClusterTest):
     def store(self, collection: str, value: dict[str, Any]) -> None:
         """Without validation, as an earlier release did."""
         del value["metadata"]["resourceVersion"]
-        self.cluster.gateway().put(f"/registry/{collection}/{value['metadata']['name']}", json.dumps(value, separators=(",", ":")))
+        self.cluster.gateway().put(f"/registry/{collection}/{value['metadata']['name']}",
+                                   json.dumps(value, separators=(",", ":")))
 
     def warning(self, patch: dict[str, Any]) -> str:
         response = self.api.response("PATCH", BOXES + "/a", patch)

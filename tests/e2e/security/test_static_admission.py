@@ -67,7 +67,8 @@ class StaticAdmission(unittest.TestCase):
         self.assertEqual([self.status("a"), self.status("b")], [400, 201])
 
     def test_a_mutation_that_an_earlier_release_loaded_still_runs(self):
-        self.write(manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}), manifest("MutatingAdmissionPolicy", spec={
+        self.write(manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}),
+                   manifest("MutatingAdmissionPolicy", spec={
             "matchConstraints": {"resourceRules": RULES}, "reinvocationPolicy": "Never",
             "variables": [{"name": "lock", "expression": "JSONPatch{op: 'add', path: '/immutable', value: true}"}],
             "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[variables.lock]"}}]}))
