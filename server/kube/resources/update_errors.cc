@@ -51,10 +51,7 @@ FieldErrors WithoutStoredErrors(const FieldErrors& errors, const FieldErrors (&s
     for (auto& each : excuses) is_excused |= !each.extract(identity).empty();
     if (!is_excused) added.Add(error);
   }
-  if (errors.omitted() == 0) return added;
-  // Of the omitted errors, only the number is known.
-  const bool as_many = errors.size() == stored[0].size() || errors.size() == stored[1].size();
-  return added.empty() && as_many ? added : errors;
+  return added;
 }
 
 }  // namespace
@@ -68,8 +65,10 @@ FieldErrors NewErrorsOf(const Resource& resource, const Subresource* subresource
     FieldErrors errors;
     if (metadata_changed) ValidateObjectMeta(now, resource, errors);
     if (is_built_in && (!is_part || before == nullptr)) resource.validate(now, before, errors);
+    FieldErrors of_part;  // separate, as it may stop at an error that is excused later
     if (before != nullptr && subresource != nullptr && subresource->validate != nullptr)
-      subresource->validate(now, *before, errors);
+      subresource->validate(now, *before, of_part);
+    errors.Append(of_part);
     return errors;
   };
   FieldErrors errors = validate(object, &old);
@@ -77,8 +76,15 @@ FieldErrors NewErrorsOf(const Resource& resource, const Subresource* subresource
     // Some rules apply only to updates, so the stored object is also checked as an update that
     // changes nothing. A part may reject even that for a valid object: a static pod's resize.
     const Json stored = is_built_in ? WithoutChangedAddresses(resource, object, old) : old;
-    errors = WithoutStoredErrors(
-        errors, {validate(stored, nullptr), is_part ? FieldErrors() : validate(stored, &stored)});
+    const FieldErrors known[2] = {validate(stored, nullptr),
+                                  is_part ? FieldErrors() : validate(stored, &stored)};
+    FieldErrors added = WithoutStoredErrors(errors, known);
+    // Of the omitted errors, only the number is known. It must also be the same for a create, or a
+    // corrected value would make up for the change of an immutable field.
+    if (errors.omitted() == 0 ||
+        (added.empty() && (errors.size() == known[0].size() || errors.size() == known[1].size()) &&
+         validate(object, nullptr).size() == known[0].size()))
+      errors = std::move(added);
   }
   // A custom resource is excused value by value instead, and only where it is unchanged.
   if (!is_built_in) resource.validate(object, &old, errors);

@@ -58,6 +58,9 @@ TEST(UpdateErrors, ExcuseMoreErrorsThanAreKept) {
     stored["data"]["a " + std::to_string(i)] = "";
   EXPECT_EQ(NewErrorFields("ConfigMap", stored.dump(), R"({"data":{"z":""}})"), Lines{});
   EXPECT_NE(NewErrorFields("ConfigMap", stored.dump(), R"({"data":{"z z":""}})"), Lines{});
+  stored["immutable"] = true;
+  EXPECT_NE(NewErrorFields("ConfigMap", stored.dump(), R"({"data":{"a 999":null,"z":""}})"),
+            Lines{});
 }
 
 }  // namespace
