@@ -193,6 +193,7 @@ pintle_sources(pintle_kube
     allocator/range_allocation.cc
     allocator/service_addresses.cc
     allocator/service_families.cc
+    allocator/service_ports.cc
     allocator/service_ranges.cc
     apiextensions/conversions.cc
     apiextensions/converted_objects.cc

@@ -1,9 +1,7 @@
 #include "server/kube/allocator/service_addresses.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "object/text.h"
@@ -12,6 +10,7 @@
 #include "server/kube/allocator/service_ranges.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
@@ -19,13 +18,6 @@ namespace {
 
 ObjectKey KeyOfService(const Json& service) {
   return {StringAt(service, {"metadata", "namespace"}), Name(service)};
-}
-
-StatusError InvalidService(const Json& service, std::string field, const Json& value,
-                           std::string_view detail) {
-  FieldErrors errors;
-  AddInvalid(errors, std::move(field), value, detail);
-  return InvalidKind("", "Service", Name(service), errors);
 }
 
 // The cluster IPs of one write.
@@ -46,8 +38,10 @@ struct IpChange {
 
   Result<Done> Take(const Json& service, const std::string& text, const ServiceRanges& ranges) {
     const auto refuse = [&](std::string_view why) {
-      return InvalidService(service, "spec.clusterIPs", At(service, {"spec", "clusterIPs"}),
-                            StrCat("failed to allocate IP ", text, ": ", why));
+      FieldErrors errors;
+      AddInvalid(errors, "spec.clusterIPs", At(service, {"spec", "clusterIPs"}),
+                 StrCat("failed to allocate IP ", text, ": ", why));
+      return InvalidKind("", "Service", Name(service), errors);
     };
     const std::optional<IpAddress> ip = IpAddress::Parse(text);
     if (!ip || std::ranges::none_of(ranges.usable, [&](const IpPrefix& range) {
@@ -90,22 +84,17 @@ struct IpChange {
                                 Quoted(Name(service)), ": range is full"));
   }
 
-  Result<Done> TakeAll(Json& service, const std::vector<IpAddress>& held,
-                       const ServiceRanges& ranges) {
+  // The Service has its first `held` addresses already. Validation rejects a change of those.
+  Result<Done> TakeAll(Json& service, size_t held, const ServiceRanges& ranges) {
     Json& spec = service["spec"];
-    if (StringAt(spec, {"type"}) == "ExternalName") {
-      spec.erase("clusterIP");
-      spec.erase("clusterIPs");
-      return Done{};
-    }
-    if (StringAt(spec, {"clusterIP"}) == "None") return Done{};
+    if (!NeedsClusterIp(service) || ServiceClusterIp(service) == "None") return Done{};
     Json ips = Json::array();
     const Json& asked = At(spec, {"clusterIPs"});
     for (const Json& family : At(spec, {"ipFamilies"})) {
       std::string ip = ips.size() < asked.size() ? StringAt(asked[ips.size()], {}) : "";
       if (ip.empty()) {
         KUBE_ASSIGN_OR_RETURN(ip, TakeAny(service, family == "IPv6", ranges));
-      } else if (std::ranges::count(held, IpAddress::Parse(ip)) == 0) {
+      } else if (ips.size() >= held) {
         KUBE_RETURN_IF_ERROR(Take(service, ip, ranges));
       }
       ips.push_back(std::move(ip));
@@ -130,87 +119,6 @@ struct IpChange {
   }
 };
 
-// The node ports of one write. Most Services have none, so the bitmap is read on demand.
-struct PortChange {
-  const StoreView& view;
-  const PortRange range;
-  std::set<int64_t> held;  // by the Service, before or by now
-  std::optional<NodePorts> ports{};
-
-  Result<Done> Load() {
-    if (ports) return Done{};
-    KUBE_ASSIGN_OR_RETURN(ports, NodePorts::Load(view, range));
-    if (ports->was_corrupt())
-      return InternalError("the node port bitmap cannot be read, and is being repaired");
-    return Done{};
-  }
-
-  // `number`, or a free one if it is 0.
-  Result<int64_t> Take(int64_t number, const std::string& field, const Json& service) {
-    if (held.contains(number)) return number;
-    KUBE_RETURN_IF_ERROR(Load());
-    if (number == 0) {
-      number = ports->TakeAny().value_or(0);
-      if (number == 0) return InternalError("failed to allocate a nodePort: range is full");
-    } else if (!range.Contains(number)) {
-      return InvalidService(
-          service, field, number,
-          StrCat("provided port is not in the valid range. The range of valid ports is ",
-                 range.ToString()));
-    } else if (ports->IsTaken(number)) {
-      return InvalidService(service, field, number, "provided port is already allocated");
-    }
-    ports->Mark(number, true);
-    held.insert(number);
-    return number;
-  }
-
-  Result<Done> TakeAll(Json& service) {
-    Json& spec = service["spec"];
-    const std::string type = StringAt(spec, {"type"});
-    if (type != "NodePort" && type != "LoadBalancer") return Done{};
-    // A load balancer may do without; a port that asks for one gets it all the same.
-    const bool gets_all =
-        type == "NodePort" || At(spec, {"allocateLoadBalancerNodePorts"}) != false;
-    const std::set<int64_t> held_before = held;
-    std::map<int64_t, int64_t> by_port;  // one number serves a port in every protocol
-    // Requested numbers first, so that a random one cannot take them.
-    for (const bool random : {false, true}) {
-      for (size_t i = 0; i < At(spec, {"ports"}).size() && (!random || gets_all); ++i) {
-        Json& port = spec["ports"][i];
-        const int64_t asked = IntAt(port, {"nodePort"});
-        if ((asked == 0) != random) continue;
-        int64_t& number = by_port[IntAt(port, {"port"})];
-        if (number == 0 || !random) {
-          KUBE_ASSIGN_OR_RETURN(number,
-                                Take(asked, StrCat("spec.ports[", i, "].nodePort"), service));
-        }
-        port["nodePort"] = number;
-      }
-    }
-    if (type == "LoadBalancer" && StringAt(spec, {"externalTrafficPolicy"}) == "Local") {
-      const int64_t asked = IntAt(spec, {"healthCheckNodePort"});
-      const bool is_new = !held_before.contains(asked);
-      if (is_new && held.contains(asked))
-        return InvalidService(service, "spec.healthCheckNodePort", asked,
-                              "provided port is already allocated");
-      KUBE_ASSIGN_OR_RETURN(spec["healthCheckNodePort"],
-                            Take(asked, "spec.healthCheckNodePort", service));
-    }
-    return Done{};
-  }
-
-  Result<Done> Release(const std::set<int64_t>& kept, StoreTxn& txn) {
-    for (const int64_t number : held) {
-      if (kept.contains(number)) continue;
-      KUBE_RETURN_IF_ERROR(Load());
-      ports->Mark(number, false);
-    }
-    if (ports) ports->AddTo(txn);
-    return Done{};
-  }
-};
-
 }  // namespace
 
 Result<Done> ServiceAddresses::Allocate(const StoreView& view, Json& service, const Json* old,
@@ -222,11 +130,9 @@ Result<Done> ServiceAddresses::Allocate(const StoreView& view, Json& service, co
   KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
                         LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
   IpChange ips{view, now, txn, std::move(bitmap)};
-  KUBE_RETURN_IF_ERROR(ips.TakeAll(service, ClusterIpsOf(before), current));
-  KUBE_RETURN_IF_ERROR(ips.Release(before, ClusterIpsOf(service)));
-  PortChange ports{view, node_ports, HeldNodePorts(before)};
-  KUBE_RETURN_IF_ERROR(ports.TakeAll(service));
-  return ports.Release(HeldNodePorts(service), txn);
+  const size_t held = NeedsClusterIp(before) ? At(before, {"spec", "clusterIPs"}).size() : 0;
+  KUBE_RETURN_IF_ERROR(ips.TakeAll(service, held, current));
+  return ips.Release(before, ClusterIpsOf(service));
 }
 
 Result<Done> ServiceAddresses::Release(const StoreView& view, const Json& old, absl::Time now,
@@ -234,8 +140,7 @@ Result<Done> ServiceAddresses::Release(const StoreView& view, const Json& old, a
   KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
                         LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
   IpChange ips{view, now, txn, std::move(bitmap)};
-  KUBE_RETURN_IF_ERROR(ips.Release(old, {}));
-  return PortChange{view, node_ports, HeldNodePorts(old)}.Release({}, txn);
+  return ips.Release(old, {});
 }
 
 std::string ServiceAddresses::FirstIp(const StoreView& view) const {

@@ -1,5 +1,5 @@
-// ServiceAddresses: the cluster IPs and node ports of Services, taken and released in the
-// transaction that writes or removes the Service. Immutable; any thread.
+// ServiceAddresses: the cluster IPs of Services, taken and released in the transaction that writes
+// or removes the Service. Node ports are in service_ports.h. Immutable; any thread.
 #pragma once
 
 #include <functional>
@@ -26,7 +26,7 @@ struct ServiceAddresses {
     return resource.group.empty() && resource.plural == "services";
   }
 
-  // After validation: takes what `service` asks for or lacks, releases what only `old` had, and
+  // Takes what `service` asks for or lacks, releases what only `old` had, and
   // puts the change into `txn`. `old` null: create. 422 and 500 in upstream's words.
   Result<Done> Allocate(const StoreView& view, Json& service, const Json* old, absl::Time now,
                         StoreTxn& txn) const;

@@ -6,6 +6,7 @@
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
+#include "server/kube/resources/core/service_network.h"
 #include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
@@ -100,27 +101,20 @@ void CheckFamilies(const Json& spec, const Json& configured, FieldErrors& errors
   }
 }
 
-void CheckKeptIps(const Json& ips, const Json& old_ips, FieldErrors& errors) {
-  for (size_t i = 0; i < std::min(ips.size(), old_ips.size()); ++i) {
-    if (ips[i] != old_ips[i])
-      AddInvalid(errors, Indexed("spec.clusterIPs", i), ips, "may not change once set");
-  }
-}
-
 }  // namespace
 
 Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<IpPrefix>& ranges) {
   Json& spec = service["spec"];
   if (StringAt(spec, {"type"}) == "ExternalName" || StaysAsItIs(spec, old)) return Done{};
   FieldErrors errors;
+  ValidateServiceIpFields(service, old, errors);
+  if (!errors.empty()) return InvalidKind("", "Service", Name(service), errors);
   SettlePolicy(spec, old);
   FollowPolicy(spec, old, errors);
   Json configured = Json::array();
   for (const IpPrefix& range : ranges) configured.push_back(range.address.is_v6 ? "IPv6" : "IPv4");
   InferFamilies(spec, configured, errors);
   if (errors.empty() && !IsHeadlessWithoutSelector(spec)) CheckFamilies(spec, configured, errors);
-  if (errors.empty() && old != nullptr)
-    CheckKeptIps(At(spec, {"clusterIPs"}), At(*old, {"spec", "clusterIPs"}), errors);
   if (!errors.empty()) return InvalidKind("", "Service", Name(service), errors);
   FillFamilies(spec, configured);
   return Done{};

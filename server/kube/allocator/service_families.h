@@ -12,7 +12,7 @@
 namespace pintle::server::kube {
 
 // Fills in what the client left out, and refuses (422) what this cluster has not. `old` null:
-// create. After validation, before addresses are taken.
+// create. As upstream, its errors come before those of validation.
 Result<Done> SettleIpFamilies(Json& service, const Json* old, const std::vector<IpPrefix>& ranges);
 
 }  // namespace pintle::server::kube

@@ -48,6 +48,8 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
     WarnOfAppArmorAnnotations(object, "", attempt.warnings);
   resource.prepare_for_create(object, context.now);
   NameRequester(context, object);
+  if (ServiceAddresses::Concerns(resource))
+    KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));
 
   FieldErrors errors;
   ValidateObjectMeta(object, resource, errors);
@@ -62,8 +64,6 @@ Result<Done> PrepareCreate(WriteAttempt& attempt, Json& object) {
 
   if (IsDefinitionKind(resource) && !context.info.options.dry_run)
     SettleDefinitionStatus(*context.registry, object, context.now);
-  if (ServiceAddresses::Concerns(resource))
-    KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, nullptr));
   if (resource.warn != nullptr) resource.warn(object, nullptr, attempt.warnings);
   attempt.effect = WriteAttempt::Effect::kPut;
   attempt.plan.http_status = 201;

@@ -7,6 +7,7 @@
 #include "server/kube/admission/node_restriction.h"
 #include "server/kube/admission/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
+#include "server/kube/allocator/service_ports.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/protobuf_objects.h"
@@ -113,6 +114,13 @@ int64_t StoredRevision(const WriteAttempt& attempt) {
   return attempt.unreadable ? attempt.unreadable->mod_revision : 0;
 }
 
+Result<Done> TakeAddresses(const PlanContext& context, const StoreView& view, Json& service,
+                           const Json* old, StoreTxn& txn) {
+  KUBE_RETURN_IF_ERROR(context.addresses->Allocate(view, service, old, context.now, txn));
+  const ServicePorts ports{view, context.addresses->node_ports, context.info.options.dry_run};
+  return ports.Allocate(service, old, txn);
+}
+
 Result<Done> PlanPut(WriteAttempt& attempt, const StoreView& newest) {
   const PlanContext& context = attempt.context;
   const Json& object = attempt.plan.object;
@@ -122,7 +130,7 @@ Result<Done> PlanPut(WriteAttempt& attempt, const StoreView& newest) {
   const Json* old = attempt.stored ? &attempt.stored->object : nullptr;
   if (attempt.has_addresses) {
     Json service = object;
-    Result<Done> taken = context.addresses->Allocate(newest, service, old, context.now, txn);
+    Result<Done> taken = TakeAddresses(context, newest, service, old, txn);
     attempt.lost_addresses = !taken.ok();
     KUBE_RETURN_IF_ERROR(std::move(taken));
   }
@@ -144,8 +152,11 @@ Result<Done> PlanRemoval(WriteAttempt& attempt, const StoreView& newest) {
   txn.guards.push_back({key, StoredRevision(attempt)});
   txn.deletes.push_back(std::move(key));
   const Json& old = attempt.stored->object;
-  if (ServiceAddresses::Concerns(*info.resource))
+  if (ServiceAddresses::Concerns(*info.resource)) {
     KUBE_RETURN_IF_ERROR(context.addresses->Release(newest, old, context.now, txn));
+    const ServicePorts ports{newest, context.addresses->node_ports};
+    KUBE_RETURN_IF_ERROR(ports.Release(old, txn));
+  }
   return ChargeQuotas(context, newest, &old, nullptr, txn, attempt.uncounted_quota);
 }
 
@@ -192,8 +203,7 @@ Result<Done> RequireStored(const WriteAttempt& attempt) {
 Result<Done> ChooseAddresses(WriteAttempt& attempt, Json& service, const Json* old) {
   attempt.has_addresses = true;
   StoreTxn unused;
-  return attempt.context.addresses->Allocate(attempt.view, service, old, attempt.context.now,
-                                             unused);
+  return TakeAddresses(attempt.context, attempt.view, service, old, unused);
 }
 
 Result<Done> PlanStore(WriteAttempt& attempt, const StoreView& newest) {

@@ -98,12 +98,9 @@ bool OnlyLacksDefaults(const RequestInfo& info, const Json& object, const Json& 
   return NewErrorsOf(*info.resource, info.subresource, updated, defaulted).empty();
 }
 
-Result<Done> ValidateUpdate(const RequestInfo& info, Json& object, const Json& old,
+Result<Done> ValidateUpdate(const RequestInfo& info, const Json& object, const Json& old,
                             FieldErrors errors) {
   const Resource& resource = *info.resource;
-  PrepareMetaForUpdate(resource, object, old,
-                       info.scope() == UpdateScope::kPart || info.scope() == UpdateScope::kMain,
-                       errors);
   const bool had_errors = !errors.empty();
   errors.Append(NewErrorsOf(resource, info.subresource, object, old));
   if (errors.empty() || (!had_errors && OnlyLacksDefaults(info, object, old))) return Done{};
@@ -132,15 +129,17 @@ Result<Done> PrepareUpdate(WriteAttempt& attempt, Json& object, UpdateKind kind)
   CheckPodCertificateDecision(context, object, old, errors);
   KUBE_RETURN_IF_ERROR(CheckAdminAccess(attempt, object, &old, errors));
   if (owners != old_owners) ValidateSentOwners(owners, errors);
-  KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
-
   const bool is_main = info.scope() == UpdateScope::kMain;
-  if (IsDefinitionKind(resource) && !IsBeingDeleted(old) && !info.options.dry_run) {
-    SettleDefinitionStatus(*context.registry, object, context.now);
-  }
+  PrepareMetaForUpdate(resource, object, old, is_main || info.scope() == UpdateScope::kPart,
+                       errors);
   const bool finalized = IsBeingDeleted(object) && NothingHoldsIt(object);
   if (ServiceAddresses::Concerns(resource) && is_main && !finalized)
     KUBE_RETURN_IF_ERROR(ChooseAddresses(attempt, object, &old));
+  KUBE_RETURN_IF_ERROR(ValidateUpdate(info, object, old, std::move(errors)));
+
+  if (IsDefinitionKind(resource) && !IsBeingDeleted(old) && !info.options.dry_run) {
+    SettleDefinitionStatus(*context.registry, object, context.now);
+  }
   const Warn& warn = is_main ? resource.warn : info.subresource->warn;
   if (warn != nullptr) warn(object, &old, attempt.warnings);
   SetResourceVersion(object, stored.mod_revision);

@@ -259,7 +259,7 @@ TEST_F(FaceTest, ServicesHoldAddresses) {
   EXPECT_THAT(
       Must(422, "POST", kServices, Service("b", {{"clusterIP", ip}}))["message"].get<std::string>(),
       HasSubstr("failed to allocate IP " + ip + ": provided IP is already allocated"));
-  Must(422, "POST", kServices,
+  Must(500, "POST", kServices,
        Service("b", {{"type", "LoadBalancer"},
                      {"externalTrafficPolicy", "Local"},
                      {"healthCheckNodePort", 30500},

@@ -3,6 +3,7 @@
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/kinds.h"
 #include "server/kube/resources/row_parts.h"
+#include "server/kube/resources/rule_walker.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -71,6 +72,11 @@ Resource EndpointsRow() {
   row.create_on_update = true;
   row.deprecation = "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice";
   row.validate = ValidateEndpoints;
+  row.warn = [](const Json& object, const Json*, Warnings& warnings) {
+    if (At(object, {"metadata", "labels", "endpoints.kubernetes.io/managed-by"}) !=
+        "endpoint-controller")
+      AddFieldWarnings("io.k8s.api.core.v1.Endpoints", object, "", warnings);
+  };
   row.columns = {NameColumn(),
                  {"Endpoints", "string", "", "Addresses and ports that are ready.", 0},
                  AgeColumn()};

@@ -23,6 +23,8 @@ void SetServiceDefaults(Json& service);
 // From clusterIP. This is no default: the writer does not become its manager.
 void FillClusterIps(Json& service);
 void CarryOverServiceNetwork(Json& service, const Json& old);
+// The part of validation that allocation depends on: cluster IPs, families and their policy.
+void ValidateServiceIpFields(const Json& service, const Json* old, FieldErrors& errors);
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors);
 void WarnOfService(const Json& service, const Json* old, Warnings& warnings);
 

@@ -1,4 +1,4 @@
-#include <map>
+#include <algorithm>
 #include <set>
 #include <string>
 
@@ -17,11 +17,10 @@ constexpr const char* kSourceRanges = "service.beta.kubernetes.io/load-balancer-
 constexpr const char* kTopologyHints = "service.kubernetes.io/topology-aware-hints";
 constexpr const char* kTopologyMode = "service.kubernetes.io/topology-mode";
 
-void ValidateServicePorts(const Json& service, bool is_new, FieldErrors& errors) {
+void ValidateServicePorts(const Json& service, FieldErrors& errors) {
   const Json& ports = At(service, {"spec", "ports"});
   std::set<std::string> numbers;
   std::set<std::string> node_ports;
-  std::map<int64_t, int64_t> port_of_node_port;
   for (size_t i = 0; i < ports.size(); ++i) {
     const std::string at = Indexed("spec.ports", i);
     if (ports.size() > 1 && StringAt(ports[i], {"name"}).empty()) AddRequired(errors, at + ".name");
@@ -32,9 +31,6 @@ void ValidateServicePorts(const Json& service, bool is_new, FieldErrors& errors)
       AddForbidden(errors, at + ".nodePort", "may not be used when `type` is 'ClusterIP'");
     } else if (node_port != 0 && !node_ports.insert(protocol + std::to_string(node_port)).second) {
       AddDuplicate(errors, at + ".nodePort", ports[i]["nodePort"]);
-    } else if (node_port != 0 && is_new &&
-               port_of_node_port.emplace(node_port, port).first->second != port) {
-      return AddInvalid(errors, at + ".nodePort", node_port, "provided port is already allocated");
     }
     const std::string number = protocol + std::to_string(port);
     if (!numbers.insert(number).second) {
@@ -71,7 +67,7 @@ void ValidateServiceType(const Json& service, FieldErrors& errors) {
   if (type == "ExternalName") ValidateExternalName(service, errors);
 }
 
-void ValidateClusterIps(const Json& service, FieldErrors& errors) {
+void ValidateClusterIps(const Json& service, const Json* old, FieldErrors& errors) {
   if (!NeedsClusterIp(service)) return;
   const Json& spec = At(service, {"spec"});
   const Json& ips = At(spec, {"clusterIPs"});
@@ -87,8 +83,11 @@ void ValidateClusterIps(const Json& service, FieldErrors& errors) {
   const bool is_none = !ips.empty() && ips[0] == "None";
   if (is_none && ips.size() > 1)
     AddInvalid(errors, "spec.clusterIPs", ips, "'None' must be the first and only value");
-  for (size_t i = is_none ? 1 : 0; i < ips.size(); ++i)
-    ValidateIpAddress(StringAt(ips[i], {}), Indexed("spec.clusterIPs", i), errors);
+  const Json known = old == nullptr ? Json() : At(*old, {"spec", "clusterIPs"});
+  for (size_t i = is_none ? 1 : 0; i < ips.size(); ++i) {
+    if (i >= known.size() || ips[i] != known[i])
+      ValidateIpAddress(StringAt(ips[i], {}), Indexed("spec.clusterIPs", i), errors);
+  }
   if (is_none || errors.size() != before) return;
   std::set<std::string> seen;
   for (size_t i = 0; i < ips.size(); ++i) {
@@ -172,8 +171,20 @@ void ValidateTraffic(const Json& service, FieldErrors& errors) {
   }
 }
 
-// A change of the cluster IPs is checked with their families (allocator/service_families.h).
+void ValidateKeptIps(const Json& service, const Json& old, FieldErrors& errors) {
+  const Json &ips = At(service, {"spec", "clusterIPs"}), &old_ips = At(old, {"spec", "clusterIPs"});
+  for (size_t i = 0; i < std::min(ips.size(), old_ips.size()); ++i) {
+    if (ips[i] != old_ips[i])
+      AddInvalid(errors, Indexed("spec.clusterIPs", i), ips, "may not change once set");
+  }
+  const Json &now = At(service, {"spec", "ipFamilies"}), &before = At(old, {"spec", "ipFamilies"});
+  if (!IsHeadless(service) && !IsHeadless(old) && !now.empty() && !before.empty() &&
+      now[0] != before[0])
+    AddInvalid(errors, "spec.ipFamilies[0]", now, "may not change once set");
+}
+
 void ValidateServiceUpdate(const Json& service, const Json& old, FieldErrors& errors) {
+  if (NeedsClusterIp(service) && NeedsClusterIp(old)) ValidateKeptIps(service, old, errors);
   if (ServiceType(service) == "LoadBalancer" && ServiceType(old) == "LoadBalancer" &&
       At(service, {"spec", "loadBalancerClass"}) != At(old, {"spec", "loadBalancerClass"})) {
     AddInvalid(errors, "spec.loadBalancerClass", At(service, {"spec", "loadBalancerClass"}),
@@ -201,12 +212,24 @@ void ValidateLoadBalancerStatus(const Json& service, FieldErrors& errors) {
 
 }  // namespace
 
+void ValidateServiceIpFields(const Json& service, const Json* old, FieldErrors& errors) {
+  Json changed = Json::object();
+  for (const char* name : {"clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"}) {
+    const Json& value = At(service, {"spec", name});
+    if (old == nullptr || value != At(*old, {"spec", name})) changed[name] = value;
+  }
+  if (changed.empty()) return;
+  SetFieldDefaults("io.k8s.api.core.v1.ServiceSpec", changed);
+  ValidateFields("io.k8s.api.core.v1.ServiceSpec", changed, "spec", errors);
+  ValidateClusterIps(service, old, errors);
+}
+
 void ValidateService(const Json& service, const Json* old, FieldErrors& errors) {
   ValidateExternalIps(service, old, errors);
   if (old != nullptr) ValidateServiceUpdate(service, *old, errors);
   ValidateServiceType(service, errors);
-  ValidateServicePorts(service, old == nullptr, errors);
-  ValidateClusterIps(service, errors);
+  ValidateServicePorts(service, errors);
+  ValidateClusterIps(service, old, errors);
   ValidateLoadBalancer(service, errors);
   ValidateTraffic(service, errors);
   ValidateLoadBalancerStatus(service, errors);

@@ -131,7 +131,11 @@ Resource EndpointSliceRow() {
   row.warn = [](const Json& slice, const Json* old, Warnings& warnings) {
     if (old == nullptr && At(slice, {"addressType"}) == "FQDN")
       warnings.emplace_back("spec.addressType: FQDN endpoints are deprecated");
-    AddFieldWarnings("io.k8s.api.discovery.v1.EndpointSlice", slice, "", warnings);
+    const Json& manager =
+        At(slice, {"metadata", "labels", "endpointslice.kubernetes.io/managed-by"});
+    if (manager != "endpointslice-controller.k8s.io" &&
+        manager != "endpointslicemirroring-controller.k8s.io")
+      AddFieldWarnings("io.k8s.api.discovery.v1.EndpointSlice", slice, "", warnings);
   };
   row.validate = ValidateEndpointSlice;
   row.columns = {NameColumn(),

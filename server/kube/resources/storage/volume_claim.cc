@@ -128,9 +128,13 @@ void ValidateClaimUpdate(const Json& object, const Json& old, FieldErrors& error
 void ValidateClaimResourceKeys(const Json& status, FieldErrors& errors) {
   for (const std::string map : {"allocatedResources", "allocatedResourceStatuses"}) {
     for (const auto& [name, value] : At(status, {map}).items()) {
+      const size_t before = errors.size();
       AddComplaints(errors, "status." + map, name, CheckQualifiedName(name));
       if (name != "storage" && IsNativeResource(name))
         AddNotSupported(errors, "status." + map, name, {"storage"});
+      if (errors.size() == before && map == "allocatedResources")
+        ValidateResourceAmount("storage", value, Keyed("status." + map, name), errors,
+                               /*in_pod=*/false);
     }
   }
   static const std::vector<std::string> kSteps = {
