@@ -25,25 +25,35 @@ class Difference:
         return f"{self.aspect}{self.path}: upstream {self.upstream!r}, Pintle {self.pintle!r} {self.message}"
 
 
-def leaves(value, path=""):
-    """Go writes empty structs and nulls that mean nothing, so these are left out, except as elements of a list."""
+def scalars(value) -> frozenset:
+    if not isinstance(value, dict | list):
+        return frozenset([value] if value else [])
+    return frozenset().union(*map(scalars, value.values() if isinstance(value, dict) else value))
+
+
+def leaves(value, path="", sent: frozenset = frozenset()):
+    """Go writes empty structs and nulls that mean nothing, so these are left out, except as elements of a list.
+
+    A value in `sent` is the client's choice, even if it looks like a server's.
+    """
     if isinstance(value, dict):
         for key, each in value.items():
-            if key not in OWN_FIELDS:
-                yield from leaves(each, f"{path}.{key}")
+            # A resourceVersion may equal any small number that was sent.
+            if key not in OWN_FIELDS or path != ".metadata" and isinstance(each, str | int) and each in sent:
+                yield from leaves(each, f"{path}.{key}", sent)
     elif isinstance(value, list):
         for index, each in enumerate(value):
-            yield from list(leaves(each, f"{path}[{index}]")) or [(f"{path}[{index}]", "EMPTY")]
+            yield from list(leaves(each, f"{path}[{index}]", sent)) or [(f"{path}[{index}]", "EMPTY")]
     elif isinstance(value, str) and ".annotations.autoscaling.alpha." in path:
-        yield from leaves(json.loads(value), path.replace(".alpha.", "."))
-    elif isinstance(value, str):
+        yield from leaves(json.loads(value), path.replace(".alpha.", "."), sent)
+    elif isinstance(value, str) and value not in sent:
         yield path, next((stand_in for pattern, stand_in in OWN_VALUES if pattern.match(value)), value)
     elif value is not None:
         yield path, value
 
 
-def compare_objects(aspect, upstream, pintle):
-    theirs, ours = dict(leaves(upstream)), dict(leaves(pintle))
+def compare_objects(aspect, upstream, pintle, sent: frozenset = frozenset()):
+    theirs, ours = dict(leaves(upstream, sent=sent)), dict(leaves(pintle, sent=sent))
     for at in [path.removesuffix(".spec.maxReplicas") for path in ours if path.endswith(".spec.maxReplicas")]:
         for fields in (theirs, ours):
             fields.pop(at + ".metadata.generation", None)  # an autoscaler's is counted only since 1.37
@@ -71,10 +81,11 @@ def compare_error_fields(upstream, pintle) -> list[Difference]:
             for field in sorted(theirs.keys() ^ ours.keys()) if upstream.status == pintle.status]
 
 
-def compare_responses(upstream, pintle) -> list[Difference]:
+def compare_responses(upstream, pintle, sent: frozenset = frozenset()) -> list[Difference]:
     if found := compare_statuses("status", upstream, pintle):
         return found
-    return compare_warnings(upstream, pintle) + (compare_objects("stored", upstream.json, pintle.json) if upstream.ok else [])
+    stored = compare_objects("stored", upstream.json, pintle.json, sent) if upstream.ok else []
+    return compare_warnings(upstream, pintle) + stored
 
 
 def told(calls):

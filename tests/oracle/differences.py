@@ -125,9 +125,6 @@ def reason_in_sequence(write, difference, minor):
 
 # The same for a probe of the sweep.
 KNOWN_IN_SWEEP = {
-    "Upstream does not check the range of a node port in a dry run.":
-        lambda probe, difference: probe.field == "ServicePort.nodePort" and statuses(difference)[1] == 422
-        and "not in the valid range" in difference.message,
     "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
         lambda probe, difference: probe.body["kind"] == "FlowSchema" and probe.operation == "update"
         and difference.path.startswith(".status.conditions"),

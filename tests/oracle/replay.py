@@ -19,7 +19,6 @@ DISABLED_PLUGINS = ("ServiceAccount", "Priority", "RuntimeClass", "PersistentVol
 SERVER_METADATA = ("uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp",
                    "deletionGracePeriodSeconds", "managedFields", "selfLink")
 SUBRESOURCES = re.compile("status|resize|ephemeralcontainers|finalize|approval")
-NODE_PORTS = range(30000, 32768)
 MAX_CONFLICTS = 5  # a server's own controllers write to some objects
 
 Outcome = dict[str, Response]  # by step: "old", "old status" and "request"
@@ -59,10 +58,6 @@ def complete(body: dict) -> dict:
     if body["kind"] == "Service":
         for field in spec.keys() & {"clusterIP", "clusterIPs"}:
             spec[field] = json.loads(re.sub(r'"[1-9]\d*\.\d+\.\d+\.', '"10.96.7.', json.dumps(spec[field])))
-        # In a dry run, upstream accepts a node port that is out of range.
-        for owner, field in [(spec, "healthCheckNodePort"), *((port, "nodePort") for port in spec.get("ports") or ())]:
-            if 0 < owner.get(field, 0) < 2**16:
-                owner[field] = NODE_PORTS[(owner[field] - NODE_PORTS[0]) % len(NODE_PORTS)]
         if spec.get("clusterIPs"):
             spec.setdefault("clusterIP", spec["clusterIPs"][0])
     return body
@@ -152,9 +147,10 @@ def compare(request: Request, upstream: Outcome, pintle: Outcome, minor: int, kn
     if upstream and not pintle:
         return ["Pintle does not serve this kind"]
     unknown, reasons = [], set()
+    sent = comparison.scalars([request.new, request.old])
     for step, theirs in upstream.items():
         ours = pintle[step]
-        for each in comparison.compare_responses(theirs, ours) + comparison.compare_error_fields(theirs, ours):
+        for each in comparison.compare_responses(theirs, ours, sent) + comparison.compare_error_fields(theirs, ours):
             if reason := differences.reason_in_release(request.kind, each, minor, request.key):
                 reasons.add(reason)
             else:
