@@ -9,9 +9,11 @@
 
 #include "absl/status/status.h"
 #include "base/line_ends.h"
+#include "base/log.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "re2/re2.h"
 #include "server/kube/admission/admission_request.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
@@ -70,6 +72,24 @@ absl::Status CheckSelfContained(const Json& object) {
   return absl::OkStatus();
 }
 
+// Release 1.1 lacked these rules, and a file that it loaded must not stop the start.
+bool IsOfNewerRule(const FieldError& error) {
+  static const re2::RE2 kFields(R"(.*Selector\.matchExpressions\[\d+\]\.values\[\d+\]|)"
+                                R"(metadata\.(generation|finalizers|ownerReferences\.apiVersion))");
+  return re2::RE2::FullMatch(error.field, kFields);
+}
+
+void LogExcusedErrors(const Resource& row, Json object) {
+  const std::string name = Name(object);
+  object["metadata"]["name"] = "a";  // a static name is exempt from further rules (HasStaticName)
+  FieldErrors errors;
+  ValidateObjectMeta(object, row, errors);
+  row.validate(object, nullptr, errors);
+  if (!errors.empty())
+    base::LogWarning("a static manifest is loaded, but should be corrected: {}",
+                     Invalid(row, name, errors).message);
+}
+
 absl::Status PrepareManifest(const Resource& row, Json& object) {
   StrictProblems problems;
   PINTLE_RETURN_IF_ERROR(DecodeObject(*BuiltInSchema().Find(row.definition), object, &problems));
@@ -78,11 +98,12 @@ absl::Status PrepareManifest(const Resource& row, Json& object) {
   FieldErrors errors;
   ValidateObjectMeta(object, row, errors);
   row.validate(object, nullptr, errors);
-  if (!errors.empty())
+  if (errors.omitted() > 0 || !std::ranges::all_of(errors, IsOfNewerRule))
     return absl::InvalidArgumentError(Invalid(row, Name(object), errors).message);
   if (!Name(object).ends_with(kStaticSuffix))
     return absl::InvalidArgumentError(
         StrCat(Quoted(Name(object)), " must have a name ending with ", Quoted(kStaticSuffix)));
+  LogExcusedErrors(row, object);
   return CheckSelfContained(object);
 }
 

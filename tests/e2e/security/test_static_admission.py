@@ -74,6 +74,21 @@ class StaticAdmission(unittest.TestCase):
             "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[variables.lock]"}}]}))
         self.start("MutatingAdmissionPolicy", "MutatingAdmissionPolicyConfiguration")
         self.assertTrue(self.api.create(MAPS, {"metadata": {"name": "a"}})["immutable"])
+        self.api.wait_for_log("should be corrected")
+
+    def test_a_manifest_that_breaks_only_newer_rules_loads_with_a_warning(self) -> None:
+        mutation = {"expression": "[dyn(JSONPatch{op: 'add', path: '/data', value: {'a': 'b'}})]"}
+        old = manifest("MutatingAdmissionPolicy", spec={
+            "reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": mutation}],
+            "matchConstraints": {"resourceRules": [RULES[0] | {"operations": ["CREATE", "DELETE"]}], "objectSelector": {
+                "matchExpressions": [{"key": "team", "operator": "NotIn", "values": ["dev-*"]}]}}})
+        self.write(old, manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}))
+        self.start("MutatingAdmissionPolicy", "MutatingAdmissionPolicyConfiguration")
+        self.assertEqual(self.api.request("POST", MAPS, {"metadata": {"name": "a"}})[1]["data"], {"a": "b"})
+        self.api.wait_for_log("should be corrected")
+        mutation["expression"] = "true"
+        self.write(old)
+        self.api.wait_for_log("error loading")
 
     def test_a_bad_manifest_stops_the_start(self):
         self.write(policy("a", "guard"))
