@@ -58,7 +58,7 @@ def outcomes(server, name, texts):
     response = server.request("POST", things + "?dryRun=All", {
         "apiVersion": group + "/v1", "kind": "Thing", "metadata": {"name": "x"}, "spec": subject["value"]})
     for cause in causes(response):
-        failed = re.search(r'^Invalid value: "object": (.*)#(\d+)#(.*)', cause["message"], re.S)
+        failed = re.search(r'^Invalid value: (?:"object": )?(.*)#(\d+)#(.*)', cause["message"], re.S)
         if failed is None:
             raise AssertionError(f"{server.name}: {cause}")
         found[int(failed[2])] = "error" if failed[1] else "false" + failed[3]

@@ -101,7 +101,7 @@ class StoredDefinitions(ClusterTest):
         self.api.create(BOXES, box("a", lid="off"))
         self.assertIn("prefer a domain-qualified finalizer name", self.warning({"metadata": {"finalizers": ["hold"]}}))
         self.assertEqual(self.change(version(lid=text("self == 'on'"))), 200)
-        self.assertIn("failed rule: self == 'on'", self.warning(LABEL))
+        self.assertIn(r"""Invalid value: \"off\": failed rule: self == 'on'""", self.warning(LABEL))
         self.assertEqual(self.warning({"spec": {"lid": "on"}}), "")
 
     def test_crd_that_preserves_unknown_fields_is_not_structural(self) -> None:

@@ -29,7 +29,7 @@ std::string OutcomeOfRule(const std::string& expression) {
     return errors.front().type == FieldError::Type::kForbidden ? "costly" : "invalid";
   ValidateCustomObject(CustomShape(schema), {{"spec", subject["value"]}}, nullptr, false, errors);
   if (errors.empty()) return "true";
-  return errors.front().message == R"(Invalid value: "object": is false)" ? "false" : "error";
+  return errors.front().message == "Invalid value: is false" ? "false" : "error";
 }
 
 // "true", or the error.

@@ -3,6 +3,7 @@
 
 #include "object/text.h"
 #include "server/kube/document/path.h"
+#include "server/kube/openapi/json_write.h"
 #include "server/kube/resources/field_error.h"
 #include "server/kube/resources/structural/field_path.h"
 #include "server/kube/resources/structural/object_validation.h"
@@ -131,9 +132,10 @@ class RuleRunner {
     if (field.empty()) field = "<nil>";
     if (rule.reason == "FieldValueForbidden") return AddForbidden(errors_, field, why);
     if (rule.reason == "FieldValueRequired") return AddRequired(errors_, field, why);
+    const std::string shown = subject.value.is_structured() ? "" : ": " + Dump(subject.value);
     if (rule.reason == "FieldValueDuplicate")
-      return AddDuplicate(errors_, field, subject.schema.type_name());
-    AddInvalid(errors_, field, subject.schema.type_name(), why);
+      return errors_.Add({FieldError::Type::kDuplicate, field, "Duplicate value" + shown});
+    errors_.Add({FieldError::Type::kInvalid, field, StrCat("Invalid value", shown, ": ", why)});
   }
 
   const RuleSet& rules_;
