@@ -92,7 +92,7 @@ class StoredDefinitions(ClusterTest):
         self.define(sizes={"type": "array", "items": {"type": "integer", "format": "int32"}},
                     names={"type": "array", "items": {"type": "string", "format": "k8s-short-name"}})
         self.store("t.example/boxes/default", self.api.create(BOXES, box("a")) | {"spec": {"sizes": [2**31], "names": ["a.b"]}})
-        self.api.patch(BOXES + "/a", {"spec": {"sizes": [2**31, 2**31 - 1], "names": ["a.b", "c"]}})
+        self.api.patch(BOXES + "/a", {"spec": {"sizes": [2**31 - 1, 2**31], "names": ["c", "a.b"]}})
         for spec in ({"sizes": [2**31, 2**31]}, {"names": ["a.c"]}):
             self.assertEqual(self.api.request("PATCH", BOXES + "/a", {"spec": spec})[0], 422, spec)
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "object/names.h"
 #include "object/text.h"
+#include "re2/re2.h"
 #include "server/kube/document/path.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
@@ -101,11 +103,18 @@ bool IsOfNewerFormat(const FieldError& error) {
 }
 
 FieldErrors WithoutStoredFormats(const FieldErrors& found, const FieldErrors& stored) {
+  const auto without_indexes = [](std::string message) {  // an item may move
+    static const re2::RE2 kIndex(R"(\[\d+\])");
+    re2::RE2::GlobalReplace(&message, kIndex, "[]");
+    return message;
+  };
+  std::multiset<std::string> excuses;
+  for (const FieldError& error : stored) {
+    if (IsOfNewerFormat(error)) excuses.insert(without_indexes(error.message));
+  }
   FieldErrors added;
   for (const FieldError& error : found) {
-    if (!IsOfNewerFormat(error) ||
-        std::ranges::count(stored, error.message, &FieldError::message) == 0)
-      added.Add(error);
+    if (excuses.extract(without_indexes(error.message)).empty()) added.Add(error);
   }
   return added;
 }
