@@ -37,6 +37,13 @@ std::vector<std::string> StructureOf(const char* schema) {
   return Texts(errors);
 }
 
+TEST(CustomValues, PatternsOfAllVersionsShareOneBudget) {
+  FieldErrors errors;
+  cel::CompileBudget budget{.regex_instructions = 1};
+  ValidateStructuralSchema({{"type", "object"}, {"pattern", "a+"}}, false, "s", budget, errors);
+  EXPECT_THAT(Texts(errors), ElementsAre(::testing::HasSubstr("too large")));
+}
+
 TEST(CustomValues, AreRefusedInKubernetesWords) {
   const struct {
     const char* schema;

@@ -24,7 +24,8 @@ bool IsSet(const Json& schema, const char* name) { return At(schema, {name}) == 
 
 class StructureChecker {
  public:
-  explicit StructureChecker(FieldErrors& errors) : errors_(errors) {}
+  StructureChecker(cel::CompileBudget& budget, FieldErrors& errors)
+      : errors_(errors), patterns_(budget) {}
 
   void Check(const Json& schema, SchemaLevel level, const std::string& at);
 
@@ -43,7 +44,7 @@ class StructureChecker {
                    std::string owner_at, int typed_levels);
 
   FieldErrors& errors_;
-  cel::CompileBudget patterns_;
+  cel::CompileBudget& patterns_;
 };
 
 void StructureChecker::CheckPattern(const Json& schema, const std::string& at) {
@@ -229,7 +230,7 @@ bool ValidateStructuralSchema(const Json& schema, bool has_status, const std::st
     AddForbidden(errors, field + ".nullable", "nullable cannot be true at the root");
   SchemaErrors found;
   bool is_reported = ValidateSchemaKeywords(schema, field, found.keywords);
-  StructureChecker(found.structure).Check(schema, SchemaLevel::kRoot, field);
+  StructureChecker(budget, found.structure).Check(schema, SchemaLevel::kRoot, field);
   const bool is_structural = is_reported && found.structure.empty();
   ValidateRulesAndDefaults(*ParseStructuralSchema(schema, budget), field, budget, found);
   for (const FieldErrors* stage : {&found.structure, &found.defaults, &found.rules}) {
