@@ -322,7 +322,7 @@ void ExpandBindings(Node& node) {
               .macro = Macro::kOptMap,
               .is_method = true,
               .offset = node.offset,
-              .name = "optMap",
+              .name = "bind",
               .names = {parts[1].name}};
   mapped.children.push_back(std::move(wrapped));
   mapped.children.push_back(std::move(parts[3]));

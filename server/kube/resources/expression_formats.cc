@@ -59,8 +59,7 @@ void ValidateDeviceSelector(const Json& value, const std::string& field, FieldEr
     return AddInvalid(
         errors, field, text,
         "must evaluate to bool or the unknown type, not " + ToString(*(*program)->type()));
-  // The estimate does not know the size of a bound variable, and would take it for unlimited.
-  if (!Contains(text, "cel.bind") && (*program)->MaxCost(*LargestDevice()) > kMaxCost)
+  if ((*program)->MaxCost(*LargestDevice()) > kMaxCost)
     AddForbidden(errors, field, "too complex, exceeds cost limit");
 }
 

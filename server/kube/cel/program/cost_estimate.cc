@@ -140,7 +140,19 @@ class CostEstimator {
     return extent;
   }
 
+  // `macro`: from ExpandBindings.
+  Bounds OfBinding(const Node& macro) {
+    const Bounds value = Visit(macro.children[0].children.back());
+    locals_[macro.slot] = value;
+    Bounds body = Visit(macro.children[1]);
+    body.cost = SaturatingAdd(body.cost, SaturatingAdd(value.cost, kListCost));
+    return body;
+  }
+
   Bounds OfCall(const Node& node) {
+    if (node.children.size() == 1 && node.children[0].op == Op::kMacro &&
+        node.children[0].name == "bind")
+      return OfBinding(node.children[0]);
     Bounds result;
     std::vector<Bounds> arguments;
     std::vector<Extent> extents;
