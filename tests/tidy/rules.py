@@ -37,6 +37,7 @@ MAY_INCLUDE = [
     ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
                       "server/etcd/"]),
     # Pure functions of objects: no store and no network.
+    ("server/kube/resources/apiserver/", ["base/", "object/", "server/kube/", "server/crypto/pem_certificates.h"]),
     ("server/kube/resources/core/", ["base/", "object/", "server/kube/", "server/crypto/key_pair.h"]),
     ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h",
                                      "server/crypto/pem_certificates.h"]),
