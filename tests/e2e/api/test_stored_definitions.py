@@ -111,11 +111,11 @@ class StoredDefinitions(ClusterTest):
         self.assertTrue(has_condition(self.api.patch(CRD, LABEL), "NonStructuralSchema"))
         self.assertFalse(has_condition(self.api.patch(CRD, {"spec": {"preserveUnknownFields": False}}), "NonStructuralSchema"))
 
-    def test_list_whose_schema_became_an_object_blocks_no_update(self) -> None:
+    def test_rules_for_the_items_of_an_object_cannot_run(self) -> None:
         self.define(lids={"type": "array", "items": text("true")})
         self.api.create(BOXES, box("a", lids=["on"]))
         self.assertEqual(self.change(version(lids={"type": "object", "items": text("true")})), 200)
-        self.api.patch(BOXES + "/a", LABEL)
+        self.assertIn("rule compiler initialization error", self.api.request("PATCH", BOXES + "/a", LABEL)[1]["message"])
         self.api.patch(BOXES + "/a", {"spec": {"lids": None}})
 
     def test_established_crd_rejects_an_invalid_ca_bundle(self) -> None:

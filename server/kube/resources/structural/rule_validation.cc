@@ -49,6 +49,11 @@ class RuleRunner {
         Run(subject, *node, schema.rules().expressions[i], node->rules[i]);
     }
     if (value.is_array() && schema.items != nullptr && schema.items->has_expressions) {
+      // The schema's type has changed, and ratcheting has let the old list through.
+      if (schema.type == StructuralSchema::Type::kObject && !value.empty())
+        return Reject(subject,
+                      "rule compiler initialization error: failed to convert to declType for CEL "
+                      "validation rules");
       for (size_t i = 0; i < value.size() && GoesOn(); ++i)
         Visit(*schema.items, value[i], correlation.Item(i), subject.nearest, Indexed(path, i));
     }
