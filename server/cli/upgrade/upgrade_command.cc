@@ -92,8 +92,9 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
     }
   }
   if (!forbidden.empty())
-    return Obstacle("the check is incomplete: this user may not list " + Join(forbidden, ", "),
-                    "Run it as a user who may list them in all namespaces.");
+    return Obstacle(
+        "the check is incomplete: this user may not list " + pintle::Join(forbidden, ", "),
+        "Run it as a user who may list them in all namespaces.");
   if (counts.invalid > 0)
     return Obstacle(StrCat(counts.invalid, " of ", counts.all,
                            " workloads would create objects that this release rejects"),
