@@ -92,8 +92,6 @@ Result<Done> RequireMode(Authorizer& authorizer, const std::string& mode, Attrib
   return RequireAll(authorizer, needed);
 }
 
-}  // namespace
-
 User WithImpliedGroups(User user) {
   if (const std::optional<AccountName> account = AccountOf(user.name);
       account && user.groups.empty())
@@ -105,6 +103,19 @@ User WithImpliedGroups(User user) {
   return user;
 }
 
+User UserInMode(User user, const std::string& mode) {
+  user.impersonation_constraint = "impersonate:" + mode;
+  if (mode.ends_with("-node")) user.groups = {"system:nodes"};
+  return WithImpliedGroups(std::move(user));
+}
+
+}  // namespace
+
+User ImpersonatedUser(const User& requester, const User& wanted) {
+  const std::vector<std::string> modes = ConstrainedModes(requester, wanted);
+  return modes.empty() ? WithImpliedGroups(wanted) : UserInMode(wanted, modes.front());
+}
+
 Result<User> AuthorizeImpersonation(Authorizer& authorizer, const Attributes& request,
                                     const User& wanted) {
   std::optional<StatusError> first_denial;
@@ -114,10 +125,7 @@ Result<User> AuthorizeImpersonation(Authorizer& authorizer, const Attributes& re
       if (!first_denial) first_denial = allowed.error();
       continue;
     }
-    User user = wanted;
-    user.impersonation_constraint = "impersonate:" + mode;
-    if (mode.ends_with("-node")) user.groups = {"system:nodes"};
-    return WithImpliedGroups(std::move(user));
+    return UserInMode(wanted, mode);
   }
   const Result<Done> allowed =
       RequireAll(authorizer, PartsOfIdentity(request.user, wanted, "impersonate", ""));

@@ -12,7 +12,7 @@ namespace pintle::server::kube {
 Result<User> AuthorizeImpersonation(Authorizer& authorizer, const Attributes& request,
                                     const User& wanted);
 
-// The same user as the verb impersonate would give it.
-User WithImpliedGroups(User user);
+// The same where everything is allowed.
+User ImpersonatedUser(const User& requester, const User& wanted);
 
 }  // namespace pintle::server::kube

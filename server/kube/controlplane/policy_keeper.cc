@@ -60,12 +60,31 @@ bool LeadsElsewhere(const Json& wanted, const Json& old) {
          !SemanticEqual(At(old, {"roleRef"}), At(wanted, {"roleRef"}));
 }
 
+// As upstream, a cluster that has closed system:discovery to anonymous users does not get them back
+// through the binding that was split from it.
+Result<Json> NewPolicyObject(const PolicyObject& wanted, const StoreView& view) {
+  Json object = wanted.object;
+  if (Name(object) != "system:public-info-viewer" || !object.contains("roleRef")) return object;
+  KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> source,
+                        ReadObject(view, *wanted.row, {"", "system:discovery"}));
+  if (!source) return object;
+  object["subjects"] = source->object.value("subjects", Json::array());
+  for (const char* map : {"labels", "annotations"}) {
+    if (const Json& own = At(source->object, {"metadata", map}); own.is_object())
+      object["metadata"][map] = own;
+  }
+  return Mended(wanted.object, object);
+}
+
 Result<WritePlan> PlanMending(const FaceContext& face, const PolicyObject& wanted,
                               const StoreView& view) {
   const ObjectKey key{wanted.name_space, Name(wanted.object)};
   const ServerWrite write(*wanted.row, key, face.addresses, face.options.now());
   KUBE_ASSIGN_OR_RETURN(const std::optional<Stored> there, ReadObject(view, *wanted.row, key));
-  if (!there) return write.Create(wanted.object, view);
+  if (!there) {
+    KUBE_ASSIGN_OR_RETURN(Json object, NewPolicyObject(wanted, view));
+    return write.Create(std::move(object), view);
+  }
   if (LeadsElsewhere(wanted.object, there->object)) return write.Remove(view);
   return write.Update([&wanted](const Json& old) { return Mended(wanted.object, old); }, view);
 }

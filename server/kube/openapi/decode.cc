@@ -124,9 +124,7 @@ std::string Decoder::PathOf(const Step* step, bool only_fields) {
 void Decoder::Unknown(const std::string& name) {
   if (problems_ == nullptr || problems_->messages.size() >= kMaxStrictProblems) return;
   const Step step(step_, Step::Kind::kField, name);
-  const std::string field = " field \"" + PathOf(step_, false) + "\"";
-  std::erase(problems_->messages, "duplicate" + field);
-  problems_->messages.push_back("unknown" + field);
+  problems_->messages.push_back("unknown field \"" + PathOf(step_, false) + "\"");
 }
 
 absl::Status Decoder::Mismatch(const Definition& owner, const Field&, const Json& value,

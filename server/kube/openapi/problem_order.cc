@@ -54,6 +54,12 @@ void StrictProblems::SortAsIn(std::string_view json) {
   simdjson::dom::parser parser;
   simdjson::dom::element document;
   if (parser.parse(json.data(), json.size()).get(document) != simdjson::SUCCESS) return;
+  // Go's decoder skips an unknown field, and so does not see that it is repeated.
+  constexpr std::string_view kUnknown = "unknown";
+  for (const std::string& each : std::vector(messages)) {
+    if (each.starts_with(kUnknown))
+      std::erase(messages, "duplicate" + each.substr(kUnknown.size()));
+  }
   ProblemOrder order(messages);
   order.Visit(document, "");
   std::ranges::stable_sort(messages, {},

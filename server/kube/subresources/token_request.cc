@@ -42,6 +42,16 @@ FieldErrors WrongLifetime(const Json& spec) {
   return errors;
 }
 
+StatusError OtherAccount(const TokenWish& wish, const std::string& uid) {
+  Resource named;
+  named.group = "authentication.k8s.io";
+  named.plural = "TokenRequest";
+  return Conflict(
+      named, wish.account,
+      StrCat("the UID in the token request (", uid,
+             ") does not match the UID of the service account (", wish.account_uid, ")"));
+}
+
 // The object without which the token ends, as the token names it.
 Result<Json> BoundClaims(const Call& call, const Json& reference, const StoreView& view) {
   if (reference.is_null()) return Json();
@@ -98,10 +108,7 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   if (!account) return NotFound(accounts, call.info.name);
   TokenWish wish{call.info.name_space, call.info.name, Uid(account->object)};
   if (const std::string uid = Uid(request); !uid.empty() && uid != wish.account_uid)
-    return Conflict(
-        accounts, call.info.name,
-        StrCat("the UID in the token request (", uid,
-               ") does not match the UID of the service account (", wish.account_uid, ")"));
+    return OtherAccount(wish, uid);
   for (const Json& audience : At(spec, {"audiences"}))
     wish.audiences.push_back(audience.get<std::string>());
   if (wish.audiences.empty()) wish.audiences = tokens.own_audiences();

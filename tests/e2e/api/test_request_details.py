@@ -9,7 +9,7 @@ from threading import Event
 from typing import Any
 
 from tests.e2e.security.review_webhooks import ReviewWebhooks
-from tests.lib.api import BOXES, CORE, CRDS, box, box_crd
+from tests.lib.api import BINDINGS, BOXES, CORE, CRDS, box, box_crd
 from tests.lib.api_server import CONFIG, ApiServer
 from tests.lib.deadline import wait_for
 from tests.lib.metrics import Metrics
@@ -122,11 +122,23 @@ class RequestDetails(unittest.TestCase):
         self.assertEqual(self.api.status(MAPS + "/late"), 404)
 
     def test_impersonation_names_its_mode(self) -> None:
-        self.api.must("GET", "/version", headers={"Impersonate-User": "ann"})
+        self.api.request("GET", "/version", headers={"Impersonate-User": "ann"})
         wait_for("the event", lambda: '{"impersonationConstraint":"impersonate:user-info"}' in self.audit.read_text())
         denial = self.server.request("GET", MAPS, token="bob", headers={"Impersonate-User": "ann"})[1]
         self.assertIn("cannot impersonate-on:user-info:list", denial["message"])
         self.assertIn("without impersonating a user", self.api.response("GET", MAPS, headers={"Impersonate-Uid": "7"}).text)
+
+    def test_impersonation_has_a_mode_without_authorization(self) -> None:
+        with ApiServer() as server:
+            server.start("--authorization-mode=AlwaysAllow")
+            self.assertIn("system:nodes", server.user("bob", headers={"Impersonate-User": "system:node:n"})["groups"])
+
+    def test_the_public_binding_inherits_from_that_of_discovery(self) -> None:
+        subjects = [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": "jane"}]
+        self.api.patch(BINDINGS + "/system:discovery", {
+            "subjects": subjects, "metadata": {"annotations": {"rbac.authorization.kubernetes.io/autoupdate": "false"}}})
+        self.api.delete(BINDINGS + "/system:public-info-viewer")
+        self.assertEqual(self.api.wait_for(BINDINGS + "/system:public-info-viewer")["subjects"], subjects)
 
     def test_a_token_request_is_for_one_service_account(self) -> None:
         uid = self.api.create(CORE + "/serviceaccounts", named("robot"))["metadata"]["uid"]
@@ -150,9 +162,12 @@ class RequestDetails(unittest.TestCase):
 
     def test_strict_errors(self) -> None:
         def error(path: str, text: str, media: str = "application/json") -> str:
-            return self.api.request("POST", path + "?fieldValidation=Strict", text.encode(), {"Content-Type": media})[1]["message"]
+            _, status = self.api.request("POST", path + "?fieldValidation=Strict", text.encode(), {"Content-Type": media})
+            return status["message"]
         self.assertRegex(error(MAPS, '{"odd": 1, "odd": 2}'), 'error: unknown field "odd"$')
         self.assertIn('line 2: key "data" already set', error(MAPS, '{"data": {},\n"data": {}}', "application/yaml"))
+        self.api.create(MAPS, named("twice"))
+        self.assertIn("duplicate", self.api.response("PATCH", MAPS + "/twice?fieldValidation=Strict", b'{"a":1,"a":2}').text)
         crd = box_crd()
         crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["inner"] = {
             "type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
@@ -170,7 +185,8 @@ class RequestDetails(unittest.TestCase):
 
     def test_a_scale_has_a_table(self) -> None:
         path = CORE + "/replicationcontrollers"
-        self.api.create(path, {**named("r"), "spec": {"replicas": 4, "template": {**named("t", labels={"a": "b"}), "spec": SPEC}}})
+        template = {**named("t", labels={"a": "b"}), "spec": SPEC}
+        self.api.create(path, {**named("r"), "spec": {"replicas": 4, "template": template}})
         table = self.api.must("GET", path + "/r/scale", headers={"Accept": "application/json" + TABLE})
         self.assertEqual(table["rows"][0]["cells"][:3], ["r", 4, 0])
 

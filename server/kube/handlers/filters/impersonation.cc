@@ -86,7 +86,7 @@ void Impersonate(const PassPtr& pass) {
       .user = pass->user, .verb = "impersonate", .resource = "users", .name = wanted->name};
   if (const Decision decision = DecideNow(call.face, asked); !decision.allowed)
     return call.Fail(DenialOf(asked, decision));
-  pass->user = std::make_shared<const User>(WithImpliedGroups(*std::move(wanted)));
+  pass->user = std::make_shared<const User>(ImpersonatedUser(*pass->user, *wanted));
   Continue(pass);
 }
 
