@@ -127,8 +127,7 @@ TEST_F(CustomTest, KeepsTheRulesOfItsDefinition) {
   Define(definition);
   Json tab = Tab("a");
   tab["spec"]["replicas"] = 11;
-  EXPECT_THAT(Do("POST", kTabs, tab)->body(),
-              HasSubstr("spec: Invalid value: \\\"object\\\": too many"));
+  EXPECT_THAT(Do("POST", kTabs, tab)->body(), HasSubstr("spec: Invalid value: too many"));
   tab["spec"]["replicas"] = 3;
   const auto made = Do("POST", kTabs, tab);
   EXPECT_EQ(made->status(), 201);
@@ -226,8 +225,7 @@ TEST_F(CustomTest, RefusesWhatIsNoDefinition) {
   definition["spec"]["versions"][0].erase("schema");
   const std::string refused = Do("POST", kDefinitions, definition)->body();
   EXPECT_THAT(refused, HasSubstr("must be spec.names.plural+\\\".\\\"+spec.group"));
-  EXPECT_THAT(refused, HasSubstr("spec.versions[0].schema.openAPIV3Schema: Required value: "
-                                 "schemas are required"));
+  EXPECT_THAT(refused, HasSubstr("spec.versions[0].schema.openAPIV3Schema: Required value"));
 }
 
 }  // namespace

@@ -153,9 +153,12 @@ TEST_F(RbacTest, ARightGivenElsewhereCounts) {
   const auto before = member_.loop.Save();
   Allow("jane", "default", Json::array({Rule({"list"}, {""}, {"configmaps"})}));
   member_.loop.GoBackTo(before);
+  member_.hold_reads = true;
   const std::shared_ptr<Exchange> exchange = Begin("GET", kMaps, "", As("jane"));
+  executor_.Run();
   EXPECT_EQ(exchange->status(), 0);
   member_.loop.Replay(SIZE_MAX);
+  member_.CatchUp();
   executor_.Run();
   EXPECT_EQ(exchange->status(), 200) << exchange->body();
 }

@@ -177,7 +177,8 @@ TEST(ListOptions, RefusesWhatContradictsItself) {
                    "Forbidden: resourceVersionMatch \"exact\" is forbidden for "
                    "resourceVersion \"0\""));
   EXPECT_NE(ListRefusal("resourceVersionMatch=Foo&resourceVersion=1"), "");
-  EXPECT_EQ(ListRefusal("resourceVersion=5&continue=x"),
+  const ContinueToken token{.revision = 5, .start = "a"};
+  EXPECT_EQ(ListRefusal(("resourceVersion=5&continue=" + token.Encode()).c_str()),
             "400 specifying resource version is not allowed when using continue");
   EXPECT_NE(ListRefusal("resourceVersion=abc"), "");
   EXPECT_EQ(ListRefusal("limit=-5&resourceVersion=7&resourceVersionMatch=NotOlderThan"), "");
