@@ -321,7 +321,8 @@ READERS = [
      "base/small_file.h"),
     (r"absl::ParseDuration", ("base/go_duration.cc",), "base/go_duration.h"),
     (r'"unixs\b|(==|starts_with\() ?"unix"', ("base/address.cc", "server/config/config.h"), "base/address.h"),
-    (r'"current-context"', ("object/kubeconfig.cc",), "object/kubeconfig.h"),
+    # Admission's file has a user per host. The shared reader would make a sole user the default for all webhooks.
+    (r'"current-context"', ("object/kubeconfig.cc", "server/kube/webhook/kubeconfig.cc"), "object/kubeconfig.h"),
 ]
 
 
