@@ -33,7 +33,8 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan))
     return SendObject(*call, plan.http_status, std::move(plan.object));
   const auto& put = plan.txn.puts.back();
-  const kv::KeyValueView pair{.key = put.key, .value = put.value, .mod_revision = plan.revision};
+  kv::KeyValueView pair{.key = put.key, .value = put.value, .mod_revision = plan.revision};
+  pair.create_revision = plan.revision;  // as good as new: it needs no pruning (HasKnownOneSchema)
   if (call->reply.encoding == Encoding::kProtobuf &&
       FindProtobufKind(BuiltInSchema(), resource.group_version(), resource.kind) != nullptr) {
     int64_t replaced = 0;
