@@ -60,7 +60,8 @@ ROWS = {
 }
 WITHOUT_ROW = {
     "they change no files": "status, kubeconfig, join-command, web-ui, snapshot status, archive list, archive verify, "
-                            "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers",
+                            "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
+                            "upgrade check",
     "they replace only single files": "member remove, member sync, member resume, member recover, envtest",
     "it runs `member replace`": "member run",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
