@@ -20,6 +20,7 @@ from kube_apiserver import KubeApiserver
 
 QUOTA = "--quota-backend-bytes=8589934592"
 CLONE_NEWNET = 0x40000000
+Costs = dict[str, tuple[float, float]]  # by row: of all processes, and of the store alone
 
 
 def run(*command: str) -> str:
