@@ -42,6 +42,7 @@ pintle_test(kube_test
     handlers/face_zero_values_test.cc
     handlers/write_pipeline_test.cc
     meta/patch_test.cc
+    openapi/base64_test.cc
     openapi/json_write_test.cc
     openapi/protobuf_test.cc
     openapi/transcoder_test.cc

@@ -215,17 +215,20 @@ char* DecodeBase64(char* begin, const char* end) {
   const auto* in = reinterpret_cast<const uint8_t*>(begin);
   const auto* const last = reinterpret_cast<const uint8_t*>(end);
   if ((last - in) % 4 != 0) return begin;
+  if (in == last) return begin;
+  // Padding is decoded as zeros, and cut off.
+  const int padding = last[-1] != '=' ? 0 : last[-2] != '=' ? 1 : 2;
+  std::fill_n(begin + (last - in) - padding, padding, 'A');
   char* out = begin;
-  for (; in != last; in += 4) {
-    const bool ends = in + 4 == last;
-    const int padding = !ends || in[3] != '=' ? 0 : in[2] != '=' ? 1 : 2;
-    const int bits[4] = {kSixBits[in[0]], kSixBits[in[1]], padding > 1 ? 0 : kSixBits[in[2]],
-                         padding > 0 ? 0 : kSixBits[in[3]]};
-    if ((bits[0] | bits[1] | bits[2] | bits[3]) < 0) return begin;
-    const int word = bits[0] << 18 | bits[1] << 12 | bits[2] << 6 | bits[3];
-    for (int i = 0; i < 3 - padding; ++i) *out++ = static_cast<char>(word >> (16 - 8 * i));
+  for (; in != last; in += 4, out += 3) {
+    const int a = kSixBits[in[0]], b = kSixBits[in[1]], c = kSixBits[in[2]], d = kSixBits[in[3]];
+    if ((a | b | c | d) < 0) return begin;
+    const int word = a << 18 | b << 12 | c << 6 | d;
+    out[0] = static_cast<char>(word >> 16);
+    out[1] = static_cast<char>(word >> 8);
+    out[2] = static_cast<char>(word);
   }
-  return out;
+  return out - padding;
 }
 
 }  // namespace pintle::server::kube
