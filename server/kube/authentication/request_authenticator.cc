@@ -214,10 +214,11 @@ void RequestAuthenticator::ReviewOwnToken(const std::string& token,
   if (bootstrap_tokens_ && LooksLikeBootstrapToken(token) && !common.empty())
     return ReviewBootstrapToken(token, std::move(common), executor, std::move(done));
   const bool fits = has_providers_ || token.size() <= crypto::SignedToken::kMostBytes;
-  const TokenPtr parsed = fits ? ParsedToken::Parse(token) : nullptr;
-  if (parsed == nullptr) return done(InvalidToken());
-  if (accounts_.Concerns(parsed->token))
+  const bool is_known = fits && accounts_.Remembers(token);
+  const TokenPtr parsed = fits && !is_known ? ParsedToken::Parse(token) : nullptr;
+  if (is_known || (parsed != nullptr && accounts_.Concerns(parsed->token)))
     return accounts_.Verify(token, std::move(audiences), executor, std::move(done));
+  if (parsed == nullptr) return done(InvalidToken());
   const std::shared_ptr<OidcTokens> provider = FindProvider(IssuerOf(parsed->token.claims));
   if (provider == nullptr || common.empty()) return done(InvalidToken());
   provider->Verify(parsed, client, executor,

@@ -103,6 +103,12 @@ bool ServiceAccountTokens::Concerns(const Jwt& token) const {
          std::count(options_.issuers.begin(), options_.issuers.end(), issuer) > 0;
 }
 
+bool ServiceAccountTokens::Remembers(const std::string& token) {
+  const std::string digest = crypto::Sha256(token);
+  const std::lock_guard lock(mutex_);
+  return checked_.contains(digest);
+}
+
 void ServiceAccountTokens::Verify(std::string token, std::vector<std::string> audiences,
                                   net::Executor& executor, Authenticator::TokenDone done) {
   Result<Authenticator::TokenOwner> owner = VerifyNow(token, audiences);
@@ -264,7 +270,7 @@ Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) {
     if (!pair.ok()) return pair.error();
     if (*pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return invalidated(" is gone");
     if (parsed.mod_revision == each.mod_revision) continue;
-    const Json object = ParseStored(parsed.value);
+    const Json object = ParseStored(parsed.value, Parsing::kLazy);
     if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
                                   : !HoldsToken(object, each.token_digest))
       return invalidated(" has been replaced or deleted");

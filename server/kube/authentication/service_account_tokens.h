@@ -40,6 +40,8 @@ class ServiceAccountTokens {
 
   // Whether it is this one's to judge, by what the token says of its issuer.
   bool Concerns(const Jwt& token) const;
+  // Whether it has judged this token before, so that it need not be parsed for that.
+  bool Remembers(const std::string& token);
   // 401 for one that is not good, or for nobody of `audiences`.
   void Verify(std::string token, std::vector<std::string> audiences, net::Executor& executor,
               Authenticator::TokenDone done);

@@ -22,6 +22,7 @@
 namespace pintle::server::kube {
 
 class Store;
+class StoreView;
 
 struct TokenKeySet {
   std::shared_ptr<const crypto::Signatures> signing;  // null: no tokens are issued here

@@ -213,7 +213,7 @@ Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& 
   kv::KeyValueView parsed;
   if (!kv::ParseKeyValue(*pair, parsed))
     return InternalError("unreadable key-value pair in the store");
-  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed));
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed, Parsing::kLazy));
   return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision, pair});
 }
 

@@ -88,6 +88,7 @@ Result<Done> CheckRewritable(const Stored& stored);
 Result<Done> AddRewrite(const Resource& resource, const Stored& stored, const Json& changed,
                         StoreTxn& txn);
 StatusError UnknownFieldError(std::string_view key, std::string_view field);
+// Parses only what the caller then reads.
 Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& resource,
                                          const ObjectKey& key);
 // The raw pair; null when absent.
