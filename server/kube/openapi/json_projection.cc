@@ -21,12 +21,25 @@ void JsonProjection::Add(std::string_view path) {
     return;
   }
   const std::string_view name = path.substr(0, path.find('.'));
-  auto member = std::ranges::find(members_, name, &JsonProjection::name_);
-  if (member == members_.end()) {
-    member = members_.emplace(member);
-    member->name_ = name;
-  }
-  member->Add(path.substr(std::min(path.size(), name.size() + 1)));
+  Member(name).Add(path.substr(std::min(path.size(), name.size() + 1)));
+}
+
+void JsonProjection::AddPathsOf(const JsonProjection& other) {
+  whole_ |= other.whole_;
+  for (const JsonProjection& member : other.members_) Member(member.name_).AddPathsOf(member);
+}
+
+JsonProjection& JsonProjection::Member(std::string_view name) {
+  const auto member = std::ranges::find(members_, name, &JsonProjection::name_);
+  if (member != members_.end()) return *member;
+  members_.emplace_back(empty_).name_ = name;
+  return members_.back();
+}
+
+void JsonProjection::DropIfEmpty(size_t start, size_t value, std::string& out) const {
+  if (empty_ == Empty::kKeep || whole_) return;
+  const std::string_view written = std::string_view(out).substr(value);
+  if (written == "{}" || written == "[]") out.resize(start);
 }
 
 std::optional<std::string> JsonProjection::Apply(std::string_view json) const {
@@ -63,8 +76,11 @@ const char* JsonProjection::CopyMembers(const char* at, const char* end, std::st
     const auto member = std::ranges::find(members_, name, &JsonProjection::name_);
     // An escaped name may spell a wanted one: the parser decides.
     if (member != members_.end() || name.find('\\') != std::string_view::npos) {
+      const size_t start = out.size();
       out.append(out.back() == '{' ? "\"" : ",\"").append(name).append("\":");
+      const size_t value = out.size();
       at = member == members_.end() ? CopyVerbatim(at, end, out) : member->CopyValue(at, end, out);
+      if (member != members_.end()) member->DropIfEmpty(start, value, out);
     } else {
       at = SkipJsonValue(at, end);
     }
@@ -83,14 +99,18 @@ const char* JsonProjection::CopyItems(const char* at, const char* end, std::stri
   out += '[';
   at = SkipJsonSpace(at + 1);
   while (*at != ']') {
+    const size_t start = out.size();
+    if (out.back() != '[') out += ',';
+    const size_t value = out.size();
     // Nested arrays are not entered, so that the input cannot choose the depth of the recursion.
     at = *at == '{' ? CopyMembers(at, end, out) : CopyVerbatim(at, end, out);
     if (at == nullptr) return nullptr;
+    DropIfEmpty(start, value, out);
     at = SkipJsonSpace(at);
     if (*at == ']') break;
     if (*at != ',') return nullptr;
-    out += ',';
     at = SkipJsonSpace(at + 1);
+    if (*at == ']') return nullptr;
   }
   out += ']';
   return at + 1;

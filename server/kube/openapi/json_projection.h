@@ -11,9 +11,16 @@ namespace pintle::server::kube {
 
 class JsonProjection {
  public:
+  // What becomes of objects and arrays on the way to a path, if they hold nothing that is kept.
+  // Dropping them changes the indexes of items.
+  enum class Empty { kKeep, kDrop };
+
+  explicit JsonProjection(Empty empty = Empty::kKeep) : empty_(empty) {}
+
   // Keeps the value at a dotted path. A path continues into every item of an array; "" is the whole
   // document.
   void Add(std::string_view path);
+  void AddPathsOf(const JsonProjection& other);
 
   // A JSON object that equals `json` at every added path. nullopt: `json` is not an object, or is
   // malformed. What is skipped is not validated.
@@ -25,6 +32,11 @@ class JsonProjection {
   const char* CopyMembers(const char* at, const char* end, std::string& out) const;
   const char* CopyItems(const char* at, const char* end, std::string& out) const;
 
+  // Takes back what was written from `start` on, if its value, from `value` on, is to be dropped.
+  void DropIfEmpty(size_t start, size_t value, std::string& out) const;
+  JsonProjection& Member(std::string_view name);
+
+  Empty empty_;
   std::string name_;
   bool whole_ = false;
   std::vector<JsonProjection> members_;

@@ -19,6 +19,7 @@ Marks ReadMarks(const char* at) {
   const auto bits = [](__m128i found) {
     return uint64_t{static_cast<uint16_t>(_mm_movemask_epi8(found))};
   };
+#pragma GCC unroll 4
   for (int shift = 0; shift < 64; shift += 16) {
     const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at + shift));
     // One bit is all that brackets and braces differ in.
@@ -58,7 +59,8 @@ void DropEscapedQuotes(Marks& marks, bool& escaped) {
 
 // From each quotation mark on, up to the next one, all bits are set.
 uint64_t FillBetween(uint64_t quotes) {
-  for (const int shift : {1, 2, 4, 8, 16, 32}) quotes ^= quotes << shift;
+#pragma GCC unroll 6
+  for (int step = 0; step < 6; ++step) quotes ^= quotes << (1 << step);
   return quotes;
 }
 
@@ -101,6 +103,13 @@ const char* SkipJsonValue(const char* at, const char* end) {
   const char* const begin = at;
   while (!EndsScalar(*at)) ++at;
   return at > begin ? at : nullptr;
+}
+
+std::string_view LeadingJsonValue(std::string_view text) {
+  constexpr size_t kReadAhead = 64;
+  if (text.size() <= kReadAhead) return {};
+  const char* const end = SkipNested(text.data(), text.data() + text.size() - kReadAhead);
+  return end == nullptr ? std::string_view() : std::string_view(text.data(), end);
 }
 
 std::string_view FindJsonMember(const PaddedJson& text, std::string_view name) {

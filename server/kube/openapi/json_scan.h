@@ -68,6 +68,10 @@ inline const char* FindJsonStringEnd(const char* at) {
 // Behind the value that begins at `at`; null when the text ends first.
 const char* SkipJsonValue(const char* at, const char* end);
 
+// The object or array with which `text` begins. This needs no padding, and so it is empty if that
+// value ends within the text's last 64 bytes.
+std::string_view LeadingJsonValue(std::string_view text);
+
 // The value of a member of the object that is the whole text; empty when there is none.
 std::string_view FindJsonMember(const PaddedJson& text, std::string_view name);
 

@@ -6,6 +6,7 @@ pintle_sources(pintle_kube
     field_error.cc
     field_formats.cc
     file_paths.cc
+    lookup.cc
     pod/container_environment.cc
     pod/container_mounts.cc
     pod/container_probes.cc
@@ -14,6 +15,7 @@ pintle_sources(pintle_kube
     pod/pod.cc
     pod/pod_addresses.cc
     pod/pod_annotations.cc
+    pod/pod_row.cc
     pod/pod_spec_defaults.cc
     pod/pod_spec_validation.cc
     pod/pod_status.cc
@@ -90,7 +92,6 @@ pintle_sources(pintle_kube
     pod/pod_affinity.cc
     pod/pod_resize.cc
     pod/pod_resources.cc
-    pod/pod_row.cc
     pod/pod_template.cc
     pod/storage_systems.cc
     pod/windows_options.cc

@@ -76,13 +76,6 @@ std::vector<Resource> MakeTable() {
   return rows;
 }
 
-template <typename Matches>
-const Resource* FindIf(Matches matches) {
-  const std::span<const Resource> rows = AllResources();
-  const auto it = std::find_if(rows.begin(), rows.end(), matches);
-  return it == rows.end() ? nullptr : &*it;
-}
-
 }  // namespace
 
 const Subresource* Resource::FindSubresource(std::string_view subresource) const {
@@ -95,20 +88,6 @@ const Subresource* Resource::FindSubresource(std::string_view subresource) const
 std::span<const Resource> AllResources() {
   static const std::vector<Resource>& rows = *new std::vector<Resource>(MakeTable());
   return rows;
-}
-
-const Resource* FindResource(std::string_view group, std::string_view version,
-                             std::string_view plural) {
-  return FindIf([&](const Resource& row) {
-    return row.plural == plural && row.group == group && row.version == version;
-  });
-}
-
-const Resource* FindResourceByKind(std::string_view group, std::string_view version,
-                                   std::string_view kind) {
-  return FindIf([&](const Resource& row) {
-    return row.kind == kind && row.group == group && row.version == version;
-  });
 }
 
 }  // namespace pintle::server::kube

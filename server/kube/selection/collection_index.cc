@@ -29,6 +29,14 @@ int64_t FirstRevision(const StoreView& view, const kv::KeyRange& collection) {
                    view.revision() - std::min(2 * all->count, kMaxReplayed)});
 }
 
+std::optional<JsonProjection> SharedPart(const Resource& resource, const ValuesReader& reader) {
+  if (ReferenceFieldsOf(resource).empty()) return std::nullopt;
+  JsonProjection both = reader.projection();
+  both.AddPathsOf(EdgeProjection(resource));
+  both.Add("kind");  // by which a stored value is known as ours
+  return both;
+}
+
 }  // namespace
 
 CollectionIndex::CollectionIndex(Store& store, Resource resource,
@@ -36,11 +44,12 @@ CollectionIndex::CollectionIndex(Store& store, Resource resource,
     : store_(store),
       resource_(std::move(resource)),
       reader_(resource_),
+      shared_part_(SharedPart(resource_, reader_)),
       budget_(std::move(budget)),
       unloaded_(CollectionRange(resource_, "")),
       feed_(std::string(unloaded_.key),
             may_replay ? FirstRevision(store.view(), unloaded_) : store.view().revision()) {
-  if (!ReferenceFieldsOf(resource_).empty()) edges_.emplace(resource_);
+  if (shared_part_) edges_.emplace(resource_);
 }
 
 CollectionIndex::~CollectionIndex() { budget_->used_bytes -= charged_bytes_; }
@@ -127,6 +136,8 @@ void CollectionIndex::LoadPage() {
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(*encoded, pair)) return End(absl::DataLossError("unreadable pair"));
     if (!keys_at_miss_ && IsMissingKey(pair.value)) keys_at_miss_ = keys;
+    std::string narrowed;
+    Narrow(pair, narrowed);
     ValuesPtr values = ValuesOf(pair);
     table_.Put(pair.key, pair.mod_revision, values);
     PutEdges(pair);
@@ -164,12 +175,22 @@ void CollectionIndex::Apply(const kv::Event& event) {
     if (edges_) edges_->Remove(event.key);
   } else {
     kv::KeyValueView pair;
-    change.after = {true, kv::ParseKeyValue(*event.kv, pair) ? ValuesOf(pair) : nullptr};
+    const bool is_parsed = kv::ParseKeyValue(*event.kv, pair);
+    std::string narrowed;
+    Narrow(pair, narrowed);
+    change.after = {true, is_parsed ? ValuesOf(pair) : nullptr};
     change.before = table_.Put(event.key, event.revision.main, change.after.values);
     pair.key = event.key;
     PutEdges(pair);
   }
   feed_.Append(std::move(change));
+}
+
+// So that a whole pod is scanned once, and not for its values and again for its edges.
+void CollectionIndex::Narrow(kv::KeyValueView& pair, std::string& buffer) const {
+  if (!shared_part_) return;
+  if (std::optional<std::string> part = ProjectStored(resource_, pair.value, *shared_part_))
+    pair.value = buffer = *std::move(part);
 }
 
 ValuesPtr CollectionIndex::ValuesOf(const kv::KeyValueView& pair) const {

@@ -93,6 +93,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   void LoadPage() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool FollowBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Apply(const kv::Event& event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Narrow(kv::KeyValueView& pair, std::string& buffer) const;
   ValuesPtr ValuesOf(const kv::KeyValueView& pair) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void PutEdges(const kv::KeyValueView& pair) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Charge() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -102,6 +103,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   Store& store_;
   const Resource resource_;
   const ValuesReader reader_;
+  const std::optional<JsonProjection> shared_part_;  // of values and edges; nullopt: no edges
   const std::shared_ptr<IndexBudget> budget_;
   const std::shared_ptr<Scheduler> scheduler_ = std::make_shared<Scheduler>();
 

@@ -152,7 +152,7 @@ GraphEdges EdgesOf(const Resource& resource, const Json& object) {
 }
 
 JsonProjection EdgeProjection(const Resource& resource) {
-  JsonProjection projection;
+  JsonProjection projection(JsonProjection::Empty::kDrop);  // few variables refer to anything
   for (const ReferenceField& field : ReferenceFieldsOf(resource)) projection.Add(field.path);
   for (const char* path : {"metadata.annotations", "metadata.name", "metadata.namespace",
                            "spec.nodeName", "spec.volumes.name", "status.resourceClaimStatuses"})

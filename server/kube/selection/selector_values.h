@@ -62,6 +62,7 @@ class ValuesReader {
   // `before`: of the previous version, or null. It is the result if the text that selectors read
   // has not changed.
   ValuesPtr Read(const kv::KeyValueView& pair, const ValuesPtr& before = nullptr) const;
+  const JsonProjection& projection() const { return projection_; }  // all that it reads
 
  private:
   const Resource& resource_;

@@ -2,11 +2,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "object/text.h"
 #include "server/kube/admission/quota_usage.h"
 #include "server/kube/document/selectors.h"
 #include "server/kube/openapi/schema.h"
+#include "server/kube/response/object_text.h"
+#include "server/kube/response/table.h"
 #include "server/kube/selection/matcher.h"
+#include "server/kube/selection/references.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/etcd/fakes.h"
 
@@ -29,9 +34,9 @@ Json FilledObject(const Definition& definition, int depth, int& counter) {
   return object;
 }
 
-Json FilledObject(const Resource& resource) {
+Json FilledObject(const Resource& resource, int depth = 4) {
   int counter = 0;
-  Json object = FilledObject(*BuiltInSchema().Find(resource.definition), 4, counter);
+  Json object = FilledObject(*BuiltInSchema().Find(resource.definition), depth, counter);
   object["kind"] = resource.kind;
   return object;
 }
@@ -87,6 +92,85 @@ TEST(Projection, KeepsWhatQuotasRead) {
       EXPECT_EQ(InScope(quota, resource, part), InScope(quota, resource, object)) << scope;
     }
   }
+}
+
+// Removes some members, and repeats items so that they come to differ.
+void ThinOut(Json& value, std::mt19937& random) {
+  if (value.is_array() && !value.empty() && random() % 2 == 0) value.push_back(Json(value[0]));
+  if (value.is_object()) {
+    for (auto it = value.begin(); it != value.end();)
+      it = random() % 4 == 0 ? value.erase(it) : std::next(it);
+  }
+  if (!value.is_structured()) return;
+  for (Json& part : value) ThinOut(part, random);
+}
+
+std::string ThinnedValue(const Resource& resource, Json object, std::mt19937& random) {
+  for (Json& part : object) ThinOut(part, random);
+  return EncodeStored(resource, object);
+}
+
+TEST(Projection, KeepsTheEdgesOfTheNodeGraph) {
+  std::mt19937 random(1);
+  for (const char* plural : {"pods", "persistentvolumes"}) {
+    const Resource& resource = *FindResource("", "v1", plural);
+    const Json filled = FilledObject(resource, 6);
+    JsonProjection both = ValuesReader(resource).projection();
+    both.AddPathsOf(EdgeProjection(resource));
+    size_t edges = 0;
+    for (int round = 0; round < 30; ++round) {
+      const std::string value = ThinnedValue(resource, filled, random);
+      const GraphEdges whole = EdgesOf(resource, ParseStored(value));
+      const GraphEdges part =
+          EdgesOf(resource, ParseStored(*EdgeProjection(resource).Apply(*both.Apply(value))));
+      EXPECT_EQ(part.from, whole.from);
+      EXPECT_EQ(part.to, whole.to);
+      edges += whole.from.size() * whole.to.size();
+    }
+    EXPECT_GT(edges, 30U);
+  }
+}
+
+TEST(Projection, TableRowsEqualThoseOfWholeDocuments) {
+  std::mt19937 random(1);
+  const ResponseForm form{.transform = Transform::kTable};
+  for (const Resource& resource : AllResources()) {
+    if (resource.row == nullptr || resource.storage_prefix.empty()) continue;
+    const std::string value = ThinnedValue(resource, FilledObject(resource), random);
+    const kv::KeyValueView pair{.key = "k", .mod_revision = 7, .value = value, .lease = {}};
+    std::string row;
+    ASSERT_TRUE(ObjectText(resource, form, absl::UnixEpoch()).AppendItem(pair, row).ok());
+    EXPECT_EQ(row,
+              Dump(TableRow(resource, form, *DecodeStored(resource, pair), absl::UnixEpoch())));
+  }
+}
+
+TEST(Projection, MetadataEndsAnywhereInTheValue) {
+  const Resource& resource = *FindResource("", "v1", "configmaps");
+  const ResponseForm form{.transform = Transform::kPartialList};
+  for (size_t before = 0; before < 70; ++before) {
+    for (const size_t after : {0, 40, 50, 51, 52, 53, 54, 120}) {
+      const std::string text = EncodeStored(Json{
+          {"kind", "ConfigMap"},
+          {"apiVersion", "v1"},
+          {"metadata", {{"annotations", {{std::string(before, 'a'), R"(}\"{\\)"}}}, {"name", "}"}}},
+          {"data", {{"", std::string(after, '}')}}}});
+      const std::vector<char> exact(text.begin(), text.end());  // ASan sees a read beyond it
+      const kv::KeyValueView pair{
+          .key = "k", .mod_revision = 7, .value = {exact.data(), exact.size()}, .lease = {}};
+      std::string item;
+      ASSERT_TRUE(ObjectText(resource, form, absl::UnixEpoch()).AppendItem(pair, item).ok());
+      ASSERT_EQ(Json::parse(item), PartialObject(form, *DecodeStored(resource, pair))) << text;
+    }
+  }
+}
+
+TEST(Projection, DropsWhatIsEmptyOnTheWayToAPath) {
+  JsonProjection projection(JsonProjection::Empty::kDrop);
+  projection.Add("a.b.c");
+  EXPECT_EQ(projection.Apply(R"({"a":[{"b":[]},{"b":{"c":{}}},{"x":1},{"b":{"c":[]}},{}]})"),
+            R"({"a":[{"b":{"c":{}}},{"b":{"c":[]}}]})");
+  EXPECT_EQ(projection.Apply(R"({"a":[{"b":{"x":1}}]})"), "{}");
 }
 
 TEST(Projection, ReadsAnySpellingOfJson) {
