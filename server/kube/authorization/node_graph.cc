@@ -134,6 +134,10 @@ GraphSearch SearchNodeGraph(Store& store, IndexSet& indexes, const std::string& 
 std::vector<const Resource*> IndexesOfSearch(const Attributes& object) {
   if (object.name.empty() || !IsReachedByPods(object.resource)) return {};
   if (object.resource != "secrets") return {&GraphResource("pods")};
+  return IndexesOfNodeGraph();
+}
+
+std::vector<const Resource*> IndexesOfNodeGraph() {
   return {&GraphResource("pods"), &GraphResource("persistentvolumes")};
 }
 

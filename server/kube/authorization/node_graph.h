@@ -24,5 +24,6 @@ GraphSearch SearchNodeGraph(Store& store, IndexSet& indexes, const std::string& 
 
 // A search blocks until the indexes of these resources have loaded.
 std::vector<const Resource*> IndexesOfSearch(const Attributes& object);
+std::vector<const Resource*> IndexesOfNodeGraph();  // of any search
 
 }  // namespace pintle::server::kube

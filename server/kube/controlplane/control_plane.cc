@@ -3,12 +3,21 @@
 #include <utility>
 
 #include "server/kube/apiextensions/definition_cleanup.h"
+#include "server/kube/authorization/node_graph.h"
 #include "server/kube/selection/index_set.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr absl::Duration kTaskInterval = absl::Seconds(5);
+
+// Loading it takes seconds in a large cluster. A member begins that as it starts, instead of when
+// the first nodes are already waiting.
+void KeepNodeGraph(FaceContext& face, net::Executor& executor) {
+  if (!face.authorizes_nodes()) return;
+  for (const Resource* resource : IndexesOfNodeGraph())
+    face.indexes->Of(*resource)->RunOn(executor);
+}
 
 }  // namespace
 
@@ -32,6 +41,7 @@ std::vector<Task> ControlPlane::Tasks() {
            CleanUpDefinition(face_.store, std::move(name), round);
        }},
       {kTaskInterval, [this](const RoundPtr&) { face_.kinds.RetryRejectedNames(); }},
+      OnceInUse([this](const RoundPtr& round) { KeepNodeGraph(face_, round->executor); }),
       {IndexSet::kSweepInterval, [this](const RoundPtr&) { face_.indexes->Sweep(); }},
   };
 }

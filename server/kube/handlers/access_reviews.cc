@@ -85,9 +85,7 @@ void SendRules(const CallPtr& call, Json review, const HeldRules& held) {
       {"nonResourceRules", std::move(paths)},
       {"incomplete", !held.is_complete || (authorizer != nullptr && authorizer->has_webhooks())}};
   if (!held.is_complete) review["status"]["evaluationError"] = "there are too many rules to list";
-  if (authorizer != nullptr && NodeOf(*call->info.user) &&
-      std::ranges::count(call->face.options.authorizers, AuthorizerOptions::Type::kNode,
-                         &AuthorizerOptions::type) > 0) {
+  if (NodeOf(*call->info.user) && call->face.authorizes_nodes()) {
     review["status"]["incomplete"] = true;
     review["status"]["evaluationError"] = "node authorizer does not support user rule resolution";
   }

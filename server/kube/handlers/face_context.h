@@ -1,6 +1,7 @@
 // FaceContext: what all requests and background tasks of one API server share. Threads: any.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <memory>
@@ -86,6 +87,12 @@ struct FaceContext {
   // Null, both: everybody may do everything (access.h).
   std::unique_ptr<Authenticator> authenticator{};
   std::unique_ptr<Authorizer> authorizer{};
+
+  bool authorizes_nodes() const {
+    return authorizer != nullptr &&
+           std::ranges::count(options.authorizers, AuthorizerOptions::Type::kNode,
+                              &AuthorizerOptions::type) > 0;
+  }
 
   // Null: there are none. Heavy users share the first, which others avoid meanwhile.
   net::Executor* NextWorker(bool is_for_heavy_user) {

@@ -35,6 +35,15 @@ class NodeTest : public RbacTest {
   }
 };
 
+TEST_F(NodeTest, GraphIsLoadedBeforeANodeAsks) {
+  const auto metrics = [this] { return Do("GET", "/metrics", nullptr, Admin())->body(); };
+  constexpr char kNoIndex[] = "\npintle_selector_index_bytes 0\n";
+  EXPECT_THAT(metrics(), HasSubstr(kNoIndex));
+  face_->KeepUp(executor_);
+  executor_.Run();
+  EXPECT_THAT(metrics(), ::testing::Not(HasSubstr(kNoIndex)));
+}
+
 TEST_F(NodeTest, SeesWhatItsPodsUse) {
   for (const char* path : {"secrets/env", "secrets/pull", "secrets/file", "configmaps/map",
                            "persistentvolumeclaims/claim", "pods/p", "serviceaccounts/robot",
