@@ -91,10 +91,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Step() {
     if (*gone_) return;
     const int64_t wanted = options_.limit > 0 ? options_.limit - taken_ : INT64_MAX;
-    const auto find_cached = [body = body_.get()](std::string_view key, int64_t mod_revision) {
-      return body->FindCached(key, mod_revision);
-    };
-    reader_.Read({range_, revision_, slice_, wanted, find_cached},
+    reader_.Read({range_, revision_, slice_, wanted, body_->CachedItems()},
                  [self = shared_from_this()](Result<SelectedPage> page) {
                    if (!page.ok()) return self->Fail(self->Explained(std::move(page).error()));
                    self->TakePage(*std::move(page));

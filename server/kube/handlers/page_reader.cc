@@ -17,6 +17,18 @@ namespace {
 constexpr int64_t kAlwaysScanned = 32;
 constexpr int64_t kScannedWhileLoading = 2000;
 
+Candidates CandidatesOfKeys(const kv::RangeResult& keys) {
+  Candidates all;
+  all.sorted.reserve(keys.kvs.size());
+  for (const kv::EncodedKeyValue& encoded : keys.kvs) {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*encoded, pair);
+    all.sorted.push_back({std::string(pair.key), pair.mod_revision});
+  }
+  if (keys.more) all.next_key = kv::KeyAfter(all.sorted.back().key);
+  return all;
+}
+
 }  // namespace
 
 PageReader::PageReader(CallPtr call, Selection selection)
@@ -66,14 +78,17 @@ void PageReader::ReadOnce(Request request, Finished done) {
 void PageReader::Scan(const Request& request, Finished done) {
   const int64_t limit =
       matcher_.matches_all() ? std::min(request.max_read, request.wanted) : request.max_read;
+  const bool uses_cache = request.find_cached != nullptr && matcher_.matches_all();
   // Each time the newest view: an old one would be kept for as long as a client does not read.
   absl::StatusOr<kv::RangeResult> scanned =
       call_->face.store.view().Range({.range = request.range,
                                       .limit = limit,
                                       .revision = request.revision,
+                                      .keys_only = uses_cache,
                                       .skip_count = true,
                                       .max_bytes = kMaxPageBytes});
   if (!scanned.ok()) return done(FromMember(scanned.status(), false));
+  if (uses_cache) return ReadCandidates(request, CandidatesOfKeys(*scanned), std::move(done));
   ConvertAndSelect(*std::move(scanned), request.wanted, std::nullopt, std::move(done));
 }
 

@@ -246,7 +246,9 @@ void WatchStream::PumpInitial() {
 }
 
 void WatchStream::SendPage(const SelectedPage& page) {
-  size_t sent = 0;
+  size_t sent = 0, bytes = 0;
+  for (const kv::EncodedKeyValue& each : page.pairs) bytes += each->size();
+  if (!socket_) unsent_.reserve(std::min(bytes, kMaxUnsentBytes) * 9 / 8);
   for (; sent < page.pairs.size() && !HasEnough(); ++sent) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(*page.pairs[sent], pair);
@@ -255,9 +257,10 @@ void WatchStream::SendPage(const SelectedPage& page) {
     initial_rest_.key = kv::KeyAfter(pair.key);
   }
   call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
-  // Few at a time while they are large.
-  initial_slice_ = HasEnough() ? std::max<int64_t>(initial_slice_ / 2, 1)
-                               : std::min(initial_slice_ * 2, kMostInSlice);
+  // What a turn cannot send would be read twice.
+  const int64_t fitting =
+      bytes == 0 ? kMostInSlice : kMaxUnsentBytes * 3 / 4 * page.pairs.size() / bytes;
+  initial_slice_ = std::clamp<int64_t>(fitting, 1, std::min(initial_slice_ * 2, kMostInSlice));
   if (sent < page.pairs.size()) return;
   if (page.next_key) {
     initial_rest_.key = *page.next_key;
@@ -272,9 +275,12 @@ void WatchStream::SendPage(const SelectedPage& page) {
 void WatchStream::SendInitial(const kv::KeyValueView& pair) {
   if (initial_messages_ == nullptr)
     return SendUnshared("ADDED", pair, std::exchange(first_frame_, false));
-  const Result<std::string> envelope = initial_messages_->EnvelopeOf(pair);
-  if (!envelope.ok()) return SendError(envelope.error());
-  Send(ProtobufEventFrame("ADDED", *envelope));
+  const Result<kv::EncodedKeyValue> message = initial_messages_->Of(pair);
+  if (!message.ok()) return SendError(message.error());
+  std::string own;
+  AppendProtobufEvent("ADDED", initial_messages_->envelope_head(), **message,
+                      socket_ ? own : unsent_);
+  Send(std::move(own));
 }
 
 void WatchStream::Rest() {
@@ -430,10 +436,11 @@ void WatchStream::SendObject(const kv::Event& event, std::string_view type,
       shared->frames.Get(StrCat(form_name_, type), [&] {
         if (call_->form.encoding != Encoding::kProtobuf || event.type != kv::EventType::kPut)
           return MakeFrame(type, pair, false);
-        const Result<std::string> envelope =
-            ObjectMessages(call_->resource(), call_->form, call_->face.messages)
-                .EnvelopeOf(pair, event.previous.main);
-        return envelope.ok() ? ProtobufEventFrame(type, *envelope) : std::string();
+        ObjectMessages messages(call_->resource(), call_->form, call_->face.messages);
+        const Result<kv::EncodedKeyValue> message = messages.Of(pair, event.previous.main);
+        std::string made;
+        if (message.ok()) AppendProtobufEvent(type, messages.envelope_head(), **message, made);
+        return made;
       });
   if (frame->empty()) return SendError(UndecodableError(pair));
   if (socket_) return Send(*frame);

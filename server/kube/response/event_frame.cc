@@ -7,26 +7,41 @@
 #include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {
+namespace {
+
+// WatchEvent{1: type, 2: RawExtension{1: raw}} up to the raw bytes, for which it makes room.
+void AppendEventHead(std::string_view type, size_t envelope_bytes, std::string& out) {
+  const size_t raw_bytes = 1 + base::VarintSize(envelope_bytes) + envelope_bytes;
+  const size_t bytes = 2 + type.size() + 1 + base::VarintSize(raw_bytes) + raw_bytes;
+  out.reserve(out.size() + 4 + bytes);
+  for (const int shift : {24, 16, 8, 0}) out += static_cast<char>(bytes >> shift);
+  base::AppendMessageField(out, 1, type);
+  base::AppendVarint(out, 2 << 3 | 2);
+  base::AppendVarint(out, raw_bytes);
+  base::AppendVarint(out, 1 << 3 | 2);
+  base::AppendVarint(out, envelope_bytes);
+}
+
+}  // namespace
 
 std::string EventFrame(Encoding encoding, std::string_view type, std::string object) {
   if (encoding != Encoding::kProtobuf)
     return StrCat("{\"type\":\"", type, "\",\"object\":", object, "}\n");
   const absl::StatusOr<std::string> envelope = EncodeProtobuf(BuiltInSchema(), object);
-  return envelope.ok() ? ProtobufEventFrame(type, *envelope) : std::string();
+  std::string frame;
+  if (!envelope.ok()) return frame;
+  AppendEventHead(type, envelope->size(), frame);
+  frame += *envelope;
+  return frame;
 }
 
-std::string ProtobufEventFrame(std::string_view type, std::string_view envelope) {
-  // WatchEvent{1: type, 2: RawExtension{1: raw}}
-  const size_t raw_bytes = 1 + base::VarintSize(envelope.size()) + envelope.size();
-  const size_t bytes = 2 + type.size() + 1 + base::VarintSize(raw_bytes) + raw_bytes;
-  std::string frame;
-  frame.reserve(4 + bytes);
-  for (const int shift : {24, 16, 8, 0}) frame += static_cast<char>(bytes >> shift);
-  base::AppendMessageField(frame, 1, type);
-  base::AppendVarint(frame, 2 << 3 | 2);
-  base::AppendVarint(frame, raw_bytes);
-  base::AppendMessageField(frame, 1, envelope);
-  return frame;
+void AppendProtobufEvent(std::string_view type, std::string_view head, std::string_view message,
+                         std::string& out) {
+  const size_t field_bytes = 1 + base::VarintSize(message.size()) + message.size();
+  AppendEventHead(type, head.size() + field_bytes + kProtobufEnvelopeEnd.size(), out);
+  out += head;
+  base::AppendMessageField(out, 2, message);
+  out += kProtobufEnvelopeEnd;
 }
 
 }  // namespace pintle::server::kube

@@ -13,7 +13,8 @@ namespace pintle::server::kube {
 // first, and a WatchEvent with the object in its envelope; empty when it has no such form.
 // `object`: compact JSON with kind and apiVersion.
 std::string EventFrame(Encoding encoding, std::string_view type, std::string object);
-// The second of them, of an object that is in its envelope already.
-std::string ProtobufEventFrame(std::string_view type, std::string_view envelope);
+// The second of them, of an object that is a message already. `head`: ProtobufEnvelopeHead.
+void AppendProtobufEvent(std::string_view type, std::string_view head, std::string_view message,
+                         std::string& out);
 
 }  // namespace pintle::server::kube

@@ -174,8 +174,9 @@ class ProtobufList final : public ListBody {
     return Done{};
   }
 
-  kv::EncodedKeyValue FindCached(std::string_view key, int64_t mod_revision) const override {
-    return messages_.Cached(key, mod_revision);
+  FindCached CachedItems() const override {
+    return
+        [this](std::string_view key, int64_t revision) { return messages_.Cached(key, revision); };
   }
 
   void AddCached(const kv::EncodedKeyValue& message) override {

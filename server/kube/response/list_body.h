@@ -21,6 +21,7 @@
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/selection/selected_page.h"
 
 namespace pintle::server::kube {
 
@@ -35,10 +36,8 @@ class ListBody {
   virtual void Begin(size_t size) = 0;
   // `pair` lies in `encoded`.
   virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
-  // The finished item for that version of an object, if this encoding caches items and has it.
-  virtual kv::EncodedKeyValue FindCached(std::string_view /*key*/, int64_t /*mod_revision*/) const {
-    return nullptr;
-  }
+  // Finds finished items for as long as this lives. Null: this encoding caches none.
+  virtual FindCached CachedItems() const { return nullptr; }
   virtual void AddCached(const kv::EncodedKeyValue& /*item*/) {}
   // `metadata`: the list's.
   virtual void End(const Json& metadata) = 0;

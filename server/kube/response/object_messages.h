@@ -13,6 +13,7 @@
 #include "kv/record/value_cache.h"
 #include "kv/types.h"
 #include "server/kube/meta/status_error.h"
+#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/transcoder.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
@@ -32,6 +33,7 @@ class ObjectMessages {
                                  std::optional<int64_t> replaced = std::nullopt);
   // Null if that version is not in the cache.
   kv::EncodedKeyValue Cached(std::string_view key, int64_t mod_revision) const;
+  std::string envelope_head() const { return ProtobufEnvelopeHead(api_version_, kind_); }
   // As Of, in its envelope.
   Result<std::string> EnvelopeOf(const kv::KeyValueView& pair,
                                  std::optional<int64_t> replaced = std::nullopt);
