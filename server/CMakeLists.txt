@@ -32,7 +32,7 @@ pintle_library(pintle_health DEPS pintle_archive)
 add_subdirectory(kube)
 pintle_library(pintle_kube
   DEPS pintle_etcd pintle_object absl::btree absl::random_random PkgConfig::RE2 simdjson::simdjson
-  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::LIBYAML yaml-cpp)
+  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::ISAL PkgConfig::LIBYAML yaml-cpp)
 
 # The process: web UI, configuration, startup and commands.
 add_subdirectory(page)

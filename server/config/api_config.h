@@ -65,6 +65,7 @@ struct ApiConfig {
   bool enable_priority_and_fairness = true;
   int64_t max_requests_inflight = 400, max_mutating_requests_inflight = 200;
   bool enable_aggregator_routing = false;
+  bool compresses_responses = true;  // the gate APIResponseCompression
   std::string endpoint_reconciler_type = "lease";
   std::string encryption_provider_config;  // a file; empty: everything is stored as it is
   bool encryption_provider_config_automatic_reload = false;

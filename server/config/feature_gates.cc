@@ -118,7 +118,7 @@ constexpr std::string_view kGatesOfOtherComponents =
     "WinOverlay";
 
 constexpr std::string_view kGatesOfAbsentMachinery =
-    "APIResponseCompression APIServerIdentity APIServerTracing APIServingWithRoutine "
+    "APIServerIdentity APIServerTracing APIServingWithRoutine "
     "AtomicFIFO BtreeWatchCache ClientsAllowCARotation ClientsAllowCBOR "
     "ClientsAllowTLSCacheGC ClientsPreferCBOR ConcurrentWatchObjectDecode "
     "ConsistentListFromCache ConsistentListFromCacheSkipTimeoutFallback ContextualLogging "
@@ -194,6 +194,10 @@ absl::Status ApplyFeatureGate(const std::string& name, bool is_on, Config& confi
   for (const auto& [gate, resource] : kGatesOfResources) {
     if (gate != name) continue;
     if (!is_on) config.api.runtime_config.push_back(StrCat(resource, "=false"));
+    return absl::OkStatus();
+  }
+  if (name == "APIResponseCompression") {
+    config.api.compresses_responses = is_on;
     return absl::OkStatus();
   }
   if (name == "AllBeta") return reject("name each gate");

@@ -69,6 +69,7 @@ pintle_sources(pintle_kube
     handlers/access.cc
     handlers/await.cc
     handlers/filters/authentication.cc
+    handlers/filters/compression.cc
     handlers/filters/flow_control.cc
     handlers/filters/offload.cc
     handlers/filters/resolve.cc
@@ -78,6 +79,7 @@ pintle_sources(pintle_kube
     handlers/reads.cc
     handlers/remote_apis.cc
     handlers/request_body.cc
+    handlers/settle.cc
     handlers/watch_stream.cc
     handlers/write/admission_webhooks.cc
     handlers/write/apply.cc
@@ -109,11 +111,13 @@ pintle_sources(pintle_kube
     request/url_path.cc
     request/write_options.cc
     response/event_frame.cc
+    response/gzip_encoder.cc
     response/list_body.cc
     response/object_messages.cc
     response/object_text.cc
     response/reply.cc
     response/shared_events.cc
+    response/table.cc
     routes.cc
     selection/change_feed.cc
     selection/collection_index.cc
@@ -147,7 +151,6 @@ pintle_sources(pintle_kube
     admission/node_pod_certificates.cc
     admission/static_manifests.cc
     audit/audit_webhook.cc
-    handlers/settle.cc
     registry/pod_certificates.cc
     storage/encryption/kms_envelope.cc
     storage/encryption/kms_plugin.cc
@@ -264,7 +267,6 @@ pintle_sources(pintle_kube
     request/yaml_file.cc
     request/yaml_text.cc
     request/yaml_writer.cc
-    response/table.cc
     status_pages.cc
     storage/encryption/encryption_config.cc
     storage/older_releases.cc

@@ -7,6 +7,7 @@
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/filters/authentication.h"
+#include "server/kube/handlers/filters/compression.h"
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/impersonation.h"
 #include "server/kube/handlers/filters/large_body.h"
@@ -40,6 +41,7 @@ constexpr Filter kFilters[] = {
     ConfirmUnknownResource,
     Negotiate,
     Admit,
+    AllowCompression,
     MeterCpu,
     GatherHeartbeats,
     AwaitNodeGraph,
@@ -161,6 +163,8 @@ void Receive(FaceContext& face, net::HttpRequest request,
              std::shared_ptr<net::HttpExchange> exchange, Origin origin) {
   const auto call = std::make_shared<Call>(Call{face, std::move(request), origin});
   call->reply.encoding = EncodingOfPages(call->request);
+  if (face.options.compresses_responses && AcceptsGzip(call->request))
+    exchange = call->compressing = std::make_shared<CompressingExchange>(std::move(exchange), face);
   call->reply.exchange = call->measured =
       std::make_shared<MeasuredExchange>(std::move(exchange), face.metrics, call->request);
   if (const KubeOptions& options = face.options; options.audit != nullptr) {

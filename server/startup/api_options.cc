@@ -193,6 +193,7 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
       config.api.is_from_kube_apiserver && (options.advertised_address.starts_with("127.") ||
                                             options.advertised_address.starts_with("::1:"));
   options.publishes_endpoint = config.api.endpoint_reconciler_type != "none" && !is_unreachable;
+  options.compresses_responses = config.api.compresses_responses;
   options.routes_to_endpoints = config.api.enable_aggregator_routing;
   options.flags = config.api.given_flags;
   PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));

@@ -75,6 +75,7 @@ pintle_test(kube_selection_test
     document/frozen_test.cc
     flowcontrol/heavy_users_test.cc
     handlers/face_frozen_test.cc
+    response/compression_test.cc
     selection/index_model_test.cc
     storage/kms_plugin_test.cc
-  DEPS pintle_kube)
+  DEPS pintle_kube ZLIB::ZLIB)

@@ -111,6 +111,7 @@ THIRD_PARTY = [
       "server/backup/sha256", "tests/replica/peer_transport_test", "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
+    (re.compile(r"^isa-l/"), ("server/kube/response/gzip_encoder.cc",)),
     (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/cli/", "tests/")),
     (re.compile(r"^CLI/"), ("server/cli/", "bench/", "tests/")),
     (re.compile(r"^leveldb/"), ("server/storage/", "server/conversion/", "tests/")),

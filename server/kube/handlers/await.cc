@@ -127,29 +127,34 @@ void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration time
   });
 }
 
+void RunOnWorker(FaceContext& face, Ticket& ticket, net::Executor& home, net::Executor* worker,
+                 absl::AnyInvocable<void()> work, absl::AnyInvocable<void()> next) {
+  const bool is_heavy = ticket.is_heavy();
+  if (worker == nullptr) worker = face.NextWorker(is_heavy);
+  if (worker == nullptr) worker = &home;
+  auto step = [&home, cpu = ticket.cpu().get(), work = std::move(work),
+               next = std::move(next)]() mutable {
+    home.Invoke([&] {
+      std::optional<net::CpuStep> metered;
+      if (cpu != nullptr) metered.emplace(cpu->worker_meter());
+      work();
+    });
+    home.Post([&home, next = std::move(next)]() mutable {
+      if (!home.failed()) next();
+    });
+  };
+  is_heavy ? ticket.QueueLast(*worker, std::move(step)) : worker->Post(std::move(step));
+}
+
 void AwaitWorker(const CallPtr& call, net::Executor* worker, absl::AnyInvocable<void()> work,
                  absl::AnyInvocable<void()> next) {
-  net::Executor& home = call->executor();
-  if (worker == nullptr) worker = call->face.NextWorker(IsHeavy(*call));
-  if (worker == nullptr) worker = &home;
   Await<Done>(
       call, Wait::kOutside,
       [&](auto resume) {
-        auto step = [&home, cpu = call->ticket->cpu().get(), work = std::move(work),
-                     resume = std::move(resume)]() mutable {
-          home.Invoke([&] {
-            std::optional<net::CpuStep> metered;
-            if (cpu != nullptr) metered.emplace(cpu->worker_meter());
-            work();
-          });
-          resume(Done{});
-        };
-        IsHeavy(*call) ? call->ticket->QueueLast(*worker, std::move(step))
-                       : worker->Post(std::move(step));
+        RunOnWorker(call->face, *call->ticket, call->executor(), worker, std::move(work),
+                    [resume = std::move(resume)]() mutable { resume(Done{}); });
       },
-      [&home, next = std::move(next)](Done) mutable {
-        if (!home.failed()) next();
-      });
+      [next = std::move(next)](Done) mutable { next(); });
 }
 
 void Yield(const CallPtr& call, absl::AnyInvocable<void()> next) {

@@ -96,6 +96,10 @@ void AwaitWebhook(const CallPtr& call, const Callee& callee, absl::Duration time
 void AwaitWorker(const CallPtr& call, net::Executor* worker, absl::AnyInvocable<void()> work,
                  absl::AnyInvocable<void()> next);
 
+// The same for a response that has left its call. `next` runs on `home`, and is destroyed there.
+void RunOnWorker(FaceContext& face, Ticket& ticket, net::Executor& home, net::Executor* worker,
+                 absl::AnyInvocable<void()> work, absl::AnyInvocable<void()> next);
+
 // Between two slices of work: lets the thread serve its other clients.
 void Yield(const CallPtr& call, absl::AnyInvocable<void()> next);
 

@@ -21,6 +21,7 @@
 
 namespace pintle::server::kube {
 
+class CompressingExchange;
 class MeasuredExchange;
 
 // When a request got its last verdicts, and whether the member was in step when it asked for them.
@@ -55,8 +56,9 @@ struct Call {
   Origin origin = Origin::kClient;
   Reply reply{};
   std::shared_ptr<MeasuredExchange> measured{};
-  std::shared_ptr<AuditRecord> audit{};        // null: there is no audit log
-  std::shared_ptr<net::Charge> body_charge{};  // to the connection, until there is a ticket
+  std::shared_ptr<CompressingExchange> compressing{};  // null: the client does not accept gzip
+  std::shared_ptr<AuditRecord> audit{};                // null: there is no audit log
+  std::shared_ptr<net::Charge> body_charge{};          // to the connection, until there is a ticket
 
   // What it is for: a resource, another server's API, what does not exist, or else a page.
   RegistryPtr registry{};  // keeps the resource of `info`

@@ -72,6 +72,7 @@ struct KubeOptions {
   FlowController::Options flow{};
   size_t message_cache_bytes = size_t{112} << 20;
   size_t index_bytes = size_t{512} << 20;
+  bool compresses_responses = true;
   bool publishes_endpoint = true;  // in the Service default/kubernetes
   bool records_authors = false;    // in the log, for the archive
   // For the past: it serves only what is stored, has no background tasks and calls no other server.
