@@ -37,6 +37,7 @@ pintle_library(pintle_kv
     record/parts.cc
     record/record.cc
     record/record_reader.cc
+    record/record_slots.cc
     record/snapshot.cc
     record/spliced_reader.cc
     record/value_cache.cc

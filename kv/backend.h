@@ -5,7 +5,7 @@
 // overwritten and deleted.
 //
 // server/storage/store/segment_store.h implements it, and record/memory_backend.h for tests.
-// Threads: Apply() from one thread at a time; Get, Scan, NewSnapshot from any thread. Durability:
+// Threads: Apply() from one thread at a time; reads and NewSnapshot from any thread. Durability:
 // none is promised by Apply. After a crash the backend holds the effect of a prefix of the applied
 // batches, each whole or not at all; the write-ahead log has the rest.
 #pragma once
@@ -14,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -73,6 +74,15 @@ struct BackendBatch {
   void Delete(std::string_view key) { PutShared(key, nullptr); }
 };
 
+// A record that is to be read.
+struct RecordSlot {
+  Revision revision;
+  base::SharedBytes value{};  // null: not found yet
+  bool tombstone = false;
+
+  void Fill(std::string_view record_key, base::SharedBytes record);
+};
+
 // What can be read: a backend as it is, or one frozen at a moment.
 class BackendReader {
  public:
@@ -80,6 +90,10 @@ class BackendReader {
 
   // NOT_FOUND when absent; DATA_LOSS when the stored bytes do not pass their checksum.
   virtual absl::StatusOr<std::string> Get(std::string_view key) const = 0;
+
+  // Fills the slots that lack a value, and leaves those of absent records. Their revisions ascend.
+  // It may hold up Apply for a moment per slot. Errors: as Get, after an unknown part is filled.
+  virtual absl::Status GetRecords(std::span<RecordSlot> slots) const;
 
   // Starts the disk read that Get(key) would wait for, so that several overlap. A hint.
   virtual void Prefetch(std::string_view /*key*/) const {}

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -88,6 +89,13 @@ class ReadView {
                                            ReadPlanPtr& unread) const = 0;
   virtual absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
                                          ReadPlanPtr& unread) const = 0;
+
+  // The pair of each key at `revision` (0: this view's); null where there is none. The result ends
+  // with the pair that takes it to `max_bytes`. Reads in the order of the disk. Errors:
+  // ErrCompacted, ErrFutureRevision.
+  virtual absl::StatusOr<std::vector<EncodedKeyValue>> Find(std::span<const std::string_view> keys,
+                                                            int64_t revision,
+                                                            size_t max_bytes) const = 0;
 
   // The matching changes up to revision(), in order. It scans the records of all keys, and passes
   // unreadable ones that are known not to match. `next` is the first revision that is not complete.

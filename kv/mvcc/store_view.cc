@@ -107,6 +107,31 @@ absl::StatusOr<TxnResult> StoreView::Plan(const TxnRequest& request, ReadLimits 
   return absl::UnavailableError("the read was repeatedly interrupted by compactions");
 }
 
+absl::StatusOr<std::vector<EncodedKeyValue>> StoreView::Find(std::span<const std::string_view> keys,
+                                                             int64_t revision,
+                                                             size_t max_bytes) const {
+  RangeRequest request{.range = {}, .revision = revision};
+  PINTLE_ASSIGN_OR_RETURN(const int64_t at, ReadRevision(Source(), request));
+  std::vector<Revision> records;
+  std::vector<size_t> places;
+  size_t count = 0;
+  for (size_t bytes = 0; count < keys.size() && bytes < max_bytes; ++count) {
+    request.range.key = base::BytesOrView::View(keys[count]);
+    PINTLE_RETURN_IF_ERROR(CheckKnown(request));
+    const KeyEntry* const entry = KeyTree::Find(content_.keys, keys[count]);
+    const auto version = entry == nullptr ? std::nullopt : entry->VersionAt(at);
+    if (!version) continue;
+    records.push_back({version->main, version->sub});
+    places.push_back(count);
+    bytes += version->record_bytes;
+  }
+  absl::StatusOr<std::vector<EncodedKeyValue>> read = shared_->records.GetAll(records);
+  if (!read.ok()) return ReadFailed(read.status(), at);
+  std::vector<EncodedKeyValue> pairs(count);
+  for (size_t i = 0; i < places.size(); ++i) pairs[places[i]] = std::move((*read)[i]);
+  return pairs;
+}
+
 EncodedKeyValue StoreView::Record(Revision revision) const {
   auto pair = shared_->records.Get(revision);
   shared_->Note(pair.status());

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -103,6 +104,9 @@ class StoreView : public ReadView,
                                    ReadPlanPtr& unread) const override;
   absl::StatusOr<TxnResult> Plan(const TxnRequest& request, ReadLimits limits,
                                  ReadPlanPtr& unread) const override;
+  absl::StatusOr<std::vector<EncodedKeyValue>> Find(std::span<const std::string_view> keys,
+                                                    int64_t revision,
+                                                    size_t max_bytes) const override;
   absl::StatusOr<History> ScanEvents(const ChangeFilter& filter,
                                      const EventScan& scan) const override;
   ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;

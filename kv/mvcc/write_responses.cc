@@ -31,14 +31,12 @@ class RecordsOfWrite final : public PlanSource, private RecordReader {
     return found != unwritten_.end() ? found->second : shared_->records.InMemory(revision);
   }
 
-  absl::StatusOr<EncodedKeyValue> Get(Revision revision) const override {
-    if (const auto found = unwritten_.find(revision); found != unwritten_.end())
-      return found->second;
-    absl::StatusOr<EncodedKeyValue> pair = shared_->records.Get(revision);
-    if (pair.ok()) return pair;
+  absl::Status Load(std::span<RecordSlot> slots) const override {
+    absl::Status status = shared_->records.Load(slots);
+    if (status.ok()) return status;
     // A frozen backend serves one thread at a time. Apply never takes this lock once there is one.
     return frozen_->With([&](const auto& frozen) {
-      return frozen == nullptr ? pair : StoredRecords(*frozen, shared_->cache).Get(revision);
+      return frozen == nullptr ? status : StoredRecords(*frozen, shared_->cache).Load(slots);
     });
   }
 

@@ -3,12 +3,20 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "kv/record/record.h"
 
 namespace pintle::kv {
 
+absl::StatusOr<EncodedKeyValue> RecordReader::Get(Revision revision) const {
+  RecordSlot slot{revision, InMemory(revision)};
+  if (slot.value == nullptr) PINTLE_RETURN_IF_ERROR(Load({&slot, 1}));
+  return std::move(slot.value);
+}
+
 absl::StatusOr<std::vector<EncodedKeyValue>> RecordReader::GetAll(
     std::span<const Revision> revisions) const {
+  constexpr size_t kMaxSlotsPerLoad = 128;  // apply waits for the locks that a load takes
   std::vector<EncodedKeyValue> pairs(revisions.size());
   std::vector<size_t> missing;
   for (size_t i = 0; i < revisions.size(); ++i) {
@@ -17,31 +25,29 @@ absl::StatusOr<std::vector<EncodedKeyValue>> RecordReader::GetAll(
   }
   std::sort(missing.begin(), missing.end(),
             [&](size_t a, size_t b) { return revisions[a] < revisions[b]; });
-  for (const size_t i : missing) {
-    auto pair = Get(revisions[i]);
-    if (!pair.ok()) return pair.status();
-    pairs[i] = *std::move(pair);
+  std::vector<RecordSlot> slots;
+  for (std::span<const size_t> rest = missing; !rest.empty(); rest = rest.subspan(slots.size())) {
+    slots.assign(std::min(rest.size(), kMaxSlotsPerLoad), {});
+    for (size_t i = 0; i < slots.size(); ++i) slots[i].revision = revisions[rest[i]];
+    PINTLE_RETURN_IF_ERROR(Load(slots));
+    for (size_t i = 0; i < slots.size(); ++i) pairs[rest[i]] = std::move(slots[i].value);
   }
   return pairs;
 }
 
-absl::StatusOr<EncodedKeyValue> StoredRecords::Get(Revision revision) const {
-  if (EncodedKeyValue pair = cache_.Get(revision)) return pair;
-  std::string key = RecordKey(revision, /*tombstone=*/false);
-  auto bytes = backend_.Get(key);
-  if (absl::IsNotFound(bytes.status())) {
-    key = RecordKey(revision, /*tombstone=*/true);
-    bytes = backend_.Get(key);
+absl::Status StoredRecords::Load(std::span<RecordSlot> slots) const {
+  PINTLE_RETURN_IF_ERROR(backend_.GetRecords(slots));
+  for (const RecordSlot& slot : slots) {
+    const InlineRecordKey key(slot.revision, slot.tombstone);
+    if (slot.value == nullptr) return KeyNotFound(key.view());
+    KeyValueView pair;
+    if (!ParseKeyValue(*slot.value, pair) || pair.mod_revision != slot.revision.main) {
+      return absl::DataLossError(
+          absl::StrCat("stored record ", Printable(key.view()), " does not match its revision"));
+    }
   }
-  if (!bytes.ok()) return bytes.status();
-  KeyValueView pair;
-  if (!ParseKeyValue(*bytes, pair) || pair.mod_revision != revision.main) {
-    return absl::DataLossError(
-        absl::StrCat("stored record ", Printable(key), " does not match its revision"));
-  }
-  auto encoded = base::SharedBytes(*bytes);
-  cache_.Offer(revision, encoded);
-  return encoded;
+  cache_.Offer(slots);
+  return absl::OkStatus();
 }
 
 void StoredRecords::Prefetch(Revision revision) const {
@@ -58,11 +64,6 @@ EncodedKeyValue PendingRecords::InMemory(Revision revision) const {
   const auto it = std::ranges::lower_bound(pending_, revision, {}, &ValueCache::Written::revision);
   if (it != pending_.end() && it->revision == revision) return it->pair;
   return stored_.InMemory(revision);
-}
-
-absl::StatusOr<EncodedKeyValue> PendingRecords::Get(Revision revision) const {
-  if (EncodedKeyValue pair = InMemory(revision)) return pair;
-  return stored_.Get(revision);
 }
 
 }  // namespace pintle::kv

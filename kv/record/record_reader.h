@@ -24,7 +24,7 @@ class RecordReader {
 
   // NOT_FOUND when there is no record (compacted away, or never written); DATA_LOSS when it is
   // damaged.
-  virtual absl::StatusOr<EncodedKeyValue> Get(Revision revision) const = 0;
+  absl::StatusOr<EncodedKeyValue> Get(Revision revision) const;
 
   // One pair per revision, in the order asked. What is not in memory is read in revision order,
   // which is the order on the disk. Fails whole with the first error.
@@ -32,6 +32,8 @@ class RecordReader {
 
  protected:
   virtual EncodedKeyValue InMemory(Revision revision) const = 0;
+  // Fills all slots, which ascend and are not in memory. Errors: as Get.
+  virtual absl::Status Load(std::span<RecordSlot> slots) const = 0;
 };
 
 class StoredRecords : public RecordReader {
@@ -39,8 +41,8 @@ class StoredRecords : public RecordReader {
   StoredRecords(const BackendReader& backend, ValueCache& cache)
       : backend_(backend), cache_(cache) {}
 
-  absl::StatusOr<EncodedKeyValue> Get(Revision revision) const override;
   EncodedKeyValue InMemory(Revision revision) const override { return cache_.Get(revision); }
+  absl::Status Load(std::span<RecordSlot> slots) const override;
   void Prefetch(Revision revision) const;
 
  private:
@@ -64,8 +66,8 @@ class PendingRecords : public RecordReader {
   // Reading it needs no disk.
   bool Holds(Revision revision) const { return InMemory(revision) != nullptr; }
 
-  absl::StatusOr<EncodedKeyValue> Get(Revision revision) const override;
   EncodedKeyValue InMemory(Revision revision) const override;
+  absl::Status Load(std::span<RecordSlot> slots) const override { return stored_.Load(slots); }
 
  private:
   const StoredRecords& stored_;

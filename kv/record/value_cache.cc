@@ -113,15 +113,22 @@ void ValueCache::Put(std::span<Written> batch) {
   }
 }
 
-void ValueCache::Offer(Revision revision, EncodedKeyValue pair) {
-  shards_.Write([&](Shards& shards) {
-    Shard& shard = shards[ShardOf(revision)];
-    shard.TakeOffered(revision);
-    const bool has_room = shard.bytes + pair->size() + kOverheadBytes <= shard_budget_;
-    if (has_room || pair->size() > kMaxOfferedBytes || ++shard.offers % kOffersPerAdmission == 0)
-      return shard.Insert(revision, std::move(pair), shard_budget_);
-    shard.offered[shard.offers % shard.offered.size()] = {revision, std::move(pair)};
-  });
+void ValueCache::Shard::Offer(Revision revision, const EncodedKeyValue& pair, size_t budget) {
+  TakeOffered(revision);
+  const bool has_room = bytes + pair->size() + kOverheadBytes <= budget;
+  if (has_room || pair->size() > kMaxOfferedBytes || ++offers % kOffersPerAdmission == 0)
+    return Insert(revision, pair, budget);
+  offered[offers % offered.size()] = {revision, pair};
+}
+
+void ValueCache::Offer(std::span<const RecordSlot> loaded) {
+  for (size_t first = 0; first < loaded.size(); first += kMaxChangesAtOnce) {
+    shards_.Write([&](Shards& shards) {
+      for (size_t i = first; i < std::min(first + kMaxChangesAtOnce, loaded.size()); ++i)
+        shards[ShardOf(loaded[i].revision)].Offer(loaded[i].revision, loaded[i].value,
+                                                  shard_budget_);
+    });
+  }
 }
 
 EncodedKeyValue ValueCache::Get(Revision revision) {

@@ -38,8 +38,8 @@ class ValueCache {
   };
   // Takes the pairs.
   void Put(std::span<Written> batch);
-  void Offer(Revision revision, EncodedKeyValue pair);  // after a miss
-  EncodedKeyValue Get(Revision revision);               // null: not here
+  void Offer(std::span<const RecordSlot> loaded);  // after misses
+  EncodedKeyValue Get(Revision revision);          // null: not here
   void Erase(std::span<const DeadRecord> records);
   size_t bytes() const;
 
@@ -56,6 +56,7 @@ class ValueCache {
   };
   struct Shard {
     void Insert(Revision revision, EncodedKeyValue pair, size_t budget);
+    void Offer(Revision revision, const EncodedKeyValue& pair, size_t budget);
     const Slot* Find(Revision revision) const;
     void Outdate(Revision revision, size_t pair_bytes);
     EncodedKeyValue TakeOffered(Revision revision);

@@ -27,6 +27,7 @@ pintle_sources(pintle_member
     store/segment_store_disk.cc
     store/segment_table.cc
     store/segment_writer.cc
+    store/snappy_decoder.cc
     store/state_table.cc
     store/store_contents.cc
     store/store_invariants.cc

@@ -31,6 +31,9 @@ class ChangedValues::Door final : public kv::Backend, public server::storage::Re
   absl::StatusOr<std::string> Get(std::string_view key) const override {
     return backend_->Get(key);
   }
+  absl::Status GetRecords(std::span<kv::RecordSlot> slots) const override {
+    return backend_->GetRecords(slots);
+  }
   absl::Status Scan(
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override {

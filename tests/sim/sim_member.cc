@@ -145,7 +145,6 @@ absl::StatusOr<std::unique_ptr<kv::Backend>> SimMember::OpenBackend(const std::s
       server::storage::SegmentStore::Open({.directory = folder,
                                            .files = &disk_,
                                            .segment_bytes = settings_.store_segment_bytes,
-                                           .block_cache_bytes = 65536,
                                            .max_open_files = 16,
                                            .min_manifest_growth_bytes = 16384,
                                            .flush_on_close = false});

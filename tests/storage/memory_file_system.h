@@ -182,6 +182,10 @@ class MemoryFileSystem final : public FileSystem {
     const std::lock_guard lock(mutex_);
     failing_reads_ = count;
   }
+  uint64_t reads() const {
+    const std::lock_guard lock(mutex_);
+    return reads_;
+  }
   uint64_t writes() const {
     const std::lock_guard lock(mutex_);
     return writes_;
@@ -223,6 +227,7 @@ class MemoryFileSystem final : public FileSystem {
 
     absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {
       const std::lock_guard lock(disk_.mutex_);
+      ++disk_.reads_;
       if (disk_.failing_reads_ > 0 && disk_.failing_reads_-- > 0)
         return absl::InternalError("read " + path_);
       const std::string& now = content_->now;
@@ -292,6 +297,7 @@ class MemoryFileSystem final : public FileSystem {
   uint64_t writes_left_ = kNever;
   uint64_t syncs_left_ = kNever;
   uint64_t failing_reads_ = 0;
+  uint64_t reads_ = 0;
   uint64_t writes_ = 0;
   uint64_t syncs_ = 0;
 };

@@ -1,10 +1,12 @@
 // A kv::Store on damaged segments: what is lost, what is served, and what copies restore.
 #include <gmock/gmock.h>
 
+#include <bit>
 #include <thread>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
+#include "base/crc32c.h"
 #include "base/hash64.h"
 #include "kv/errors.h"
 #include "kv/record/gap.h"
@@ -200,7 +202,8 @@ TEST_F(SegmentDamageTest, ABlockWithinAValueIsNotTakenForTheSegments) {
   std::string block{0, 17, 1};
   block += kv::RecordKey({kv_->applied_revision() + 2, 0}, /*tombstone=*/false) + "x";
   base::AppendFixed64(block, uint64_t{1} << 32);  // one restart point
-  AppendBlockTrailer(block);
+  block.push_back('\0');                          // not compressed
+  base::AppendFixed32(block, std::rotr(base::Crc32c(block), 15) + 0xa282ead8);
   ASSERT_TRUE(RecordsOfBlock(block));
   AddSegment({Noise(5000), Noise(3000) + block + Noise(3000), Noise(5000)});
   const size_t end = intact_.find(block) + block.size();

@@ -100,7 +100,6 @@ class SegmentTest : public ::testing::Test {
     return {.directory = "/store",
             .files = &files_,
             .segment_bytes = kSegmentBytes,
-            .block_cache_bytes = 0,
             .max_open_files = 16,
             .min_manifest_growth_bytes = 40000,
             .flush_on_close = false};

@@ -1,5 +1,6 @@
 #include "server/kube/response/object_messages.h"
 
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -40,7 +41,7 @@ Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,
   if (!message) return UndecodableError(pair);
   auto made = base::SharedBytes(*message);
   if (!replaced) {
-    kept_.Offer(place, made);
+    kept_.Offer(std::array{kv::RecordSlot{place, made}});
   } else {
     kv::ValueCache::Written written{.revision = place,
                                     .pair = made,

@@ -1,5 +1,6 @@
 #include "server/kube/selection/selected_page.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "kv/errors.h"
@@ -24,15 +25,11 @@ Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::Encoded
 }
 
 // The index has reached `revision`, so a version that it holds and that is no newer is the one.
-bool AddIfCached(const Candidates::Candidate& candidate, int64_t revision,
-                 const FindCached& find_cached, SelectedPage& page) {
+kv::EncodedKeyValue CachedForm(const Candidates::Candidate& candidate, int64_t revision,
+                               const FindCached& find_cached) {
   const int64_t version = candidate.matching_revision;
-  if (find_cached == nullptr || version == 0 || version > revision) return false;
-  kv::EncodedKeyValue cached = find_cached(candidate.key, version);
-  if (cached == nullptr) return false;
-  page.pairs.emplace_back();
-  page.cached.push_back(std::move(cached));
-  return true;
+  if (find_cached == nullptr || version == 0 || version > revision) return nullptr;
+  return find_cached(candidate.key, version);
 }
 
 }  // namespace
@@ -58,24 +55,32 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& v
                                       int64_t revision, Candidates candidates, size_t wanted,
                                       const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
-  SelectedPage page{{}, std::move(candidates.next_key)};
-  kv::RangeRequest request{.range = {}, .revision = revision};
-  for (size_t i = 0, bytes = 0; i < candidates.sorted.size(); ++i) {
-    const Candidates::Candidate& candidate = candidates.sorted[i];
-    if (!AddIfCached(candidate, revision, find_cached, page)) {
-      request.range.key = candidate.key;
-      const absl::StatusOr<kv::RangeResult> found = view.Range(request);
-      if (!found.ok()) return FromMember(found.status(), false);
-      if (found->kvs.empty()) continue;  // created after the revision
-      bytes += found->kvs.front()->size();
-      KUBE_RETURN_IF_ERROR(
-          AddIfSelected(matcher, found->kvs.front(), candidate.matching_revision, page));
-    }
-    if (page.pairs.size() < wanted && bytes < kMaxPageBytes) continue;
-    if (page.next_key || i + 1 < candidates.sorted.size())
-      page.next_key = kv::KeyAfter(candidate.key);
-    break;
+  // Any of them may match, and what lies behind the page must not be read.
+  const size_t count = std::min(candidates.sorted.size(), wanted);
+  std::vector<kv::EncodedKeyValue> cached(count);
+  std::vector<std::string_view> keys;
+  for (size_t i = 0; i < count; ++i) {
+    cached[i] = CachedForm(candidates.sorted[i], revision, find_cached);
+    if (cached[i] == nullptr) keys.emplace_back(candidates.sorted[i].key);
   }
+  const auto stored = view.At(revision).Find(keys, kMaxPageBytes);
+  if (!stored.ok()) return FromMember(stored.status(), false);
+  SelectedPage page{{}, std::move(candidates.next_key)};
+  size_t seen = 0;
+  for (auto next = stored->begin(); seen < count; ++seen) {
+    if (cached[seen] != nullptr) {
+      page.pairs.emplace_back();
+      page.cached.push_back(std::move(cached[seen]));
+    } else if (next == stored->end()) {
+      break;
+    } else if (const kv::EncodedKeyValue& pair = *next++) {  // else created after the revision
+      KUBE_RETURN_IF_ERROR(
+          AddIfSelected(matcher, pair, candidates.sorted[seen].matching_revision, page));
+    }
+  }
+  const bool is_full = page.pairs.size() == wanted;
+  if (seen > 0 && (seen < candidates.sorted.size() || (is_full && page.next_key)))
+    page.next_key = kv::KeyAfter(candidates.sorted[seen - 1].key);
   return page;
 }
 

@@ -36,19 +36,34 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
   absl::StatusOr<kv::RangeResult> found = view_->Range(request);
   if (absl::IsDataLoss(found.status()))
     return shows_missing_keys_ ? RangeAroundDamage(request) : NotedAsNeed(found.status());
-  if (rules_ == nullptr || !found.ok() || found->kvs.empty() || request.keys_only) return found;
-  const ValueKeys* const keys = rules_->For(request.range.key);
-  if (keys == nullptr) return found;
+  if (found.ok() && !request.keys_only)
+    PINTLE_RETURN_IF_ERROR(Decrypt(request.range.key, found->kvs));
+  return found;
+}
+
+absl::StatusOr<std::vector<kv::EncodedKeyValue>> StoreView::Find(
+    std::span<const std::string_view> keys, size_t max_bytes) const {
+  auto found = view_->Find(keys, past_revision_, max_bytes);
+  if (absl::IsDataLoss(found.status())) return NotedAsNeed(found.status());
+  if (found.ok() && !keys.empty()) PINTLE_RETURN_IF_ERROR(Decrypt(keys.front(), *found));
+  return found;
+}
+
+absl::Status StoreView::Decrypt(std::string_view key, std::span<kv::EncodedKeyValue> pairs) const {
+  const ValueKeys* const keys = rules_ == nullptr || pairs.empty() ? nullptr : rules_->For(key);
+  if (keys == nullptr) return absl::OkStatus();
   // All of them first, so that their seeds are asked for together.
-  for (kv::EncodedKeyValue& pair : found->kvs) pair = DecryptPair(*keys, std::move(pair));
-  if (shows_missing_keys_ || rules_->kms_plugins().empty()) return found;
-  for (const kv::EncodedKeyValue& encoded : found->kvs) {
+  for (kv::EncodedKeyValue& pair : pairs) {
+    if (pair != nullptr) pair = DecryptPair(*keys, std::move(pair));
+  }
+  if (shows_missing_keys_ || rules_->kms_plugins().empty()) return absl::OkStatus();
+  for (const kv::EncodedKeyValue& encoded : pairs) {
     kv::KeyValueView pair;
     if (kv::ParseKeyValue(*encoded, pair) && IsMissingKey(pair.value))
       return NotedAsNeed(
           MissingKeyStatus(pair.key, WhySealed(pair.value), IsAwaitingKey(pair.value)));
   }
-  return found;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<kv::RangeResult> StoreView::RangeAroundDamage(kv::RangeRequest request) const {

@@ -8,8 +8,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "kv/read_view.h"
@@ -37,6 +40,9 @@ class StoreView {
 
   // At this view's revision, unless the request names another. May wait for the disk.
   absl::StatusOr<kv::RangeResult> Range(const kv::RangeRequest& request) const;
+  // As kv::ReadView::Find, at this view's revision, for keys of one resource. Any damage fails it.
+  absl::StatusOr<std::vector<kv::EncodedKeyValue>> Find(std::span<const std::string_view> keys,
+                                                        size_t max_bytes) const;
   // The pair that was written at exactly this revision; null if it is compacted or unreadable.
   kv::EncodedKeyValue Record(kv::Revision revision) const;
   // Whether the value is stored in plain text, or under another key than a write would use now.
@@ -44,6 +50,8 @@ class StoreView {
 
  private:
   absl::StatusOr<kv::RangeResult> RangeAroundDamage(kv::RangeRequest request) const;
+  // `key` is any of the pairs' resource.
+  absl::Status Decrypt(std::string_view key, std::span<kv::EncodedKeyValue> pairs) const;
   kv::EncodedKeyValue Decrypted(kv::EncodedKeyValue record) const;
 
   std::shared_ptr<const kv::ReadView> view_;

@@ -35,15 +35,22 @@ void RecordBuffer::Remove(std::span<const kv::DeadRecord> dead) {
   tail_ = remove_from(std::move(tail_));
 }
 
-kv::EncodedKeyValue RecordBuffer::Find(const kv::RecordId& id) const {
-  const auto is_before = [&](const Record& record) { return record.id.revision < id.revision; };
+const RecordBuffer::Record* RecordBuffer::Find(kv::Revision revision) const {
+  const auto is_before = [&](const Record& record) { return record.id.revision < revision; };
+  const Chunk& oldest = full_.empty() ? tail_ : *full_.front();
+  if (oldest.empty() || revision < oldest.front().id.revision) return nullptr;
   const auto full = std::ranges::partition_point(
       full_, [&](const auto& chunk) { return is_before(chunk->back()); });
   const Chunk& chunk = full == full_.end() ? tail_ : **full;
   const auto at = std::ranges::partition_point(chunk, is_before);
-  const bool found =
-      at != chunk.end() && at->id.revision == id.revision && at->id.tombstone == id.tombstone;
-  return found ? at->value : nullptr;
+  return at != chunk.end() && at->id.revision == revision ? &*at : nullptr;
+}
+
+void RecordBuffer::Fill(std::span<kv::RecordSlot> slots) const {
+  for (kv::RecordSlot& slot : slots) {
+    if (slot.value != nullptr) continue;
+    if (const Record* record = Find(slot.revision)) slot.Fill(record->key().view(), record->value);
+  }
 }
 
 void RecordBuffer::ForEach(std::string_view first,

@@ -31,8 +31,8 @@ class RecordBuffer {
   void Append(Record record);
   // `dead` is sorted.
   void Remove(std::span<const kv::DeadRecord> dead);
-  // Null: it is not here.
-  kv::EncodedKeyValue Find(const kv::RecordId& id) const;
+  // As BackendReader::GetRecords.
+  void Fill(std::span<kv::RecordSlot> slots) const;
   // Calls `visit` for the records from the key `first` on, until it returns false.
   void ForEach(std::string_view first, const std::function<bool(const Record&)>& visit) const;
 
@@ -42,6 +42,9 @@ class RecordBuffer {
  private:
   static constexpr size_t kChunkRecords = 128;
   using Chunk = std::vector<Record>;
+
+  // Null: it is not here.
+  const Record* Find(kv::Revision revision) const;
 
   std::vector<std::shared_ptr<const Chunk>> full_;  // or once full; none is empty
   Chunk tail_;

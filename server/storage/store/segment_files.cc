@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
@@ -41,11 +42,9 @@ std::unique_ptr<SegmentDamage> SurveyUnlinked(leveldb::Cache& tables, const Segm
 
 }  // namespace
 
-SegmentFiles::SegmentFiles(FileSystem& files, std::string directory, int max_open_files,
-                           size_t block_cache_bytes)
+SegmentFiles::SegmentFiles(FileSystem& files, std::string directory, int max_open_files)
     : files_(files),
       directory_(std::move(directory)),
-      blocks_(leveldb::NewLRUCache(block_cache_bytes)),
       tables_(leveldb::NewLRUCache(max_open_files)) {
   LinkLeveldbOverrides();
 }
@@ -93,7 +92,7 @@ absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
   if (opened != nullptr) opened->DropCache();
   std::unique_ptr<SegmentDamage> found = opened ? nullptr : SurveyUnlinked(*tables_, file);
   if (found == nullptr) {
-    found = SegmentTable(std::move(opened), file, nullptr).Survey();
+    found = SegmentTable(std::move(opened), file).Survey();
     // The open table may stem from a passing error, or from a file that has been replaced.
     if (file.suspect || found != nullptr) tables_->Erase(CacheKeyOf(file.number));
   }
@@ -111,20 +110,19 @@ absl::Status SegmentFiles::Survey(const SegmentFile& file) const {
   return absl::OkStatus();
 }
 
-template <typename VisitRecord>
-absl::Status SegmentFiles::ScanTable(const SegmentFile& file, kv::RevisionSpan span,
-                                     bool fill_cache, const VisitRecord& visit) const {
+template <typename Use>
+absl::Status SegmentFiles::WithTable(const SegmentFile& file, const Use& use) const {
   leveldb::Cache::Handle* handle = tables_->Lookup(CacheKeyOf(file.number));
   if (handle == nullptr) {
     PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> opened, Open(file));
-    auto table = std::make_unique<SegmentTable>(std::move(opened), file, blocks_.get());
+    auto table = std::make_unique<SegmentTable>(std::move(opened), file);
     if (!table->has_own_index() && !file.suspect) Suspect(file);
     handle = tables_->Insert(
         CacheKeyOf(file.number), table.release(), /*charge=*/1,
         [](const leveldb::Slice&, void* value) { delete static_cast<SegmentTable*>(value); });
   }
   const absl::Cleanup release = [&] { tables_->Release(handle); };
-  return static_cast<SegmentTable*>(tables_->Value(handle))->Scan(span, fill_cache, visit);
+  return use(*static_cast<const SegmentTable*>(tables_->Value(handle)));
 }
 
 // Moves the start of `rest` behind what it has passed.
@@ -139,7 +137,9 @@ absl::Status SegmentFiles::ScanAroundHoles(const Segment& segment, kv::RevisionS
   };
   const auto scan_up_to = [&](kv::Revision last) {
     if (!more || rest.first > last) return absl::OkStatus();
-    return ScanTable(file, {rest.first, last}, /*fill_cache=*/false, pass);
+    return WithTable(file, [&](const SegmentTable& table) {
+      return table.Scan({rest.first, last}, pass);
+    });
   };
   const std::shared_ptr<const SegmentDamage> damage = file.damage();
   if (damage == nullptr) return scan_up_to(rest.last);
@@ -179,33 +179,35 @@ absl::Status SegmentFiles::Scan(const Segment& segment, kv::RevisionSpan span,
   }
 }
 
-absl::StatusOr<std::string> SegmentFiles::Get(const Segment& segment, std::string_view key,
-                                              kv::Revision revision) const {
-  if (DeadSet::Cursor(*segment.dead).Contains(revision)) return kv::KeyNotFound(key);
+absl::Status SegmentFiles::GetRecords(const Segment& segment,
+                                      std::span<kv::RecordSlot> slots) const {
   const SegmentFile& file = *segment.file;
   const std::shared_ptr<const SegmentDamage> damage = file.damage();
-  std::optional<std::string> found;
-  const auto take = [&](kv::Revision, std::string_view found_key, std::string_view value) {
-    if (found_key == key) found = value;
-    return false;
-  };
-  absl::Status status;
-  if (damage != nullptr && damage->copies.contains(revision)) {
-    const RecordBuffer::Record& copy = damage->copies.at(revision);
-    take(revision, copy.key().view(), *copy.value);
-  } else {
-    status = ScanTable(file, {revision, revision}, /*fill_cache=*/true, take);
+  DeadSet::Cursor dead(*segment.dead);
+  absl::InlinedVector<kv::RecordSlot*, 16> in_table;
+  for (kv::RecordSlot& slot : slots) {
+    if (slot.value != nullptr || dead.Contains(slot.revision)) continue;
+    if (damage != nullptr && damage->copies.contains(slot.revision)) {
+      const RecordBuffer::Record& copy = damage->copies.at(slot.revision);
+      slot.Fill(copy.key().view(), copy.value);
+    } else {
+      in_table.push_back(&slot);
+    }
   }
-  if (found) return *std::move(found);
-  if (!absl::IsDataLoss(status)) return status.ok() ? kv::KeyNotFound(key) : status;
-  if (damage == nullptr || !damage->InHole(revision)) Suspect(file);
-  return Unreadable(file, std::string(status.message()), {{revision, revision}});
+  if (in_table.empty()) return absl::OkStatus();
+  std::span<kv::RecordSlot* const> rest(in_table);
+  absl::Status status =
+      WithTable(file, [&](const SegmentTable& table) { return table.Find(rest); });
+  if (!absl::IsDataLoss(status)) return status;
+  const kv::Revision lost = rest.front()->revision;
+  if (damage == nullptr || !damage->InHole(lost)) Suspect(file);
+  return Unreadable(file, std::string(status.message()), {{lost, lost}});
 }
 
-void SegmentFiles::Prefetch(const Segment& segment, std::string_view key) const {
+void SegmentFiles::Prefetch(const Segment& segment, kv::Revision revision) const {
   leveldb::Cache::Handle* const handle = tables_->Lookup(CacheKeyOf(segment.file->number));
   if (handle == nullptr) return;
-  static_cast<SegmentTable*>(tables_->Value(handle))->Prefetch(key);
+  static_cast<SegmentTable*>(tables_->Value(handle))->Prefetch(revision);
   tables_->Release(handle);
 }
 

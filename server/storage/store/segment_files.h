@@ -1,5 +1,5 @@
-// SegmentFiles: reads and removes the segment files of one directory, with caches of open tables
-// and of blocks. Every reader of a segment comes through here, so this is where damage is noticed.
+// SegmentFiles: reads and removes the segment files of one directory, with a cache of open
+// tables. Every reader of a segment comes through here, so this is where damage is noticed.
 //
 // Threads: any. Errors: kv::UnreadableError for a live record that has no copy; those of opening a
 // file, such as a lack of descriptors.
@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -28,8 +29,7 @@ namespace pintle::server::storage {
 
 class SegmentFiles {
  public:
-  SegmentFiles(FileSystem& files, std::string directory, int max_open_files,
-               size_t block_cache_bytes);
+  SegmentFiles(FileSystem& files, std::string directory, int max_open_files);
   ~SegmentFiles();
 
   FileSystem& file_system() const { return files_; }
@@ -41,12 +41,11 @@ class SegmentFiles {
   // Calls `visit` for the live records in `span`, until it returns false.
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   absl::Status Scan(const Segment& segment, kv::RevisionSpan span, const Visit& visit) const;
-  // NOT_FOUND also for a dead record.
-  absl::StatusOr<std::string> Get(const Segment& segment, std::string_view key,
-                                  kv::Revision revision) const;
+  // As BackendReader::GetRecords, for slots within the segment. Dead records are left out.
+  absl::Status GetRecords(const Segment& segment, std::span<kv::RecordSlot> slots) const;
 
-  // Starts reading the block of `key`, if the table is open.
-  void Prefetch(const Segment& segment, std::string_view key) const;
+  // Starts reading the block of `revision`, if the table is open.
+  void Prefetch(const Segment& segment, kv::Revision revision) const;
 
   // Reads the whole file from the disk, and sets or clears its damage.
   absl::Status Survey(const SegmentFile& file) const;
@@ -60,16 +59,14 @@ class SegmentFiles {
 
  private:
   absl::StatusOr<std::unique_ptr<File>> Open(const SegmentInfo& info) const;
-  template <typename VisitRecord>
-  absl::Status ScanTable(const SegmentFile& file, kv::RevisionSpan span, bool fill_cache,
-                         const VisitRecord& visit) const;
+  template <typename Use>
+  absl::Status WithTable(const SegmentFile& file, const Use& use) const;
   absl::Status ScanAroundHoles(const Segment& segment, kv::RevisionSpan& rest,
                                const Visit& visit) const;
 
   FileSystem& files_;
   const std::string directory_;
-  const std::unique_ptr<leveldb::Cache> blocks_;
-  const std::unique_ptr<leveldb::Cache> tables_;  // of SegmentTable, which uses blocks_
+  const std::unique_ptr<leveldb::Cache> tables_;  // of SegmentTable
   mutable std::atomic<bool> noticed_ = false;
 };
 

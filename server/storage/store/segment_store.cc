@@ -105,15 +105,19 @@ StoreContents SegmentStore::Contents(std::string_view last) const {
 }
 
 absl::StatusOr<std::string> SegmentStore::Get(std::string_view key) const {
-  const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
+  if (const std::optional<kv::RecordId> id = kv::ParseRecordKey(key)) return GetRecord(*this, *id);
+  const base::MutexLock lock(mutex_);
+  return contents_.Get(key);
+}
+
+absl::Status SegmentStore::GetRecords(std::span<kv::RecordSlot> slots) const {
   StoreContents on_disk(segment_files_);
   {
     const base::MutexLock lock(mutex_);
-    if (!id) return contents_.Get(key);
-    if (const kv::EncodedKeyValue value = contents_.buffer.Find(*id)) return std::string(*value);
+    contents_.buffer.Fill(slots);
     on_disk.segments = contents_.segments;
   }
-  return on_disk.Get(key);
+  return on_disk.GetRecords(slots);
 }
 
 std::shared_ptr<const Segments> SegmentStore::segments() const {

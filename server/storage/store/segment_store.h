@@ -49,7 +49,6 @@ struct SegmentStoreOptions {
   FileSystem* files = nullptr;
   // Of records, uncompressed. This much is buffered in memory, and replayed after a crash.
   size_t segment_bytes = size_t{4} << 20;
-  size_t block_cache_bytes = size_t{4} << 20;
   int max_open_files = 1000;
   uint64_t min_manifest_growth_bytes = uint64_t{1} << 20;
   // Off: what a crash leaves behind (tests).
@@ -68,6 +67,7 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
   kv::Sequence durable_sequence() const override;
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  absl::Status GetRecords(std::span<kv::RecordSlot> slots) const override;
   void Prefetch(std::string_view key) const override;
   absl::Status Scan(
       std::string_view first, std::string_view last,

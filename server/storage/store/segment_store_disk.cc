@@ -37,7 +37,7 @@ SegmentStore::SegmentStore(const SegmentStoreOptions& options)
     : options_(options),
       own_files_(options.files == nullptr ? MakePosixFileSystem() : nullptr),
       files_(options.files == nullptr ? *own_files_ : *options.files),
-      segment_files_(files_, options.directory, options.max_open_files, options.block_cache_bytes),
+      segment_files_(files_, options.directory, options.max_open_files),
       manifest_(files_, options.directory, options.min_manifest_growth_bytes),
       contents_(segment_files_) {}
 

@@ -1,47 +1,131 @@
 #include "server/storage/store/segment_table.h"
 
-#include <leveldb/iterator.h>
-#include <leveldb/options.h>
-
 #include <algorithm>
 #include <optional>
 #include <utility>
 
-#include "base/check.h"
+#include "base/byte_codec.h"
 #include "base/hash64.h"
 #include "kv/record/record.h"
 #include "server/storage/store/key_list.h"
 #include "server/storage/store/read_with_retries.h"
-#include "server/storage/store/table_block.h"
 #include "server/storage/store/table_index.h"
 
 namespace pintle::server::storage {
 namespace {
 
 constexpr uint64_t kMaxForeignExtraBytes = uint64_t{64} << 20;
+constexpr uint64_t kMaxReadAheadBytes = uint64_t{64} << 10;
 constexpr char kOutOfPlace[] = "a record is out of place";
 constexpr char kRecordsMissing[] = "records are missing";
-
-std::string_view ViewOf(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
-leveldb::Slice SliceOf(std::string_view view) { return {view.data(), view.size()}; }
-
-std::optional<kv::Revision> RevisionIn(kv::RevisionSpan span, const leveldb::Slice& key) {
-  const std::optional<kv::RecordId> id = kv::ParseRecordKey(ViewOf(key));
-  return id && span.Contains(id->revision) ? std::optional(id->revision) : std::nullopt;
-}
+constexpr char kBadBlock[] = "block checksum mismatch";
 
 }  // namespace
 
-SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info,
-                           leveldb::Cache* blocks)
+// Moves forward through the records. Each move returns false at the end, and at damage.
+class SegmentTable::Cursor {
+ public:
+  explicit Cursor(const SegmentTable& table) : table_(table), blocks_(table.blocks_) {}
+
+  // A read may take the blocks up to this one along.
+  void ReadAheadTo(size_t block) { read_ahead_to_ = block; }
+
+  // To the first record of `block`.
+  bool Enter(size_t block) {
+    error_.clear();
+    block_ = block;
+    if (block >= blocks_.size()) return false;
+    const std::string_view bytes = Read(block);
+    if (!error_.empty()) return false;
+    if (!entries_.Open(bytes) || !entries_.Next()) return Fail(kBadBlock);
+    if (!TakeRevision()) return false;
+    // A block's checksum does not cover its position.
+    const bool in_place =
+        revision_ <= blocks_[block].last && (block == 0 || revision_ > blocks_[block - 1].last);
+    return in_place || Fail(kOutOfPlace);
+  }
+  bool Next() {
+    if (entries_.Next()) return TakeRevision();
+    return entries_.is_complete() ? Enter(block_ + 1) : Fail(kBadBlock);
+  }
+  // To the first record that is not before `revision`, whose place is in `block`.
+  bool Seek(size_t block, kv::Revision revision) {
+    bool found = (block_ != kNone && block <= block_) || Enter(block);
+    while (found && revision_ < revision) found = Next();
+    return found;
+  }
+
+  size_t block() const { return block_; }
+  kv::Revision revision() const { return revision_; }
+  std::string_view key() const { return entries_.key(); }
+  std::string_view value() const { return entries_.value(); }
+  // Of the move that has failed; empty: it has reached the end.
+  const std::string& error() const { return error_; }
+
+ private:
+  static constexpr size_t kNone = SIZE_MAX;
+
+  bool Fail(std::string_view error) {
+    error_ = error;
+    return false;
+  }
+  bool TakeRevision() {
+    const std::optional<kv::RecordId> id = kv::ParseRecordKey(entries_.key());
+    if (!id || id->revision < table_.info_.first || id->revision > table_.info_.last)
+      return Fail(kOutOfPlace);
+    revision_ = id->revision;
+    return true;
+  }
+
+  // Short if the file is.
+  std::string_view Read(size_t block) {
+    const BlockPlace& place = blocks_[block];
+    if (place.bytes == 0) return {};
+    if (place.offset < read_offset_ || place.end() > read_offset_ + read_.size()) {
+      uint64_t end = place.end();
+      for (size_t next = block + 1; next <= read_ahead_to_ && next < blocks_.size(); ++next) {
+        if (blocks_[next].offset != end || blocks_[next].end() > place.offset + kMaxReadAheadBytes)
+          break;
+        end = blocks_[next].end();
+      }
+      ReadFrom(place, end - place.offset);
+    }
+    return read_.substr(place.offset - read_offset_, place.bytes);
+  }
+  void ReadFrom(const BlockPlace& place, size_t bytes) {
+    if (capacity_ < bytes) buffer_ = std::make_unique_for_overwrite<char[]>(capacity_ = bytes);
+    const File& file = *table_.file_;
+    absl::StatusOr<size_t> got = file.ReadAt(place.offset, bytes, buffer_.get());
+    // A bad sector must not cost the blocks before it.
+    if (!got.ok()) got = ReadWithRetries(file, place.offset, place.bytes, buffer_.get());
+    if (!got.ok()) error_ = std::string(got.status().message());
+    read_offset_ = place.offset;
+    read_ = {buffer_.get(), got.ok() ? *got : 0};
+  }
+
+  const SegmentTable& table_;
+  const std::span<const BlockPlace> blocks_;
+  size_t read_ahead_to_ = 0;
+  std::unique_ptr<char[]> buffer_;
+  size_t capacity_ = 0;
+  std::string_view read_;  // in buffer_
+  uint64_t read_offset_ = 0;
+  size_t block_ = kNone;
+  BlockReader entries_;
+  kv::Revision revision_;
+  std::string error_;
+};
+
+SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info)
     : file_(std::move(file)), info_(info) {
   const std::string footer = ReadOrZeros(info.file_bytes - kFooterBytes, kFooterBytes);
   if (base::Hash64(footer, 0) == info.footer_hash) {
-    index_error_ = OpenTable(info.file_bytes, blocks);
+    blocks_ = ReadIndex(footer);
+    if (!blocks_.empty()) return;
+    index_error_ = "its index is unreadable";
   } else {
     index_error_ = file_ ? "its footer does not match the manifest" : kFileMissing;
   }
-  if (index_error_.empty()) return;
   const uint64_t size = file_ ? file_->Size().value_or(0) : 0;
   std::string bytes = ReadOrZeros(0, std::min(size, info.file_bytes + kMaxForeignExtraBytes));
   // As after a restore by hand. It may have the same revisions, and other records.
@@ -51,49 +135,17 @@ SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info,
     bytes.clear();
   }
   bytes.resize(std::min<uint64_t>(bytes.size(), info.file_bytes));
-  rebuilt_index_ = RebuildTableIndex(bytes, info);
-  OpenTable(info.file_bytes + rebuilt_index_.size(), blocks);
-  PINTLE_CHECK(table_ != nullptr, "a rebuilt index is well-formed");
+  blocks_ = RebuildTableIndex(bytes, info);
 }
 
-// Returns the error.
-std::string SegmentTable::OpenTable(uint64_t bytes, leveldb::Cache* blocks) {
-  leveldb::Options options;
-  options.paranoid_checks = true;
-  options.block_cache = blocks;
-  leveldb::Table* table = nullptr;
-  const leveldb::Status status = leveldb::Table::Open(options, this, bytes, &table);
-  table_.reset(table);
-  return status.ok() ? "" : status.ToString();
-}
-
-leveldb::Status SegmentTable::Read(uint64_t offset, size_t size, leveldb::Slice* result,
-                                   char* scratch) const {
-  *result = {};
-  if (offset >= info_.file_bytes) {
-    const size_t from = std::min<uint64_t>(offset - info_.file_bytes, rebuilt_index_.size());
-    *result = {scratch, rebuilt_index_.copy(scratch, size, from)};
-    return leveldb::Status::OK();
-  }
-  if (file_ == nullptr) return leveldb::Status::OK();
-  const absl::StatusOr<size_t> got = ReadWithRetries(*file_, offset, size, scratch);
-  if (!got.ok()) return leveldb::Status::IOError(std::string(got.status().message()));
-  *result = {scratch, *got};
-  // An open table reads only data blocks.
-  if (table_ != nullptr && IsMisplaced(ViewOf(*result), offset))
-    return leveldb::Status::Corruption(kOutOfPlace);
-  return leveldb::Status::OK();
-}
-
-// A block's checksum does not cover its position, and an iterator would pass the records that
-// belong there without an error. LevelDB reports a bad checksum itself.
-bool SegmentTable::IsMisplaced(std::string_view block, uint64_t offset) const {
-  if (const auto first = FirstRevisionOfBlock(block);
-      first && *first >= info_.first && *first <= info_.last) {
-    const kv::InlineRecordKey key(*first, /*tombstone=*/false);
-    if (table_->ApproximateOffsetOf(SliceOf(key.view())) == offset) return false;
-  }
-  return HasValidChecksum(block);
+std::vector<BlockPlace> SegmentTable::ReadIndex(std::string_view footer) const {
+  base::ByteReader handles(footer);
+  uint64_t meta = 0, meta_bytes = 0, index = 0, index_bytes = 0;
+  for (uint64_t* number : {&meta, &meta_bytes, &index, &index_bytes}) handles.TakeVarint(*number);
+  if (file_ == nullptr || index_bytes > info_.file_bytes) return {};
+  std::string block(index_bytes + kBlockTrailerBytes, '\0');
+  if (!ReadWithRetries(*file_, index, block.size(), block.data()).ok()) return {};
+  return ParseIndexBlock(block, meta);
 }
 
 std::string SegmentTable::ReadOrZeros(uint64_t offset, size_t size) const {
@@ -104,36 +156,57 @@ std::string SegmentTable::ReadOrZeros(uint64_t offset, size_t size) const {
   return bytes;
 }
 
-// The iterator skips a corrupt block, and only its status tells.
-std::unique_ptr<leveldb::Iterator> SegmentTable::Seek(std::string_view key, bool fill_cache) const {
-  leveldb::ReadOptions options;
-  options.verify_checksums = true;
-  options.fill_cache = fill_cache;
-  std::unique_ptr<leveldb::Iterator> at(table_->NewIterator(options));
-  at->Seek(SliceOf(key));
-  return at;
+size_t SegmentTable::BlockOf(kv::Revision revision) const {
+  return std::ranges::lower_bound(blocks_, revision, {}, &BlockPlace::last) - blocks_.begin();
 }
 
-absl::Status SegmentTable::Scan(kv::RevisionSpan span, bool fill_cache, Visit visit) const {
-  const bool whole = span.first == info_.first && span.last == info_.last;
-  const kv::InlineRecordKey first(span.first, /*tombstone=*/false);
-  const std::unique_ptr<leveldb::Iterator> at = Seek(first.view(), fill_cache);
-  for (uint64_t records = 1; at->Valid() && at->status().ok(); at->Next(), ++records) {
-    const std::optional<kv::Revision> revision = RevisionIn({span.first, info_.last}, at->key());
-    if (!revision) return absl::DataLossError(kOutOfPlace);
-    if (*revision > span.last) return absl::OkStatus();
-    if (whole && *revision == span.last && records != info_.records) break;
-    if (!visit(*revision, ViewOf(at->key()), ViewOf(at->value())) || *revision == span.last)
-      return absl::OkStatus();
-    span.first = kv::RevisionAfter(*revision);
-  }
+absl::Status SegmentTable::ErrorOf(const Cursor& failed) const {
   if (!has_own_index()) return absl::DataLossError(index_error_);
-  return absl::DataLossError(at->status().ok() ? kRecordsMissing : at->status().ToString());
+  return absl::DataLossError(failed.error().empty() ? kRecordsMissing : failed.error());
 }
 
-void SegmentTable::Prefetch(std::string_view key) const {
-  constexpr size_t kUsualBlockBytes = size_t{8} << 10;  // Scan reads the rest of a larger one
-  if (file_) file_->Prefetch(table_->ApproximateOffsetOf(SliceOf(key)), kUsualBlockBytes);
+absl::Status SegmentTable::Scan(kv::RevisionSpan span, Visit visit) const {
+  const bool whole = span.first == info_.first && span.last == info_.last;
+  Cursor at(*this);
+  at.ReadAheadTo(BlockOf(span.last));
+  uint64_t records = 1;
+  for (bool more = at.Seek(BlockOf(span.first), span.first); more; more = at.Next(), ++records) {
+    const kv::Revision revision = at.revision();
+    if (revision < span.first) return absl::DataLossError(kOutOfPlace);
+    if (revision > span.last) return absl::OkStatus();
+    if (whole && revision == span.last && records != info_.records) break;
+    if (!visit(revision, at.key(), at.value()) || revision == span.last) return absl::OkStatus();
+    span.first = kv::RevisionAfter(revision);
+  }
+  return ErrorOf(at);
+}
+
+absl::Status SegmentTable::Find(std::span<kv::RecordSlot* const>& wanted) const {
+  Cursor at(*this);
+  while (!wanted.empty()) {
+    size_t block = BlockOf(wanted.front()->revision);
+    size_t last = block, adjacent = 1;
+    for (; adjacent < wanted.size() && last < blocks_.size(); ++adjacent) {
+      const kv::Revision revision = wanted[adjacent]->revision;
+      if (revision <= blocks_[last].last) continue;
+      if (last + 1 == blocks_.size() || revision > blocks_[last + 1].last) break;
+      ++last;
+    }
+    at.ReadAheadTo(last);
+    for (; adjacent > 0; --adjacent, wanted = wanted.subspan(1)) {
+      kv::RecordSlot& slot = *wanted.front();
+      if (block < last && slot.revision > blocks_[block].last) ++block;
+      if (!at.Seek(block, slot.revision)) return ErrorOf(at);
+      if (at.revision() == slot.revision) slot.Fill(at.key(), base::SharedBytes(at.value()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void SegmentTable::Prefetch(kv::Revision revision) const {
+  const size_t block = BlockOf(revision);
+  if (block < blocks_.size() && blocks_[block].bytes > 0)
+    file_->Prefetch(blocks_[block].offset, blocks_[block].bytes);
 }
 
 void SegmentTable::FindHoles(SegmentDamage& damage) const {
@@ -143,25 +216,18 @@ void SegmentTable::FindHoles(SegmentDamage& damage) const {
   };
   kv::Revision next = info_.first;
   uint64_t readable = 0;
-  bool in_hole = false, in_order = true;
-  std::unique_ptr<leveldb::Iterator> at = Seek("", /*fill_cache=*/false);
-  for (; at->Valid(); at->Next()) {
-    const std::optional<kv::Revision> revision = RevisionIn(all, at->key());
-    if (!revision || !at->status().ok()) {
-      note(at->status().ok() ? kOutOfPlace : at->status().ToString());
-      in_hole = true;
-    }
-    if (!revision) continue;
-    in_order = *revision >= next;
-    if (!in_order) break;
-    if (in_hole && *revision > next) damage.holes.push_back({next, kv::RevisionBefore(*revision)});
-    next = kv::RevisionAfter(*revision);
-    ++readable;
-    if (!std::exchange(in_hole, false)) continue;
-    at = Seek(at->key().ToString(), /*fill_cache=*/false);  // an iterator keeps its first error
-    if (!at->Valid()) break;
+  bool in_order = true;
+  Cursor at(*this);
+  at.ReadAheadTo(blocks_.size());
+  for (size_t block = 0; in_order && block < blocks_.size(); block = at.block() + 1) {
+    bool more = at.Enter(block);
+    if (more && block > 0 && at.revision() > next)
+      damage.holes.push_back({next, kv::RevisionBefore(at.revision())});
+    for (; more && at.revision() >= next; more = at.Next(), ++readable)
+      next = kv::RevisionAfter(at.revision());
+    in_order = !more;
+    note(at.error());
   }
-  if (!at->status().ok()) note(at->status().ToString());
   if (next <= info_.last) damage.holes.push_back({next, info_.last});
   // A block stems from another file of these revisions, so it is unknown where records are missing.
   if (!in_order || readable > info_.records || (readable < info_.records) == damage.holes.empty()) {

@@ -1,66 +1,65 @@
-// SegmentTable: one open segment file, read with leveldb::Table. It knows nothing of dead records.
+// SegmentTable: one open segment file, with its index in memory. It knows nothing of dead records.
 //
 // A failed read is repeated before it counts, and a damaged index is rebuilt in memory.
 // Threads: any. Errors: DATA_LOSS with the reason alone; the caller names the file.
 #pragma once
 
-#include <leveldb/env.h>
-#include <leveldb/table.h>
-
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "kv/record/gap.h"
 #include "server/storage/file_system.h"
 #include "server/storage/store/segment.h"
 #include "server/storage/store/segment_damage.h"
-
-namespace leveldb {
-class Cache;
-}  // namespace leveldb
+#include "server/storage/store/table_block.h"
 
 namespace pintle::server::storage {
 
 // Read, not mapped: mapped pages would count as this process's memory.
-class SegmentTable final : private leveldb::RandomAccessFile {
+class SegmentTable {
  public:
   static constexpr size_t kFooterBytes = 48;
   static constexpr char kFileMissing[] = "the file is missing or cannot be opened";
 
-  // `file` is null if it is missing; `blocks` may be null.
-  SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info, leveldb::Cache* blocks);
+  // `file` is null if it is missing.
+  SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info);
 
-  bool has_own_index() const { return rebuilt_index_.empty(); }
+  bool has_own_index() const { return index_error_.empty(); }
 
   // Calls `visit` for the records in `span`, which lies within the segment, until it returns false.
   using Visit =
       absl::FunctionRef<bool(kv::Revision revision, std::string_view key, std::string_view value)>;
-  absl::Status Scan(kv::RevisionSpan span, bool fill_cache, Visit visit) const;
-  void Prefetch(std::string_view key) const;
+  absl::Status Scan(kv::RevisionSpan span, Visit visit) const;
+  // Fills those of `wanted` that exist. They ascend, and lie within the segment. Adjacent blocks
+  // take one read. After an error, `wanted` begins with the record that is unreadable.
+  absl::Status Find(std::span<kv::RecordSlot* const>& wanted) const;
+  void Prefetch(kv::Revision revision) const;
 
   // Reads the whole file. Null: it is intact.
   std::unique_ptr<SegmentDamage> Survey() const;
 
  private:
-  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result,
-                       char* scratch) const override;
+  class Cursor;
+
   // With zeros for what is unreadable.
   std::string ReadOrZeros(uint64_t offset, size_t size) const;
-  std::string OpenTable(uint64_t bytes, leveldb::Cache* blocks);
-  std::unique_ptr<leveldb::Iterator> Seek(std::string_view key, bool fill_cache) const;
-  bool IsMisplaced(std::string_view block, uint64_t offset) const;
+  std::vector<BlockPlace> ReadIndex(std::string_view footer) const;
+  // The number of blocks if it lies behind them all.
+  size_t BlockOf(kv::Revision revision) const;
+  absl::Status ErrorOf(const Cursor& failed) const;
   void FindHoles(SegmentDamage& damage) const;
 
   const std::unique_ptr<File> file_;
   const SegmentInfo info_;
   std::string index_error_;
-  std::string rebuilt_index_;  // read as if it followed the file
-  std::unique_ptr<leveldb::Table> table_;
+  std::vector<BlockPlace> blocks_;
 };
 
 }  // namespace pintle::server::storage

@@ -28,6 +28,13 @@ kv::Revision RevisionFrom(std::string_view bound) {
 
 }  // namespace
 
+absl::StatusOr<std::string> GetRecord(const kv::BackendReader& reader, const kv::RecordId& id) {
+  kv::RecordSlot slot{.revision = id.revision};
+  PINTLE_RETURN_IF_ERROR(reader.GetRecords({&slot, 1}));
+  if (slot.value != nullptr && slot.tombstone == id.tombstone) return std::string(*slot.value);
+  return kv::KeyNotFound(kv::RecordKey(id.revision, id.tombstone));
+}
+
 absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
   const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
   if (!id) {
@@ -36,16 +43,26 @@ absl::StatusOr<std::string> StoreContents::Get(std::string_view key) const {
     if (changed->second == nullptr) return kv::KeyNotFound(key);
     return std::string(*changed->second);
   }
-  if (const kv::EncodedKeyValue value = buffer.Find(*id)) return std::string(*value);
-  const Segment* const segment = SegmentOf(*segments, id->revision);
-  if (segment == nullptr) return kv::KeyNotFound(key);
-  return files->Get(*segment, key, id->revision);
+  return GetRecord(*this, *id);
+}
+
+absl::Status StoreContents::GetRecords(std::span<kv::RecordSlot> slots) const {
+  buffer.Fill(slots);
+  while (!slots.empty()) {
+    size_t count = 1;
+    if (const Segment* const segment = SegmentOf(*segments, slots.front().revision)) {
+      while (count < slots.size() && slots[count].revision <= segment->file->last) ++count;
+      PINTLE_RETURN_IF_ERROR(files->GetRecords(*segment, slots.first(count)));
+    }
+    slots = slots.subspan(count);
+  }
+  return absl::OkStatus();
 }
 
 void StoreContents::Prefetch(std::string_view key) const {
   const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
   const Segment* const segment = id ? SegmentOf(*segments, id->revision) : nullptr;
-  if (segment != nullptr) files->Prefetch(*segment, key);
+  if (segment != nullptr) files->Prefetch(*segment, id->revision);
 }
 
 absl::Status StoreContents::Scan(

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -18,10 +19,14 @@
 
 namespace pintle::server::storage {
 
+// BackendReader::Get of a record, for a reader that has its own GetRecords.
+absl::StatusOr<std::string> GetRecord(const kv::BackendReader& reader, const kv::RecordId& id);
+
 struct StoreContents : kv::BackendReader {
   explicit StoreContents(const SegmentFiles& segment_files) : files(&segment_files) {}
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  absl::Status GetRecords(std::span<kv::RecordSlot> slots) const override;
   void Prefetch(std::string_view key) const override;
   absl::Status Scan(
       std::string_view first, std::string_view last,

@@ -1,7 +1,5 @@
 #include "server/storage/store/table_block.h"
 
-#include <snappy.h>
-
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -81,6 +79,15 @@ std::string_view UncompressHead(std::string_view bytes, BlockHead& head) {
   return {head.data(), size};
 }
 
+// The last revision whose key is not above `bound`, which LevelDB may have cut short.
+kv::Revision LastRevisionUpTo(std::string_view bound) {
+  if (const std::optional<kv::RecordId> id = kv::ParseRecordKey(bound)) return id->revision;
+  std::array<char, kv::RecordKeyBytes(/*tombstone=*/false)> padded{};
+  bound.copy(padded.data(), padded.size());
+  const std::optional<kv::RecordId> above = kv::ParseRecordKey({padded.data(), padded.size()});
+  return above ? kv::RevisionBefore(above->revision) : kv::kLastRevision;
+}
+
 }  // namespace
 
 std::optional<kv::Revision> FirstRevisionOfBlock(std::string_view bytes) {
@@ -122,35 +129,67 @@ bool HasValidChecksum(std::string_view block) {
   return stored == MaskedBlockCrc(block.substr(0, covered));
 }
 
-void AppendBlockTrailer(std::string& plain_block) {
-  plain_block.push_back('\0');
-  base::AppendFixed32(plain_block, MaskedBlockCrc(plain_block));
+bool BlockReader::Open(std::string_view block) {
+  offset_ = key_size_ = 0;
+  is_complete_ = false;
+  if (!HasValidChecksum(block)) return false;
+  block.remove_suffix(kBlockTrailerBytes);
+  plain_ = IsPlainBlock(block) ? block : std::string_view();
+  return !plain_.empty() || decoder_.Start(block);
+}
+
+std::string_view BlockReader::Ahead(size_t bytes) {
+  if (!plain_.empty()) return plain_.substr(offset_);
+  return decoder_.DecodeUpTo(offset_ + bytes) ? decoder_.output().substr(offset_) : "";
+}
+
+bool BlockReader::Next() {
+  const std::string_view head = Ahead(sizeof(BlockHead));
+  base::ByteReader reader(head);
+  BlockEntry entry;
+  if (!entry.Take(reader)) {
+    is_complete_ = offset_ > 0 && head.starts_with(std::string_view("\0\0\0\0", 4));
+    return false;
+  }
+  if (entry.shared > key_size_) return false;
+  key_size_ = entry.shared + entry.key_rest.copy(&key_[entry.shared], entry.key_rest.size());
+  offset_ += head.size() - reader.rest().size();
+  value_ = Ahead(entry.value_bytes).substr(0, entry.value_bytes);
+  offset_ += value_.size();
+  return value_.size() == entry.value_bytes;
+}
+
+std::vector<BlockPlace> ParseIndexBlock(std::string_view block, uint64_t data_bytes) {
+  std::vector<BlockPlace> places;
+  BlockReader entries;
+  if (!entries.Open(block)) return {};
+  for (BlockPlace previous; entries.Next(); previous = places.back()) {
+    BlockPlace& place = places.emplace_back(BlockPlace{.last = LastRevisionUpTo(entries.key())});
+    base::ByteReader handle(entries.value());
+    if (!handle.TakeVarint(place.offset) || !handle.TakeVarint(place.bytes) ||
+        place.offset != previous.end() || place.bytes > data_bytes || place.last <= previous.last)
+      return {};
+    place.bytes += kBlockTrailerBytes;
+  }
+  if (!entries.is_complete() || places.back().end() > data_bytes) return {};
+  places.shrink_to_fit();
+  return places;
 }
 
 std::optional<BlockRecords> RecordsOfBlock(std::string_view block, const VisitRecord& visit) {
-  if (!HasValidChecksum(block)) return std::nullopt;
-  block.remove_suffix(kBlockTrailerBytes);
-  std::string plain, key;
-  if (!IsPlainBlock(block)) {
-    if (!snappy::IsValidCompressedBuffer(block.data(), block.size())) return std::nullopt;
-    snappy::Uncompress(block.data(), block.size(), &plain);
-    block = plain;
-  }
   BlockRecords records;
-  base::ByteReader reader(block);
-  for (BlockEntry entry; entry.Take(reader);) {
-    std::string_view value;
-    if (entry.shared > key.size() || !reader.TakeBytes(entry.value_bytes, value))
-      return std::nullopt;
+  BlockReader entries;
+  if (!entries.Open(block)) return std::nullopt;
+  while (entries.Next()) {
     // The last key of an index block is no record's.
-    const auto id = kv::ParseRecordKey(key.erase(entry.shared).append(entry.key_rest));
+    const auto id = kv::ParseRecordKey(entries.key());
     if (!id || id->revision <= records.span.last) return std::nullopt;
     if (records.count++ == 0) records.span.first = id->revision;
     records.span.last = id->revision;
-    records.bytes += key.size() + value.size();
-    if (visit) visit(key, value);
+    records.bytes += entries.key().size() + entries.value().size();
+    if (visit) visit(entries.key(), entries.value());
   }
-  return records.count > 0 ? std::optional(records) : std::nullopt;
+  return entries.is_complete() ? std::optional(records) : std::nullopt;
 }
 
 }  // namespace pintle::server::storage

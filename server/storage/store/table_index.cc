@@ -108,15 +108,8 @@ void VisitIntactRecords(std::string_view file, const VisitRecord& visit) {
     RecordsOfBlock(block.stored, visit);
 }
 
-std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info) {
-  std::string index, restarts;
-  const auto add = [&](kv::Revision last, const std::string& handle) {
-    const std::string key = kv::RecordKey(last, /*tombstone=*/true);
-    base::AppendFixed32(restarts, static_cast<uint32_t>(index.size()));
-    for (const size_t number : {size_t{0}, key.size(), handle.size()})
-      base::AppendVarint(index, number);
-    index.append(key).append(handle);
-  };
+std::vector<BlockPlace> RebuildTableIndex(std::string_view file, const SegmentInfo& info) {
+  std::vector<BlockPlace> index;
   const std::vector<FoundBlock> blocks = WithoutOverlaps(FindBlocks(file, {info.first, info.last}));
   const bool complete = HoldAllRecords(blocks, info);
   const FoundBlock* previous = nullptr;
@@ -126,17 +119,11 @@ std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info) {
     const kv::Revision next =
         previous != nullptr ? kv::RevisionAfter(previous->span.last) : info.first;
     if (!complete && !adjoins && next < block.span.first)
-      add(kv::RevisionBefore(block.span.first), /*handle=*/"");  // LevelDB reports it as corrupt
-    add(block.span.last, BlockHandleOf(block.offset, block.stored.size() - kBlockTrailerBytes));
+      index.push_back({.last = kv::RevisionBefore(block.span.first)});
+    index.push_back({block.span.last, block.offset, block.stored.size()});
     previous = &block;
   }
-  index += restarts;
-  base::AppendFixed32(index, static_cast<uint32_t>(restarts.size() / sizeof(uint32_t)));
-  // The first handle is that of the meta blocks, which are read only for a filter.
-  const std::string footer =
-      FooterOf(BlockHandleOf(0, 0) + BlockHandleOf(info.file_bytes, index.size()));
-  AppendBlockTrailer(index);
-  return index + footer;
+  return index;
 }
 
 }  // namespace pintle::server::storage

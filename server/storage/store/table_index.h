@@ -2,17 +2,16 @@
 // or the footer would cost the whole segment. Layout: LevelDB's doc/table_format.md. Pure.
 #pragma once
 
-#include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/storage/store/segment.h"
 #include "server/storage/store/table_block.h"
 
 namespace pintle::server::storage {
 
-// An index block and a footer that, placed at `info.file_bytes`, make a table of the intact blocks
-// in `file`. Wherever records may be missing before one of them, reading the table fails.
-std::string RebuildTableIndex(std::string_view file, const SegmentInfo& info);
+// The intact blocks in `file`, and a lost one wherever records may be missing before one of them.
+std::vector<BlockPlace> RebuildTableIndex(std::string_view file, const SegmentInfo& info);
 
 // Needs neither the index nor the manifest.
 void VisitIntactRecords(std::string_view file, const VisitRecord& visit);

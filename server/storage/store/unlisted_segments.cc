@@ -48,7 +48,7 @@ absl::StatusOr<std::map<std::string, kv::Revision>> UnlistedSegmentsIn(
   if (!manifest.ok()) return paths;
   PINTLE_ASSIGN_OR_RETURN(const auto unlisted,
                           FindUnlistedSegments(files, directory, *manifest->segments));
-  const SegmentFiles names(files, directory, /*max_open_files=*/0, /*block_cache_bytes=*/0);
+  const SegmentFiles names(files, directory, /*max_open_files=*/0);
   for (const auto& [number, last] : unlisted) paths[names.PathOf(number)] = last;
   return paths;
 }

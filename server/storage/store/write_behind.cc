@@ -156,6 +156,20 @@ absl::StatusOr<std::string> WriteBehind::Get(std::string_view key) const {
   return waiting ? ValueOf(*waiting, key) : backend_->Get(key);
 }
 
+absl::Status WriteBehind::GetRecords(std::span<kv::RecordSlot> slots) const {
+  {
+    const base::MutexLock lock(mutex_);
+    IndexWaiting();
+    for (kv::RecordSlot& slot : newest_.empty() ? slots.first(0) : slots) {
+      for (const bool tombstone : {false, true}) {
+        const auto found = newest_.find(kv::InlineRecordKey(slot.revision, tombstone).view());
+        if (found != newest_.end()) slot.Fill(found->first, found->second->value);
+      }
+    }
+  }
+  return backend_->GetRecords(slots);
+}
+
 absl::Status WriteBehind::Scan(std::string_view first, std::string_view last,
                                const Visit& visit) const {
   Batches waiting;

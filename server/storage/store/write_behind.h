@@ -19,6 +19,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,7 @@ class WriteBehind final : public kv::Backend, public Rewritable {
   }
   absl::Status TakeBatch(kv::BackendBatch&& batch) override;
   absl::StatusOr<std::string> Get(std::string_view key) const override;
+  absl::Status GetRecords(std::span<kv::RecordSlot> slots) const override;
   void Prefetch(std::string_view key) const override { backend_->Prefetch(key); }
   absl::Status Scan(
       std::string_view first, std::string_view last,
@@ -91,7 +93,7 @@ class WriteBehind final : public kv::Backend, public Rewritable {
 
   mutable base::Mutex mutex_;                       // held for a few words
   std::deque<Item> items_ ABSL_GUARDED_BY(mutex_);  // oldest first
-  // The newest of each key in the first indexed_ items. Get brings it up to date, since most
+  // The newest of each key in the first indexed_ items. A read brings it up to date, since most
   // batches are written before anybody misses the value cache.
   mutable absl::flat_hash_map<std::string_view, const kv::BackendBatch::Op*> newest_
       ABSL_GUARDED_BY(mutex_);

@@ -66,7 +66,7 @@ int64_t ReadThrough(ValueCache& cache, int64_t first, int64_t count) {
     if (cache.Get({main, 0}) != nullptr) {
       ++hits;
     } else {
-      cache.Offer({main, 0}, Pair());
+      cache.Offer(std::array{RecordSlot{{main, 0}, Pair()}});
     }
   }
   return hits;
@@ -104,7 +104,7 @@ TEST(ValueCache, ThreadsGetOnlyWhatWasStoredAndNotErased) {
       const auto action = random() % 8;
       if (action == 0) Erase(cache, revision);
       if (action == 1) Put(cache, revision, value);
-      if (action == 2 || action == 3) cache.Offer(revision, value);
+      if (action == 2 || action == 3) cache.Offer(std::array{RecordSlot{revision, value}});
       if (action <= 3) {
         stored[index] = action != 0;
       } else if (const EncodedKeyValue hit = cache.Get(revision)) {
