@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/small_file.h"
 #include "base/status_macros.h"
 #include "bench/load/runner.h"
 #include "bench/load/trouble.h"
@@ -130,6 +131,26 @@ void AddWatchAndLeaseFlags(CLI::App& app, Options& options) {
   app.add_flag("--lease-keys", options.lease_keys, "Attach one key to each lease");
 }
 
+void AddKeyAndValueFlags(CLI::App& app, Options& options) {
+  app.add_option("--keys", options.keys, "Size of the key space")->capture_default_str();
+  app.add_option("--fill", options.fill, "Puts before the run (range: at least one per key)");
+  CLI::Option* const size =
+      app.add_option("--value-bytes", options.value_bytes, "Size of each random value in bytes")
+          ->capture_default_str();
+  app.add_option_function<std::string>(
+         "--value-file",
+         [&options](const std::string& path) {
+           absl::StatusOr<std::string> bytes = base::ReadSmallFile(path);
+           if (!bytes.ok()) throw CLI::ValidationError(std::string(bytes.status().message()));
+           options.value_template = *std::move(bytes);
+         },
+         "Use this file as the value, with new hexadecimal identifiers in each put")
+      ->excludes(size);
+  app.add_flag("--serializable", options.serializable, "range: use serializable (local) reads");
+  app.add_option("--limit", options.range_limit, "range: keys per page")->capture_default_str();
+  app.add_flag("--closed-range", options.closed_range, "range: end each range after --limit keys");
+}
+
 void AddPacingFlags(CLI::App& app, Options& options) {
   app.add_option("--total", options.total, "Measure this many requests, without a warm-up");
   app.add_flag("--wait", options.wait, "Print \"ready\" after the setup and wait for Enter");
@@ -162,12 +183,7 @@ int Main(int argc, char** argv) {
   app.add_option("--seconds", seconds, "Measurement duration in seconds")->capture_default_str();
   app.add_option("--warmup", warmup, "Warm-up duration in seconds")->capture_default_str();
   AddPacingFlags(app, options);
-  app.add_option("--keys", options.keys, "Size of the key space")->capture_default_str();
-  app.add_option("--fill", options.fill, "Puts before the run (range: at least one per key)");
-  app.add_option("--value-bytes", options.value_bytes, "Size of each random value in bytes")
-      ->capture_default_str();
-  app.add_flag("--serializable", options.serializable, "range: use serializable (local) reads");
-  app.add_option("--limit", options.range_limit, "range: keys per page")->capture_default_str();
+  AddKeyAndValueFlags(app, options);
   AddWatchAndLeaseFlags(app, options);
   app.add_option("--while", options.trouble, "Measure again under this background load")
       ->check(CLI::IsMember(Trouble::Kinds()));

@@ -26,8 +26,10 @@ struct Options {
   int64_t keys = 10000;  // size of the key space
   int64_t fill = 0;      // puts made before the run, over the keys in turn
   size_t value_bytes = 256;
+  std::string value_template;    // not empty: values are made from it (scripts.h)
   bool serializable = false;     // range
   int64_t range_limit = 1;       // range: keys per answer (1: a point read)
+  bool closed_range = false;     // range: it ends after those keys, so nothing more is counted
   int watchers = 1000;           // watch
   int watch_connections = 1;     // watch: streams, one per connection
   bool prev_kv_watch = false;    // on all keys, as kube-apiserver's watch cache has

@@ -155,7 +155,7 @@ void Runner::RunTotal() {
 }
 
 absl::Status Runner::Fill() {
-  Values values(options_.value_bytes, options_.seed);
+  Values values(options_, options_.seed);
   filled_revisions_.resize(static_cast<size_t>(std::min(options_.fill, options_.keys)));
   return CallAll(
       "keys", options_.fill, "/etcdserverpb.KV/Put",
@@ -172,7 +172,7 @@ absl::Status Runner::GrantLeases() {
       CallAll("leases", options_.leases, "/etcdserverpb.Lease/LeaseGrant",
               [&](int64_t i) { return LeaseGrantMessage(i + 1, options_.lease_ttl_seconds); }));
   if (!options_.lease_keys) return absl::OkStatus();
-  Values values(options_.value_bytes, options_.seed);
+  Values values(options_, options_.seed);
   return CallAll("leased keys", options_.leases, "/etcdserverpb.KV/Put", [&](int64_t i) {
     return LeasePutMessage(absl::StrCat("/leased/", i), values.Next(), i + 1);
   });

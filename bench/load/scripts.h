@@ -1,7 +1,7 @@
 // The workloads, as scripts of single clients.
 //
-// Keys look like Kubernetes' (/registry/pods/<namespace>/<name>, about 50 bytes); values are random
-// bytes, different in every put, so that compression can flatter nobody.
+// Keys look like Kubernetes' (/registry/pods/<namespace>/<name>, about 50 bytes); values differ in
+// every put.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <random>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "bench/load/options.h"
 #include "bench/load/runner.h"
@@ -17,16 +18,24 @@ namespace pintle::bench {
 
 std::string KeyName(int64_t i);
 
-// Incompressible values without the cost of drawing each byte: slices of one random block, their
-// first bytes a count.
+// Values that cost about one copy each. Without a template they are slices of one random block, and
+// do not compress. A template gets new identifiers (runs of hexadecimal digits) in each value, and
+// compresses as before: identifiers that were equal stay equal.
 class Values {
  public:
-  Values(size_t bytes, uint64_t seed);
+  Values(const Options& options, uint64_t seed);
   std::string Next();
 
  private:
+  struct Identifier {
+    size_t offset = 0;
+    size_t size = 0;
+  };
+
   size_t bytes_;
   std::mt19937_64 random_;
+  std::string_view template_;  // of the options
+  std::vector<Identifier> identifiers_;
   std::string block_;
 };
 
