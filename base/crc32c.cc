@@ -1,5 +1,9 @@
 #include "base/crc32c.h"
 
+#if defined(__x86_64__)
+#include <wmmintrin.h>
+#endif
+
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -46,26 +50,60 @@ uint32_t ExtendByTable(uint32_t crc, std::string_view bytes) {
 }
 
 #if defined(__x86_64__)
+constexpr size_t kLaneBytes = 256;
+
+uint64_t CrcWordAt(const char* place) {
+  uint64_t word = 0;
+  std::memcpy(&word, place, sizeof(word));
+  return word;
+}
+
+// Appends so many zeros to a checksum. The product and its reduction add 33 to the exponent.
+template <size_t kBytes>
+__attribute__((target("sse4.2,pclmul"))) uint64_t ShiftCrc(uint64_t crc) {
+  constexpr uint32_t kFactor = [] {
+    uint32_t power = uint32_t{1} << 31;
+    for (size_t i = 0; i < 8 * kBytes - 33; ++i)
+      power = (power >> 1) ^ (kReversedPolynomial & -(power & 1));
+    return power;
+  }();
+  const __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128(static_cast<int64_t>(crc)),
+                                               _mm_cvtsi64_si128(kFactor), 0);
+  return __builtin_ia32_crc32di(0, static_cast<uint64_t>(_mm_cvtsi128_si64(product)));
+}
+
+// The instruction takes three cycles, and one can start in each. Leaves the last bytes.
+__attribute__((target("sse4.2,pclmul"))) uint32_t ExtendInThreeLanes(uint32_t crc,
+                                                                     std::string_view& bytes) {
+  for (; bytes.size() >= 3 * kLaneBytes; bytes.remove_prefix(3 * kLaneBytes)) {
+    uint64_t first = crc, second = 0, third = 0;
+#pragma GCC unroll 8
+    for (const char* at = bytes.data(); at != bytes.data() + kLaneBytes; at += 8) {
+      first = __builtin_ia32_crc32di(first, CrcWordAt(at));
+      second = __builtin_ia32_crc32di(second, CrcWordAt(at + kLaneBytes));
+      third = __builtin_ia32_crc32di(third, CrcWordAt(at + 2 * kLaneBytes));
+    }
+    crc = static_cast<uint32_t>(ShiftCrc<2 * kLaneBytes>(first) ^ ShiftCrc<kLaneBytes>(second) ^
+                                third);
+  }
+  return crc;
+}
+
 __attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t crc,
                                                                std::string_view bytes) {
   const char* at = bytes.data();
   size_t left = bytes.size();
   uint64_t wide = crc;
-  const auto word_at = [](const char* place) {
-    uint64_t word = 0;
-    std::memcpy(&word, place, sizeof(word));
-    return word;
-  };
   for (; left >= 64; at += 64, left -= 64) {
 #pragma GCC unroll 8
-    for (size_t i = 0; i < 64; i += 8) wide = __builtin_ia32_crc32di(wide, word_at(at + i));
+    for (size_t i = 0; i < 64; i += 8) wide = __builtin_ia32_crc32di(wide, CrcWordAt(at + i));
   }
   // Most inputs are short, so their ends take no loop.
 #pragma GCC unroll 3
   for (size_t step = 32; step >= 8; step /= 2) {
     if ((left & step) == 0) continue;
 #pragma GCC unroll 4
-    for (size_t i = 0; i < step; i += 8) wide = __builtin_ia32_crc32di(wide, word_at(at + i));
+    for (size_t i = 0; i < step; i += 8) wide = __builtin_ia32_crc32di(wide, CrcWordAt(at + i));
     at += step;
   }
   crc = static_cast<uint32_t>(wide);
@@ -87,6 +125,8 @@ uint32_t ExtendCrc32c(uint32_t crc, std::string_view bytes) {
   crc = ~crc;
 #if defined(__x86_64__)
   const bool has_instruction = __builtin_cpu_supports("sse4.2") != 0;
+  if (bytes.size() >= 3 * kLaneBytes && has_instruction && __builtin_cpu_supports("pclmul") != 0)
+    crc = ExtendInThreeLanes(crc, bytes);
   return ~(has_instruction ? ExtendByInstruction(crc, bytes) : ExtendByTable(crc, bytes));
 #else
   return ~ExtendByTable(crc, bytes);
