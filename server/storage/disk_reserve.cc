@@ -93,8 +93,8 @@ class DiskReserve::RetryingFile final : public File {
     for (const std::string_view piece : pieces) bytes += piece.size();
     return files_.Retry(bytes, [&] { return inner_->WriteAt(offset, pieces); });
   }
-  absl::Status WriteZeros(uint64_t offset, size_t size) override {
-    return files_.Retry(size, [&] { return inner_->WriteZeros(offset, size); });
+  absl::Status WriteUncached(uint64_t offset, std::string_view bytes) override {
+    return files_.Retry(bytes.size(), [&] { return inner_->WriteUncached(offset, bytes); });
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {

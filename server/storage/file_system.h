@@ -36,10 +36,14 @@ class File {
   // Writes the pieces behind each other, beginning at `offset`; a hole before it reads as zeros.
   // All, or an error after an unknown part. FAILED_PRECONDITION on a file opened for reading.
   virtual absl::Status WriteAt(uint64_t offset, std::span<const std::string_view> pieces) = 0;
-  // Zeros, at most kMostZeros and all of one page or more, that will be written over but hardly
-  // read: they may pass the system's cache by.
+  // As WriteAt, for bytes that will be synced but hardly read. If their address, offset and size
+  // are multiples of 4096, they may bypass the page cache, and this call then waits for the disk.
+  virtual absl::Status WriteUncached(uint64_t offset, std::string_view bytes) {
+    return WriteAt(offset, std::span(&bytes, 1));
+  }
+  // The same of zeros, at most kMostZeros.
   static constexpr size_t kMostZeros = size_t{512} << 10;
-  virtual absl::Status WriteZeros(uint64_t offset, size_t size);
+  absl::Status WriteZeros(uint64_t offset, size_t size);
   // Reads up to `size` bytes into `out`, and says how many: fewer only at the end of the file.
   virtual absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const = 0;
   // Has the system start reading these bytes into its cache. A hint.

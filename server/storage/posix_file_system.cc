@@ -12,7 +12,6 @@
 #include <climits>
 #include <cstring>
 #include <filesystem>
-#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -102,14 +101,21 @@ class PosixFile final : public File {
     return absl::OkStatus();
   }
 
-  absl::Status WriteZeros(uint64_t offset, size_t size) override {
-    if (!past_cache_) past_cache_.emplace(open(path_.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
-    if (past_cache_->get() >= 0 && offset % kPageBytes == 0 && size % kPageBytes == 0) {
+  // Not through a second descriptor: the file may have been renamed.
+  absl::Status WriteUncached(uint64_t offset, std::string_view bytes) override {
+    const auto address = reinterpret_cast<uintptr_t>(bytes.data());
+    if (writable_ && syncs_ == Syncs::kAsAsked &&
+        (address | offset | bytes.size()) % kPageBytes == 0 &&
+        fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0) {
       const ssize_t written =
-          pwrite(past_cache_->get(), kZeros.data(), size, static_cast<off_t>(offset));
-      if (written == static_cast<ssize_t>(size)) return absl::OkStatus();
+          pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+      const int error = written < 0 ? errno : 0;
+      if (fcntl(fd_.get(), F_SETFL, 0) != 0) return FromErrno("fcntl", path_);
+      if (std::cmp_equal(written, bytes.size())) return absl::OkStatus();
+      // EINVAL: the file system wants another alignment.
+      if (error != 0 && error != EINVAL && error != EINTR) return FromError(error, "write", path_);
     }
-    return File::WriteZeros(offset, size);  // which also knows what is wrong
+    return File::WriteUncached(offset, bytes);
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {
@@ -169,7 +175,6 @@ class PosixFile final : public File {
   }
 
   const Descriptor fd_;
-  std::optional<Descriptor> past_cache_;  // once zeros are written
   const std::string path_;
   const bool writable_;
   const Syncs syncs_;
@@ -320,8 +325,7 @@ class PosixFileSystem final : public FileSystem {
 }  // namespace
 
 absl::Status File::WriteZeros(uint64_t offset, size_t size) {
-  const std::string_view zeros(kZeros.data(), size);
-  return WriteAt(offset, std::span(&zeros, 1));
+  return WriteUncached(offset, {kZeros.data(), size});
 }
 
 std::unique_ptr<FileSystem> MakePosixFileSystem(Syncs syncs) {

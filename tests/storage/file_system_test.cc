@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <array>
 #include <filesystem>
 #include <string>
 
@@ -47,6 +48,20 @@ class FileSystemTest : public ::testing::TestWithParam<bool> {
 
 INSTANTIATE_TEST_SUITE_P(Disks, FileSystemTest, ::testing::Bool(),
                          [](const auto& disk) { return disk.param ? "Posix" : "Memory"; });
+
+TEST_P(FileSystemTest, UncachedWritesMixWithOthersAndFollowARename) {
+  alignas(4096) static std::array<char, 8192> pages;
+  pages.fill('u');
+  const auto file = files_->OpenForWrite(root_ + "/old").value();
+  ASSERT_TRUE(files_->Rename(root_ + "/old", root_ + "/new").ok());
+  Write(root_ + "/old", "another");
+  Write(root_ + "/new", std::string(3 * 4096, 'c'));
+  ASSERT_TRUE(file->WriteUncached(4096, {pages.data(), pages.size()}).ok());
+  ASSERT_TRUE(file->WriteUncached(3 * 4096, "odd").ok() && file->Sync().ok());
+  EXPECT_TRUE(files_->ReadWhole(root_ + "/new").value() ==
+              std::string(4096, 'c') + std::string(8192, 'u') + "odd");
+  EXPECT_EQ(files_->ReadWhole(root_ + "/old").value(), "another");
+}
 
 TEST_P(FileSystemTest, WritesReadBackAndHolesAreZeros) {
   const std::string path = root_ + "/file";

@@ -17,6 +17,9 @@ namespace {
 
 constexpr size_t kLargestBatchBytes = size_t{256} << 20;
 constexpr size_t kLargestBufferBytes = size_t{8} << 20;  // kept between batches
+// The page cache would allocate, clear and fill each page of a batch, only to write it at once.
+// tcmalloc aligns a buffer of this size to a page.
+constexpr size_t kMinUncachedBytes = size_t{32} << 10;
 constexpr uint64_t kPreparedAhead = 2;  // bytes of the next segment for each that this one has
 
 // Half as large again, in whole pages: what is made ahead shares the disk with the log.
@@ -304,8 +307,11 @@ absl::Status Wal::Write(const BatchHead& made, std::span<const raft::Entry> entr
   const std::string_view piece = buffer_;
   base::FaultPoint("wal.before_write");
   const auto start = std::chrono::steady_clock::now();
-  absl::Status written = segment_->WriteAt(end_.offset, std::span(&piece, 1));
-  stats_.writes.Observe(absl::FromChrono(std::chrono::steady_clock::now() - start));
+  const bool uncached = sync && piece.size() >= kMinUncachedBytes;
+  absl::Status written = uncached ? segment_->WriteUncached(end_.offset, piece)
+                                  : segment_->WriteAt(end_.offset, std::span(&piece, 1));
+  const auto took = std::chrono::steady_clock::now() - start;
+  stats_.writes.Observe(absl::FromChrono(took));
   base::FaultPoint("wal.after_write");
   if (absl::IsResourceExhausted(written)) {
     segment_bytes_ = 0;  // a part of it may be there: a new segment will make that irrelevant
@@ -320,13 +326,14 @@ absl::Status Wal::Write(const BatchHead& made, std::span<const raft::Entry> entr
     raft::Index& largest = segments_.back().largest_index;
     largest = std::max(largest, entries.back().id.index);
   }
-  if (sync) PINTLE_RETURN_IF_ERROR(SyncAndCount());
+  // An uncached write has done a part of the sync's waiting, by which operators judge the disk.
+  if (sync) PINTLE_RETURN_IF_ERROR(SyncAndCount(uncached ? took : std::chrono::nanoseconds()));
   hard_state_ = head.hard_state;
   return absl::OkStatus();
 }
 
-absl::Status Wal::SyncAndCount() {
-  const auto start = std::chrono::steady_clock::now();
+absl::Status Wal::SyncAndCount(std::chrono::nanoseconds waited) {
+  const auto start = std::chrono::steady_clock::now() - waited;
   base::FaultPoint("wal.before_sync");
   const absl::Status synced = segment_->Sync();
   if (!synced.ok()) {  // for want of room too: what was lost is not known

@@ -24,6 +24,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -142,7 +143,7 @@ class Wal {
   absl::Status MakeRoom(size_t bytes);
   absl::Status Write(const BatchHead& head, std::span<const raft::Entry> entries, bool sync);
   absl::Status DropSegments(size_t count);
-  absl::Status SyncAndCount();
+  absl::Status SyncAndCount(std::chrono::nanoseconds waited);
   absl::Status Final(const absl::Status& status);
   raft::Term TermAt(raft::Index index) const;
   void NoteEntries(std::span<const raft::Entry> entries);
