@@ -55,11 +55,12 @@ void DiskSpace::Measure(bool with_store_files) {
   }
   const std::string store_folder = deps_.data_dir.store_folder();
   free_space_.Look({deps_.data_dir.log_folder(), store_folder}, write_failed());
-  const uint64_t free = deps_.files.FreeBytes(store_folder).value_or(UINT64_MAX);
+  const bool nearly_full =
+      !free_space_.ample() && deps_.files.FreeBytes(store_folder).value_or(UINT64_MAX) <
+                                  kNearlyFullFactor * options.least_room_bytes;
   if (options.archive_feed != nullptr) options.archive_feed->LimitHeld(deps_.store.size_bytes());
   kv::KeptRevisions::Expire(*deps_.store.view(), absl::ToUnixSeconds(deps_.clock.Now()));
-  deps_.frozen_readers.EndHoarders(deps_.clock.Now(), deps_.store.size_bytes(),
-                                   free < kNearlyFullFactor * options.least_room_bytes);
+  deps_.frozen_readers.EndHoarders(deps_.clock.Now(), deps_.store.size_bytes(), nearly_full);
 }
 
 }  // namespace pintle::server::replica
