@@ -30,6 +30,7 @@ pintle_library(pintle_net
     io/byte_queue.cc
     io/cpu_meter.cc
     io/dial.cc
+    io/edge_wait.cc
     io/event_loop.cc
     io/guarded_executor.cc
     io/listen.cc

@@ -7,6 +7,8 @@
 #include <future>
 #include <utility>
 
+#include "base/check.h"
+
 namespace pintle::net {
 namespace {
 
@@ -33,12 +35,15 @@ class EventLoop::LoopTimer final : public Executor::Timer, public base::Pooled<L
   TimerMap::iterator at_;
 };
 
+EventLoop::EventLoop() {
+  PINTLE_CHECK(poller_ready_.is_registered(), "cannot watch an epoll instance");
+}
+
 EventLoop::~EventLoop() {
   Stop();
   DropWork();
   poller_.Clear();
   DropTasks();
-  poller_ready_.release();  // the poller closes it
 }
 
 void EventLoop::Post(absl::AnyInvocable<void()> work) {
@@ -93,18 +98,17 @@ void EventLoop::DropTasks() {
 
 void EventLoop::PollSoon() {
   if (poll_posted_) return;
-  if (poller_.has_queued()) {
+  if (poller_.has_more()) {
     poll_posted_ = true;
     asio::post(io_, [this] {
       poll_posted_ = false;
       Poll();
     });
   } else if (!std::exchange(poll_armed_, true)) {
-    poller_ready_.async_wait(asio::posix::descriptor_base::wait_read,
-                             [this](const asio::error_code& error) {
-                               poll_armed_ = false;
-                               if (error != asio::error::operation_aborted) Poll();
-                             });
+    poller_ready_.Wait([this] {
+      poll_armed_ = false;
+      Poll();
+    });
   }
 }
 
@@ -199,9 +203,15 @@ void EventLoop::Run() {
     const Clock::time_point until = Clock::now() + kMostTime;
     for (int i = 0; i < kMostHandlers && io_.poll_one() > 0 && Clock::now() < until; ++i) {
     }
-    Turn turn(*this);
-    more = before_waiting_();
+    // The second call mostly finds nothing, and the loop can wait without asking the kernel first.
+    more = RunBeforeWaiting();
+    more = more && RunBeforeWaiting();
   }
+}
+
+bool EventLoop::RunBeforeWaiting() {
+  const Turn turn(*this);
+  return before_waiting_();
 }
 
 void EventLoop::Start() {

@@ -9,7 +9,6 @@
 
 #include <array>
 #include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
@@ -26,6 +25,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/pool.h"
+#include "net/io/edge_wait.h"
 #include "net/io/executor.h"
 #include "net/io/poller.h"
 
@@ -48,7 +48,7 @@ class EventLoop final : public Executor {
  public:
   static constexpr size_t kReadBufferBytes = size_t{64} << 10;
 
-  EventLoop() = default;
+  EventLoop();
   ~EventLoop() override;
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
@@ -124,6 +124,7 @@ class EventLoop final : public Executor {
   };
 
   void Run();
+  bool RunBeforeWaiting();
   void RunPosted();
   void RunTasks();
   void DropTasks();
@@ -161,7 +162,7 @@ class EventLoop final : public Executor {
   asio::io_context io_{
       1};  // destroyed first but for the next two: its handlers may still touch the members above
   asio::steady_timer timer_{io_};
-  asio::posix::stream_descriptor poller_ready_{io_, poller_.descriptor()};
+  EdgeWait poller_ready_{io_, poller_.descriptor()};
 };
 
 }  // namespace pintle::net

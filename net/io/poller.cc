@@ -60,6 +60,7 @@ void Poller::Again(int socket) {
 void Poller::Dispatch(std::chrono::nanoseconds limit) {
   std::array<epoll_event, kMaxEvents> events;  // NOLINT(*-member-init): written before it is read
   const int count = epoll_wait(epoll_, events.data(), kMaxEvents, 0);
+  left_events_ = count == kMaxEvents;
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];
     slots_[static_cast<size_t>(event.data.fd)].events |= event.events;

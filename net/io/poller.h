@@ -35,7 +35,7 @@ class Poller {
   Poller(const Poller&) = delete;
   Poller& operator=(const Poller&) = delete;
 
-  // Readable when Dispatch has something to do, other than what Again has queued.
+  // Gets new input whenever Dispatch has more to do than has_more tells.
   int descriptor() const { return epoll_; }
 
   // Keeps `target` alive until Remove. False: the kernel has no room for it.
@@ -49,7 +49,7 @@ class Poller {
 
   // Gives the ready sockets one turn each, or as many as fit into `limit`.
   void Dispatch(std::chrono::nanoseconds limit);
-  bool has_queued() const { return !queue_.empty(); }
+  bool has_more() const { return left_events_ || !queue_.empty(); }
 
  private:
   struct Slot {
@@ -61,6 +61,7 @@ class Poller {
   const int epoll_;
   std::vector<Slot> slots_;  // by descriptor
   base::Ring<int> queue_;
+  bool left_events_ = false;  // in the kernel, which does not report them again
 };
 
 }  // namespace pintle::net

@@ -1,5 +1,9 @@
 // Executor, as IoThreads makes it.
+#include "net/io/event_loop.h"
+
 #include <gtest/gtest.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <thread>
@@ -31,6 +35,28 @@ TEST(EventLoop, RunsPostedWorkInOrderOfEachPoster) {
   left.Wait();
   EXPECT_TRUE(in_order);
   EXPECT_FALSE(executor.OnThread());
+}
+
+// More than one epoll_wait returns, and no later event tells of the rest.
+TEST(EventLoop, ServesEverySocketOfOneBurst) {
+  struct Reader final : Pollable {
+    explicit Reader(BlockingCounter& its_left) : left(its_left) {}
+    void OnReady(Events) override { left.DecrementCount(); }
+    BlockingCounter& left;
+  };
+  constexpr int kSockets = 300;
+  BlockingCounter left(kSockets);
+  std::vector<int> sockets;
+  EventLoop loop;
+  for (int i = 0; i < kSockets; ++i) {
+    sockets.push_back(eventfd(1, EFD_CLOEXEC));
+    ASSERT_TRUE(loop.poller().Add(sockets.back(), std::make_shared<Reader>(left)));
+  }
+  loop.PollSoon();
+  loop.Start();
+  left.Wait();
+  loop.Stop();
+  for (const int socket : sockets) close(socket);
 }
 
 TEST(EventLoop, RunsTasksInOrderOfEachPoster) {
