@@ -44,6 +44,7 @@ pintle_sources(pintle_member
     membership/timeline.cc
     peers/asio_peer_contacts.cc
     peers/asio_peer_transport.cc
+    peers/frugal_reader.cc
     peers/peer_address.cc
     peers/peer_dial.cc
     peers/peer_frame.cc

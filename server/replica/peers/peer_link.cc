@@ -31,18 +31,9 @@ void Configure(PeerStream::Socket& socket) {
   (void)setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &limit, sizeof limit);
 }
 
-// TLS makes a record, and a system call, of each buffer that it gets.
-void JoinFrames(std::vector<std::string>& frames) {
-  constexpr size_t kJoinedBytes = size_t{64} << 10;
-  size_t kept = 0;
-  for (size_t i = 1; i < frames.size(); ++i) {
-    if (frames[kept].size() + frames[i].size() <= kJoinedBytes) {
-      frames[kept] += frames[i];
-    } else if (++kept != i) {
-      frames[kept] = std::move(frames[i]);
-    }
-  }
-  frames.resize(kept + 1);
+// The most that one write takes. Asio's default would split a batch into pieces of 64 KiB.
+size_t NextWriteBytes(const asio::error_code& error, size_t /*written*/) {
+  return error ? 0 : size_t{256} << 10;
 }
 
 }  // namespace
@@ -317,11 +308,10 @@ void PeerLink::Flush() {
   }
   if (frames->empty()) return;
   writing_ = true;
-  if (connection_->stream.secure()) JoinFrames(*frames);
   std::vector<asio::const_buffer> buffers;
   buffers.reserve(frames->size());
   for (const auto& frame : *frames) buffers.push_back(asio::buffer(frame));
-  asio::async_write(connection_->stream, buffers,
+  asio::async_write(connection_->stream, buffers, NextWriteBytes,
                     [self = shared_from_this(), connection = connection_, frames](
                         const asio::error_code& error, size_t count) {
                       self->counters_->sent_bytes += count;
