@@ -121,7 +121,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     auto cached = page_.cached.begin();
     for (const kv::EncodedKeyValue& encoded : page_.pairs) {
       if (encoded == nullptr) {
-        body_->AddCached(*cached++);
+        body_->AddCached((cached++)->item);
         continue;
       }
       kv::KeyValueView pair;

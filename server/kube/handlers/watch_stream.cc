@@ -234,7 +234,8 @@ void WatchStream::Pump() {
 
 void WatchStream::PumpInitial() {
   waiting_ = true;
-  reader_.Read({initial_rest_, initial_revision_, initial_slice_},
+  reader_.Read({initial_rest_, initial_revision_, initial_slice_, INT64_MAX,
+                initial_messages_ == nullptr ? nullptr : initial_messages_->Finder()},
                [self = shared_from_this()](const Result<SelectedPage>& page) {
                  self->waiting_ = false;
                  if (self->finished_) return;
@@ -247,15 +248,21 @@ void WatchStream::PumpInitial() {
 
 void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0, bytes = 0;
-  for (const kv::EncodedKeyValue& each : page.pairs) bytes += each->size();
+  for (const kv::EncodedKeyValue& each : page.pairs) bytes += each == nullptr ? 0 : each->size();
+  for (const SelectedPage::Cached& each : page.cached) bytes += each.item->size();
   if (!socket_) unsent_.reserve(std::min(bytes, kMaxUnsentBytes) * 9 / 8);
-  for (; sent < page.pairs.size() && !HasEnough(); ++sent) {
-    kv::KeyValueView pair;
-    kv::ParseKeyValue(*page.pairs[sent], pair);
-    SendInitial(pair);
+  kv::KeyValueView pair;
+  for (auto cached = page.cached.begin(); sent < page.pairs.size() && !HasEnough(); ++sent) {
+    if (page.pairs[sent] == nullptr) {
+      pair.key = cached->key;
+      SendInitialMessage(*(cached++)->item);
+    } else {
+      kv::ParseKeyValue(*page.pairs[sent], pair = {});
+      SendInitial(pair);
+    }
     if (finished_) return;
-    initial_rest_.key = kv::KeyAfter(pair.key);
   }
+  if (sent > 0) initial_rest_.key = kv::KeyAfter(pair.key);
   call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
   // What a turn cannot send would be read twice.
   const int64_t fitting =
@@ -277,8 +284,12 @@ void WatchStream::SendInitial(const kv::KeyValueView& pair) {
     return SendUnshared("ADDED", pair, std::exchange(first_frame_, false));
   const Result<kv::EncodedKeyValue> message = initial_messages_->Of(pair);
   if (!message.ok()) return SendError(message.error());
+  SendInitialMessage(**message);
+}
+
+void WatchStream::SendInitialMessage(std::string_view message) {
   std::string own;
-  AppendProtobufEvent("ADDED", initial_messages_->envelope_head(), **message,
+  AppendProtobufEvent("ADDED", initial_messages_->envelope_head(), message,
                       socket_ ? own : unsent_);
   Send(std::move(own));
 }

@@ -54,6 +54,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void ConvertAndSend(watch::Batch batch);
   void Rest();
   void SendInitial(const kv::KeyValueView& pair);
+  void SendInitialMessage(std::string_view message);
   void SendEvent(const watch::Delivered& delivered);
   void SendBookmark(int64_t revision, bool ends_initial);
   void SendProgress();

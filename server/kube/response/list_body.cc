@@ -174,10 +174,7 @@ class ProtobufList final : public ListBody {
     return Done{};
   }
 
-  FindCached CachedItems() const override {
-    return
-        [this](std::string_view key, int64_t revision) { return messages_.Cached(key, revision); };
-  }
+  FindCached CachedItems() const override { return messages_.Finder(); }
 
   void AddCached(const kv::EncodedKeyValue& message) override {
     text_ += kItemTag;

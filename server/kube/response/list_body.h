@@ -36,7 +36,7 @@ class ListBody {
   virtual void Begin(size_t size) = 0;
   // `pair` lies in `encoded`.
   virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
-  // Finds finished items for as long as this lives. Null: this encoding caches none.
+  // Finds finished items. Null: this encoding caches none.
   virtual FindCached CachedItems() const { return nullptr; }
   virtual void AddCached(const kv::EncodedKeyValue& /*item*/) {}
   // `metadata`: the list's.

@@ -26,8 +26,10 @@ ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& for
       seed_(base::Hash64(StrCat(resource.group_version(), kind_), 0)),
       kept_(kept) {}
 
-kv::EncodedKeyValue ObjectMessages::Cached(std::string_view key, int64_t mod_revision) const {
-  return kept_.Get(CacheSlot(seed_, key, mod_revision));
+FindCached ObjectMessages::Finder() const {
+  return [&kept = kept_, seed = seed_](std::string_view key, int64_t mod_revision) {
+    return kept.Get(CacheSlot(seed, key, mod_revision));
+  };
 }
 
 Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,

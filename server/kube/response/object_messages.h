@@ -18,6 +18,7 @@
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/response/object_text.h"
+#include "server/kube/selection/selected_page.h"
 
 namespace pintle::server::kube {
 
@@ -31,8 +32,8 @@ class ObjectMessages {
   // wanted, or 0 if the object is new.
   Result<kv::EncodedKeyValue> Of(const kv::KeyValueView& pair,
                                  std::optional<int64_t> replaced = std::nullopt);
-  // Null if that version is not in the cache.
-  kv::EncodedKeyValue Cached(std::string_view key, int64_t mod_revision) const;
+  // Finds the messages that are in the cache.
+  FindCached Finder() const;
   std::string envelope_head() const { return ProtobufEnvelopeHead(api_version_, kind_); }
   // As Of, in its envelope.
   Result<std::string> EnvelopeOf(const kv::KeyValueView& pair,

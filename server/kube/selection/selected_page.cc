@@ -56,12 +56,16 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& v
                                       const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
   // Any of them may match, and what lies behind the page must not be read.
-  const size_t count = std::min(candidates.sorted.size(), wanted);
-  std::vector<kv::EncodedKeyValue> cached(count);
+  std::vector<kv::EncodedKeyValue> cached(std::min(candidates.sorted.size(), wanted));
   std::vector<std::string_view> keys;
-  for (size_t i = 0; i < count; ++i) {
-    cached[i] = CachedForm(candidates.sorted[i], revision, find_cached);
-    if (cached[i] == nullptr) keys.emplace_back(candidates.sorted[i].key);
+  size_t count = 0;
+  for (size_t bytes = 0; count < cached.size() && bytes < kMaxPageBytes; ++count) {
+    cached[count] = CachedForm(candidates.sorted[count], revision, find_cached);
+    if (cached[count] == nullptr) {
+      keys.emplace_back(candidates.sorted[count].key);
+    } else {
+      bytes += cached[count]->size();
+    }
   }
   const auto stored = view.At(revision).Find(keys, kMaxPageBytes);
   if (!stored.ok()) return FromMember(stored.status(), false);
@@ -70,7 +74,7 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& v
   for (auto next = stored->begin(); seen < count; ++seen) {
     if (cached[seen] != nullptr) {
       page.pairs.emplace_back();
-      page.cached.push_back(std::move(cached[seen]));
+      page.cached.push_back({candidates.sorted[seen].key, std::move(cached[seen])});
     } else if (next == stored->end()) {
       break;
     } else if (const kv::EncodedKeyValue& pair = *next++) {  // else created after the revision

@@ -24,7 +24,11 @@ struct SelectedPage {
   // Each can be parsed, and is not encrypted. Null stands for the next one of `cached`.
   std::vector<kv::EncodedKeyValue> pairs;
   std::optional<std::string> next_key;  // where the next page starts; nullopt: this is the last
-  std::vector<kv::EncodedKeyValue> cached{};
+  struct Cached {
+    std::string key;
+    kv::EncodedKeyValue item;
+  };
+  std::vector<Cached> cached{};
 };
 
 // Both stop after `wanted` matches, and fail at an object that cannot be read.

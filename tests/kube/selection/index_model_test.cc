@@ -253,7 +253,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       EXPECT_LE(page->pairs.size(), wanted);
       auto cached = page->cached.begin();
       for (const kv::EncodedKeyValue& pair : page->pairs)
-        found.push_back(pair == nullptr ? std::string(**cached++) : EntryOf(pair));
+        found.push_back(pair == nullptr ? std::string(*(cached++)->item) : EntryOf(pair));
       if (!page->next_key || rest.single()) break;
       rest.key = *page->next_key;
     }
