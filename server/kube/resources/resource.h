@@ -181,6 +181,8 @@ struct Resource {
   // Server-side printing. `row` gives one cell per column.
   std::vector<Column> columns;
   std::function<std::vector<Json>(const Json& object, absl::Time now)> row;
+  // The dotted paths that `row` reads, so that a large table parses no others. Empty: any.
+  std::vector<std::string_view> row_reads;
 
   // Field selector paths beyond metadata.name and metadata.namespace, and how to read them.
   std::vector<FieldLabel> field_labels;

@@ -18,8 +18,7 @@ namespace pintle::server::kube {
 class ObjectText {
  public:
   // `now`: for the ages in a table. Both outlive this.
-  ObjectText(const Resource& resource, const ResponseForm& form, absl::Time now)
-      : resource_(resource), form_(form), now_(now), cut_(resource) {}
+  ObjectText(const Resource& resource, const ResponseForm& form, absl::Time now);
 
   // As one of a list.
   Result<Done> AppendItem(const kv::KeyValueView& pair, std::string& out) const;
@@ -34,11 +33,13 @@ class ObjectText {
 
  private:
   Result<Done> AppendMetadata(const kv::KeyValueView& pair, std::string& out) const;
+  Result<Done> AppendRow(const kv::KeyValueView& pair, std::string& out) const;
 
   const Resource& resource_;
   const ResponseForm& form_;
   const absl::Time now_;
   const StoredCut cut_;
+  JsonProjection cell_part_;  // Resource::row_reads
 };
 
 }  // namespace pintle::server::kube

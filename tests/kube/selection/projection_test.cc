@@ -131,18 +131,41 @@ TEST(Projection, KeepsTheEdgesOfTheNodeGraph) {
   }
 }
 
+void ExpectRowOfWholeDocument(const Resource& resource, const std::string& value,
+                              IncludeObject included) {
+  const ResponseForm form{.transform = Transform::kTable, .include_object = included};
+  const kv::KeyValueView pair{.key = "k", .mod_revision = 7, .value = value, .lease = {}};
+  const absl::Time now = absl::FromUnixSeconds(1'800'000'000);
+  std::string row;
+  ASSERT_TRUE(ObjectText(resource, form, now).AppendItem(pair, row).ok());
+  EXPECT_EQ(Json::parse(row), TableRow(resource, form, *DecodeStored(resource, pair), now));
+}
+
 TEST(Projection, TableRowsEqualThoseOfWholeDocuments) {
   std::mt19937 random(1);
-  const ResponseForm form{.transform = Transform::kTable};
   for (const Resource& resource : AllResources()) {
     if (resource.row == nullptr || resource.storage_prefix.empty()) continue;
-    const std::string value = ThinnedValue(resource, FilledObject(resource), random);
-    const kv::KeyValueView pair{.key = "k", .mod_revision = 7, .value = value, .lease = {}};
-    std::string row;
-    ASSERT_TRUE(ObjectText(resource, form, absl::UnixEpoch()).AppendItem(pair, row).ok());
-    EXPECT_EQ(row,
-              Dump(TableRow(resource, form, *DecodeStored(resource, pair), absl::UnixEpoch())));
+    SCOPED_TRACE(resource.qualified());
+    ExpectRowOfWholeDocument(resource, ThinnedValue(resource, FilledObject(resource), random),
+                             static_cast<IncludeObject>(random() % 3));
   }
+}
+
+// With the values on which the cells depend.
+TEST(Projection, KeepsWhatAPodsCellsRead) {
+  const Resource& pods = *FindResource("", "v1", "pods");
+  const Json pod = Json::parse(R"({"kind":"Pod",
+    "metadata":{"name":"p","creationTimestamp":"2027-01-01T00:00:00Z","deletionTimestamp":"2027-01-02T00:00:00Z"},
+    "spec":{"containers":[{"name":"c"}],"initContainers":[{"name":"i","restartPolicy":"Always"}],
+            "nodeName":"n","readinessGates":[{"conditionType":"Ready"}]},
+    "status":{"phase":"Failed","reason":"NodeLost","nominatedNodeName":"m","podIP":"10.0.0.1",
+      "podIPs":[{"ip":"10.0.0.2"}],
+      "conditions":[{"type":"PodScheduled","reason":"SchedulingGated"},{"type":"Ready","status":"True"}],
+      "initContainerStatuses":[{"name":"i","started":true,"ready":true,"restartCount":2}],
+      "containerStatuses":[{"ready":true,"restartCount":1,"state":{"running":{}}}]}})");
+  std::mt19937 random(1);
+  for (int round = 0; round < 300; ++round)
+    ExpectRowOfWholeDocument(pods, ThinnedValue(pods, pod, random), IncludeObject::kMetadata);
 }
 
 TEST(Projection, MetadataEndsAnywhereInTheValue) {

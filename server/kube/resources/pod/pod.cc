@@ -227,6 +227,7 @@ Resource PodRow() {
   };
   row.columns = PodColumns();
   row.row = PodCells;
+  row.row_reads = PodCellPaths();
   row.field_labels = {SpecLabel("nodeName"),
                       {"spec.host", SpecLabel("nodeName").value, {"spec.nodeName"}},
                       SpecLabel("restartPolicy"),

@@ -166,6 +166,27 @@ std::vector<Column> PodColumns() {
           WideColumn("Readiness Gates", "string", "Additional readiness conditions.")};
 }
 
+std::vector<std::string_view> PodCellPaths() {
+  return {"metadata.creationTimestamp",
+          "metadata.deletionTimestamp",
+          "metadata.name",
+          "spec.containers.name",
+          "spec.initContainers.name",
+          "spec.initContainers.restartPolicy",
+          "spec.nodeName",
+          "spec.readinessGates",
+          "status.conditions.reason",
+          "status.conditions.status",
+          "status.conditions.type",
+          "status.containerStatuses",
+          "status.initContainerStatuses",
+          "status.nominatedNodeName",
+          "status.phase",
+          "status.podIP",
+          "status.podIPs",
+          "status.reason"};
+}
+
 std::vector<Json> PodCells(const Json& pod, absl::Time now) {
   const PodSummary summary = Summarize(pod);
   std::string restarts = std::to_string(summary.restarts);

@@ -10,5 +10,6 @@ namespace pintle::server::kube {
 
 std::vector<Column> PodColumns();
 std::vector<Json> PodCells(const Json& pod, absl::Time now);
+std::vector<std::string_view> PodCellPaths();  // all that it reads
 
 }  // namespace pintle::server::kube
