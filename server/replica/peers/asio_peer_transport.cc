@@ -1,6 +1,8 @@
 #include "server/replica/peers/asio_peer_transport.h"
 
+#include <fcntl.h>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -74,6 +76,31 @@ absl::Status ListenOnFile(SocketAcceptor& acceptor, const PeerAddress& address) 
   if (error) return ListenError(address, "bind", error);
   acceptor.listen(asio::socket_base::max_listen_connections, error);
   return error ? ListenError(address, "listen", error) : absl::OkStatus();
+}
+
+// Linux closes a killed process's sockets from the highest descriptor down. The peers must learn of
+// it before thousands of clients, whose reconnections take the cores that the rest needs.
+// `socket` has no pending operation. After a failure it stays where it is.
+template <typename Socket>
+void MoveAboveClients(Socket& socket) {
+  constexpr rlim_t kMaxDescriptors = 65536;  // the kernel's table takes 8 bytes for each
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur < 4 * kMostSessions) return;
+  const auto lowest =
+      static_cast<int>(std::min(limit.rlim_cur, kMaxDescriptors) - 2 * kMostSessions);
+  if (socket.native_handle() >= lowest) return;
+  asio::error_code error;
+  const auto protocol = socket.local_endpoint(error).protocol();
+  const int file = error ? -1 : fcntl(socket.native_handle(), F_DUPFD_CLOEXEC, lowest);
+  if (file < 0) return;
+  Socket moved(socket.get_executor());
+  moved.assign(protocol, file, error);
+  if (error) {
+    close(file);
+    return;
+  }
+  close(socket.release(error));  // Asio's close would leave it in the epoll set, as it has a copy
+  socket = std::move(moved);
 }
 
 void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t max_bytes,
@@ -168,6 +195,9 @@ void AsioPeerTransport::Accept(Acceptor& acceptor) {
       [this, &acceptor](const asio::error_code& error, PeerStream::Socket socket) {
         if (!open_) return;
         if (!error) {
+          // Not at the start: the larger table takes milliseconds, which a lone member can save.
+          MoveAboveClients(acceptor.acceptor);
+          MoveAboveClients(socket);
           Welcome(std::move(socket), acceptor.address.tls);
           return Accept(acceptor);
         }

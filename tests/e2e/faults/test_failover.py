@@ -3,10 +3,12 @@
 One client (tests/e2e/writer.cc) puts one key after another; the gap is from the signal to the next acknowledged put.
 PINTLE_KILLS=50 gives the figure of the record; the test itself does a few and allows for a slow machine."""
 
+import contextlib
 import os
 import signal
 import statistics
 import time
+from pathlib import Path
 
 from tests.e2e.faults.writer import Writer, WriterTest
 from tests.lib.deadline import DEADLINE
@@ -55,6 +57,19 @@ class FailoverTest(WriterTest):
     def test_killed_leader(self):
         gaps = self.run_round(signal.SIGKILL, KILLS)
         self.assertLess(statistics.median(gaps), MEDIAN_LIMIT)
+
+    def test_peer_sockets_have_the_highest_descriptors(self):
+        """Linux closes those first after a kill, so that the peers do not wait for thousands of clients' sockets."""
+        process = Path(f"/proc/{self.cluster.members[self.cluster.leader()].pid()}")
+        rows = [line.split() for line in (process / "net/tcp").read_text().splitlines()[1:]]
+        ports = {f"socket:[{row[9]}]": int(row[1].split(":")[1], 16) for row in rows}
+        found = {"peer": [], "client": []}
+        for link in (process / "fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):  # closed meanwhile
+                port = ports.get(os.readlink(link))
+                for kind, descriptors in found.items():
+                    descriptors += [int(link.name)] if port in self.cluster.layout[kind] else []
+        self.assertGreater(min(found["peer"]), max(found["client"]))
 
     def test_leader_that_is_asked_to_stop(self):
         gaps = self.run_round(signal.SIGTERM, KILLS)
