@@ -15,10 +15,12 @@
 #include <condition_variable>
 #include <cstring>
 #include <mutex>
+#include <thread>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/address.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/connection.h"
 #include "net/io/concat.h"
@@ -67,14 +69,27 @@ class StrangersPlace {
 struct LoopConnections {
   explicit LoopConnections(EventLoop& event_loop) : loop(event_loop) {}
 
+  // Only once: to a session, a second Shutdown means that the connection closes now.
+  void ShutDown(const std::shared_ptr<Connection>& connection) {
+    const auto found = open.find(connection);
+    if (found != open.end() && !std::exchange(found->second, true)) connection->Shutdown();
+  }
+
   EventLoop& loop;
-  absl::flat_hash_set<std::shared_ptr<Connection>> open;
+  absl::flat_hash_map<std::shared_ptr<Connection>, bool> open;  // true: it is shutting down
   const std::shared_ptr<Strangers> strangers = std::make_shared<Strangers>();
   bool stopping = false;  // new connections are shut down gracefully
   bool closed = false;    // new connections are dropped
 };
 
+struct PlacedConnection {
+  LoopConnections* place;
+  std::weak_ptr<Connection> connection;
+};
+
 constexpr int kMostConnections = 10000;
+// Between two connections that Disperse shuts down, unless its limit calls for less.
+constexpr absl::Duration kDispersalInterval = absl::Milliseconds(10);
 
 std::string ErrorText(const asio::error_code& error) {
   if (error == asio::error::address_in_use) return "address already in use";
@@ -126,6 +141,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     bound->Give();
   }
   void CloseListeners();
+  std::vector<PlacedConnection> FindStaying();  // those that are not shutting down
+  // False: it has given up.
+  bool ShutDownGradually(absl::Duration limit, const std::function<bool()>& hurry);
   bool WaitUntilClosed(absl::Duration limit);
   // Runs `work` on every loop; returns when all have, or when the loops are stopped.
   void OnEveryLoop(const std::function<void(LoopConnections&)>& work);
@@ -141,6 +159,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   std::mutex mutex;
   std::vector<std::shared_ptr<Listener>> listeners;
   bool stopped = false;
+  bool drained = false;   // Drain has run
   bool finished = false;  // Stop has run
 };
 
@@ -224,7 +243,7 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
     return;
   }
   auto connection = std::make_shared<Connection>(target.loop, std::move(socket), bytes);
-  target.open.insert(connection);
+  target.open.emplace(connection, false);
   const auto place = std::make_shared<StrangersPlace>(target.strangers, *connection);
   // The connection holds what its session borrows, but not the server: that holds it.
   connection->Start(
@@ -238,7 +257,7 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
         target.open.erase(raw->shared_from_this());
         self->Closed();
       });
-  if (target.stopping) connection->Shutdown();
+  if (target.stopping) target.ShutDown(connection);
   ShedUnidentified(target);
 }
 
@@ -282,6 +301,46 @@ void Server::Impl::CloseListeners() {
       if (!listener->path.empty()) unlink(listener->path.c_str());
     }
   });
+}
+
+std::vector<PlacedConnection> Server::Impl::FindStaying() {
+  struct Found {
+    std::mutex mutex;
+    std::vector<PlacedConnection> all;
+  };
+  const auto found = std::make_shared<Found>();
+  OnEveryLoop([found](LoopConnections& target) {
+    const std::lock_guard lock(found->mutex);
+    for (const auto& [connection, is_shutting_down] : target.open) {
+      if (!is_shutting_down) found->all.push_back({&target, connection});
+    }
+  });
+  const std::lock_guard lock(found->mutex);
+  return std::exchange(found->all, {});
+}
+
+bool Server::Impl::ShutDownGradually(absl::Duration limit, const std::function<bool()>& hurry) {
+  constexpr size_t kBatch = 100;
+  const std::vector<PlacedConnection> all = FindStaying();
+  if (all.size() <= kFewConnections) return true;
+  const size_t count = all.size() - kFewConnections;
+  const absl::Duration interval = std::min(kDispersalInterval, limit / count);
+  size_t staying = all.size();
+  absl::Time due = base::MonotonicNow();
+  for (size_t i = 0; i < count; ++i) {
+    if (i > 0 && i % kBatch == 0) {
+      // Most of them are back: they know no other server, or the others are stopping too.
+      const size_t before = std::exchange(staying, FindStaying().size());
+      if (staying + kBatch / 4 > before) return false;
+    }
+    if (hurry()) return false;
+    all[i].place->loop.Post([self = shared_from_this(), each = all[i]] {
+      if (const auto connection = each.connection.lock()) each.place->ShutDown(connection);
+    });
+    due += interval;
+    std::this_thread::sleep_for(absl::ToChronoNanoseconds(due - base::MonotonicNow()));
+  }
+  return true;
 }
 
 bool Server::Impl::WaitUntilClosed(absl::Duration limit) {
@@ -349,15 +408,25 @@ absl::Status Server::Impl::Add(Acceptor acceptor, const std::string& path, Secur
   return absl::OkStatus();
 }
 
+// The listeners stay open at first: a load balancer must be able to ask why it should look
+// elsewhere, and would fail the clients that it sends here until it has asked. The second round is
+// for those clients. It gives up if nearly all clients come back.
+void Server::Disperse(absl::Duration limit, const std::function<bool()>& hurry) {
+  const absl::Time end = base::MonotonicNow() + limit;
+  if (!impl_->ShutDownGradually(limit * 3 / 4, hurry)) return;
+  impl_->CloseListeners();
+  impl_->ShutDownGradually(end - base::MonotonicNow(), hurry);
+}
+
 void Server::Drain() {
   {
     std::lock_guard lock(impl_->mutex);
-    if (impl_->stopped) return;
+    if (std::exchange(impl_->drained, true)) return;
   }
   impl_->CloseListeners();
   impl_->OnEveryLoop([](LoopConnections& target) {
     target.stopping = true;
-    for (const std::shared_ptr<Connection>& connection : target.open) connection->Shutdown();
+    for (const auto& each : target.open) target.ShutDown(each.first);
   });
 }
 
@@ -371,7 +440,7 @@ void Server::Stop(absl::Duration grace) {
   impl_->OnEveryLoop([](LoopConnections& target) {
     target.closed = true;
     const auto open = target.open;  // closing takes them out of the set
-    for (const std::shared_ptr<Connection>& connection : open) {
+    for (const auto& [connection, is_shutting_down] : open) {
       connection->Shutdown();  // the final GOAWAY tells the client which requests it may retry
       connection->Flush();
       connection->CloseNow();

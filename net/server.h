@@ -70,6 +70,9 @@ struct ServerOptions {
   // threads are destroyed. None: the I/O threads do them.
   std::vector<Executor*> handshake_workers;
   Keepalive keepalive;
+  // The fraction of HTTP/2 requests after which the client is told to use a new connection
+  // (GOAWAY), so that a load balancer can choose again. Its open streams continue.
+  double goaway_chance = 0;
   bool reuse_port = false;  // SO_REUSEPORT on listeners
   // A request was refused before anybody saw it, for its head; a few per second at most. Any I/O
   // thread.
@@ -97,6 +100,11 @@ class Server {
   }
   // A socket at `path`; one that is there is replaced, and removed with the listener.
   absl::Status ListenUnix(const std::string& path, Security security);
+  // The clients of this many connections can reconnect at once without overloading another server.
+  static constexpr size_t kFewConnections = 50;
+  // Shuts down all but kFewConnections one by one, within `limit`, or until `hurry` returns true.
+  // It blocks, and closes the listeners in its course. Before a Drain.
+  void Disperse(absl::Duration limit, const std::function<bool()>& hurry);
   // Refuses new connections and tells HTTP/2 clients GOAWAY, in two steps; calls under way go on,
   // and requests in flight are served. Before a Stop.
   void Drain();

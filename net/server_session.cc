@@ -1,6 +1,7 @@
 #include "net/server_session.h"
 
 #include <algorithm>
+#include <random>
 
 #include "base/pool.h"
 #include "net/http/http1_session.h"
@@ -10,6 +11,12 @@ namespace pintle::net {
 namespace {
 
 constexpr absl::Duration kPrefaceTimeout = absl::Seconds(10);
+
+bool HappensWithChance(double chance) {
+  if (chance <= 0) return false;
+  thread_local std::minstd_rand random(std::random_device{}());
+  return std::bernoulli_distribution(chance)(random);
+}
 
 }  // namespace
 
@@ -76,6 +83,7 @@ std::shared_ptr<Http2StreamUser> ServerSession::OnRequest(Http2Stream& stream, S
                                                           bool over_limit) {
   if (on_shown_ && !context_.options.find_account && stream.request().method == "POST")
     NoteIdentified();
+  if (HappensWithChance(context_.options.goaway_chance)) stream.RetireConnection();
   if (stream.request().grpc) {
     auto call = std::allocate_shared<GrpcServerCall>(base::PoolAllocator<GrpcServerCall>(), stream,
                                                      host, context_.methods,

@@ -19,6 +19,7 @@ constexpr size_t kMaxUnsentToParse =
     size_t{256} << 10;  // a client that pipelines but does not read is not served on
 constexpr size_t kHeaderOverheadBytes = 32;
 constexpr uint32_t kOnlyUpload = 0;
+constexpr absl::Duration kNextRequestWait = absl::Milliseconds(100);  // after Shutdown
 // Less is joined and leaves as one piece, with what a client that pipelines gets next.
 constexpr size_t kWorthShowing = size_t{16} << 10;
 
@@ -365,10 +366,17 @@ bool Http1Session::WantsRead() const {
 bool Http1Session::done() const { return closing_ && exchange_ == nullptr && unsent_.empty(); }
 
 void Http1Session::Shutdown() {
-  shutdown_ = true;
+  const bool closes_now = std::exchange(shutdown_, true);
   keep_alive_ = false;
   if (exchange_ != nullptr) exchange_->NotifyShutdown();
-  if (exchange_ == nullptr && phase_ == Phase::kIdle && stash_.empty()) closing_ = true;
+  if (exchange_ != nullptr || phase_ != Phase::kIdle || !stash_.empty()) return;
+  closing_ = closing_ || closes_now;
+  // HTTP/1.1 has no GOAWAY. The next request of a busy client may be in flight, and would fail.
+  // Its first byte replaces this timer, and its response says "Connection: close".
+  timer_ = host_.executor().After(kNextRequestWait, [this] {
+    closing_ = true;
+    host_.RequestFlush();
+  });
 }
 
 void Http1Session::Closed() {

@@ -221,6 +221,11 @@ Backlog& Http2Stream::backlog() const { return session_.backlog_; }
 
 bool Http2Stream::is_shutting_down() const { return session_.final_goaway_ != nullptr; }
 
+void Http2Stream::RetireConnection() {
+  session_.connection_.AnnounceGoaway();
+  session_.host_.RequestFlush();
+}
+
 bool Http2Stream::HasRoom(size_t answer_bytes) const { return session_.HasRoom(answer_bytes); }
 
 void Http2Stream::WaitForRoom(size_t answer_bytes) {

@@ -124,6 +124,8 @@ class Http2Stream final : public Http2Connection::Stream, public base::Pooled<Ht
   const Http2Request& request() const { return *request_; }
   const std::shared_ptr<const Http2Request>& shared_request() const { return request_; }
   bool is_shutting_down() const;
+  // The client is to send further requests on a new connection. Open streams continue.
+  void RetireConnection();
 
   // Within Http2Application::OnRequest: the value of the request's varying field.
   std::string_view varied_value() const;

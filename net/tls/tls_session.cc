@@ -111,15 +111,16 @@ TlsSession::TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, boo
 }
 
 TlsSession::TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed,
-                       MakeInner make_inner)
+                       MakeInner make_inner, Executor* worker)
     : host_(host),
       peer_(std::make_shared<const PeerIdentity>(
           PeerIdentity{.address = host.peer()->address, .secure = true})),
+      worker_(worker),
       tls_(std::move(dialed)),
       inner_(make_inner(*this)),
       timer_(host.executor().After(kHandshakeTimeout, [this] { Fail("handshake: i/o timeout"); })) {
   UseWire();
-  Handshake();
+  worker_ != nullptr ? StartStep({}) : Handshake();
 }
 
 TlsSession::~TlsSession() = default;
@@ -306,6 +307,7 @@ void TlsSession::Shutdown() {
   }
   // A client that has finished its side of the handshake has its first request in flight.
   shutdown_ = true;
+  if (tls_ != nullptr) return;  // the handshake keeps its time: it may be waiting for the worker
   timer_ = host_.executor().After(kShutdownWait, [this] {
     over_ = true;
     host_.RequestFlush();

@@ -29,8 +29,9 @@ class TlsSession final : public Session, public SessionHost {
   TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, bool plain_too,
              MakeInner make_inner, Executor* worker = nullptr);
   // The client's, of a policy's NewClient. Why the server is not taken, or does not take us, the
-  // inner session is told by Broken.
-  TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed, MakeInner make_inner);
+  // inner session is told by Broken. `worker`: as above.
+  TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed, MakeInner make_inner,
+             Executor* worker = nullptr);
   ~TlsSession() override;
 
   void Receive(std::string_view bytes) override;

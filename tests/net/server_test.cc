@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <list>
 #include <mutex>
 #include <set>
 #include <thread>
@@ -299,6 +300,92 @@ TEST(Server, DrainNotifiesExchangesAlsoAfterItHasBegun) {
   server.server().Drain();
   for (RawSocket* socket : {&http1, &http2})
     EXPECT_THAT(socket->ReadUntil("last"), HasSubstr("last"));
+}
+
+// Endless responses, each on a connection of its own, that count their shutdowns.
+class DisperseTest : public ::testing::Test {
+ protected:
+  void Connect(size_t count) {
+    for (size_t i = 0; i < count; ++i) {
+      RawSocket& socket = sockets_.emplace_back(server_.port());
+      ASSERT_TRUE(socket.Send(Get("/")));
+      ASSERT_THAT(socket.ReadUntil("endless"), HasSubstr("endless"));
+    }
+  }
+
+  std::atomic<size_t> shutdowns_ = 0;
+  TestServer server_{{},
+                     {},
+                     [this](const HttpRequest&, const std::shared_ptr<HttpExchange>& exchange) {
+                       exchange->OnShutdown([this] { ++shutdowns_; });
+                       exchange->Start(200, {});
+                       exchange->Write("endless");
+                     },
+                     0,
+                     2};
+  std::list<RawSocket> sockets_;
+};
+
+TEST_F(DisperseTest, ShutsDownOneAtATimeAndLeavesAFewToDrain) {
+  Connect(Server::kFewConnections + 5);
+  size_t steps = 0;
+  server_.server().Disperse(base::kDeadline, [&] {
+    EXPECT_TRUE(Eventually([&] { return shutdowns_ == steps; }));
+    ++steps;
+    return false;
+  });
+  EXPECT_EQ(steps, 5U);
+  server_.server().Drain();
+  EXPECT_TRUE(Eventually([&] { return shutdowns_ == sockets_.size(); }));
+}
+
+TEST_F(DisperseTest, ServesClientsThatArriveMeanwhileAndThenShutsThemDown) {
+  Connect(Server::kFewConnections + 1);
+  size_t steps = 0;
+  server_.server().Disperse(base::kDeadline, [&] {
+    if (steps++ == 0) Connect(3);
+    return false;
+  });
+  EXPECT_EQ(steps, 4U);
+}
+
+TEST_F(DisperseTest, GivesUpWhenTheClientsComeBack) {
+  Connect(Server::kFewConnections + 110);
+  size_t steps = 0;
+  server_.server().Disperse(absl::ZeroDuration(), [&] {
+    ++steps;
+    Connect(1);
+    return false;
+  });
+  EXPECT_EQ(steps, 100U);
+}
+
+TEST_F(DisperseTest, ReturnsWhenToldToHurry) {
+  Connect(Server::kFewConnections + 5);
+  server_.server().Disperse(base::kDeadline, [] { return true; });
+  EXPECT_EQ(shutdowns_, 0U);
+}
+
+TEST(Server, GoawayChanceRetiresTheConnectionAndLeavesItsStreamsOpen) {
+  std::atomic<bool> shut_down = false;
+  ServerOptions options;
+  options.goaway_chance = 1;
+  TestServer server(options, {},
+                    [&](const HttpRequest&, const std::shared_ptr<HttpExchange>& exchange) {
+                      exchange->OnShutdown([&shut_down] { shut_down = true; });
+                      exchange->Start(200, {});
+                      exchange->Write("endless");
+                    });
+  RawSocket socket(server.port());
+  const std::string head = Field(":method", "GET") + Field(":scheme", "http") + Field(":path", "/");
+  ASSERT_TRUE(socket.Send(Hello() + Frame(kHeadersFrame, kEndStream | kEndHeaders, 1, head)));
+  const auto frames =
+      socket.ReadFrames([](const ReceivedFrame& frame) { return frame.type == kDataFrame; });
+  EXPECT_EQ(ErrorCode(Select(frames, kGoawayFrame, 0).at(0)), 0U);
+  RunOn(server.threads().executor(0), [] {});
+  EXPECT_FALSE(shut_down);
+  server.server().Drain();
+  EXPECT_TRUE(Eventually([&] { return shut_down.load(); }));
 }
 
 TEST(Server, StopEndsWhatOutlastsTheGrace) {

@@ -262,6 +262,16 @@ TEST_F(Http1SessionTest, ShutdownFinishesTheAnswerUnderWay) {
 
 TEST_F(Http1SessionTest, ShutdownClosesAnIdleConnection) {
   session_.Shutdown();
+  host_.manual.Advance(absl::Seconds(1));
+  EXPECT_TRUE(session_.done());
+}
+
+TEST_F(Http1SessionTest, ShutdownServesARequestThatIsInFlight) {
+  Exchange(Get("/first"));
+  session_.Shutdown();
+  Exchange("GET /second HT");
+  host_.manual.Advance(absl::Seconds(1));
+  EXPECT_THAT(Exchange("TP/1.1\r\nHost: x\r\n\r\n"), HasSubstr("Connection: close\r\n"));
   EXPECT_TRUE(session_.done());
 }
 
