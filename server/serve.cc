@@ -12,7 +12,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "base/advice.h"
 #include "server/etcd/version.h"
 #include "server/server.h"
@@ -131,10 +131,7 @@ int Serve(Config config, const ServeHooks& hooks) {
   SayClosing("closing etcd server", config);
   // Whoever asks a second time does not want to wait for clients.
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
-  if (!end_code && config.api.shutdown_delay_duration > absl::ZeroDuration()) {
-    (*server)->AnnounceStop();
-    absl::SleepFor(config.api.shutdown_delay_duration);
-  }
+  if (!end_code) (*server)->Drain(config);
   (*server)->Stop();
   server->reset();
   SayClosing("closed etcd server", config);

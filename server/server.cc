@@ -1,6 +1,7 @@
 #include "server/server.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <thread>
@@ -9,6 +10,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "net/client/http_pool.h"
@@ -45,12 +48,17 @@
 #include "server/startup/memory_limits.h"
 #include "server/startup/reloader.h"
 #include "server/startup/tls_policies.h"
+#include "server/storage/background_thread.h"
 #include "server/storage/layout.h"
 
 namespace pintle::server {
 namespace {
 
 constexpr int kApiWorkers = 2;
+
+// For API requests that are in flight when their connection is shut down, such as large lists. With
+// the default grace period and the times below, a stop fits the 90 s of the unit and the chart.
+constexpr absl::Duration kRequestsFinishWithin = absl::Seconds(4);
 
 // A stop, counted from its beginning: leadership is with another by then, who waits for an answer
 // has it, streams are closed. What is left is to end threads and to flush the store.
@@ -309,6 +317,7 @@ struct Server::Impl {
   std::unique_ptr<net::Server> api;
   TlsPolicies tls;
   MemoryLimits memory;
+  std::atomic<bool> is_draining = false;
   bool stopped = false;
 
   bool Published() const;
@@ -377,6 +386,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.defragment = [this](auto done) { node->member().Defragment(std::move(done)); };
   options.store_disk_bytes = [this] { return node->member().recent_store_disk_bytes(); };
   options.disk_full = [this] { return node->member().disk_is_full(); };
+  options.is_stopping = [this] { return is_draining.load(); };
   options.name = config.name;
   options.on_backup = [this](absl::Time taken) { facts->BackupSent(taken); };
   options.metrics_text = [this, config] {
@@ -464,9 +474,13 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   PINTLE_RETURN_IF_ERROR(ListenOn(*metrics, config.listen_metrics_urls, tls.clients));
   if (kube_face == nullptr) return absl::OkStatus();
   kube_face->ConfigureListener(options);
+  options.goaway_chance = config.api.goaway_chance;
   api_handshakes = std::make_unique<net::IoThreads>(io_threads);
-  for (int i = 0; i < io_threads; ++i)
+  for (int i = 0; i < io_threads; ++i) {
+    // When the clients of a failed member arrive, those that are connected get the cores first.
+    api_handshakes->executor(i).Post([] { storage::WorkInBackground("handshakes"); });
     options.handshake_workers.push_back(&api_handshakes->executor(i));
+  }
   // Its documents take long: raft does not wait for them.
   api_io = std::make_unique<net::IoThreads>(io_threads);
   api = std::make_unique<net::Server>(
@@ -596,8 +610,37 @@ void Server::SayReady(const Config& config) const {
   SayServing(config.listen_client_http_urls, "http");
 }
 
-void Server::AnnounceStop() {
-  if (impl_->kube_face != nullptr) impl_->kube_face->BeginStop();
+void Server::Drain(const Config& config) {
+  impl_->is_draining = true;
+  const replica::Member& member = impl_->node->member();
+  // Clients gain nothing from waiting at a member without a quorum. An election is shorter.
+  const std::function<bool()> is_cut_off = [&member, &config,
+                                            led_at = absl::InfinitePast()]() mutable {
+    const absl::Time now = base::MonotonicNow();
+    if (member.status().leader_id != 0) led_at = now;
+    return now - led_at > 2 * absl::Milliseconds(config.election_timeout_ms);
+  };
+  net::Server* const api = impl_->api.get();
+  const absl::Duration delay = config.api.shutdown_delay_duration;
+  if (api == nullptr && delay == absl::ZeroDuration()) return;
+  const bool has_peers = !is_cut_off() && member.members().size() > 1;
+  if (has_peers) impl_->node->HandOver(kHandedOverBy);
+  const bool is_gradual = has_peers && api != nullptr &&
+                          api->counters().connections_open > net::Server::kFewConnections;
+  // Otherwise the listeners close now, which says as much and needs no write.
+  if (api != nullptr && (is_gradual || delay > absl::ZeroDuration())) impl_->kube_face->BeginStop();
+  absl::SleepFor(delay);
+  if (api == nullptr) return;
+  if (is_gradual) {
+    Log(spdlog::level::info, "closing the API's connections gradually",
+        {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
+    api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
+  }
+  api->Drain();
+  const absl::Time deadline = base::MonotonicNow() + kRequestsFinishWithin;
+  while (impl_->kube_face->HasRequestsInFlight() && !is_cut_off() &&
+         base::MonotonicNow() < deadline)
+    absl::SleepFor(absl::Milliseconds(2));
 }
 
 void Server::Stop() {
@@ -607,7 +650,8 @@ void Server::Stop() {
   const auto left_until = [&gone](absl::Duration by) {
     return std::max(by - gone(), absl::ZeroDuration());
   };
-  // First of all, while clients are still served: nobody is to wait for an election.
+  // First of all, while clients are still served: nobody is to wait for an election. Leadership may
+  // have come back since a Drain.
   if (impl_->node != nullptr) impl_->node->HandOver(left_until(kHandedOverBy));
   const auto listeners = {&impl_->api, &impl_->metrics, &impl_->client_http, &impl_->clients};
   for (auto* listener : listeners) {

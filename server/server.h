@@ -33,8 +33,9 @@ class Server {
   // The lines that tools wait for, in the log.
   void SayReady(const Config& config) const;
 
-  // The API's /readyz fails from now on, so that load balancers stop using it.
-  void AnnounceStop();
+  // Before a planned Stop: hands over the leadership, fails /readyz, and moves the API's clients to
+  // the other members. It takes at most the two shutdown durations of `config`, and five seconds.
+  void Drain(const Config& config);
   void Stop();
 
  private:

@@ -62,6 +62,8 @@ struct ApiConfig {
   int64_t default_not_ready_toleration_seconds = 300, default_unreachable_toleration_seconds = 300;
   std::vector<std::string> runtime_config;
   absl::Duration request_timeout = absl::Minutes(1), shutdown_delay_duration;  // 0: none
+  absl::Duration shutdown_watch_termination_grace_period = absl::Minutes(1);
+  double goaway_chance = 0;
   bool enable_priority_and_fairness = true;
   int64_t max_requests_inflight = 400, max_mutating_requests_inflight = 200;
   bool enable_aggregator_routing = false;

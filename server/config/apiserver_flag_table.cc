@@ -34,7 +34,7 @@ constexpr FlagGroup kFlagGroups[] = {
      "enable-admission-plugins enable-aggregator-routing enable-bootstrap-token-auth "
      "enable-priority-and-fairness "
      "encryption-provider-config encryption-provider-config-automatic-reload "
-     "endpoint-reconciler-type etcd-compaction-interval event-ttl "
+     "endpoint-reconciler-type etcd-compaction-interval event-ttl goaway-chance "
      "kubelet-certificate-authority kubelet-client-certificate kubelet-client-key "
      "kubelet-preferred-address-types max-mutating-requests-inflight max-requests-inflight "
      "oidc-ca-file oidc-client-id oidc-groups-claim "
@@ -46,7 +46,8 @@ constexpr FlagGroup kFlagGroups[] = {
      "service-account-extend-token-expiration service-account-issuer service-account-jwks-uri "
      "service-account-key-file service-account-max-token-expiration "
      "service-account-signing-key-file service-cluster-ip-range service-node-port-range "
-     "shutdown-delay-duration tls-cert-file tls-cipher-suites tls-min-version "
+     "shutdown-delay-duration shutdown-watch-termination-grace-period "
+     "tls-cert-file tls-cipher-suites tls-min-version "
      "tls-private-key-file token-auth-file"},
     {kWorks, "", "bind-address external-hostname secure-port"},
     {kWorks, "must hold the certificate that kube-apiserver has made", "cert-dir"},
@@ -61,11 +62,10 @@ constexpr FlagGroup kFlagGroups[] = {
     {kNoMeaning, "there is no watch cache",
      "default-watch-cache-size watch-cache watch-cache-sizes"},
     {kNoMeaning, "Pintle has its own limits and timeouts",
-     "delete-collection-workers goaway-chance "
+     "delete-collection-workers "
      "http2-max-streams-per-connection kubelet-timeout livez-grace-period "
      "max-connection-bytes-per-sec "
-     "min-request-timeout send-retry-after-while-not-ready-once shutdown-send-retry-after "
-     "shutdown-watch-termination-grace-period"},
+     "min-request-timeout send-retry-after-while-not-ready-once shutdown-send-retry-after"},
     {kNoMeaning, "the member's log has etcd's flags",
      "log-flush-frequency log-json-info-buffer-size log-json-split-stream "
      "log-text-info-buffer-size log-text-split-stream logging-format v version vmodule"},

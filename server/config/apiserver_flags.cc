@@ -38,9 +38,11 @@ constexpr std::string_view kOnceIgnoredByEnvtest[] = {"audit-log-mode",
                                                       "enable-garbage-collector",
                                                       "endpoint-reconciler-type",
                                                       "feature-gates",
+                                                      "goaway-chance",
                                                       "request-timeout",
                                                       "runtime-config",
                                                       "shutdown-delay-duration",
+                                                      "shutdown-watch-termination-grace-period",
                                                       "storage-backend"};
 
 absl::StatusOr<FlagValues> SplitApiServerFlags(const std::vector<std::string>& arguments) {

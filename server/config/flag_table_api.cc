@@ -132,6 +132,14 @@ std::vector<Flag> AccessFlags() {
   };
 }
 
+absl::Status SetGoawayChance(Config& config, std::string_view value) {
+  constexpr double kMaxChance = 0.02;  // as upstream
+  double& chance = config.api.goaway_chance;
+  if (absl::SimpleAtod(std::string(value), &chance) && chance >= 0 && chance <= kMaxChance)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError("expected a number from 0 to 0.02");
+}
+
 std::vector<Flag> ServingFlags() {
   return {
       {"api-flags-from", "",
@@ -162,6 +170,14 @@ std::vector<Flag> ServingFlags() {
       DurationFlag("api-shutdown-delay-duration", "0s",
                    "Time to keep serving after SIGTERM, while the API's /readyz fails.",
                    Api(&ApiConfig::shutdown_delay_duration)),
+      DurationFlag("api-shutdown-watch-termination-grace-period", "1m0s",
+                   "Longest time over which a stopping member closes the API's connections; 0: "
+                   "all at once.",
+                   Api(&ApiConfig::shutdown_watch_termination_grace_period)),
+      {"api-goaway-chance", "0",
+       "Fraction of HTTP/2 requests after which the client must reconnect, up to 0.02. Behind a "
+       "load balancer, 0.001 spreads the clients over the members.",
+       false, SetGoawayChance},
       {"api-egress-selector-config-file", "",
        "EgressSelectorConfiguration file: proxies for connections to nodes and webhooks.", false,
        Text(Api(&ApiConfig::egress_selector_config_file))},

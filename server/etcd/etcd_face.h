@@ -59,7 +59,8 @@ struct EtcdFaceOptions {
   std::function<void(DefragmentDone)> defragment = [](DefragmentDone done) { done({}); };
   std::function<uint64_t()> store_disk_bytes = [] { return uint64_t{0}; };
   std::function<bool()> disk_full = [] { return false; };
-  std::string name;  // the member's, for its backups
+  std::function<bool()> is_stopping = [] { return false; };  // it still serves, but is not ready
+  std::string name;                                          // the member's, for its backups
   // A backup of that time has been sent. Must not block.
   std::function<void(absl::Time)> on_backup = [](absl::Time) {};
   int read_threads = 0;  // for reads of many keys; 0: they are read where they are asked for

@@ -259,6 +259,8 @@ void KubeFace::BeginStop() {
   impl_->face().control_plane->RunSoon();
 }
 
+bool KubeFace::HasRequestsInFlight() const { return impl_->face().metrics->HasRequestsInFlight(); }
+
 const EgressSelector& KubeFace::egress() const { return impl_->face().options.egress; }
 
 const ResponseTotals& KubeFace::response_totals() const { return impl_->face().metrics->totals(); }

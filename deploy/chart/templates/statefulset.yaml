@@ -29,6 +29,7 @@ spec:
       labels: {{- include "pintle.labels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 90  # thousands of API clients are sent to the other members over up to a minute
       enableServiceLinks: false  # a Service named etcd would add ETCD_* variables
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}

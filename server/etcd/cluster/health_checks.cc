@@ -91,6 +91,8 @@ class Probe : public std::enable_shared_from_this<Probe> {
     } else if (name == "serializable_read" || name == "linearizable_read") {
       CheckRead(*service_, name == "serializable_read", exchange_->executor(),
                 [self = shared_from_this()](absl::Status status) { self->Got(std::move(status)); });
+    } else if (name == "shutdown") {
+      Got(absl::UnavailableError("process is shutting down"));
     } else if (name == "non_learner") {
       Got(CheckNonLearner(service_->member));
     } else {
@@ -161,6 +163,7 @@ bool HandleProbe(const ServicePtr& service, const net::HttpRequest& request,
   } else if (path.starts_with("/readyz")) {
     path.remove_prefix(7);
     checks = {"data_corruption", "serializable_read", "linearizable_read", "non_learner"};
+    if (service->options.is_stopping()) checks.emplace_back("shutdown");  // etcd has no such check
   } else {
     return false;
   }

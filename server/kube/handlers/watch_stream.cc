@@ -92,7 +92,7 @@ void WatchStream::Start(const std::optional<StoreView>& view) {
   });
   // Clients resume after a closed connection, even from the middle of a revision.
   exchange.OnShutdown([weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->Finish();
+    if (auto self = weak.lock()) self->FinishWithBookmark();
   });
   StartTimers();
   if (const auto& crd = call_->resource().crd)
@@ -479,6 +479,19 @@ void WatchStream::Finish() {
   subscription_.reset();
   Flush();
   call_->reply.exchange->Finish();
+}
+
+// A recent revision spares the next member a search of the history. The bookmark is sent even if
+// it tells nothing new: client-go relists after a watch that ends within a second without an event.
+void WatchStream::FinishWithBookmark() {
+  rest_timer_.reset();
+  Pump();
+  // Without a subscription, the initial state is incomplete.
+  if (options_.bookmarks && subscription_ != nullptr && !finished_ && !mid_revision_) {
+    if (!waiting_) last_revision_ = std::max(last_revision_, subscription_->synced_revision());
+    SendBookmark(last_revision_, /*ends_initial=*/false);
+  }
+  Finish();
 }
 
 void HandleWatch(CallPtr call) {

@@ -67,6 +67,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Send(std::string frame);
   void Flush();
   void Finish();
+  void FinishWithBookmark();
 
   // For one turn.
   bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (socket_ && full()); }

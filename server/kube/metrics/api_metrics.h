@@ -18,6 +18,7 @@ class ApiMetrics {
   ApiMetrics();
 
   const ResponseTotals& totals() const { return totals_; }
+  bool HasRequestsInFlight() const { return in_flight_.Sum() > 0; }
   void RecordClientCertificate(absl::Duration remaining);
   void RecordDeprecatedUse(const Resource& resource, std::string_view subresource);
   void RecordUnavailableApi(std::string_view name, std::string_view reason);

@@ -1,6 +1,8 @@
 """How webhooks are called: URLs, connections and errors. The expected URLs are those of kube-apiserver 1.34."""
 
+import contextlib
 import signal
+import subprocess
 import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -13,6 +15,7 @@ from tests.lib.processes import free_ports, main
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
 SHORT_TIMEOUT = 1  # for a webhook that hangs
+SLOW_WEBHOOK_SECONDS = 1.5  # longer than a stop takes without a request in flight
 STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a webhook's timeout
 
 
@@ -113,6 +116,20 @@ class WebhookCalls(ClusterTest):
         self.server.pages["/slow"] = self.hang
         self.configure(timeout=SHORT_TIMEOUT, url=self.server.url + "/slow")
         self.assertIn(f'Post "{self.server.url}/slow?timeout=1s": context deadline exceeded', self.create())
+
+    def test_a_stopping_member_finishes_a_write_that_waits_for_its_webhook(self):
+        self.configure()
+        respond = self.server.pages["/"]
+        member = self.cluster.members[0]
+
+        def stop_and_respond(*arguments):
+            member.send(signal.SIGTERM)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                member.child.wait(SLOW_WEBHOOK_SECONDS)
+            return respond(*arguments)
+        self.server.pages["/"] = stop_and_respond
+        self.addCleanup(self.cluster.restart, 0)
+        self.assertEqual(self.create(), "")
 
     def test_the_member_stops_cleanly_with_idle_connections_and_calls_in_flight(self):
         self.configure()
