@@ -3,8 +3,8 @@ pintle_library(pintle_bench_load
   DEPS pintle_base pintle_net absl::time absl::str_format)
 pintle_program(pintle-bench SOURCES load/main.cc DEPS pintle_bench_load CLI11::CLI11)
 pintle_program(pintle-fleet
-  SOURCES kubelets/api_client.cc kubelets/fleet.cc kubelets/main.cc kubelets/objects.cc kubelets/phases.cc
-    kubelets/reflector.cc kubelets/tally.cc
+  SOURCES kubelets/api_client.cc kubelets/fleet.cc kubelets/full_workload.cc kubelets/main.cc kubelets/objects.cc
+    kubelets/phases.cc kubelets/reflector.cc kubelets/tally.cc
   DEPS pintle_bench_load pintle_net_http2_client pintle_object absl::strings CLI11::CLI11)
 pintle_program(put-floor SOURCES floor/put_floor.cc DEPS pintle_bench_load CLI11::CLI11)
 

@@ -1,7 +1,7 @@
 """A node that stays connected during a failover, apart from the generator.
 
-The generator's one thread also makes the TLS handshakes of all nodes that reconnect, so the latency that it reports for the
-others includes its own delay. A real kubelet has a machine to itself.
+The generator's one thread for requests also serves the nodes that reconnect, so the latency that it reports for the others
+includes its own delay. This one checks that figure: a real kubelet has a machine to itself.
 """
 
 import datetime

@@ -5,7 +5,7 @@ import json
 import os
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -42,8 +42,9 @@ class Phase:
 
 
 class Generator:
-    def __init__(self, plane: ControlPlane, child: "subprocess.Popen[str]") -> None:
+    def __init__(self, plane: ControlPlane, child: "subprocess.Popen[str]", is_full: bool = False) -> None:
         self.plane = plane
+        self.is_full = is_full
         self.child = child
 
     def read(self) -> dict[str, Any]:
@@ -56,11 +57,18 @@ class Generator:
     def server_cpu(self) -> dict[str, float]:
         return {process.name: cpu_seconds(pid) for process in self.plane.processes if (pid := process.pid())}
 
-    def run(self, command: str) -> Phase:
+    def run(self, command: str, during: Callable[[], None] | None = None) -> Phase:
+        """`during`: for "steady" without a duration, which lasts until it returns. It may restart servers, whose CPU time
+        then counts from their start."""
         assert self.child.stdin
+        pids = {process.name: process.pid() for process in self.plane.processes}
         servers, own, start = self.server_cpu(), cpu_seconds(self.child.pid), time.monotonic()
         print(command, file=self.child.stdin, flush=True)
+        if during:
+            during()
+            print(file=self.child.stdin, flush=True)
         tally = self.read()
+        servers.update({process.name: 0 for process in self.plane.processes if process.pid() != pids[process.name]})
         phase = Phase(tally, time.monotonic() - start, {name: now - servers[name] for name, now in self.server_cpu().items()},
                       cpu_seconds(self.child.pid) - own)
         log(f"{command}: {phase.seconds:.1f} s; CPU of the servers {sum(phase.server_cpu.values()):.1f} s, "
@@ -86,7 +94,8 @@ class Generator:
 
     def load(self) -> float:
         """Creates the nodes and their running pods; returns the seconds that it took."""
-        return sum(self.run_cleanly("add " + what).seconds for what in ("namespaces", "nodes", "pods"))
+        kinds = ("namespaces", "roles", "apps", "nodes", "pods", "tokens") if self.is_full else ("namespaces", "nodes", "pods")
+        return sum(self.run_cleanly("add " + what).seconds for what in kinds)
 
 
 @contextlib.contextmanager
@@ -101,13 +110,14 @@ def start_generator(plane: ControlPlane, flags: Sequence[str]) -> Iterator[Gener
     child = deploy.start_child(
         [PROGRAM, "--servers=" + ",".join(plane.urls), f"--client-ca-file={plane.client_ca}.crt",
          f"--client-ca-key-file={plane.client_ca}.key", f"--directory={clients}", *flags],
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment,
+        start_new_session=True)  # as the servers: Linux shares the cores among sessions first
     with child:
         try:
             if deploy.End.asked:
                 raise SystemExit(1)
             log("issuing client certificates")
-            generator = Generator(plane, child)
+            generator = Generator(plane, child, "--full" in flags)
             generator.read()
             yield generator
         finally:

@@ -45,6 +45,10 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::Certifie
                                                              const std::string& directory,
                                                              const std::string& user,
                                                              const std::string& group) {
+  const auto ignore = [](net::TlsPolicy::Event, std::string_view) {};
+  net::TlsOptions options;
+  options.verify_server = false;  // it would take CPU time from the servers
+  if (user.empty()) return net::TlsPolicy::Create(std::move(options), ignore);
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey issued,
                           net::MakeCertificate({.common_name = user,
                                                 .organizations = {group},
@@ -52,26 +56,33 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::Certifie
                                                 .not_before = absl::Now() - absl::Hours(1),
                                                 .not_after = absl::Now() + absl::Hours(48)},
                                                &ca));
-  net::TlsOptions options;
   options.client_cert_file = options.client_key_file = absl::StrCat(directory, "/", user, ".pem");
-  options.verify_server = false;  // it would take CPU time from the servers
   std::ofstream(options.client_cert_file) << issued.certificate << issued.key;
-  return net::TlsPolicy::Create(std::move(options), [](net::TlsPolicy::Event, std::string_view) {});
+  return net::TlsPolicy::Create(std::move(options), ignore);
 }
 
-ApiClient::ApiClient(net::Executor& executor, const std::vector<net::Endpoint>& servers, int number,
+ApiClient::ApiClient(Executors executors, const std::vector<net::Endpoint>& servers, int number,
                      const std::shared_ptr<net::TlsPolicy>& identity, std::string_view user_agent)
-    : http2_(executor, InFailoverOrder(servers, number, identity)),
-      first_server_(static_cast<size_t>(number) % servers.size()),
+    : servers_(servers),
+      http2_(executors.requests, InFailoverOrder(servers, number, identity), &executors.handshakes),
       user_agent_(user_agent) {}
 
-void ApiClient::Call(std::string_view method, std::string target, std::string body, Done done) {
+size_t ApiClient::server() const {
+  const auto found = std::ranges::find_if(servers_, [this](const net::Endpoint& each) {
+    return each.port == http2_.endpoint().port && each.host == http2_.endpoint().host;
+  });
+  return static_cast<size_t>(found - servers_.begin());
+}
+
+void ApiClient::Call(std::string_view method, std::string target, std::string body, Done done,
+                     const std::string& token) {
   auto owned = std::make_unique<Response>();
   Response* response = owned.get();
   net::Http2ClientRequest request{
       .method = method, .target = std::move(target), .body = std::move(body)};
   request.content_type = method == "PATCH" ? "application/strategic-merge-patch+json"
                                            : "application/vnd.kubernetes.protobuf";
+  if (!token.empty()) request.authorization = "Bearer " + token;
   request.on_status = [response](int status) { response->status = status; };
   request.on_data = [response](std::string_view chunk) {
     if (response->body.size() <= kMaxResponseBytes) response->body += chunk;
@@ -83,10 +94,10 @@ void ApiClient::Call(std::string_view method, std::string target, std::string bo
   Stream(std::move(request));
 }
 
-void ApiClient::Stream(net::Http2ClientRequest request) {
+uint64_t ApiClient::Stream(net::Http2ClientRequest request) {
   request.accept = "application/vnd.kubernetes.protobuf,application/json";
   request.user_agent = user_agent_;
-  http2_.Send(std::move(request));
+  return http2_.Send(std::move(request));
 }
 
 }  // namespace pintle::bench

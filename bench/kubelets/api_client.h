@@ -14,33 +14,42 @@
 
 namespace pintle::bench {
 
-// Issues a client certificate and keeps its files in `directory`.
+// Issues a client certificate and keeps its files in `directory`. `user` empty: there is none.
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::CertifiedKey& ca,
                                                              const std::string& directory,
                                                              const std::string& user,
                                                              const std::string& group);
 
+// Handshakes have a thread of their own, so that they do not delay the other clients' requests.
+struct Executors {
+  net::Executor& requests;
+  net::Executor& handshakes;
+};
+
 class ApiClient {
  public:
   static constexpr size_t kMaxResponseBytes = size_t{4} << 30;
 
-  // `number` spreads the clients over the servers, also after one fails. `user_agent` is a literal.
-  ApiClient(net::Executor& executor, const std::vector<net::Endpoint>& servers, int number,
+  // `number` spreads the clients over the servers, also after one fails. `servers` outlives the
+  // client, and `user_agent` is a literal.
+  ApiClient(Executors executors, const std::vector<net::Endpoint>& servers, int number,
             const std::shared_ptr<net::TlsPolicy>& identity, std::string_view user_agent);
 
   // The response's protobuf message, valid during the call.
   using Done = absl::AnyInvocable<void(const absl::StatusOr<std::string_view>&)>;
   // `method` is a literal. The body of a PATCH is a strategic merge patch.
-  void Call(std::string_view method, std::string target, std::string body, Done done);
-  // For a response that is read as it arrives.
-  void Stream(net::Http2ClientRequest request);
+  void Call(std::string_view method, std::string target, std::string body, Done done,
+            const std::string& token = "");
+  // For a response that is read as it arrives. Returns a number for Cancel.
+  uint64_t Stream(net::Http2ClientRequest request);
+  void Cancel(uint64_t stream) { http2_.Cancel(stream); }
 
-  // The index of the server that it uses until that fails.
-  size_t first_server() const { return first_server_; }
+  // The index of the server that its next request goes to.
+  size_t server() const;
 
  private:
+  const std::vector<net::Endpoint>& servers_;
   net::Http2Client http2_;
-  size_t first_server_;
   std::string_view user_agent_;
 };
 

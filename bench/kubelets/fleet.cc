@@ -14,46 +14,55 @@ constexpr char kLeases[] = "/apis/coordination.k8s.io/v1/namespaces/kube-node-le
 constexpr int kPageSize = 500;
 constexpr int64_t kAnyLength = -1;
 
-std::string PodsPath(const PodId& pod) {
-  return absl::StrCat("/api/v1/namespaces/", NamespaceName(pod.app), "/pods");
-}
-
-std::string PodPath(const PodId& pod) { return absl::StrCat(PodsPath(pod), "/", PodName(pod)); }
-
 }  // namespace
 
-Fleet::Fleet(net::Executor& executor, FleetOptions options)
-    : executor_(executor), options_(std::move(options)) {
+Fleet::Fleet(Executors executors, FleetOptions options)
+    : executors_(executors), options_(std::move(options)) {
   for (size_t i = 0; i < options_.servers.size(); ++i) {
     writes_by_server_.push_back(absl::StrCat("write-", i));
+    nodes_by_server_.push_back(absl::StrCat("nodes_on_", i));
   }
   for (int i = 0; i < pods(); ++i) {
     pods_.push_back({.id = {.app = i / kReplicas, .serial = next_serial_++, .node = i % nodes()}});
   }
 }
 
+std::string Fleet::PathIn(int app, std::string_view resource) {
+  return absl::StrCat("/api/v1/namespaces/", NamespaceName(app), "/", std::string(resource));
+}
+
+ApiClient& Fleet::AddClient(int number, const std::shared_ptr<net::TlsPolicy>& identity,
+                            std::string_view user_agent) {
+  return *clients_.emplace_back(
+      std::make_unique<ApiClient>(executors_, options_.servers, number, identity, user_agent));
+}
+
+Reflector* Fleet::AddReflector(ApiClient& client, Reflector::Subject subject) {
+  auto made = std::make_unique<Reflector>(executors_.requests, client, tally_, std::move(subject));
+  return reflectors_.emplace_back(std::move(made)).get();
+}
+
 absl::Status Fleet::IssueCertificates() {
   for (int i = 0; i < nodes(); ++i) {
-    PINTLE_ASSIGN_OR_RETURN(const auto identity,
-                            MakeIdentity(options_.ca, options_.directory,
-                                         "system:node:" + NodeName(i), "system:nodes"));
-    nodes_.push_back(
-        {std::make_unique<ApiClient>(executor_, options_.servers, i, identity, "kubelet/v1.34")});
-    reflectors_.push_back(
-        std::make_unique<Reflector>(executor_, *nodes_.back().client, tally_, NodeName(i)));
+    const std::string name = NodeName(i);
+    PINTLE_ASSIGN_OR_RETURN(
+        const auto identity,
+        MakeIdentity(options_.ca, options_.directory, "system:node:" + name, "system:nodes"));
+    ApiClient& client = AddClient(i, identity, "kubelet/v1.34");
+    const std::string path = "/api/v1/pods?fieldSelector=spec.nodeName%3D" + name + "&";
+    nodes_.push_back({&client, AddReflector(client, {path, "kubelet-list", name})});
   }
   PINTLE_ASSIGN_OR_RETURN(const auto admin,
                           MakeIdentity(options_.ca, options_.directory, "admin", "system:masters"));
-  const auto make_client = [&](int number) {
-    return std::make_unique<ApiClient>(executor_, options_.servers, number, admin,
-                                       "kube-controller-manager/v1.34");
-  };
-  for (int i = 0; i < std::ssize(options_.servers); ++i) controllers_.push_back(make_client(i));
-  for (int i = 0; i < options_.informers; ++i) {
-    informers_.push_back(make_client(i));
-    reflectors_.push_back(std::make_unique<Reflector>(executor_, *informers_.back(), tally_, ""));
+  constexpr std::string_view kAgent = "kube-controller-manager/v1.34";
+  for (int i = 0; i < std::ssize(options_.servers); ++i) {
+    controllers_.push_back(&AddClient(i, admin, kAgent));
   }
-  return absl::OkStatus();
+  for (int i = 0; i < options_.informers; ++i) {
+    informers_.push_back(
+        AddReflector(AddClient(i, admin, kAgent), {"/api/v1/pods?", "informer-list"}));
+  }
+  return is_full() ? SetUpFullWorkload() : absl::OkStatus();
 }
 
 ApiClient& Fleet::NextController() {
@@ -64,14 +73,14 @@ void Fleet::Write(std::string_view operation, absl::Time due, ApiClient& client,
                   std::string_view method, std::string target, std::string body, Written written) {
   ++in_flight_;
   client.Call(method, std::move(target), std::move(body),
-              [this, operation, due, server = client.first_server(),
+              [this, operation, due, server = noted_servers_[&client],
                written = std::move(written)](const absl::StatusOr<std::string_view>& object) {
                 --in_flight_;
                 const absl::Duration latency = absl::Now() - due;
                 tally_.Record(operation, latency, object.status());
                 tally_.Record("write", latency, object.status());
                 tally_.Record(writes_by_server_[server], latency, object.status());
-                written(object.ok() ? ResourceVersionOf(*object) : 0);
+                written(object.value_or(""));
               });
 }
 
@@ -98,19 +107,20 @@ void Fleet::AddNamespace(int index, Done done) {
   const std::string name = NamespaceName(index * kAppsPerNamespace);
   ApiClient& client = NextController();
   Write("namespace-create", absl::Now(), client, "POST", "/api/v1/namespaces",
-        NamedObject("Namespace", name), [this, &client, name, done = std::move(done)](int64_t) {
+        NamedObject("Namespace", name),
+        [this, &client, name, done = std::move(done)](std::string_view) {
           Write("account-create", absl::Now(), client, "POST",
                 "/api/v1/namespaces/" + name + "/serviceaccounts",
-                NamedObject("ServiceAccount", "default"), [done](int64_t) { done(); });
+                NamedObject("ServiceAccount", "default"), [done](std::string_view) { done(); });
         });
 }
 
 void Fleet::AddNode(int index, Done done) {
   Write("node-create", absl::Now(), *NodeAt(index).client, "POST", "/api/v1/nodes",
-        NodeObject(index), [this, index, done = std::move(done)](int64_t) {
+        NodeObject(index), [this, index, done = std::move(done)](std::string_view) {
           Write("lease-create", absl::Now(), *NodeAt(index).client, "POST", kLeases,
-                LeaseObject(index, 0), [this, index, done](int64_t version) {
-                  NodeAt(index).lease_version = version;
+                LeaseObject(index, 0), [this, index, done](std::string_view lease) {
+                  NodeAt(index).lease_version = ResourceVersionOf(lease);
                   done();
                 });
         });
@@ -121,32 +131,44 @@ void Fleet::AddPod(int index, Done done) {
 }
 
 void Fleet::StartReflector(int index, Done done) {
-  reflectors_[static_cast<size_t>(index)]->Start(std::move(done));
+  Reflector& reflector = *reflectors_[static_cast<size_t>(index)];
+  if (unauthorized_.contains(&reflector)) return executors_.requests.Post(std::move(done));
+  reflector.Start(std::move(done));
+}
+
+void Fleet::StopReflectors() {
+  for (const auto& reflector : reflectors_) reflector->Stop();
 }
 
 void Fleet::CreateAndStart(Pod& pod, absl::Time due, Done done) {
   pod.running = false;
-  const Written started = [this, &pod, done = std::move(done)](int64_t version) {
-    ExpectEvent(pod.id.node, version);
-    pod.running = version != 0;
+  const Written started = [this, &pod, done = std::move(done)](std::string_view object) {
+    ExpectEvent(pod.id.node, object);
+    pod.running = !object.empty();
     pod.busy = false;
     done();
   };
-  Write("pod-create", due, NextController(), "POST", PodsPath(pod.id),
-        PodObject(pod.id, variables_), [this, &pod, started](int64_t version) {
-          if (version == 0) return started(0);
-          ExpectEvent(pod.id.node, version);
-          Write("pod-status", absl::Now(), *NodeAt(pod.id.node).client, "PATCH",
-                PodPath(pod.id) + "/status", PodStartedPatch(pod.id), started);
+  const Done report = [this, &pod, started] {
+    Write("pod-status", absl::Now(), *NodeAt(pod.id.node).client, "PATCH",
+          PathIn(pod.id.app, "pods/" + PodName(pod.id) + "/status"), PodStartedPatch(pod.id),
+          started);
+  };
+  Write("pod-create", due, NextController(), "POST", PathIn(pod.id.app, "pods"),
+        PodObject(pod.id, variables_, is_full()),
+        [this, &pod, started, report](std::string_view object) {
+          if (object.empty()) return started(object);
+          ExpectEvent(pod.id.node, object);
+          pod.uid = UidOf(object);
+          // The pods of the initial load count as started long ago.
+          is_full() && pods_replaced_ ? RunContainers(pod, report) : report();
         });
 }
 
-void Fleet::ExpectEvent(int node, int64_t resource_version) {
-  if (resource_version == 0) return;
-  if (node >= 0) reflectors_[static_cast<size_t>(node)]->Expect(resource_version);
-  for (size_t i = nodes_.size(); i < reflectors_.size(); ++i) {
-    reflectors_[i]->Expect(resource_version);
-  }
+void Fleet::ExpectEvent(int node, std::string_view pod) {
+  if (pod.empty()) return;
+  const int64_t version = ResourceVersionOf(pod);
+  if (node >= 0) NodeAt(node).pod_reflector->Expect(version);
+  for (Reflector* informer : informers_) informer->Expect(version);
 }
 
 void Fleet::RenewLease(absl::Time due, Done done) {
@@ -172,8 +194,8 @@ void Fleet::PutLease(int index, absl::Time due, Done done) {
   Node& node = NodeAt(index);
   Write("lease", due, *node.client, "PUT", absl::StrCat(kLeases, "/", NodeName(index)),
         LeaseObject(index, std::exchange(node.lease_version, 0)),
-        [&node, done = std::move(done)](int64_t version) {
-          node.lease_version = version;
+        [&node, done = std::move(done)](std::string_view lease) {
+          node.lease_version = ResourceVersionOf(lease);
           done();
         });
 }
@@ -182,43 +204,49 @@ void Fleet::PatchNodeStatus(absl::Time due, Done done) {
   const int index = std::exchange(next_status_, (next_status_ + 1) % nodes());
   Write("node-status", due, *NodeAt(index).client, "PATCH",
         "/api/v1/nodes/" + NodeName(index) + "/status", NodeStatusPatch(++sequence_),
-        [done = std::move(done)](int64_t) { done(); });
+        [done = std::move(done)](std::string_view) { done(); });
 }
 
 // Null if every pod is being changed: that counts as a failed write, and `done` runs later.
-Fleet::Pod* Fleet::TakeIdlePod(absl::Time due, const Done& done) {
-  const int first = Random(pods());
-  for (int i = 0; i < pods(); ++i) {
-    Pod& pod = pods_[static_cast<size_t>((first + i) % pods())];
+Fleet::Pod* Fleet::TakeIdlePod(int among, absl::Time due, const Done& done) {
+  const int first = Random(among);
+  for (int i = 0; i < among; ++i) {
+    Pod& pod = pods_[static_cast<size_t>((first + i) % among)];
     if (!pod.running || pod.busy) continue;
     pod.busy = true;
     return &pod;
   }
   tally_.Record("write", absl::Now() - due, absl::UnavailableError("no pod is idle"));
-  executor_.Post(done);
+  executors_.requests.Post(done);
   return nullptr;
 }
 
 void Fleet::PatchPodStatus(absl::Time due, Done done) {
-  Pod* pod = TakeIdlePod(due, done);
+  Pod* pod = TakeIdlePod(pods(), due, done);
   if (pod == nullptr) return;
-  Write("pod-status", due, *NodeAt(pod->id.node).client, "PATCH", PodPath(pod->id) + "/status",
+  Write("pod-status", due, *NodeAt(pod->id.node).client, "PATCH",
+        PathIn(pod->id.app, "pods/" + PodName(pod->id) + "/status"),
         PodRestartedPatch(pod->id, ++sequence_),
-        [this, pod, done = std::move(done)](int64_t version) {
-          ExpectEvent(pod->id.node, version);
+        [this, pod, done = std::move(done)](std::string_view object) {
+          ExpectEvent(pod->id.node, object);
+          if (is_full()) PostEvent(*pod, "Started");
           pod->busy = false;
           done();
         });
 }
 
 void Fleet::ReplacePod(absl::Time due, Done done) {
-  Pod* pod = TakeIdlePod(due, done);
+  Pod* pod = TakeIdlePod(pods(), due, done);
   if (pod == nullptr) return;
   pods_replaced_ = true;
+  for (Reflector* reflector : pod->config_reflectors) {
+    reflector->Stop();
+    unauthorized_.insert(reflector);
+  }
   const int node = pod->id.node;
   Write("pod-delete", due, *NodeAt(node).client, "DELETE",
-        PodPath(pod->id) + "?gracePeriodSeconds=0", "",
-        [this, node](int64_t version) { ExpectEvent(node, version); });
+        PathIn(pod->id.app, "pods/" + PodName(pod->id) + "?gracePeriodSeconds=0"), "",
+        [this, node](std::string_view object) { ExpectEvent(node, object); });
   pod->id.serial = next_serial_++;
   CreateAndStart(*pod, due, std::move(done));
 }
@@ -226,9 +254,10 @@ void Fleet::ReplacePod(absl::Time due, Done done) {
 // Its app is one that no list selects.
 void Fleet::CreateUnscheduledPod(absl::Time due, Done done) {
   const PodId pod{.app = pods() / kReplicas, .serial = next_serial_++};
-  Write("pod-create", due, NextController(), "POST", PodsPath(pod), PodObject(pod, variables_),
-        [this, done = std::move(done)](int64_t version) {
-          ExpectEvent(-1, version);
+  Write("pod-create", due, NextController(), "POST", PathIn(pod.app, "pods"),
+        PodObject(pod, variables_, /*uses_config=*/false),
+        [this, done = std::move(done)](std::string_view object) {
+          ExpectEvent(-1, object);
           done();
         });
 }
@@ -249,6 +278,14 @@ void Fleet::ListByLabel(absl::Time due, Done done) {
 void Fleet::ListFirstPage(absl::Time due, Done done) {
   List("list-page", due, NextController(), absl::StrCat("/api/v1/pods?limit=", kPageSize),
        pods() > kPageSize ? kPageSize : kAnyLength, std::move(done));
+}
+
+void Fleet::NoteServers() {
+  for (const auto& client : clients_) noted_servers_[client.get()] = client->server();
+}
+
+void Fleet::CountNodesByServer() {
+  for (const Node& node : nodes_) tally_.Add(nodes_by_server_[node.client->server()]);
 }
 
 int64_t Fleet::CountNotWatching() const {

@@ -1,4 +1,6 @@
 // pintle-fleet: plays kubelets, a controller and informers against a Kubernetes API server.
+#include <sys/resource.h>
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <cstdlib>
@@ -14,13 +16,17 @@
 namespace pintle::bench {
 namespace {
 
+constexpr int kLoadConcurrency = 128;
 constexpr char kUsage[] =
     "pintle-fleet: plays kubelets, a controller and informers against a Kubernetes API server.\n"
     "bench/fleet and bench/apiserver run it. It reads commands from standard input and prints one\n"
     "line of JSON for each, after a first line that says it is ready:\n"
     "\n"
-    "  add namespaces|nodes|pods|watches   load the cluster, in this order\n"
-    "  steady SECONDS                      the fleet's usual requests, on schedule\n"
+    "  add WHAT [CONCURRENCY]              load the cluster, in this order: namespaces, roles,\n"
+    "                                      apps, nodes, pods, tokens, watches\n"
+    "  stop watches                        until they are added again\n"
+    "  steady [SECONDS]                    the fleet's usual requests, on schedule; without\n"
+    "                                      SECONDS, until an empty line\n"
     "  burst OPERATION SECONDS MAX_COUNT   lease, node-status, pod-status, pod-create,\n"
     "                                      list-node, list-label or list-page, at full speed";
 
@@ -32,8 +38,16 @@ absl::StatusOr<std::string> Execute(const std::string& line, const SteadyLoad& l
   double seconds = 0;
   int64_t count = 0;
   words >> command;
-  if (command == "add" && words >> what) return phases.Add(what);
-  if (command == "steady" && words >> seconds) return phases.Steady(load, absl::Seconds(seconds));
+  if (command == "add" && words >> what) {
+    int concurrency = 0;
+    return phases.Add(what, words >> concurrency ? concurrency : kLoadConcurrency);
+  }
+  if (line == "stop watches") return phases.StopWatches();
+  const auto read_line = [&what] { std::getline(std::cin, what); };
+  if (line == "steady") return phases.Steady(load, absl::InfiniteDuration(), read_line);
+  if (command == "steady" && words >> seconds) {
+    return phases.Steady(load, absl::Seconds(seconds), read_line);
+  }
   if (command == "burst" && words >> what >> seconds >> count) {
     return phases.Burst(what, absl::Seconds(seconds), count);
   }
@@ -79,6 +93,10 @@ int FleetMain(int argc, char** argv) {
   app.add_option("--extra-variables", options.extra_variables, "in each pod")
       ->check(CLI::Range(0, 1000));
   app.add_option("--informers", options.informers, "on all pods")->check(CLI::Range(0, 100));
+  app.add_flag("--full", options.full, "with tokens, Events and the nodes' other watches");
+  app.add_option("--services", options.services, "with --full")->check(CLI::Range(1, 10'000));
+  app.add_option("--token-uses", load.token_uses, "per second")->check(CLI::Range(0.0, 1e5));
+  app.add_option("--slice-changes", load.slice_changes, "per second")->check(CLI::Range(0.0, 1e5));
   app.add_option("--lease-period", load.lease_period_seconds)->check(CLI::Range(0.1, 3600.0));
   app.add_option("--node-status-period", load.node_status_period_seconds)
       ->check(CLI::Range(0.1, 3600.0));
@@ -94,8 +112,11 @@ int FleetMain(int argc, char** argv) {
   options.servers = *std::move(endpoints);
   options.ca = {.certificate = base::ReadOrEmpty(ca_file), .key = base::ReadOrEmpty(ca_key_file)};
 
-  net::IoThreads threads(1);
-  Fleet fleet(threads.executor(0), std::move(options));
+  net::IoThreads threads(2);
+  // A real node has its own cores for its handshakes. Here they yield to the requests.
+  constexpr int kThisThread = 0, kNice = 10;
+  threads.executor(1).Post([] { (void)setpriority(PRIO_PROCESS, kThisThread, kNice); });
+  Fleet fleet({threads.executor(0), threads.executor(1)}, std::move(options));
   Phases phases(threads.executor(0), fleet, absl::Seconds(timeout));
   Exit(Serve(fleet, phases, load));
 }

@@ -166,10 +166,13 @@ std::string ExtraVariables(int count) {
 }
 
 // Admission adds the service account token's volume and the default tolerations.
-std::string PodObject(const PodId& pod, std::string_view variables) {
+std::string PodObject(const PodId& pod, std::string_view variables, bool uses_config) {
   static const std::string web = WebContainer();
-  const std::string container = Field(2, absl::StrCat(web, std::string(variables)));
   const std::string app = AppName(pod.app);
+  const std::string reference = Field(1, Field(1, app));
+  const std::string env_from =
+      uses_config ? Field(19, Field(2, reference)) + Field(19, Field(3, reference)) : "";
+  const std::string container = Field(2, absl::StrCat(web, std::string(variables), env_from));
   const std::string replica_set = absl::StrCat(app, "-", kTemplateHash);
   const std::string metadata =
       Field(1, PodName(pod)) + Field(2, replica_set + "-") + Pair(11, "app", app) +
@@ -179,6 +182,67 @@ std::string PodObject(const PodId& pod, std::string_view variables) {
                     Number(7, 1));
   const std::string spec = pod.node < 0 ? container : container + Field(10, NodeName(pod.node));
   return Wrap("v1", "Pod", Field(1, metadata) + Field(2, spec));
+}
+
+std::string ConfigObject(std::string_view kind, int app) {
+  std::string object = Field(1, Field(1, AppName(app)));
+  for (int i = 0; i < 10; ++i) object += Pair(2, absl::StrCat("KEY_", i), Digest(10 * app + i));
+  return Wrap("v1", kind, object);
+}
+
+std::string ServiceObject(int app) {
+  const std::string port = Field(1, "http") + Number(3, 80) + Field(4, Number(2, 8080));
+  return Wrap(
+      "v1", "Service",
+      Field(1, Field(1, AppName(app))) + Field(2, Field(1, port) + Pair(2, "app", AppName(app))));
+}
+
+std::string SliceObject(int app, int64_t sequence) {
+  std::string object =
+      Field(1, Field(1, AppName(app)) + Pair(11, "kubernetes.io/service-name", AppName(app)));
+  for (int i = 0; i < kReplicas; ++i) {
+    const PodId pod{.app = app, .serial = app * kReplicas + i + (i == 0 ? sequence : 0)};
+    const std::string target =
+        Field(1, "Pod") + Field(2, NamespaceName(app)) + Field(3, PodName(pod));
+    object += Field(2, Field(1, Address(128, pod.serial)) + Field(2, Number(1, 1) + Number(2, 1)) +
+                           Field(4, target) + Field(6, NodeName(i)));
+  }
+  object += Field(3, Field(1, "http") + Number(3, 8080)) + Field(4, "IPv4");
+  return Wrap("discovery.k8s.io/v1", "EndpointSlice", object);
+}
+
+std::string TokenRequestObject(const PodId& pod, std::string_view uid) {
+  const std::string bound =
+      Field(1, "Pod") + Field(2, "v1") + Field(3, PodName(pod)) + Field(4, uid);
+  return Wrap("authentication.k8s.io/v1", "TokenRequest",
+              Field(2, Field(3, bound) + Number(4, 3607)));
+}
+
+std::string EventObject(const PodId& pod, std::string_view uid, std::string_view reason,
+                        int64_t sequence) {
+  const std::string name = PodName(pod);
+  const std::string involved = Field(1, "Pod") + Field(2, NamespaceName(pod.app)) + Field(3, name) +
+                               Field(4, uid) + Field(5, "v1") + Field(7, "spec.containers{web}");
+  const std::string now = Number(1, absl::ToUnixSeconds(absl::Now()));
+  return Wrap("v1", "Event",
+              Field(1, Field(1, absl::StrFormat("%s.%016x", name, sequence))) + Field(2, involved) +
+                  Field(3, reason) + Field(4, std::string(reason) + " container web") +
+                  Pair(5, "kubelet", NodeName(pod.node)) + Field(6, now) + Field(7, now) +
+                  Number(8, 1) + Field(9, "Normal"));
+}
+
+std::string ClusterRoleObject(std::string_view name) {
+  return Wrap(
+      "rbac.authorization.k8s.io/v1", "ClusterRole",
+      Field(1, Field(1, name)) + Field(2, Field(1, "get") + Field(2, "") + Field(3, "configmaps")));
+}
+
+std::string ClusterRoleBindingObject(std::string_view role, std::string_view group) {
+  constexpr char kRbac[] = "rbac.authorization.k8s.io";
+  return Wrap("rbac.authorization.k8s.io/v1", "ClusterRoleBinding",
+              Field(1, Field(1, "fleet:" + std::string(group))) +
+                  Field(2, Field(1, "Group") + Field(2, kRbac) + Field(3, group)) +
+                  Field(3, Field(1, kRbac) + Field(2, "ClusterRole") + Field(3, role)));
 }
 
 std::string NodeStatusPatch(int64_t sequence) {
@@ -224,6 +288,12 @@ std::string_view Unwrap(std::string_view body) {
 
 int64_t ResourceVersionOf(std::string_view object) {
   return Decimal(Submessage(Submessage(object, 1), 6));
+}
+
+std::string_view UidOf(std::string_view object) { return Submessage(Submessage(object, 1), 5); }
+
+std::string_view TokenOf(std::string_view token_request) {
+  return Submessage(Submessage(token_request, 3), 1);
 }
 
 std::string_view NodeNameOf(std::string_view pod) { return Submessage(Submessage(pod, 2), 10); }

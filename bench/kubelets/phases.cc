@@ -11,8 +11,8 @@
 namespace pintle::bench {
 namespace {
 
-constexpr int kLoadConcurrency = 128;
 constexpr int kBurstConcurrency = 16;
+constexpr double kTokenPeriodSeconds = 48 * 60;  // a kubelet renews a token at 80% of its hour
 constexpr absl::Duration kPollInterval = absl::Milliseconds(20);
 
 }  // namespace
@@ -41,21 +41,28 @@ void Phases::OnLoop(const std::function<void()>& work) {
   done.wait();
 }
 
-absl::StatusOr<std::string> Phases::Add(const std::string& what) {
+absl::StatusOr<std::string> Phases::Add(const std::string& what, int concurrency) {
   using Adder = void (Fleet::*)(int, Fleet::Done);
   const std::map<std::string, std::pair<Adder, int>> kinds = {
       {"namespaces", {&Fleet::AddNamespace, fleet_.namespaces()}},
+      {"roles", {&Fleet::AddRoles, fleet_.is_full() ? 1 : 0}},
+      {"apps", {&Fleet::AddApp, fleet_.configured_apps()}},
       {"nodes", {&Fleet::AddNode, fleet_.nodes()}},
       {"pods", {&Fleet::AddPod, fleet_.pods()}},
+      {"tokens", {&Fleet::AddToken, fleet_.token_users()}},
       {"watches", {&Fleet::StartReflector, fleet_.reflectors()}}};
   const auto found = kinds.find(what);
   if (found == kinds.end()) return absl::InvalidArgumentError("cannot add " + what);
-  return RunClosedLoop(kLoadConcurrency,
-                       [this, kind = found->second](int64_t index, Fleet::Done done) {
-                         if (index >= kind.second) return false;
-                         (fleet_.*kind.first)(static_cast<int>(index), std::move(done));
-                         return true;
-                       });
+  return RunClosedLoop(concurrency, [this, kind = found->second](int64_t index, Fleet::Done done) {
+    if (index >= kind.second) return false;
+    (fleet_.*kind.first)(static_cast<int>(index), std::move(done));
+    return true;
+  });
+}
+
+std::string Phases::StopWatches() {
+  OnLoop([this] { fleet_.StopReflectors(); });
+  return Finish();
 }
 
 absl::StatusOr<std::string> Phases::Burst(const std::string& operation, absl::Duration duration,
@@ -103,20 +110,27 @@ std::string Phases::RunClosedLoop(int concurrency, Step step) {
 void Phases::Pace(Pacer& pacer) {
   const absl::Time now = absl::Now();
   for (; pacer.due <= now && pacer.due < pacer.end; pacer.due += pacer.interval) {
+    fleet_.tally().Record("generator-delay", now - pacer.due, absl::OkStatus());
     (fleet_.*pacer.operation)(pacer.due, [] {});
   }
   if (pacer.due >= pacer.end) return;
   pacer.timer = executor_.After(pacer.due - now, [this, &pacer] { Pace(pacer); });
 }
 
-std::string Phases::Steady(const SteadyLoad& load, absl::Duration duration) {
+std::string Phases::Steady(const SteadyLoad& load, absl::Duration duration,
+                           const std::function<void()>& wait) {
+  const double full = fleet_.is_full() ? 1 : 0;
   // Of five pod changes, two are status patches and three make up one replacement.
   const std::vector<std::pair<Operation, double>> rates = {
       {&Fleet::RenewLease, fleet_.nodes() / load.lease_period_seconds},
       {&Fleet::PatchNodeStatus, fleet_.nodes() / load.node_status_period_seconds},
       {&Fleet::PatchPodStatus, load.pod_changes * 2 / 5},
       {&Fleet::ReplacePod, load.pod_changes / 5},
-      {&Fleet::ListByNode, load.lists}};
+      {&Fleet::ListByNode, load.lists},
+      {&Fleet::RenewToken, full * fleet_.pods() / kTokenPeriodSeconds},
+      {&Fleet::UseToken, full * load.token_uses},
+      {&Fleet::UpdateSlice, full * load.slice_changes}};
+  OnLoop([this] { fleet_.NoteServers(); });
   const absl::Time start = absl::Now();
   std::vector<Pacer> pacers;
   for (const auto& [operation, rate] : rates) {
@@ -128,7 +142,7 @@ std::string Phases::Steady(const SteadyLoad& load, absl::Duration duration) {
   OnLoop([&] {
     for (Pacer& pacer : pacers) Pace(pacer);
   });
-  absl::SleepFor(start + duration - absl::Now());
+  duration == absl::InfiniteDuration() ? wait() : absl::SleepFor(start + duration - absl::Now());
   OnLoop([&] {
     for (Pacer& pacer : pacers) Pace(pacer);  // what is overdue
     pacers.clear();
@@ -144,6 +158,7 @@ std::string Phases::Finish() {
       const int64_t missing = fleet_.CountMissingEvents();
       const int64_t not_watching = fleet_.CountNotWatching();
       if (fleet_.in_flight() + missing + not_watching > 0 && absl::Now() < deadline) return;
+      fleet_.CountNodesByServer();
       Tally& tally = fleet_.tally();
       tally.Set("unfinished", fleet_.in_flight());
       tally.Set("missed_events", missing);

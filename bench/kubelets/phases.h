@@ -20,6 +20,9 @@ struct SteadyLoad {
   double node_status_period_seconds = 60;
   double pod_changes = 100;
   double lists = 20;
+  // Of the full workload.
+  double token_uses = 100;
+  double slice_changes = 1;
 };
 
 class Phases {
@@ -27,10 +30,13 @@ class Phases {
   // `timeout`: how long a phase waits without progress.
   Phases(net::Executor& executor, Fleet& fleet, absl::Duration timeout);
 
-  // `what`: namespaces, nodes, pods or watches.
-  absl::StatusOr<std::string> Add(const std::string& what);
+  // `what`: namespaces, roles, apps, nodes, pods, tokens or watches.
+  absl::StatusOr<std::string> Add(const std::string& what, int concurrency);
+  std::string StopWatches();
   // Open loop: requests are sent when they are due, whether or not earlier ones were answered.
-  std::string Steady(const SteadyLoad& load, absl::Duration duration);
+  // With an infinite `duration`, until `wait` returns.
+  std::string Steady(const SteadyLoad& load, absl::Duration duration,
+                     const std::function<void()>& wait);
   // Closed loop: one kind of operation as fast as it is answered, until either limit.
   absl::StatusOr<std::string> Burst(const std::string& operation, absl::Duration duration,
                                     int64_t max_count);

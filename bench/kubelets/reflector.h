@@ -1,7 +1,8 @@
-// Reflector: lists pods and then watches them, as client-go's does, and checks the events.
+// Reflector: lists objects and then watches them, as client-go's does, and checks the events.
 //
 // A watch that breaks is resumed at once from the last resourceVersion. After a failed attempt it
-// backs off for 0.8 to 1.6 s, doubling up to 30 s; after an ERROR event (410) it also relists.
+// backs off for 0.8 to 1.6 s, doubling up to 30 s; after an ERROR event (410) it also relists,
+// and so it does after a watch that ends within a second without an event.
 // Thread: the executor's. Limit: kMaxEventBytes.
 #pragma once
 
@@ -21,11 +22,16 @@ class Reflector {
  public:
   static constexpr size_t kMaxEventBytes = size_t{4} << 20;
 
-  // `node` empty: all pods.
-  Reflector(net::Executor& executor, ApiClient& client, Tally& tally, std::string node);
+  struct Subject {
+    std::string path;            // ends where a query parameter can follow
+    std::string_view operation;  // its lists' name in the tally; a literal
+    std::string node{};          // not empty: the objects are this node's pods
+  };
+  Reflector(net::Executor& executor, ApiClient& client, Tally& tally, Subject subject);
 
-  // `on_watching` runs once, when the first watch is open.
+  // Begins with a list, also after an earlier Start. `on_watching` runs when the watch is open.
   void Start(absl::AnyInvocable<void()> on_watching);
+  void Stop();
   bool interrupted() const { return started_ && !watching_; }
 
   // A write that this watch must report was acknowledged.
@@ -47,15 +53,19 @@ class Reflector {
   net::Executor& executor_;
   ApiClient& client_;
   Tally& tally_;
-  const std::string node_;
-  const std::string path_;  // ends where a parameter can follow
+  const Subject subject_;
   absl::AnyInvocable<void()> on_watching_;
   std::unique_ptr<net::Executor::Timer> retry_;
+  int run_ = 0;          // counts the Stops, so that late responses are ignored
+  uint64_t stream_ = 0;  // of the watch
+  absl::Time watch_began_;
+  bool has_events_ = false;  // this watch, bookmarks included
   int failures_ = 0;
   bool started_ = false;
   bool watching_ = false;
   bool must_list_ = true;
   int64_t resource_version_ = 0;
+  std::pair<int64_t, size_t> last_event_;  // its resourceVersion, and the hash of its object's UID
   std::string unread_;
   std::vector<int64_t> expected_;
   std::vector<int64_t> seen_;                        // ascending

@@ -1,7 +1,9 @@
 #include "net/client/http2_client.h"
 
+#include <algorithm>
 #include <charconv>
 #include <deque>
+#include <map>
 #include <utility>
 
 #include "base/address.h"
@@ -16,6 +18,7 @@ namespace pintle::net {
 namespace {
 
 constexpr absl::Duration kDialTimeout = absl::Seconds(30);
+constexpr int kMaxAttempts = 7;  // of a request whose streams are refused
 constexpr Http2Connection::Options kGoClientOptions = {
     .is_server = false, .stream_window_bytes = 4 << 20, .connection_window_bytes = 1 << 30};
 
@@ -27,39 +30,60 @@ struct StatusHeader final : Http2Head {
   int status = 0;
 };
 
-struct RequestStream final : Http2Connection::Stream {
+struct PendingRequest {
   Http2ClientRequest request;
+  uint64_t number = 0;
+  int attempts = 0;
 };
+
+struct RequestStream final : Http2Connection::Stream {
+  PendingRequest pending;
+};
+
+PendingRequest& PendingOf(Http2Connection::Stream& stream) {
+  return static_cast<RequestStream&>(stream).pending;
+}
 
 }  // namespace
 
 class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(EventLoop& loop, std::vector<Endpoint> endpoints)
-      : loop_(loop), endpoints_(std::move(endpoints)) {}
+  Impl(EventLoop& loop, std::vector<Endpoint> endpoints, Executor* handshake_worker)
+      : loop_(loop), endpoints_(std::move(endpoints)), handshake_worker_(handshake_worker) {}
 
-  void Send(Http2ClientRequest request);
+  uint64_t Send(Http2ClientRequest request);
+  void Cancel(uint64_t number);
   void Close();
+  const Endpoint& endpoint() const { return endpoints_[position_]; }
 
  private:
   friend class ClientSession;
 
+  void Serve();  // gets the waiting requests a connection
   void OnDialed(absl::StatusOr<Socket> socket);
-  void OnLost(const absl::Status& why);
+  void Retire(const ClientSession& session);
+  void OnClosed(ClientSession& session, const absl::Status& why);
+  void FailWaiting(const absl::Status& why);
 
   EventLoop& loop_;
   const std::vector<Endpoint> endpoints_;
-  size_t current_ = 0;
-  std::deque<Http2ClientRequest> waiting_;
+  Executor* const handshake_worker_;
+  size_t position_ = 0;
+  size_t failed_dials_ = 0;  // in a row
+  uint64_t last_number_ = 0;
+  std::deque<PendingRequest> waiting_;
   std::unique_ptr<DialAttempt> dialing_;
-  std::shared_ptr<Connection> connection_;
-  SessionHost* host_ = nullptr;  // of the session inside connection_
+  std::map<ClientSession*, std::shared_ptr<Connection>> connections_;
+  ClientSession* current_ = nullptr;  // the one that takes new requests
 };
 
 class Http2Client::ClientSession final : public Session, private Http2Connection::User {
  public:
-  ClientSession(const std::shared_ptr<Impl>& client, std::string authority)
-      : client_(client), authority_(std::move(authority)), http2_(*this, kGoClientOptions) {}
+  ClientSession(const std::shared_ptr<Impl>& client, SessionHost& host, std::string authority)
+      : client_(client),
+        host_(host),
+        authority_(std::move(authority)),
+        http2_(*this, kGoClientOptions) {}
 
   bool has_flow_control() const override { return true; }
   void Receive(std::string_view bytes) override {
@@ -71,8 +95,9 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
   void Produce(std::string& out, size_t limit_bytes) override {
     const std::shared_ptr<Impl> client = client_.lock();
     if (failed_ || client == nullptr) return;
-    for (; !client->waiting_.empty() && http2_.MayOpen(); client->waiting_.pop_front()) {
+    while (client->current_ == this && !client->waiting_.empty() && http2_.MayOpen()) {
       Open(std::move(client->waiting_.front()));
+      client->waiting_.pop_front();
     }
     http2_.Produce(out, limit_bytes);
     FinishEnded();
@@ -86,31 +111,40 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
     const std::shared_ptr<Impl> client = client_.lock();
     if (client == nullptr) return;
     const absl::Status why = absl::UnavailableError(why_closed_);
-    std::vector<Http2ClientRequest> open;
+    std::vector<PendingRequest> open;
     http2_.ForEach(
-        [&open](Http2Connection::Stream& stream) { open.push_back(std::move(RequestOf(stream))); });
-    client->OnLost(why);  // first, so that retries get a new connection
-    for (Http2ClientRequest& request : open) request.on_end(why);
+        [&open](Http2Connection::Stream& stream) { open.push_back(std::move(PendingOf(stream))); });
+    client->OnClosed(*this, why);  // first, so that retries get a new connection
+    for (PendingRequest& each : open) each.request.on_end(why);
     FinishEnded();
   }
 
- private:
-  static Http2ClientRequest& RequestOf(Http2Connection::Stream& stream) {
-    return static_cast<RequestStream&>(stream).request;
+  void RequestFlush() { host_.RequestFlush(); }
+  void Cancel(uint64_t number) {
+    Http2Connection::Stream* found = nullptr;
+    http2_.ForEach([&](Http2Connection::Stream& stream) {
+      if (PendingOf(stream).number == number) found = &stream;
+    });
+    if (found == nullptr) return;
+    http2_.Reset(*found, Http2Error::kCancel);
+    RequestFlush();
   }
 
-  void Open(Http2ClientRequest unsent) {
+ private:
+  void Open(PendingRequest unsent) {
     auto owned = std::make_unique<RequestStream>();
-    owned->request = std::move(unsent);
-    Http2ClientRequest& request = owned->request;
-    absl::InlinedVector<Http2Field, 7> header = {
+    owned->pending = std::move(unsent);
+    ++owned->pending.attempts;
+    const Http2ClientRequest& request = owned->pending.request;
+    absl::InlinedVector<Http2Field, 8> header = {
         {":method", request.method}, {":scheme", "https"},
         {":path", request.target},   {":authority", authority_},
         {"accept", request.accept},  {"user-agent", request.user_agent}};
     if (!request.body.empty()) header.emplace_back("content-type", request.content_type);
+    if (!request.authorization.empty()) header.emplace_back("authorization", request.authorization);
     Http2Connection::Stream* stream = http2_.Open(std::move(owned), header);
     PINTLE_CHECK(stream != nullptr, "the connection ran out of stream IDs");
-    if (!request.body.empty()) http2_.Write(*stream, std::move(request.body));
+    if (!request.body.empty()) http2_.Write(*stream, request.body);  // a copy, for another attempt
     http2_.End(*stream);
   }
 
@@ -118,86 +152,124 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
     if (!http2_.has_ended()) return;
     for (const Http2Connection::Ended& each : http2_.TakeEnded()) {
       if (client_.expired()) return;
-      RequestOf(*each.stream)
-          .on_end(each.stream->peer_done() ? absl::OkStatus()
-                                           : absl::UnavailableError("the stream was reset"));
+      PendingRequest& pending = PendingOf(*each.stream);
+      if (each.error == Http2Error::kRefusedStream && pending.attempts < kMaxAttempts) {
+        client_.lock()->waiting_.push_back(std::move(pending));
+        continue;
+      }
+      pending.request.on_end(each.stream->peer_done()
+                                 ? absl::OkStatus()
+                                 : absl::UnavailableError("the stream was reset"));
     }
-    const std::shared_ptr<Impl> client = client_.lock();
-    if (client != nullptr && !failed_ && !client->waiting_.empty()) client->host_->RequestFlush();
+    if (const std::shared_ptr<Impl> client = client_.lock()) client->Serve();
   }
 
   std::shared_ptr<Http2Head> MakeHead() override { return std::make_shared<StatusHeader>(); }
   std::unique_ptr<Http2Connection::Stream> MakeStream() override { return nullptr; }
   void OnHead(Http2Connection::Stream& stream, std::shared_ptr<const Http2Head> head) override {
     const int status = static_cast<const StatusHeader&>(*head).status;
-    if (status != 0 && !client_.expired()) RequestOf(stream).on_status(status);
+    if (status != 0 && !client_.expired()) PendingOf(stream).request.on_status(status);
   }
   void OnData(Http2Connection::Stream& stream, std::string_view bytes) override {
     http2_.Consume(stream, bytes.size());
-    if (!client_.expired()) RequestOf(stream).on_data(bytes);
+    if (!client_.expired()) PendingOf(stream).request.on_data(bytes);
   }
   void OnPeerEnd(Http2Connection::Stream& /*stream*/) override {}
-  void OnGoaway() override { failed_ = true; }
+  void OnGoaway() override {
+    const std::shared_ptr<Impl> client = client_.lock();
+    if (client == nullptr) return;
+    client->Retire(*this);
+    client->Serve();
+  }
 
   const std::weak_ptr<Impl> client_;
+  SessionHost& host_;
   const std::string authority_;
   Http2Connection http2_;
   std::string why_closed_ = "the connection was closed";
   bool failed_ = false;
 };
 
-void Http2Client::Impl::Send(Http2ClientRequest request) {
+uint64_t Http2Client::Impl::Send(Http2ClientRequest request) {
   if (waiting_.size() >= kMaxWaitingRequests) {
     loop_.Post([weak = weak_from_this(), on_end = std::move(request.on_end)]() mutable {
       if (!weak.expired()) on_end(absl::UnavailableError("too many requests are waiting"));
     });
-    return;
+    return ++last_number_;
   }
-  waiting_.push_back(std::move(request));
-  if (host_ != nullptr) return host_->RequestFlush();
-  if (dialing_ != nullptr) return;
-  const Endpoint& endpoint = endpoints_[current_];
+  waiting_.push_back({.request = std::move(request), .number = ++last_number_});
+  Serve();
+  return last_number_;
+}
+
+void Http2Client::Impl::Cancel(uint64_t number) {
+  std::erase_if(waiting_, [number](const PendingRequest& each) { return each.number == number; });
+  for (const auto& [session, connection] : connections_) session->Cancel(number);
+}
+
+void Http2Client::Impl::Serve() {
+  if (waiting_.empty() || dialing_ != nullptr) return;
+  if (current_ != nullptr) return current_->RequestFlush();
   dialing_ = Dial(
-      loop_, endpoint.host, endpoint.port, endpoint.socket_path, kDialTimeout,
+      loop_, endpoint().host, endpoint().port, endpoint().socket_path, kDialTimeout,
       [this](absl::StatusOr<Socket> socket) { shared_from_this()->OnDialed(std::move(socket)); });
 }
 
 void Http2Client::Impl::OnDialed(absl::StatusOr<Socket> socket) {
   const EventLoop::Turn turn(loop_);
   dialing_.reset();
-  if (!socket.ok()) return OnLost(socket.status());
-  const Endpoint& endpoint = endpoints_[current_];
-  const auto make_inner = [this, &endpoint](SessionHost& host) {
-    host_ = &host;
-    return std::make_unique<ClientSession>(shared_from_this(),
-                                           base::JoinHostPort(endpoint.host, endpoint.port));
+  failed_dials_ = socket.ok() ? 0 : (failed_dials_ + 1) % endpoints_.size();
+  if (!socket.ok()) {
+    position_ = (position_ + 1) % endpoints_.size();
+    return failed_dials_ == 0 ? FailWaiting(socket.status()) : Serve();
+  }
+  const auto connection = std::make_shared<Connection>(loop_, *std::move(socket), nullptr);
+  const auto make_inner = [this](SessionHost& host) {
+    auto made = std::make_unique<ClientSession>(
+        shared_from_this(), host, base::JoinHostPort(endpoint().host, endpoint().port));
+    current_ = made.get();
+    return made;
   };
-  connection_ = std::make_shared<Connection>(loop_, *std::move(socket), nullptr);
-  connection_->Start(
+  connection->Start(
       [&](SessionHost& host) {
-        return std::make_unique<TlsSession>(host, endpoint.tls->NewClient(endpoint.host, "h2"),
-                                            make_inner);
+        return std::make_unique<TlsSession>(host, endpoint().tls->NewClient(endpoint().host, "h2"),
+                                            make_inner, handshake_worker_);
       },
       [] {});
-  if (host_ != nullptr) host_->RequestFlush();
+  connections_.emplace(current_, connection);
 }
 
-void Http2Client::Impl::OnLost(const absl::Status& why) {
-  host_ = nullptr;
-  loop_.Post([closing = std::move(connection_)] {});  // it may be the caller
-  current_ = (current_ + 1) % endpoints_.size();
-  for (Http2ClientRequest& request : std::exchange(waiting_, {})) request.on_end(why);
+void Http2Client::Impl::Retire(const ClientSession& session) {
+  if (current_ != &session) return;
+  current_ = nullptr;
+  position_ = (position_ + 1) % endpoints_.size();
+}
+
+void Http2Client::Impl::OnClosed(ClientSession& session, const absl::Status& why) {
+  loop_.Post([closing = connections_.extract(&session)] {});  // it is the caller
+  if (current_ != &session) return;
+  Retire(session);
+  FailWaiting(why);
+}
+
+void Http2Client::Impl::FailWaiting(const absl::Status& why) {
+  for (PendingRequest& each : std::exchange(waiting_, {})) each.request.on_end(why);
 }
 
 void Http2Client::Impl::Close() {
-  if (connection_ != nullptr) connection_->Abort();
+  for (const auto& [session, connection] : connections_) connection->Abort();
 }
 
-Http2Client::Http2Client(Executor& executor, std::vector<Endpoint> endpoints)
-    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(endpoints))) {}
+Http2Client::Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
+                         Executor* handshake_worker)
+    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(endpoints), handshake_worker)) {}
 
 Http2Client::~Http2Client() { impl_->Close(); }
 
-void Http2Client::Send(Http2ClientRequest request) { impl_->Send(std::move(request)); }
+uint64_t Http2Client::Send(Http2ClientRequest request) { return impl_->Send(std::move(request)); }
+
+void Http2Client::Cancel(uint64_t number) { impl_->Cancel(number); }
+
+const Endpoint& Http2Client::endpoint() const { return impl_->endpoint(); }
 
 }  // namespace pintle::net

@@ -1,12 +1,15 @@
 // Http2Client: HTTP requests multiplexed over one HTTP/2 connection under TLS, as client-go sends
 // them. The benchmarks use it; the server does not link it.
 //
-// The first request connects. When the connection is lost its requests fail with UNAVAILABLE, and
-// the next request connects to the next endpoint. There is no request timeout.
+// The first request connects. When the connection is lost its requests fail with UNAVAILABLE. After
+// a GOAWAY they continue, and those that the server has not accepted are sent again. In both cases
+// the next request connects to the next endpoint that accepts, as if through a load balancer. There
+// is no request timeout.
 // Thread: one Executor (of IoThreads). Limit: kMaxWaitingRequests wait for a connection or stream.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,6 +30,7 @@ struct Http2ClientRequest {
   std::string_view content_type{};
   std::string_view user_agent{};
   std::string body{};
+  std::string authorization{};
 
   // None is called from inside Send. on_end is the last; OK means that the response is complete.
   absl::AnyInvocable<void(int status)> on_status{};
@@ -38,13 +42,19 @@ class Http2Client {
  public:
   static constexpr size_t kMaxWaitingRequests = 10'000;
 
-  // At least one endpoint, each with a TLS policy.
-  Http2Client(Executor& executor, std::vector<Endpoint> endpoints);
-  ~Http2Client();  // closes the connection; no callback runs afterwards
+  // At least one endpoint, each with a TLS policy. `handshake_worker`: as TlsSession's.
+  Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
+              Executor* handshake_worker = nullptr);
+  ~Http2Client();  // closes the connections; no callback runs afterwards
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
 
-  void Send(Http2ClientRequest request);
+  // Returns a number for Cancel, which is never 0.
+  uint64_t Send(Http2ClientRequest request);
+  // Drops the request or resets its stream, unless it has ended. Its on_end may still be called.
+  void Cancel(uint64_t number);
+  // The endpoint that new requests go to.
+  const Endpoint& endpoint() const;
 
  private:
   class Impl;
