@@ -134,7 +134,7 @@ TEST(Projection, KeepsTheEdgesOfTheNodeGraph) {
 void ExpectRowOfWholeDocument(const Resource& resource, const std::string& value,
                               IncludeObject included) {
   const ResponseForm form{.transform = Transform::kTable, .include_object = included};
-  const kv::KeyValueView pair{.key = "k", .mod_revision = 7, .value = value, .lease = {}};
+  const kv::KeyValueView pair{.key = "k", .value = value, .mod_revision = 7, .lease = {}};
   const absl::Time now = absl::FromUnixSeconds(1'800'000'000);
   std::string row;
   ASSERT_TRUE(ObjectText(resource, form, now).AppendItem(pair, row).ok());
@@ -180,7 +180,7 @@ TEST(Projection, MetadataEndsAnywhereInTheValue) {
           {"data", {{"", std::string(after, '}')}}}});
       const std::vector<char> exact(text.begin(), text.end());  // ASan sees a read beyond it
       const kv::KeyValueView pair{
-          .key = "k", .mod_revision = 7, .value = {exact.data(), exact.size()}, .lease = {}};
+          .key = "k", .value = {exact.data(), exact.size()}, .mod_revision = 7, .lease = {}};
       std::string item;
       ASSERT_TRUE(ObjectText(resource, form, absl::UnixEpoch()).AppendItem(pair, item).ok());
       ASSERT_EQ(Json::parse(item), PartialObject(form, *DecodeStored(resource, pair))) << text;
