@@ -250,7 +250,6 @@ void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0, bytes = 0;
   for (const kv::EncodedKeyValue& each : page.pairs) bytes += each == nullptr ? 0 : each->size();
   for (const SelectedPage::Cached& each : page.cached) bytes += each.item->size();
-  if (!socket_) unsent_.reserve(std::min(bytes, kMaxUnsentBytes) * 9 / 8);
   kv::KeyValueView pair;
   for (auto cached = page.cached.begin(); sent < page.pairs.size() && !HasEnough(); ++sent) {
     if (page.pairs[sent] == nullptr) {
