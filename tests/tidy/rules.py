@@ -108,7 +108,8 @@ SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server
 THIRD_PARTY = [
     (re.compile(r"^(asio|nghttp2/|openssl/(?!sha)|llhttp)"),
      ("net/", "tests/net/", "server/replica/member/replica_loop", "server/replica/peers/",
-      "server/backup/sha256", "tests/replica/peer_transport_test", "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
+      "server/backup/sha256", "tests/replica/peer_transport_test", "tests/replica/peer_stream_test",
+      "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
     (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
     (re.compile(r"^isa-l/"), ("server/kube/response/gzip_encoder.cc",)),
