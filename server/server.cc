@@ -638,8 +638,12 @@ void Server::Drain(const Config& config) {
   }
   api->Drain();
   const absl::Time deadline = base::MonotonicNow() + kRequestsFinishWithin;
-  while (impl_->kube_face->HasRequestsInFlight() && !is_cut_off() &&
-         base::MonotonicNow() < deadline)
+  // After a dispersal, the last clients to arrive may still be in their handshake.
+  const auto is_busy = [&] {
+    return is_gradual ? api->counters().connections_open > 0
+                      : impl_->kube_face->HasRequestsInFlight();
+  };
+  while (is_busy() && !is_cut_off() && base::MonotonicNow() < deadline)
     absl::SleepFor(absl::Milliseconds(2));
 }
 
