@@ -151,11 +151,12 @@ void AddDisk(Page& page, const MetricsSources& sources) {
                  sources.counters.defragmentations);
   const LogFacts log = sources.log();
   const auto edges = base::Edges<kDiskBuckets>(0.001, 2);
-  page.Histogram("etcd_disk_wal_fsync_duration_seconds", "Latency of WAL fsync in seconds.", edges,
+  page.Histogram("etcd_disk_wal_fsync_duration_seconds",
+                 "Latency of WAL fsync in seconds, with the write of a large batch.", edges,
                  log.syncs.counts, log.syncs.sum_seconds);
   page.Histogram("etcd_disk_wal_write_duration_seconds",
-                 "Latency of WAL writes in seconds, excluding fsync.", edges, log.writes.counts,
-                 log.writes.sum_seconds);
+                 "Latency of WAL writes in seconds, excluding fsync. Large ones wait for the disk.",
+                 edges, log.writes.counts, log.writes.sum_seconds);
   page.Gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.",
              static_cast<double>(log.bytes_written));
   page.Histogram("etcd_disk_backend_commit_duration_seconds",

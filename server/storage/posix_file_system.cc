@@ -112,8 +112,9 @@ class PosixFile final : public File {
       const int error = written < 0 ? errno : 0;
       if (fcntl(fd_.get(), F_SETFL, 0) != 0) return FromErrno("fcntl", path_);
       if (std::cmp_equal(written, bytes.size())) return absl::OkStatus();
-      // EINVAL: the file system wants another alignment.
-      if (error != 0 && error != EINVAL && error != EINTR) return FromError(error, "write", path_);
+      // After any other error, the file system may only have refused this way of writing.
+      if (error == EIO || error == ENOSPC || error == EDQUOT)
+        return FromError(error, "write", path_);
     }
     return File::WriteUncached(offset, bytes);
   }

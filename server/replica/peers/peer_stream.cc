@@ -111,7 +111,7 @@ void PeerStream::ContinueHandshake(OnEnd done) {
 }
 
 void PeerStream::ReadSocket(std::span<char> out, Done done) {
-  if (frugal_ != nullptr) return frugal_->Read(out, std::move(done));
+  if (frugal_ != nullptr && !out.empty()) return frugal_->Read(out, std::move(done));
   socket_.async_read_some(asio::buffer(out.data(), out.size()), std::move(done));
 }
 

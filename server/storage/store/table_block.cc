@@ -85,6 +85,7 @@ kv::Revision LastRevisionUpTo(std::string_view bound) {
   std::array<char, kv::RecordKeyBytes(/*tombstone=*/false)> padded{};
   bound.copy(padded.data(), padded.size());
   const std::optional<kv::RecordId> above = kv::ParseRecordKey({padded.data(), padded.size()});
+  if (above && above->revision.main <= 0) return {};  // no valid index has it
   return above ? kv::RevisionBefore(above->revision) : kv::kLastRevision;
 }
 
