@@ -132,14 +132,17 @@ void RunOnWorker(FaceContext& face, Ticket& ticket, net::Executor& home, net::Ex
   const bool is_heavy = ticket.is_heavy();
   if (worker == nullptr) worker = face.NextWorker(is_heavy);
   if (worker == nullptr) worker = &home;
-  auto step = [&home, cpu = ticket.cpu().get(), work = std::move(work),
+  // As any request that waits, it has no seat meanwhile.
+  auto held = std::pair(ticket.shared_from_this(), std::make_unique<Pause>(ticket));
+  auto step = [&home, cpu = ticket.cpu().get(), held = std::move(held), work = std::move(work),
                next = std::move(next)]() mutable {
     home.Invoke([&] {
       std::optional<net::CpuStep> metered;
       if (cpu != nullptr) metered.emplace(cpu->worker_meter());
       work();
     });
-    home.Post([&home, next = std::move(next)]() mutable {
+    home.Post([&home, held = std::move(held), next = std::move(next)]() mutable {
+      held.second.reset();
       if (!home.failed()) next();
     });
   };

@@ -130,6 +130,30 @@ TEST_F(CompressionTest, NothingIsLeftOfAClientThatLeaves) {
   }
 }
 
+TEST_F(CompressionTest, ResponsesThatWaitForTheWorkerHaveNoSeat) {
+  Fill(100, 50'000);
+  Json object = ConfigMap("large", {{"a", std::string(200'000, 'x')}});
+  PutValue("/registry/configmaps/default/large", EncodeStored(object));
+  const auto seats = [this] {
+    int sum = 0;
+    const auto page = Do("GET", "/metrics");
+    for (const std::string_view line : Split(page->body(), '\n')) {
+      if (line.starts_with("apiserver_flowcontrol_current_executing_seats"))
+        sum += std::stoi(std::string(line.substr(line.rfind(' '))));
+    }
+    return sum;
+  };
+  const int alone = seats();
+  EXPECT_GT(alone, 0);
+  const auto get = Begin("GET", StrCat(kMaps, "/large"), "", kGzip);
+  const auto list = Begin("GET", kMaps, "", kGzip);
+  executor_.Run();
+  list->Finish();  // its client leaves
+  EXPECT_EQ(seats(), alone);
+  RunBoth();
+  EXPECT_EQ(seats(), alone);
+}
+
 TEST_F(CompressionTest, WatchesAndSmallListsStayPlain) {
   Fill(1, 10);
   Json object = ConfigMap("medium", {{"a", std::string(100'000, 'x')}});
