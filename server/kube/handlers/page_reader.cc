@@ -9,6 +9,7 @@
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/selection/index_set.h"
+#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -43,6 +44,10 @@ int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
 }
 
 void PageReader::Read(Request request, Finished done) {
+  // A cached object would hide that its key is gone, until a restart.
+  const auto& encryption = call_->face.options.encryption;
+  if (encryption != nullptr && encryption->HasCovered(request.range.key))
+    request.find_cached = nullptr;
   SettleAsync<SelectedPage>(
       call_, Wait::kOutside,
       [this, request = std::move(request)](auto read) { ReadOnce(request, std::move(read)); },

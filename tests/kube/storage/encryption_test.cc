@@ -418,6 +418,22 @@ TEST_F(EncryptedFace, WhatNoKeyOpensIsNamedAndTheRestGoesOn) {
   Must(200, "GET", kMaps);
 }
 
+TEST_F(EncryptedFace, CachedMessagesAreNotServedWithoutTheirKey) {
+  const HeaderList protobuf = {{"accept", std::string(kProtobufType)}};
+  for (int i = 0; i < 40; ++i) Must(201, "POST", kSecrets, Secret(StrCat("s", i), "hidden"));
+  for (const char* resource : {"secrets", "configmaps"}) {
+    encryption_->Replace(RulesOf(Rule("secrets", Provider("aesgcm", "new"))));
+    EXPECT_THAT(Do("GET", StrCat(kSecrets, "?labelSelector=app"), nullptr, protobuf)->body(),
+                HasSubstr("hidden"));
+    encryption_->Replace(RulesOf(Rule(resource, Provider("aesgcm", "new", kOther))));
+    for (const char* query : {"", "?labelSelector=app", "?watch=1"}) {
+      EXPECT_THAT(Watch(StrCat(kSecrets, query), protobuf)->body(),
+                  ::testing::Not(HasSubstr("hidden")))
+          << resource << query;
+    }
+  }
+}
+
 TEST_F(EncryptedFace, WithoutAConfigurationNothingEncryptedPassesForAnObject) {
   Must(201, "POST", kSecrets, Secret("a", "one"));
   FaceTest::SetUp();

@@ -1,5 +1,7 @@
 #include "server/kube/storage/encryption/encryption.h"
 
+#include <algorithm>
+#include <array>
 #include <functional>
 #include <future>
 #include <utility>
@@ -42,6 +44,11 @@ GroupResource KindAt(std::string_view key) {
   return {std::string(place.substr(0, slash)), std::string(place.substr(slash + 1))};
 }
 
+// The first of them that the file has decides.
+std::array<GroupResource, 3> RulesOfKind(const GroupResource& kind) {
+  return {kind, GroupResource{kind.group, "*"}, GroupResource{"*", "*"}};
+}
+
 }  // namespace
 
 std::string_view ResourcePrefixOf(std::string_view key) {
@@ -60,8 +67,7 @@ std::string_view ResourcePrefixOf(std::string_view key) {
 const ValueKeys* EncryptionRules::For(std::string_view key) const {
   const GroupResource kind = KindAt(key);
   if (kind.resource.empty()) return nullptr;
-  for (const GroupResource& rule :
-       {kind, GroupResource{kind.group, "*"}, GroupResource{"*", "*"}}) {
+  for (const GroupResource& rule : RulesOfKind(kind)) {
     if (const auto found = keys_.find(rule); found != keys_.end()) return &found->second;
   }
   return nullptr;
@@ -82,7 +88,20 @@ absl::StatusOr<ValueKeys::Opened> EncryptionRules::OpenBlocking(const ValueKeys&
 
 void Encryption::Replace(EncryptionRules rules) {
   auto next = std::make_shared<const EncryptionRules>(std::move(rules));
-  rules_.With([&](RulesPtr& current) { current.swap(next); });
+  rules_.With([&](RulesPtr& current) {
+    covered_earlier_.With([&](std::set<GroupResource>& covered) {
+      for (const auto& [rule, keys] : current->keys_) covered.insert(rule);
+    });
+    current.swap(next);
+  });
+}
+
+bool Encryption::HasCovered(std::string_view key) const {
+  if (rules()->For(key) != nullptr) return true;
+  return covered_earlier_.With([&](const std::set<GroupResource>& covered) {
+    return std::ranges::any_of(RulesOfKind(KindAt(key)),
+                               [&](const GroupResource& rule) { return covered.contains(rule); });
+  });
 }
 
 }  // namespace pintle::server::kube

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,8 @@ class EncryptionRules {
   const std::vector<KmsPlugin*>& kms_plugins() const { return kms_plugins_; }  // that it names
 
  private:
+  friend class Encryption;
+
   std::shared_ptr<KmsPlugins> kms_;
   std::vector<KmsPlugin*> kms_plugins_;
   std::map<GroupResource, ValueKeys> keys_;
@@ -68,10 +71,13 @@ class Encryption {
   RulesPtr rules() const {
     return rules_.With([](const RulesPtr& rules) { return rules; });
   }
+  // Whether these rules or earlier ones have keys for it, which a Replace may take away.
+  bool HasCovered(std::string_view key) const;
 
  private:
   const std::shared_ptr<KmsPlugins> kms_;
   kv::Guarded<RulesPtr> rules_;
+  kv::Guarded<std::set<GroupResource>> covered_earlier_;
 };
 
 }  // namespace pintle::server::kube
