@@ -233,6 +233,8 @@ class ClusterRequests:
         await self.list_row("list-pods-table", "/api/v1/pods", TABLE, self.pods)
         await self.row("streaming-list", LIST_ROUNDS, stream, 1)
         await self.list_row("list-pods-gzip", "/api/v1/pods", GZIP, self.pods)
+        await self.list_row("list-pods-json-gzip", "/api/v1/pods", {**JSON, **GZIP}, self.pods)
+        await self.list_row("list-pods-metadata-gzip", "/api/v1/pods", {**METADATA, **GZIP}, self.pods)
         await self.list_row("list-pods-table-gzip", "/api/v1/pods", {**TABLE, **GZIP}, self.pods)
 
     async def releases(self) -> None:
@@ -244,6 +246,7 @@ class ClusterRequests:
         await self.row("write-helm-release", HELM_RELEASES,
                        lambda i: self.admin.call("POST", f"{SHOP}/secrets", objects.helm_release(i)), 1)
         await self.list_row("list-helm-releases", f"{SHOP}/secrets?labelSelector=owner%3Dhelm", {}, HELM_RELEASES)
+        await self.list_row("list-helm-releases-gzip", f"{SHOP}/secrets?labelSelector=owner%3Dhelm", GZIP, HELM_RELEASES)
         await self.list_row("list-secrets-metadata", f"{SHOP}/secrets", METADATA, self.pods // REPLICAS + HELM_RELEASES)
 
 
