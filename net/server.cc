@@ -327,11 +327,13 @@ bool Server::Impl::ShutDownGradually(absl::Duration limit, const std::function<b
   const absl::Duration interval = std::min(kDispersalInterval, limit / count);
   size_t staying = all.size();
   absl::Time due = base::MonotonicNow();
+  // Until then, a load balancer may not have checked this server, and sends its clients back.
+  const absl::Time noticed = due + std::min(absl::Seconds(10), limit / 4);
   for (size_t i = 0; i < count; ++i) {
     if (i > 0 && i % kBatch == 0) {
       // Most of them are back: they know no other server, or the others are stopping too.
       const size_t before = std::exchange(staying, FindStaying().size());
-      if (staying + kBatch / 4 > before) return false;
+      if (staying + kBatch / 4 > before && base::MonotonicNow() >= noticed) return false;
     }
     if (hurry()) return false;
     all[i].place->loop.Post([self = shared_from_this(), each = all[i]] {

@@ -130,6 +130,9 @@ int Serve(Config config, const ServeHooks& hooks) {
   }
   SayClosing("closing etcd server", config);
   // Whoever asks a second time does not want to wait for clients.
+  if (getpid() == 1) {  // in a container, where a signal without a handler is ignored
+    for (const int each : {SIGTERM, SIGINT}) signal(each, [](int taken) { _exit(128 + taken); });
+  }
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
   if (!end_code) (*server)->Drain(config);
   (*server)->Stop();

@@ -282,6 +282,31 @@ void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
   }
 }
 
+void WaitWhile(const std::function<bool()>& holds, absl::Duration limit) {
+  const absl::Time deadline = base::MonotonicNow() + limit;
+  while (holds() && base::MonotonicNow() < deadline) absl::SleepFor(absl::Milliseconds(2));
+}
+
+// Tells a slow upload or download, which no handler knows of, from a client that hangs.
+class TransferWatch {
+ public:
+  explicit TransferWatch(const net::Server& server) : server_(server) {}
+
+  bool AreMoving() {
+    const net::Server::Counters counters = server_.counters();
+    const uint64_t bytes = counters.bytes_received + counters.bytes_sent;
+    if (std::exchange(bytes_, bytes) != bytes) moved_at_ = base::MonotonicNow();
+    return base::MonotonicNow() - moved_at_ < kLongestPause;
+  }
+
+ private:
+  static constexpr absl::Duration kLongestPause = absl::Milliseconds(250);
+
+  const net::Server& server_;
+  uint64_t bytes_ = 0;
+  absl::Time moved_at_ = absl::InfinitePast();
+};
+
 }  // namespace
 
 // Destroyed from the bottom: listeners first, then what they call.
@@ -614,19 +639,22 @@ void Server::Drain(const Config& config) {
   impl_->is_draining = true;
   const replica::Member& member = impl_->node->member();
   // Clients gain nothing from waiting at a member without a quorum. An election is shorter.
-  const std::function<bool()> is_cut_off = [&member, &config,
+  const absl::Duration election = absl::Milliseconds(config.election_timeout_ms);
+  const std::function<bool()> is_cut_off = [&member, election,
                                             led_at = absl::InfinitePast()]() mutable {
     const absl::Time now = base::MonotonicNow();
     if (member.status().leader_id != 0) led_at = now;
-    return now - led_at > 2 * absl::Milliseconds(config.election_timeout_ms);
+    return now - led_at > 2 * election;
   };
   net::Server* const api = impl_->api.get();
   const absl::Duration delay = config.api.shutdown_delay_duration;
   if (api == nullptr && delay == absl::ZeroDuration()) return;
+  const bool has_many =
+      api != nullptr && api->counters().connections_open > net::Server::kFewConnections;
+  if (has_many) WaitWhile(is_cut_off, 2 * election);  // the signal may have met an election
   const bool has_peers = !is_cut_off() && member.members().size() > 1;
   if (has_peers) impl_->node->HandOver(kHandedOverBy);
-  const bool is_gradual = has_peers && api != nullptr &&
-                          api->counters().connections_open > net::Server::kFewConnections;
+  const bool is_gradual = has_peers && has_many;
   // Otherwise the listeners close now, which says as much and needs no write.
   if (api != nullptr && (is_gradual || delay > absl::ZeroDuration())) impl_->kube_face->BeginStop();
   absl::SleepFor(delay);
@@ -637,14 +665,14 @@ void Server::Drain(const Config& config) {
     api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
   }
   api->Drain();
-  const absl::Time deadline = base::MonotonicNow() + kRequestsFinishWithin;
   // After a dispersal, the last clients to arrive may still be in their handshake.
-  const auto is_busy = [&] {
-    return is_gradual ? api->counters().connections_open > 0
-                      : impl_->kube_face->HasRequestsInFlight();
-  };
-  while (is_busy() && !is_cut_off() && base::MonotonicNow() < deadline)
-    absl::SleepFor(absl::Milliseconds(2));
+  TransferWatch transfers(*api);
+  WaitWhile(
+      [&] {
+        if (is_cut_off() || api->counters().connections_open == 0) return false;
+        return is_gradual || transfers.AreMoving() || impl_->kube_face->HasRequestsInFlight();
+      },
+      kRequestsFinishWithin);
 }
 
 void Server::Stop() {

@@ -2,6 +2,7 @@
 
 import contextlib
 import signal
+import time
 
 from tests.lib import http1, http2
 from tests.lib.api import CORE
@@ -11,6 +12,7 @@ from tests.lib.processes import main, pintle
 
 MAPS = CORE + "/configmaps"
 MANY = 60  # connections: more than a member closes at once
+BYTE_INTERVAL = 0.03  # an upload then outlasts the grace for idle connections, without a pause that counts as hanging
 GRADUALLY = "closing the API's connections gradually"
 
 
@@ -64,6 +66,20 @@ class PlannedStop(StopTest):
             self.assert_exits(0)
             self.assertEqual(self.count_gradual_stops(0) - before, gradual)
             self.cluster.start()
+
+    def test_a_slow_upload_is_finished(self):
+        body = b'{"metadata":{"name":"slow"}}'
+        with self.cluster.api(0).connect() as connection:
+            connection.request("GET", "/livez")
+            connection.raw.putrequest("POST", MAPS)
+            connection.raw.putheader("Content-Length", len(body))
+            connection.raw.endheaders(body[:1])
+            self.terminate(0)
+            for at in range(1, len(body)):
+                time.sleep(BYTE_INTERVAL)
+                connection.raw.send(body[at:at + 1])
+            self.assertEqual(connection.raw.getresponse().status, 201)
+        self.assert_exits(0)
 
     def test_the_last_member_does_not_keep_its_clients_waiting(self):
         for i in (1, 2):

@@ -64,7 +64,12 @@ void EraseItems(Json& list, bool (*unwanted)(const Json&)) {
   if (list.is_array()) std::erase_if(list.get_ref<Json::array_t&>(), unwanted);
 }
 
+// A stop sends the API's clients away gradually, which can outlast the default of 30 s.
+constexpr char kGraceField[] = "terminationGracePeriodSeconds";
+constexpr int kGraceSeconds = 90;
+
 void RemoveApi(Json& pod) {
+  if (At(pod, {"spec", kGraceField}) == kGraceSeconds) pod["spec"].erase(kGraceField);
   EraseItems(ContainerOf(pod)["command"], [](const Json& word) { return word == kFlagsFrom; });
   for (Json* list : {&ContainerOf(pod)["volumeMounts"], &pod["spec"]["volumes"]}) {
     EraseItems(*list, [](const Json& each) {
@@ -122,6 +127,7 @@ absl::Status KubeadmManifests::AddApiToMember() const {
   PINTLE_ASSIGN_OR_RETURN(Json api_server, ReadPod(kSavedManifest));
   RemoveApi(pod);
   ContainerOf(pod)["command"].push_back(kFlagsFrom);
+  kube::SetDefault(pod["spec"], kGraceField, kGraceSeconds);
   for (const Json& mount : At(ContainerOf(api_server), {"volumeMounts"})) {
     for (const Json& volume : At(api_server, {"spec", "volumes"})) {
       if (At(volume, {"name"}) == At(mount, {"name"})) AddVolume(pod, volume, mount);
