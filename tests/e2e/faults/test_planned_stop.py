@@ -93,10 +93,11 @@ class PlannedStop(StopTest):
         self.assertEqual(self.count_gradual_stops(0), before)
 
     def test_all_members_stop_at_once_although_their_clients_hang(self):
+        head = http2.head(MAPS, content_type="application/json")  # its body never comes
         for i in range(3):
             for _ in range(MANY):
                 connection = self.stack.enter_context(http2.Connection(self.cluster.layout["api"][i]))
-                connection.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, http2.head(MAPS, content_type="application/json")))
+                connection.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, head))
         for i in range(3):
             self.terminate(i)
         for i in range(3):
