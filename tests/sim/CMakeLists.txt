@@ -36,6 +36,8 @@ pintle_process_test(sim_uncovered_manifest LABELS e2e NEEDS pintle-sim COMMAND p
 pintle_process_test(sim_ambiguous_copy LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --damage --seeds 1 --from 7001669)
 # A snapshot arrives while a former leader's archiver waits for a quorum.
 pintle_process_test(sim_archive_after_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 3000762)
+# A series without a base was written under a clock that ran ahead of its successor's.
+pintle_process_test(sim_archive_unfinished_ancestor LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 976461098)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

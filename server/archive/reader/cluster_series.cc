@@ -182,7 +182,7 @@ class ClusterFinder {
   bool Replaces(const SeriesGroup& own, const SeriesGroup& other) const {
     const Origin origin = other.origin.value_or(Origin());
     if (!own.origin.ok() || DescendsFrom(origin, own.timeline())) return false;
-    if (!other.has_base()) return other.written() <= own.written();
+    if (!other.has_base()) return other.written() <= own.written() || Continues(*own.origin, other);
     // An empty cluster that was started by mistake must not hide the one that was lost.
     if (other.timeline() == own.timeline() || GroupsOf(other.timeline()).size() > 1) return false;
     for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
@@ -195,6 +195,14 @@ class ClusterFinder {
     }
     if (!DescendsFrom(*own.origin, other.timeline()) && PrecedesItsParent(origin)) return false;
     return Supersedes(*own.origin, other.timeline(), origin.cluster_id, other.written());
+  }
+
+  // The timeline began from a state that had all that `other` has.
+  static bool Continues(const Origin& own, const SeriesGroup& other) {
+    return std::ranges::any_of(own.timeline.ancestors, [&](const auto& ancestor) {
+      return ancestor.id == other.timeline() &&
+             other.series.last_file().last <= ancestor.last_revision;
+    });
   }
 
   // Then its clock may have been behind, and it may be the latest restore.
