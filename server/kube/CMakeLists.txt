@@ -113,6 +113,7 @@ pintle_sources(pintle_kube
     response/event_frame.cc
     response/gzip_encoder.cc
     response/list_body.cc
+    response/message_sizes.cc
     response/object_messages.cc
     response/object_text.cc
     response/reply.cc

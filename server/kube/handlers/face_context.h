@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "kv/record/value_cache.h"
 #include "object/text.h"
 #include "server/kube/admission/large_rules.h"
 #include "server/kube/admission/plugins.h"
@@ -28,6 +27,7 @@
 #include "server/kube/handlers/remote_apis.h"
 #include "server/kube/handlers/unreconciled.h"
 #include "server/kube/openapi/schema.h"
+#include "server/kube/response/message_cache.h"
 #include "server/kube/response/shared_events.h"
 #include "server/kube/storage/shared_leases.h"
 #include "server/kube/storage/store.h"
@@ -60,8 +60,8 @@ struct FaceContext {
   AddressRepair address_repair{store, addresses, options.now, options.monotonic_now};
   UpstreamControllers upstream_controllers{};
   SharedEvents events{};
-  kv::ValueCache messages{options.message_cache_bytes};  // object_messages.h
-  ConvertedObjects converted{messages};
+  MessageCache messages{options.message_cache_bytes};
+  ConvertedObjects converted{messages.items};
   LargeRules large_quotas{store, "", "resourcequotas"};
   LargeRules large_limit_ranges{store, "", "limitranges"};
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};

@@ -66,7 +66,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     const Result<int64_t> revision = options_.RevisionIn(view);
     if (!revision.ok()) return Fail(revision.error());
     revision_ = *revision;
-    needs_end_ = body_->needs_size() || IsLikelyToFail();
+    is_likely_to_fail_ = IsLikelyToFail();
     Begin();
   }
 
@@ -81,6 +81,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
            (encryption != nullptr && encryption->rules()->For(whole_.key) != nullptr);
   }
 
+  bool needs_end() const { return body_->needs_size() || is_likely_to_fail_; }  // before it starts
+
   void Begin() {
     taken_ = 0;
     range_ = options_.RestOf(call_->resource(), whole_);
@@ -91,7 +93,9 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Step() {
     if (*gone_) return;
     const int64_t wanted = options_.limit > 0 ? options_.limit - taken_ : INT64_MAX;
-    reader_.Read({range_, revision_, slice_, wanted, body_->CachedItems()},
+    const bool needs_only_sizes = way_ == Way::kCount && !is_likely_to_fail_;
+    reader_.Read({range_, revision_, slice_, wanted,
+                  needs_only_sizes ? body_->CachedSizes() : body_->CachedItems()},
                  [self = shared_from_this()](Result<SelectedPage> page) {
                    if (!page.ok()) return self->Fail(self->Explained(std::move(page).error()));
                    self->TakePage(*std::move(page));
@@ -156,7 +160,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     if (way_ == Way::kKeep) {
       if (last && body_->size() <= net::Room::kSmallAnswerBytes) return Answer();
       if (!last && MayKeep(body_->size())) return PostStep();
-      way_ = last || !needs_end_ ? Way::kSend : Way::kCount;
+      way_ = last || !needs_end() ? Way::kSend : Way::kCount;
     }
     if (way_ == Way::kSend) return SendPiece();
     measured_ += body_->size();
@@ -174,10 +178,19 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
     }
     kept_.Set(bytes);
     const net::Budget& own = kept_.account()->work;
-    if (!needs_end_)
+    if (!needs_end())
       return !own.full() && bytes <= kMaxReadAhead && own.used() < int64_t{2 * kMaxReadAhead};
-    return !own.full() &&
-           (bytes <= kMostKept || (bytes <= kMaxKeptWhenIdle && own.used() < kIdleBelowBytes));
+    if (own.full()) return false;
+    return bytes <= kMostKept ||
+           (ExpectedBytes(bytes) <= kMaxKeptWhenIdle && own.used() < kIdleBelowBytes);
+  }
+
+  // Of the whole list: what is kept of one that turns out too large was made in vain.
+  size_t ExpectedBytes(size_t so_far) {
+    if (!reader_.matcher().matches_all() || options_.token || taken_ == 0) return so_far;
+    const int64_t all = reader_.ObjectsIn(whole_);
+    const int64_t items = options_.limit > 0 ? std::min(all, options_.limit) : all;
+    return std::max(so_far, so_far / static_cast<size_t>(taken_) * static_cast<size_t>(items));
   }
 
   void PostStep() {
@@ -277,7 +290,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   size_t measured_ = 0;
   absl::AnyInvocable<void(Done)> on_drain_;  // while it waits for the client
   bool all_seen_ = false;                    // what body_ has is the last
-  bool needs_end_ = false;                   // before it starts
+  bool is_likely_to_fail_ = false;
   bool started_ = false;
   const std::shared_ptr<bool> gone_ = std::make_shared<bool>(false);  // the client is
 };

@@ -29,6 +29,8 @@ class PageReader {
   PageReader(CallPtr call, Selection selection);
 
   const Matcher& matcher() const { return matcher_; }
+  // Selected or not. Counted once, in the first range that is given.
+  int64_t ObjectsIn(const kv::KeyRange& range);
 
   // A page may be empty without being the last. `done` is called now or later, and must keep this
   // reader alive.
@@ -36,7 +38,6 @@ class PageReader {
 
  private:
   void ReadOnce(Request request, Finished done);
-  int64_t ObjectsIn(const kv::KeyRange& range);
   void Scan(const Request& request, Finished done);
   void ReadCandidates(const Request& request, Candidates candidates, Finished done);
   // `next_key`: where to go on if all of `read` is used.

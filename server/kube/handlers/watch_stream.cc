@@ -249,12 +249,12 @@ void WatchStream::PumpInitial() {
 void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0, bytes = 0;
   for (const kv::EncodedKeyValue& each : page.pairs) bytes += each == nullptr ? 0 : each->size();
-  for (const SelectedPage::Cached& each : page.cached) bytes += each.item->size();
+  for (const SelectedPage::Cached& each : page.cached) bytes += each.item.size;
   kv::KeyValueView pair;
   for (auto cached = page.cached.begin(); sent < page.pairs.size() && !HasEnough(); ++sent) {
     if (page.pairs[sent] == nullptr) {
       pair.key = cached->key;
-      SendInitialMessage(*(cached++)->item);
+      SendInitialMessage(*(cached++)->item.bytes);
     } else {
       kv::ParseKeyValue(*page.pairs[sent], pair = {});
       SendInitial(pair);

@@ -154,7 +154,7 @@ class YamlList final : public ListBody {
 
 class ProtobufList final : public ListBody {
  public:
-  ProtobufList(const Resource& resource, const ResponseForm& form, kv::ValueCache& messages)
+  ProtobufList(const Resource& resource, const ResponseForm& form, MessageCache& messages)
       : messages_(resource, form, messages) {
     const Json head = HeadOf(resource, form);
     const std::string kind = head["kind"], version = head["apiVersion"];
@@ -170,16 +170,20 @@ class ProtobufList final : public ListBody {
 
   Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
     KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, messages_.Of(pair));
-    AddCached(message);
+    AddCached({message, message->size()});
     return Done{};
   }
 
   FindCached CachedItems() const override { return messages_.Finder(); }
+  FindCached CachedSizes() const override { return messages_.SizeFinder(); }
 
-  void AddCached(const kv::EncodedKeyValue& message) override {
+  void AddCached(const CachedItem& item) override {
+    const kv::EncodedKeyValue& message = item.bytes;
     text_ += kItemTag;
-    base::AppendVarint(text_, message->size());
-    if (size_ > 0) {
+    base::AppendVarint(text_, item.size);
+    if (message == nullptr) {
+      omitted_ += item.size;
+    } else if (size_ > 0) {
       AppendPart(message, *message);
     } else {  // it is kept for a while: others have the same messages
       bytes_.Append(std::exchange(text_, std::string()), message, *message);
@@ -254,10 +258,11 @@ void ListBody::Drop() {
   front_.clear();
   bytes_.Clear();
   text_.clear();
+  omitted_ = 0;
 }
 
 std::unique_ptr<ListBody> ListBody::Create(const Resource& resource, const ResponseForm& form,
-                                           absl::Time now, kv::ValueCache& messages) {
+                                           absl::Time now, MessageCache& messages) {
   if (form.encoding == Encoding::kYaml) return std::make_unique<YamlList>(resource, form, now);
   if (form.encoding == Encoding::kProtobuf)
     return std::make_unique<ProtobufList>(resource, form, messages);

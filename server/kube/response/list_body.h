@@ -15,21 +15,21 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "kv/record/value_cache.h"
 #include "kv/types.h"
 #include "net/io/byte_queue.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/response/message_cache.h"
 #include "server/kube/selection/selected_page.h"
 
 namespace pintle::server::kube {
 
 class ListBody {
  public:
-  // All outlive it. `messages`: object_messages.h.
+  // All outlive it.
   static std::unique_ptr<ListBody> Create(const Resource& resource, const ResponseForm& form,
-                                          absl::Time now, kv::ValueCache& messages);
+                                          absl::Time now, MessageCache& messages);
   virtual ~ListBody() = default;
 
   // The first call. `size`: of all bytes from here to End, where that matters and is known; else 0.
@@ -38,14 +38,16 @@ class ListBody {
   virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
   // Finds finished items. Null: this encoding caches none.
   virtual FindCached CachedItems() const { return nullptr; }
-  virtual void AddCached(const kv::EncodedKeyValue& /*item*/) {}
+  // The same for a body that is only measured: their sizes, which it counts without any bytes.
+  virtual FindCached CachedSizes() const { return nullptr; }
+  virtual void AddCached(const CachedItem& /*item*/) {}
   // `metadata`: the list's.
   virtual void End(const Json& metadata) = 0;
 
   // Nothing can be taken before End, but for what was begun with its size.
   virtual bool needs_size() const { return false; }
   // What there is and was not taken.
-  size_t size() const { return front_.size() + bytes_.size() + text_.size(); }
+  size_t size() const { return front_.size() + bytes_.size() + text_.size() + omitted_; }
   // About `most_bytes` of it, or all.
   net::ByteQueue Take(size_t most_bytes);
   std::string TakeAll();
@@ -63,6 +65,7 @@ class ListBody {
   std::string front_;     // before all
   net::ByteQueue bytes_;  // then this
   std::string text_;      // then what is being written
+  size_t omitted_ = 0;    // of CachedSizes
 };
 
 }  // namespace pintle::server::kube

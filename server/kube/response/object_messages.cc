@@ -17,7 +17,7 @@ constexpr size_t kSpareBytes = 128;  // for resourceVersion and the transcoder's
 }  // namespace
 
 ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& form,
-                               kv::ValueCache& kept)
+                               MessageCache& kept)
     : api_version_(form.transform == Transform::kNone ? resource.group_version()
                                                       : StrCat("meta.k8s.io/", form.meta_version)),
       kind_(form.transform == Transform::kNone ? resource.kind : "PartialObjectMetadata"),
@@ -28,28 +28,37 @@ ObjectMessages::ObjectMessages(const Resource& resource, const ResponseForm& for
 
 FindCached ObjectMessages::Finder() const {
   return [&kept = kept_, seed = seed_](std::string_view key, int64_t mod_revision) {
-    return kept.Get(CacheSlot(seed, key, mod_revision));
+    kv::EncodedKeyValue message = kept.items.Get(CacheSlot(seed, key, mod_revision));
+    const size_t size = message == nullptr ? 0 : message->size();
+    return CachedItem{std::move(message), size};
+  };
+}
+
+FindCached ObjectMessages::SizeFinder() const {
+  return [&kept = kept_, seed = seed_](std::string_view key, int64_t mod_revision) {
+    return CachedItem{.size = kept.sizes.Get(CacheSlot(seed, key, mod_revision))};
   };
 }
 
 Result<kv::EncodedKeyValue> ObjectMessages::Of(const kv::KeyValueView& pair,
                                                std::optional<int64_t> replaced) {
   const kv::Revision place = CacheSlot(seed_, pair.key, pair.mod_revision);
-  if (kv::EncodedKeyValue known = kept_.Get(place)) return known;
+  if (kv::EncodedKeyValue known = kept_.items.Get(place)) return known;
   json_.clear();
   json_.reserve(pair.value.size() + kSpareBytes);
   KUBE_RETURN_IF_ERROR(text_.AppendItem(pair, json_));
   const std::optional<std::string_view> message = transcoder_.Message(*definition_, json_);
   if (!message) return UndecodableError(pair);
   auto made = base::SharedBytes(*message);
+  kept_.sizes.Put(place, message->size());
   if (!replaced) {
-    kept_.Offer(std::array{kv::RecordSlot{place, made}});
+    kept_.items.Offer(std::array{kv::RecordSlot{place, made}});
   } else {
     kv::ValueCache::Written written{.revision = place,
                                     .pair = made,
                                     .outdated = CacheSlot(seed_, pair.key, *replaced),
                                     .outdated_bytes = made->size()};
-    kept_.Put({&written, 1});
+    kept_.items.Put({&written, 1});
   }
   return kv::EncodedKeyValue(std::move(made));
 }

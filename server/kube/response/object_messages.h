@@ -1,7 +1,7 @@
 // ObjectMessages: stored objects as protobuf messages, whole or their metadata.
 //
 // What was made is kept, by key and revision, for whoever asks next: a write's response, its events
-// and later lists all carry the same message, and a list asks twice, as its length stands in front.
+// and later lists all carry the same message.
 // Owner: one request; `kept` is FaceContext's and bounds the bytes. Thread: the exchange's.
 #pragma once
 
@@ -10,13 +10,13 @@
 #include <string>
 #include <string_view>
 
-#include "kv/record/value_cache.h"
 #include "kv/types.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/transcoder.h"
 #include "server/kube/request/media.h"
 #include "server/kube/resources/resource.h"
+#include "server/kube/response/message_cache.h"
 #include "server/kube/response/object_text.h"
 #include "server/kube/selection/selected_page.h"
 
@@ -25,7 +25,7 @@ namespace pintle::server::kube {
 class ObjectMessages {
  public:
   // The kind has such a form (FindProtobufKind). All outlive this.
-  ObjectMessages(const Resource& resource, const ResponseForm& form, kv::ValueCache& kept);
+  ObjectMessages(const Resource& resource, const ResponseForm& form, MessageCache& kept);
 
   // `pair` is as it was written: its mod_revision belongs to this very value. Never null.
   // `replaced`: for a version that has just been written, the revision whose message is no longer
@@ -34,6 +34,8 @@ class ObjectMessages {
                                  std::optional<int64_t> replaced = std::nullopt);
   // Finds the messages that are in the cache.
   FindCached Finder() const;
+  // Finds sizes alone, of many more.
+  FindCached SizeFinder() const;
   std::string envelope_head() const { return ProtobufEnvelopeHead(api_version_, kind_); }
   // As Of, in its envelope.
   Result<std::string> EnvelopeOf(const kv::KeyValueView& pair,
@@ -44,7 +46,7 @@ class ObjectMessages {
   const ObjectText text_;
   const Definition* const definition_;
   const uint64_t seed_;  // tells one form of an object from another
-  kv::ValueCache& kept_;
+  MessageCache& kept_;
   Transcoder transcoder_;
   std::string json_;
 };

@@ -25,10 +25,10 @@ Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::Encoded
 }
 
 // The index has reached `revision`, so a version that it holds and that is no newer is the one.
-kv::EncodedKeyValue CachedForm(const Candidates::Candidate& candidate, int64_t revision,
-                               const FindCached& find_cached) {
+CachedItem CachedForm(const Candidates::Candidate& candidate, int64_t revision,
+                      const FindCached& find_cached) {
   const int64_t version = candidate.matching_revision;
-  if (find_cached == nullptr || version == 0 || version > revision) return nullptr;
+  if (find_cached == nullptr || version == 0 || version > revision) return {};
   return find_cached(candidate.key, version);
 }
 
@@ -56,15 +56,15 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& v
                                       const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
   // Any of them may match, and what lies behind the page must not be read.
-  std::vector<kv::EncodedKeyValue> cached(std::min(candidates.sorted.size(), wanted));
+  std::vector<CachedItem> cached(std::min(candidates.sorted.size(), wanted));
   std::vector<std::string_view> keys;
   size_t count = 0;
   for (size_t bytes = 0; count < cached.size() && bytes < kMaxPageBytes; ++count) {
     cached[count] = CachedForm(candidates.sorted[count], revision, find_cached);
-    if (cached[count] == nullptr) {
+    if (cached[count].size == 0) {
       keys.emplace_back(candidates.sorted[count].key);
-    } else {
-      bytes += cached[count]->size();
+    } else if (cached[count].bytes != nullptr) {
+      bytes += cached[count].size;
     }
   }
   const auto stored = view.At(revision).Find(keys, kMaxPageBytes);
@@ -72,7 +72,7 @@ Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& v
   SelectedPage page{{}, std::move(candidates.next_key)};
   size_t seen = 0;
   for (auto next = stored->begin(); seen < count; ++seen) {
-    if (cached[seen] != nullptr) {
+    if (cached[seen].size > 0) {
       page.pairs.emplace_back();
       page.cached.push_back({candidates.sorted[seen].key, std::move(cached[seen])});
     } else if (next == stored->end()) {

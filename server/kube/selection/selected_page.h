@@ -17,8 +17,12 @@
 
 namespace pintle::server::kube {
 
-// What the caller has cached for that version of an object, in any form; null: nothing.
-using FindCached = std::function<kv::EncodedKeyValue(std::string_view key, int64_t mod_revision)>;
+// What the caller has cached for one version of an object, in any form.
+struct CachedItem {
+  kv::EncodedKeyValue bytes{};  // null: the caller needs only the size
+  size_t size = 0;              // 0: nothing is cached
+};
+using FindCached = std::function<CachedItem(std::string_view key, int64_t mod_revision)>;
 
 struct SelectedPage {
   // Each can be parsed, and is not encrypted. Null stands for the next one of `cached`.
@@ -26,7 +30,7 @@ struct SelectedPage {
   std::optional<std::string> next_key;  // where the next page starts; nullopt: this is the last
   struct Cached {
     std::string key;
-    kv::EncodedKeyValue item;
+    CachedItem item;
   };
   std::vector<Cached> cached{};
 };

@@ -241,5 +241,39 @@ TEST_F(CompressionTest, ListsEqualPlainOnesOnSeveralThreads) {
   loops.Stop();
 }
 
+// Lists too large to keep are measured first, from remembered sizes where there are any.
+TEST_F(CompressionTest, MeasuredListsEqualKeptOnesOnSeveralThreads) {
+  const std::string protobuf(kProtobufType);
+  net::IoThreads loops(4);
+  options_.workers = {&loops.executor(2), &loops.executor(3)};
+  options_.message_cache_bytes = 0;  // leaves room for the sizes of about 1,000 objects
+  Start(options_);
+  Must(200, "GET", kMaps);
+  const auto put = [this](uint32_t number) {
+    // The first are large, so that the list is expected to be larger than what may be kept.
+    const std::string name = StrCat("m", 10'000 + number);
+    const size_t size = number < 50 ? 30'000 + random_() % 100 : 1 + random_() % 200;
+    PutValue("/registry/configmaps/default/" + name,
+             EncodeStored(ConfigMap(name, {{"a", RandomText(random_, size, 26)}})));
+  };
+  for (uint32_t number = 0; number < 1500; ++number) put(number);
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 100; ++i) put(random_() % 1500);
+    const std::string query = StrCat("resourceVersionMatch=Exact&resourceVersion=",
+                                     member_.loop.revision() - int64_t{round} * 50);
+    // With a selector, nothing is expected of the size, so the list is kept and not measured.
+    const std::string expected =
+        ListOn(loops.executor(0), *face_, {query + "&labelSelector=!absent", protobuf});
+    ASSERT_GT(expected.size(), size_t{1} << 20);
+    std::vector<std::jthread> clients;
+    for (const int client : {0, 1, 2}) {
+      clients.emplace_back([&, client] {
+        EXPECT_TRUE(ListOn(loops.executor(client % 2), *face_, {query, protobuf}) == expected);
+      });
+    }
+  }
+  loops.Stop();
+}
+
 }  // namespace
 }  // namespace pintle::server::kube::testing

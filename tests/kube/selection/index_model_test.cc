@@ -240,7 +240,9 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
     index->RunOn(io_.executor(0));
     if (Below(random, 4) == 0) index->BlockUntil(revision);
     const FindCached find_cached = [&random](std::string_view key, int64_t mod_revision) {
-      return Below(random, 2) == 0 ? nullptr : base::SharedBytes(StrCat(key, "@", mod_revision));
+      const std::string item = StrCat(key, "@", mod_revision);
+      return Below(random, 2) == 0 ? CachedItem()
+                                   : CachedItem{base::SharedBytes(item), item.size()};
     };
     Entries found;
     for (kv::KeyRange rest = query.range;;) {
@@ -253,7 +255,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       EXPECT_LE(page->pairs.size(), wanted);
       auto cached = page->cached.begin();
       for (const kv::EncodedKeyValue& pair : page->pairs)
-        found.push_back(pair == nullptr ? std::string(*(cached++)->item) : EntryOf(pair));
+        found.push_back(pair == nullptr ? std::string(*(cached++)->item.bytes) : EntryOf(pair));
       if (!page->next_key || rest.single()) break;
       rest.key = *page->next_key;
     }

@@ -1,0 +1,46 @@
+// MessageSizes: the sizes of protobuf messages, for many more objects than the message cache holds.
+// A protobuf list starts with its length, and would otherwise read and transcode everything twice.
+//
+// A table of fixed size, which forgets what it has no room for. Any thread.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <memory>
+#include <mutex>
+
+#include "kv/types.h"
+
+namespace pintle::server::kube {
+
+class MessageSizes {
+ public:
+  explicit MessageSizes(size_t budget_bytes);
+
+  // `slot`: cache_slot.h. Replaces the size of another version of the object.
+  void Put(kv::Revision slot, size_t size);
+  size_t Get(kv::Revision slot) const;  // 0: unknown
+
+ private:
+  static constexpr int kSizeBits = 24;
+  struct Entry {
+    int64_t revision;
+    uint64_t tag : 64 - kSizeBits;
+    uint64_t size : kSizeBits;  // 0: free
+  };
+  using Bucket = std::array<Entry, 4>;
+  struct Free {
+    void operator()(Bucket* buckets) const { std::free(buckets); }
+  };
+
+  Bucket& BucketOf(kv::Revision slot) const;
+
+  const size_t count_;
+  const std::unique_ptr<Bucket[], Free> buckets_;  // calloc: unused pages cost no memory
+  mutable std::mutex mutex_;
+  size_t evictions_ = 0;
+};
+
+}  // namespace pintle::server::kube
