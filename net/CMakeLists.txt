@@ -45,6 +45,7 @@ pintle_library(pintle_net
     tls/blocking_handshake.cc
     tls/certificates.cc
     tls/client_chain.cc
+    tls/handshake_queue.cc
     tls/memory_file.cc
     tls/private_file.cc
     tls/saved_certificate.cc

@@ -149,7 +149,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void OnEveryLoop(const std::function<void(LoopConnections&)>& work);
 
   const std::shared_ptr<ConnectionBound> bound;
-  mutable std::atomic<size_t> next_handshake_worker = 0;
+  mutable std::atomic<size_t> next_handshake_queue = 0;
   const std::shared_ptr<const ServerContext> context;
   std::vector<std::unique_ptr<LoopConnections>> connections;
   std::shared_ptr<ByteCounters> bytes = std::make_shared<ByteCounters>();
@@ -221,10 +221,10 @@ std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Secu
     return std::make_unique<ServerSession>(inside, *context, on_shown);
   };
   if (security.tls == nullptr) return make(host);
-  const std::vector<Executor*>& workers = context->options.handshake_workers;
+  const auto& queues = context->options.handshake_queues;
   return std::make_unique<TlsSession>(
       host, security.tls, security.plain, std::move(make),
-      workers.empty() ? nullptr : workers[next_handshake_worker++ % workers.size()]);
+      queues.empty() ? nullptr : queues[next_handshake_queue++ % queues.size()].get());
 }
 
 // A few always stay, so that a client has time for its handshake while others use up the rest.

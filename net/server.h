@@ -28,6 +28,7 @@
 namespace pintle::net {
 
 class EventLoop;
+class HandshakeQueue;
 class UploadQueue;
 
 class IoThreads {
@@ -66,9 +67,9 @@ struct ServerOptions {
   // Large requests wait here for memory. Null: they are read at once, and rejected when the
   // account's budget for requests is full. That budget must be well above the queue's limit.
   std::shared_ptr<UploadQueue> upload_queue;
-  // For TLS handshakes, so that open connections do not wait for them. They stop before the I/O
-  // threads are destroyed. None: the I/O threads do them.
-  std::vector<Executor*> handshake_workers;
+  // For TLS handshakes, so that open connections do not wait for them. Their workers stop before
+  // the I/O threads are destroyed. None: the I/O threads do them.
+  std::vector<std::shared_ptr<HandshakeQueue>> handshake_queues;
   Keepalive keepalive;
   // The fraction of HTTP/2 requests after which the client is told to use a new connection
   // (GOAWAY), so that a load balancer can choose again. Its open streams continue.

@@ -23,7 +23,7 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> MakeIdentity(const net::Certifie
 // Handshakes have a thread of their own, so that they do not delay the other clients' requests.
 struct Executors {
   net::Executor& requests;
-  net::Executor& handshakes;
+  net::HandshakeQueue& handshakes;
 };
 
 class ApiClient {

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "bench/kubelets/phases.h"
 #include "net/server.h"
+#include "net/tls/handshake_queue.h"
 
 namespace pintle::bench {
 namespace {
@@ -116,7 +117,8 @@ int FleetMain(int argc, char** argv) {
   // A real node has its own cores for its handshakes. Here they yield to the requests.
   constexpr int kThisThread = 0, kNice = 10;
   threads.executor(1).Post([] { (void)setpriority(PRIO_PROCESS, kThisThread, kNice); });
-  Fleet fleet({threads.executor(0), threads.executor(1)}, std::move(options));
+  const auto handshakes = std::make_shared<net::HandshakeQueue>(threads.executor(1));
+  Fleet fleet({threads.executor(0), *handshakes}, std::move(options));
   Phases phases(threads.executor(0), fleet, absl::Seconds(timeout));
   Exit(Serve(fleet, phases, load));
 }

@@ -48,8 +48,8 @@ PendingRequest& PendingOf(Http2Connection::Stream& stream) {
 
 class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(EventLoop& loop, std::vector<Endpoint> endpoints, Executor* handshake_worker)
-      : loop_(loop), endpoints_(std::move(endpoints)), handshake_worker_(handshake_worker) {}
+  Impl(EventLoop& loop, std::vector<Endpoint> endpoints, HandshakeQueue* handshakes)
+      : loop_(loop), endpoints_(std::move(endpoints)), handshakes_(handshakes) {}
 
   uint64_t Send(Http2ClientRequest request);
   void Cancel(uint64_t number);
@@ -67,7 +67,7 @@ class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
 
   EventLoop& loop_;
   const std::vector<Endpoint> endpoints_;
-  Executor* const handshake_worker_;
+  HandshakeQueue* const handshakes_;
   size_t position_ = 0;
   size_t failed_dials_ = 0;  // in a row
   uint64_t last_number_ = 0;
@@ -233,7 +233,7 @@ void Http2Client::Impl::OnDialed(absl::StatusOr<Socket> socket) {
   connection->Start(
       [&](SessionHost& host) {
         return std::make_unique<TlsSession>(host, endpoint().tls->NewClient(endpoint().host, "h2"),
-                                            make_inner, handshake_worker_);
+                                            make_inner, handshakes_);
       },
       [] {});
   connections_.emplace(current_, connection);
@@ -261,8 +261,8 @@ void Http2Client::Impl::Close() {
 }
 
 Http2Client::Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
-                         Executor* handshake_worker)
-    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(endpoints), handshake_worker)) {}
+                         HandshakeQueue* handshakes)
+    : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(endpoints), handshakes)) {}
 
 Http2Client::~Http2Client() { impl_->Close(); }
 

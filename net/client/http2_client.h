@@ -22,6 +22,8 @@
 
 namespace pintle::net {
 
+class HandshakeQueue;
+
 struct Http2ClientRequest {
   // The views must outlive the request.
   std::string_view method = "GET";
@@ -42,9 +44,9 @@ class Http2Client {
  public:
   static constexpr size_t kMaxWaitingRequests = 10'000;
 
-  // At least one endpoint, each with a TLS policy. `handshake_worker`: as TlsSession's.
+  // At least one endpoint, each with a TLS policy. `handshakes`: as TlsSession's queue.
   Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
-              Executor* handshake_worker = nullptr);
+              HandshakeQueue* handshakes = nullptr);
   ~Http2Client();  // closes the connections; no callback runs afterwards
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;

@@ -100,27 +100,27 @@ struct TlsSession::Step {
 };
 
 TlsSession::TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, bool plain_too,
-                       MakeInner make_inner, Executor* worker)
+                       MakeInner make_inner, HandshakeQueue* queue)
     : host_(host),
       policy_(std::move(policy)),
       plain_too_(plain_too),
       make_inner_(std::move(make_inner)),
       peer_(host.peer()),
-      worker_(worker),
+      queue_(queue),
       timer_(host.executor().After(kHandshakeTimeout, [this] { Fail("handshake: i/o timeout"); })) {
 }
 
 TlsSession::TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed,
-                       MakeInner make_inner, Executor* worker)
+                       MakeInner make_inner, HandshakeQueue* queue)
     : host_(host),
       peer_(std::make_shared<const PeerIdentity>(
           PeerIdentity{.address = host.peer()->address, .secure = true})),
-      worker_(worker),
+      queue_(queue),
       tls_(std::move(dialed)),
       inner_(make_inner(*this)),
       timer_(host.executor().After(kHandshakeTimeout, [this] { Fail("handshake: i/o timeout"); })) {
   UseWire();
-  worker_ != nullptr ? StartStep({}) : Handshake();
+  queue_ != nullptr ? StartStep({}) : Handshake();
 }
 
 TlsSession::~TlsSession() = default;
@@ -153,7 +153,7 @@ void TlsSession::Receive(std::string_view bytes) {
   if (tls_ == nullptr && inner_ == nullptr) Begin(bytes);
   if (over_) return;
   if (plain_only_) return inner_->Receive(bytes);
-  if (!handshaken_ && worker_ != nullptr) return StartStep(bytes);
+  if (!handshaken_ && queue_ != nullptr) return StartStep(bytes);
   wire_->in = bytes;
   if (!handshaken_) Handshake();
   if (handshaken_) ReadPlain();
@@ -168,19 +168,19 @@ void TlsSession::Handshake() {
   if (is_done) OnHandshaken();
 }
 
-// A connection has one step at a time. The worker skips those of connections that have ended.
+// A connection has one step at a time.
 void TlsSession::StartStep(std::string_view bytes) {
   early_ += bytes;
   if (stepping_ != nullptr) return;
   stepping_ = std::make_shared<TlsSession*>(this);
-  worker_->Post([step = Step{wire_, tls_, std::exchange(early_, {})},
-                 weak = std::weak_ptr(stepping_), &loop = host_.executor().loop()]() mutable {
-    if (weak.expired()) return;
+  auto run = [step = Step{wire_, tls_, std::exchange(early_, {})},
+              weak = std::weak_ptr(stepping_)]() mutable -> HandshakeQueue::Finish {
     step.Run();
-    loop.Post([step = std::move(step), weak = std::move(weak)]() mutable {
+    return [step = std::move(step), weak = std::move(weak)]() mutable {
       if (const auto session = weak.lock()) (*session)->EndStep(step);
-    });
-  });
+    };
+  };
+  queue_->Add(stepping_, host_.executor().loop(), std::move(run));
 }
 
 void TlsSession::EndStep(Step& step) {

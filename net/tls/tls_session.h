@@ -15,6 +15,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "net/io/session.h"
+#include "net/tls/handshake_queue.h"
 #include "net/tls/tls_policy.h"
 
 namespace pintle::net {
@@ -23,15 +24,15 @@ class TlsSession final : public Session, public SessionHost {
  public:
   using MakeInner = absl::AnyInvocable<std::unique_ptr<Session>(SessionHost&)>;
 
-  // The server's end. `plain_too`: who does not begin with TLS is served without it. `worker` does
-  // the handshake's arithmetic, and stops before the connection's loop is destroyed; null: that
-  // loop.
+  // The server's end. `plain_too`: who does not begin with TLS is served without it. The worker of
+  // `queue` does the handshake's arithmetic, and stops before the connection's loop is destroyed;
+  // null: that loop.
   TlsSession(SessionHost& host, std::shared_ptr<TlsPolicy> policy, bool plain_too,
-             MakeInner make_inner, Executor* worker = nullptr);
+             MakeInner make_inner, HandshakeQueue* queue = nullptr);
   // The client's, of a policy's NewClient. Why the server is not taken, or does not take us, the
-  // inner session is told by Broken. `worker`: as above.
+  // inner session is told by Broken. `queue`: as above.
   TlsSession(SessionHost& host, std::unique_ptr<TlsConnection> dialed, MakeInner make_inner,
-             Executor* worker = nullptr);
+             HandshakeQueue* queue = nullptr);
   ~TlsSession() override;
 
   void Receive(std::string_view bytes) override;
@@ -78,7 +79,7 @@ class TlsSession final : public Session, public SessionHost {
   const bool plain_too_ = false;
   MakeInner make_inner_;
   std::shared_ptr<const PeerIdentity> peer_;
-  Executor* const worker_ = nullptr;
+  HandshakeQueue* const queue_ = nullptr;
   std::shared_ptr<TlsSession*>
       stepping_;  // while the worker has the next two; the step holds it weakly
   std::shared_ptr<Wire> wire_;

@@ -22,6 +22,7 @@ pintle_test(net_tests
     io/uploads_test.cc
     server_test.cc
     test_support.cc
+    tls/handshake_queue_test.cc
     tls/tls_test.cc
     tls_support.cc
   DEPS pintle_net pintle_base pintle_asio pintle_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB

@@ -1,0 +1,82 @@
+#include "net/tls/handshake_queue.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <latch>
+#include <random>
+#include <thread>
+#include <vector>
+
+#include "net/server.h"
+
+namespace pintle::net {
+namespace {
+
+class ManualExecutor final : public Executor {
+ public:
+  void Post(absl::AnyInvocable<void()> work) override { posted_.push_back(std::move(work)); }
+  std::unique_ptr<Timer> After(absl::Duration, absl::AnyInvocable<void()>) override { return {}; }
+  bool OnThread() const override { return true; }
+  void Run() {
+    for (; !posted_.empty(); posted_.pop_front()) posted_.front()();
+  }
+
+ private:
+  std::deque<absl::AnyInvocable<void()>> posted_;
+};
+
+TEST(HandshakeQueue, WaitsForTheLoopAndStarvesNeitherEnd) {
+  ManualExecutor worker, loop;
+  const auto queue = std::make_shared<HandshakeQueue>(worker);
+  const auto open = std::make_shared<int>();
+  std::vector<int> order;
+  for (int number = 0; number < 100; ++number) {
+    queue->Add(open, loop, [&, number]() -> HandshakeQueue::Finish {
+      order.push_back(number);
+      return [] {};
+    });
+  }
+  worker.Run();
+  EXPECT_THAT(order, ::testing::ElementsAre(0, 1, 2, 3));
+  order.clear();
+  loop.Run();
+  worker.Run();
+  EXPECT_THAT(order, ::testing::ElementsAre(99, 4, 98, 5));
+}
+
+TEST(HandshakeQueue, RunsEveryStepOfSeveralThreadsOnce) {
+  constexpr int kLoops = 3, kSteps = 3000;
+  IoThreads threads(kLoops + 1);
+  Executor& worker = threads.executor(kLoops);
+  const auto queue = std::make_shared<HandshakeQueue>(worker);
+  const auto open = std::make_shared<int>();
+  std::vector<int> runs(size_t{kLoops} * kSteps);
+  std::latch left(std::ssize(runs));
+  const auto add_steps = [&](int number) {
+    Executor& loop = threads.executor(number);
+    std::mt19937 random(number);
+    for (int step = number * kSteps; step < (number + 1) * kSteps; ++step) {
+      if (random() % 4 == 0) queue->Add({}, loop, nullptr);  // would crash if it ran
+      if (random() % 16 == 0) std::this_thread::yield();
+      queue->Add(open, loop, [&, step]() -> HandshakeQueue::Finish {
+        EXPECT_TRUE(worker.OnThread());
+        return [&, step] {
+          EXPECT_TRUE(loop.OnThread());
+          ++runs[step];
+          left.count_down();
+        };
+      });
+    }
+  };
+  std::vector<std::jthread> clients;
+  for (int number = 0; number < kLoops; ++number) clients.emplace_back(add_steps, number);
+  clients.clear();
+  left.wait();
+  threads.Stop();
+  EXPECT_THAT(runs, ::testing::Each(1));
+}
+
+}  // namespace
+}  // namespace pintle::net
