@@ -19,6 +19,7 @@
 #include "net/io/listen.h"
 #include "net/io/upload_queue.h"
 #include "net/server.h"
+#include "net/tls/handshake_queue.h"
 #include "server/admin/archive_metrics.h"
 #include "server/admin/metrics.h"
 #include "server/certificate_metrics.h"
@@ -34,6 +35,7 @@
 #include "server/page/api_pages.h"
 #include "server/page/client_pages.h"
 #include "server/page/overview.h"
+#include "server/planned_stop.h"
 #include "server/process_host.h"
 #include "server/replica/member/replica_node.h"
 #include "server/replica/peers/asio_peer_transport.h"
@@ -56,13 +58,8 @@ namespace {
 
 constexpr int kApiWorkers = 2;
 
-// For API requests that are in flight when their connection is shut down, such as large lists. With
-// the default grace period and the times below, a stop fits the 90 s of the unit and the chart.
-constexpr absl::Duration kRequestsFinishWithin = absl::Seconds(4);
-
-// A stop, counted from its beginning: leadership is with another by then, who waits for an answer
+// A stop, counted from its beginning: after kHandedOverBy, who waits for an answer
 // has it, streams are closed. What is left is to end threads and to flush the store.
-constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
 constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
 constexpr absl::Duration kAuditedWithin = absl::Seconds(2);     // after that
@@ -282,31 +279,6 @@ void SayServing(const std::vector<Url>& urls, const std::string& traffic) {
   }
 }
 
-void WaitWhile(const std::function<bool()>& holds, absl::Duration limit) {
-  const absl::Time deadline = base::MonotonicNow() + limit;
-  while (holds() && base::MonotonicNow() < deadline) absl::SleepFor(absl::Milliseconds(2));
-}
-
-// Tells a slow upload or download, which no handler knows of, from a client that hangs.
-class TransferWatch {
- public:
-  explicit TransferWatch(const net::Server& server) : server_(server) {}
-
-  bool AreMoving() {
-    const net::Server::Counters counters = server_.counters();
-    const uint64_t bytes = counters.bytes_received + counters.bytes_sent;
-    if (std::exchange(bytes_, bytes) != bytes) moved_at_ = base::MonotonicNow();
-    return base::MonotonicNow() - moved_at_ < kLongestPause;
-  }
-
- private:
-  static constexpr absl::Duration kLongestPause = absl::Milliseconds(250);
-
-  const net::Server& server_;
-  uint64_t bytes_ = 0;
-  absl::Time moved_at_ = absl::InfinitePast();
-};
-
 }  // namespace
 
 // Destroyed from the bottom: listeners first, then what they call.
@@ -504,7 +476,8 @@ absl::Status Server::Impl::StartListeners(const Config& config) {
   for (int i = 0; i < io_threads; ++i) {
     // When the clients of a failed member arrive, those that are connected get the cores first.
     api_handshakes->executor(i).Post([] { storage::WorkInBackground("handshakes"); });
-    options.handshake_workers.push_back(&api_handshakes->executor(i));
+    options.handshake_queues.push_back(
+        std::make_shared<net::HandshakeQueue>(api_handshakes->executor(i)));
   }
   // Its documents take long: raft does not wait for them.
   api_io = std::make_unique<net::IoThreads>(io_threads);
@@ -637,42 +610,7 @@ void Server::SayReady(const Config& config) const {
 
 void Server::Drain(const Config& config) {
   impl_->is_draining = true;
-  const replica::Member& member = impl_->node->member();
-  // Clients gain nothing from waiting at a member without a quorum. An election is shorter.
-  const absl::Duration election = absl::Milliseconds(config.election_timeout_ms);
-  const std::function<bool()> is_cut_off = [&member, election,
-                                            led_at = absl::InfinitePast()]() mutable {
-    const absl::Time now = base::MonotonicNow();
-    if (member.status().leader_id != 0) led_at = now;
-    return now - led_at > 2 * election;
-  };
-  net::Server* const api = impl_->api.get();
-  const absl::Duration delay = config.api.shutdown_delay_duration;
-  if (api == nullptr && delay == absl::ZeroDuration()) return;
-  const bool has_many =
-      api != nullptr && api->counters().connections_open > net::Server::kFewConnections;
-  if (has_many) WaitWhile(is_cut_off, 2 * election);  // the signal may have met an election
-  const bool has_peers = !is_cut_off() && member.members().size() > 1;
-  if (has_peers) impl_->node->HandOver(kHandedOverBy);
-  const bool is_gradual = has_peers && has_many;
-  // Otherwise the listeners close now, which says as much and needs no write.
-  if (api != nullptr && (is_gradual || delay > absl::ZeroDuration())) impl_->kube_face->BeginStop();
-  absl::SleepFor(delay);
-  if (api == nullptr) return;
-  if (is_gradual) {
-    Log(spdlog::level::info, "closing the API's connections gradually",
-        {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
-    api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
-  }
-  api->Drain();
-  // After a dispersal, the last clients to arrive may still be in their handshake.
-  TransferWatch transfers(*api);
-  WaitWhile(
-      [&] {
-        if (is_cut_off() || api->counters().connections_open == 0) return false;
-        return is_gradual || transfers.AreMoving() || impl_->kube_face->HasRequestsInFlight();
-      },
-      kRequestsFinishWithin);
+  DrainMember(config, *impl_->node, impl_->api.get(), impl_->kube_face.get());
 }
 
 void Server::Stop() {

@@ -15,6 +15,7 @@
 #include "server/kube/authorization/authorizer_chain.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/controlplane/control_plane.h"
+#include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/filters.h"
 #include "server/kube/handlers/filters/large_body.h"
 #include "server/kube/meta/status_error.h"
@@ -258,6 +259,8 @@ void KubeFace::BeginStop() {
   impl_->face().is_stopping = true;
   impl_->face().control_plane->RunSoon();
 }
+
+bool KubeFace::IsInService() const { return IsAnnounced(impl_->face()); }
 
 bool KubeFace::HasRequestsInFlight() const { return impl_->face().metrics->HasRequestsInFlight(); }
 

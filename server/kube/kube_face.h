@@ -57,6 +57,7 @@ class KubeFace : public net::HttpHandler {
   void Publish(PublishedCas cas);
   // /readyz fails and the Service default/kubernetes drops this member, which goes on serving.
   void BeginStop();
+  bool IsInService() const;          // false once that is committed
   bool HasRequestsInFlight() const;  // other than long-running ones
   // Once no more requests come: sends the audit events that wait for a webhook.
   void FlushAudit(absl::Duration timeout);

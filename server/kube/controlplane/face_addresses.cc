@@ -116,10 +116,14 @@ Result<Done> DropOtherSlices(const std::vector<Json>& wanted, const StoreView& v
   return Done{};
 }
 
+std::string AnnouncementKey(const FaceContext& face) {
+  return StrCat(kServerLeases, face.options.advertised_address);
+}
+
 // Puts this member's announcement if it is not there under this lease. Returns all others.
 Result<std::vector<Json>> Announce(const FaceContext& face, kv::LeaseId lease,
                                    const StoreView& view, StoreTxn& txn) {
-  const std::string own_key = StrCat(kServerLeases, face.options.advertised_address);
+  const std::string own_key = AnnouncementKey(face);
   const Json own = Json::array({OwnSubset(face.options)});
   const absl::StatusOr<kv::RangeResult> found = view.Range({.range = ServerLeaseRange()});
   if (!found.ok()) return FromMember(found.status(), false);
@@ -194,6 +198,12 @@ ApiPort ApiPortOf(const KubeOptions& options) {
   ApiPort port{options.secure ? "https" : "http", options.secure ? 443 : 80, 0};
   ParseInteger(std::string_view(address).substr(address.rfind(':') + 1), port.number);
   return port;
+}
+
+bool IsAnnounced(const FaceContext& face) {
+  const auto found =
+      face.store.view().Range({.range = {AnnouncementKey(face), ""}, .count_only = true});
+  return found.ok() && found->count > 0;
 }
 
 void FaceAddresses::Run(const RoundPtr& round) {

@@ -22,6 +22,9 @@ struct ApiPort {
 };
 ApiPort ApiPortOf(const KubeOptions& options);
 
+// Whether the store has this member's announcement. Any thread.
+bool IsAnnounced(const FaceContext& face);
+
 class FaceAddresses {
  public:
   static constexpr absl::Duration kLeaseTtl = absl::Seconds(15);  // upstream's

@@ -67,6 +67,15 @@ class PlannedStop(StopTest):
             self.assertEqual(self.count_gradual_stops(0) - before, gradual)
             self.cluster.start()
 
+    def test_a_member_with_few_clients_leaves_the_service_before_it_exits(self):
+        def ports():
+            subsets = self.cluster.api(1).get(CORE + "/endpoints/kubernetes")["subsets"]
+            return {port["port"] for subset in subsets for port in subset["ports"]}
+        wait_for("three endpoints", lambda: len(ports()) == 3)
+        self.terminate(0)
+        self.assert_exits(0)
+        self.assertEqual(ports(), set(self.cluster.layout["api"][1:3]))
+
     def test_a_slow_upload_is_finished(self):
         body = b'{"metadata":{"name":"slow"}}'
         with self.cluster.api(0).connect() as connection:

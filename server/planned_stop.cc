@@ -1,0 +1,88 @@
+#include "server/planned_stop.h"
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
+#include "server/logging/logging.h"
+
+namespace pintle::server {
+namespace {
+
+// For API requests that are in flight when their connection is shut down, such as large lists. With
+// the default grace period and those of Server::Stop, a stop fits the 90 s of the unit and the
+// chart.
+constexpr absl::Duration kRequestsFinishWithin = absl::Seconds(4);
+constexpr absl::Duration kLeavesServiceWithin = absl::Milliseconds(500);
+
+void WaitWhile(const std::function<bool()>& holds, absl::Duration limit) {
+  const absl::Time deadline = base::MonotonicNow() + limit;
+  while (holds() && base::MonotonicNow() < deadline) absl::SleepFor(absl::Milliseconds(2));
+}
+
+// Tells a slow upload or download, which no handler knows of, from a client that hangs.
+class TransferWatch {
+ public:
+  explicit TransferWatch(const net::Server& server) : server_(server) {}
+
+  bool AreMoving() {
+    const net::Server::Counters counters = server_.counters();
+    const uint64_t bytes = counters.bytes_received + counters.bytes_sent;
+    if (std::exchange(bytes_, bytes) != bytes) moved_at_ = base::MonotonicNow();
+    return base::MonotonicNow() - moved_at_ < kLongestPause;
+  }
+
+ private:
+  static constexpr absl::Duration kLongestPause = absl::Milliseconds(250);
+
+  const net::Server& server_;
+  uint64_t bytes_ = 0;
+  absl::Time moved_at_ = absl::InfinitePast();
+};
+
+}  // namespace
+
+void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
+                 kube::KubeFace* face) {
+  const replica::Member& member = node.member();
+  // Clients gain nothing from waiting at a member without a quorum. An election is shorter.
+  const absl::Duration election = absl::Milliseconds(config.election_timeout_ms);
+  const std::function<bool()> is_cut_off = [&member, election,
+                                            led_at = absl::InfinitePast()]() mutable {
+    const absl::Time now = base::MonotonicNow();
+    if (member.status().leader_id != 0) led_at = now;
+    return now - led_at > 2 * election;
+  };
+  const absl::Duration delay = config.api.shutdown_delay_duration;
+  if (api == nullptr && delay == absl::ZeroDuration()) return;
+  const bool has_many =
+      api != nullptr && api->counters().connections_open > net::Server::kFewConnections;
+  if (has_many) WaitWhile(is_cut_off, 2 * election);  // the signal may have met an election
+  const bool has_peers = !is_cut_off() && member.members().size() > 1;
+  if (has_peers) node.HandOver(kHandedOverBy);
+  const bool is_gradual = has_peers && has_many;
+  if (api != nullptr && (has_peers || delay > absl::ZeroDuration())) face->BeginStop();
+  absl::SleepFor(delay);
+  if (api == nullptr) return;
+  if (is_gradual) {
+    Log(spdlog::level::info, "closing the API's connections gradually",
+        {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
+    api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
+  }
+  // Or pods would be sent here until the announcement's lease expires.
+  if (has_peers)
+    WaitWhile([&] { return face->IsInService() && !is_cut_off(); }, kLeavesServiceWithin);
+  api->Drain();
+  // After a dispersal, the last clients to arrive may still be in their handshake.
+  TransferWatch transfers(*api);
+  WaitWhile(
+      [&] {
+        if (is_cut_off() || api->counters().connections_open == 0) return false;
+        return is_gradual || transfers.AreMoving() || face->HasRequestsInFlight();
+      },
+      kRequestsFinishWithin);
+}
+
+}  // namespace pintle::server

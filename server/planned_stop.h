@@ -1,0 +1,19 @@
+// The first part of a planned stop: leadership and the Kubernetes API's clients move to the other
+// members (docs/decisions/0033-planned-stop.md). Server::Stop follows. Thread: the main one.
+#pragma once
+
+#include "absl/time/time.h"
+#include "net/server.h"
+#include "server/config/config.h"
+#include "server/kube/kube_face.h"
+#include "server/replica/member/replica_node.h"
+
+namespace pintle::server {
+
+inline constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
+
+// `api` and `face` are null on a member without the Kubernetes API.
+void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
+                 kube::KubeFace* face);
+
+}  // namespace pintle::server
