@@ -7,7 +7,6 @@ import os
 import re
 import resource
 import shutil
-import signal
 import ssl
 import subprocess
 import sys
@@ -138,7 +137,7 @@ class ControlPlane:
     def running(self) -> Iterator[None]:
         with contextlib.ExitStack() as stack:
             for process in self.processes:
-                stack.callback(process.stop, signal.SIGKILL)  # the data is thrown away
+                stack.callback(process.stop)  # not SIGKILL: a build of deploy/optimize writes its profile at the end
                 process.start()
             context = ssl.create_default_context()
             context.check_hostname = False

@@ -32,11 +32,25 @@ add_compile_options(-pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN)
   # gcc's garbage collector first runs at 1.2 GB instead of 128 MB. The largest unit still needs less than 3 GB.
   add_compile_options(--param=ggc-min-heapsize=1200000 --param=ggc-min-expand=40)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN AND PINTLE_PROFILE STREQUAL "")
   # These passes hardly lower the counts of tests/cost, and take a quarter of the compile time.
   add_compile_options(-fno-schedule-insns2 -fno-ipa-icf -fno-ipa-modref -fno-ipa-vrp -fno-ipa-bit-cp -fno-gcse
     -fno-tree-pta -fno-code-hoisting -fno-tree-tail-merge -fno-crossjumping -fno-rerun-cse-after-loop
     -fno-tree-pre -fno-tree-vrp -fno-tree-vectorize -fno-ipa-sra -fno-ipa-cp -fno-ira-hoist-pressure -fno-lra-remat
     -fno-cse-follow-jumps -fno-dse)
+endif()
+
+# The two builds of deploy/optimize.
+if(PINTLE_PROFILE STREQUAL "generate")
+  add_compile_options(-fprofile-generate -fprofile-update=atomic)
+  add_link_options(-fprofile-generate)
+elseif(PINTLE_PROFILE STREQUAL "use")
+  # Partial: what the training does not run is still optimized for speed.
+  add_compile_options(-flto=auto -fprofile-use -fprofile-partial-training -Wno-missing-profile)
+  add_link_options(-flto=auto)
+elseif(NOT PINTLE_PROFILE STREQUAL "")
+  message(FATAL_ERROR "PINTLE_PROFILE is '${PINTLE_PROFILE}': use generate, use or nothing")
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")
@@ -67,8 +81,8 @@ endif()
 # Put on our own targets only: generated and foreign sources are not ours to warn about.
 set(PINTLE_WARNINGS -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
     -Wno-missing-field-initializers)
-# CI uses gcc 12. A warning that another version adds must not stop a user's build.
-if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+# CI uses gcc 12. A warning that another version or a profile adds must not stop a user's build.
+if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\." OR NOT PINTLE_PROFILE STREQUAL "")
   list(REMOVE_ITEM PINTLE_WARNINGS -Werror)
 endif()
 # Joined sources (cmake/Units.cmake) are included, and gcc takes what is included for a header.
