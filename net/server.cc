@@ -76,6 +76,7 @@ struct LoopConnections {
   }
 
   EventLoop& loop;
+  std::shared_ptr<HandshakeQueue> handshakes;  // its own, so that a busy loop delays no other
   absl::flat_hash_map<std::shared_ptr<Connection>, bool> open;  // true: it is shutting down
   const std::shared_ptr<Strangers> strangers = std::make_shared<Strangers>();
   bool stopping = false;  // new connections are shut down gracefully
@@ -120,7 +121,10 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
                                              : std::make_shared<ConnectionBound>(kMostConnections)),
         context(std::make_shared<const ServerContext>(std::move(options), grpc, http)) {
     for (EventLoop* const loop : io_threads.impl().loops) {
-      connections.push_back(std::make_unique<LoopConnections>(*loop));
+      const auto& queues = context->options.handshake_queues;
+      auto added = std::make_unique<LoopConnections>(*loop);
+      if (!queues.empty()) added->handshakes = queues[connections.size() % queues.size()];
+      connections.push_back(std::move(added));
     }
   }
 
@@ -132,6 +136,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void AcceptQueued(const std::shared_ptr<Listener>& listener, LoopConnections& target);
   void Adopt(LoopConnections& target, Connection::Socket socket, const Listener& listener);
   std::unique_ptr<Session> MakeSession(SessionHost& host, const Security& security,
+                                       HandshakeQueue* handshakes,
                                        ServerSession::OnShown on_shown) const;
   void ShedUnidentified(LoopConnections& target) const;
   // `path`: of a Unix socket, else empty.
@@ -149,7 +154,6 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void OnEveryLoop(const std::function<void(LoopConnections&)>& work);
 
   const std::shared_ptr<ConnectionBound> bound;
-  mutable std::atomic<size_t> next_handshake_queue = 0;
   const std::shared_ptr<const ServerContext> context;
   std::vector<std::unique_ptr<LoopConnections>> connections;
   std::shared_ptr<ByteCounters> bytes = std::make_shared<ByteCounters>();
@@ -216,15 +220,14 @@ void Server::Impl::Admit(const std::shared_ptr<Listener>& listener, LoopConnecti
 }
 
 std::unique_ptr<Session> Server::Impl::MakeSession(SessionHost& host, const Security& security,
+                                                   HandshakeQueue* handshakes,
                                                    ServerSession::OnShown on_shown) const {
   auto make = [context = context, on_shown = std::move(on_shown)](SessionHost& inside) {
     return std::make_unique<ServerSession>(inside, *context, on_shown);
   };
   if (security.tls == nullptr) return make(host);
-  const auto& queues = context->options.handshake_queues;
-  return std::make_unique<TlsSession>(
-      host, security.tls, security.plain, std::move(make),
-      queues.empty() ? nullptr : queues[next_handshake_queue++ % queues.size()].get());
+  return std::make_unique<TlsSession>(host, security.tls, security.plain, std::move(make),
+                                      handshakes);
 }
 
 // A few always stay, so that a client has time for its handshake while others use up the rest.
@@ -248,7 +251,8 @@ void Server::Impl::Adopt(LoopConnections& target, Connection::Socket socket,
   // The connection holds what its session borrows, but not the server: that holds it.
   connection->Start(
       [&](SessionHost& host) {
-        return MakeSession(host, listener.security, [place](auto shown) { place->Note(shown); });
+        return MakeSession(host, listener.security, target.handshakes.get(),
+                           [place](auto shown) { place->Note(shown); });
       },
       [weak = weak_from_this(), context = context, &target, raw = connection.get(), place] {
         place->Leave();

@@ -11,6 +11,7 @@ void HandshakeQueue::Add(std::weak_ptr<void> connection, Executor& loop, Step st
 }
 
 void HandshakeQueue::StartSteps() {
+  while (!waiting_.empty() && waiting_.front().connection.expired()) waiting_.pop_front();
   while (running_ < kMaxStepsAhead && !waiting_.empty()) {
     takes_newest_ = !takes_newest_;
     Entry entry = std::move(takes_newest_ ? waiting_.back() : waiting_.front());

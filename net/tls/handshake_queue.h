@@ -27,7 +27,7 @@ class HandshakeQueue : public std::enable_shared_from_this<HandshakeQueue> {
   explicit HandshakeQueue(Executor& worker) : worker_(worker) {}
 
   // `step` runs on the worker, unless `connection` has expired, and its result runs on `loop`.
-  // A connection has one step at a time, which bounds the queue.
+  // The handshake timeout bounds the queue: no step stays longer than the oldest live one.
   void Add(std::weak_ptr<void> connection, Executor& loop, Step step);
 
  private:

@@ -46,6 +46,17 @@ TEST(HandshakeQueue, WaitsForTheLoopAndStarvesNeitherEnd) {
   EXPECT_THAT(order, ::testing::ElementsAre(99, 4, 98, 5));
 }
 
+TEST(HandshakeQueue, KeepsNothingOfEndedConnectionsWhileTheLoopIsBusy) {
+  ManualExecutor worker, loop;
+  const auto queue = std::make_shared<HandshakeQueue>(worker);
+  const auto held = std::make_shared<int>();
+  for (int i = 0; i < 100; ++i) {
+    const auto connection = std::make_shared<int>();
+    queue->Add(connection, loop, [held]() -> HandshakeQueue::Finish { return [] {}; });
+  }
+  EXPECT_EQ(held.use_count(), 1 + HandshakeQueue::kMaxStepsAhead + 1);
+}
+
 TEST(HandshakeQueue, RunsEveryStepOfSeveralThreadsOnce) {
   constexpr int kLoops = 3, kSteps = 3000;
   IoThreads threads(kLoops + 1);
