@@ -1,5 +1,7 @@
 #include "server/kube/response/message_sizes.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 
 #include "base/check.h"
@@ -14,9 +16,12 @@ uint64_t SizeTagOf(kv::Revision slot) { return static_cast<uint64_t>(slot.sub) >
 
 MessageSizes::MessageSizes(size_t budget_bytes)
     : count_(std::max<size_t>(budget_bytes / sizeof(Bucket), 256)),
-      buckets_(static_cast<Bucket*>(std::calloc(count_, sizeof(Bucket)))) {
-  PINTLE_CHECK(buckets_ != nullptr, "out of memory");
+      buckets_(static_cast<Bucket*>(mmap(nullptr, count_ * sizeof(Bucket), PROT_READ | PROT_WRITE,
+                                         MAP_PRIVATE | MAP_ANONYMOUS, -1, 0))) {
+  PINTLE_CHECK(buckets_ != MAP_FAILED, "out of memory");
 }
+
+MessageSizes::~MessageSizes() { munmap(buckets_, count_ * sizeof(Bucket)); }
 
 MessageSizes::Bucket& MessageSizes::BucketOf(kv::Revision slot) const {
   return buckets_[static_cast<uint64_t>(slot.sub) % count_];

@@ -7,8 +7,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
-#include <memory>
 #include <mutex>
 
 #include "kv/types.h"
@@ -18,6 +16,9 @@ namespace pintle::server::kube {
 class MessageSizes {
  public:
   explicit MessageSizes(size_t budget_bytes);
+  ~MessageSizes();
+  MessageSizes(const MessageSizes&) = delete;
+  MessageSizes& operator=(const MessageSizes&) = delete;
 
   // `slot`: cache_slot.h. Replaces the size of another version of the object.
   void Put(kv::Revision slot, size_t size);
@@ -31,14 +32,11 @@ class MessageSizes {
     uint64_t size : kSizeBits;  // 0: free
   };
   using Bucket = std::array<Entry, 4>;
-  struct Free {
-    void operator()(Bucket* buckets) const { std::free(buckets); }
-  };
 
   Bucket& BucketOf(kv::Revision slot) const;
 
   const size_t count_;
-  const std::unique_ptr<Bucket[], Free> buckets_;  // calloc: unused pages cost no memory
+  Bucket* const buckets_;  // mapped, so that unused pages cost no memory
   mutable std::mutex mutex_;
   size_t evictions_ = 0;
 };

@@ -36,7 +36,10 @@ FindCached ObjectMessages::Finder() const {
 
 FindCached ObjectMessages::SizeFinder() const {
   return [&kept = kept_, seed = seed_](std::string_view key, int64_t mod_revision) {
-    return CachedItem{.size = kept.sizes.Get(CacheSlot(seed, key, mod_revision))};
+    const kv::Revision slot = CacheSlot(seed, key, mod_revision);
+    if (const size_t size = kept.sizes.Get(slot); size > 0) return CachedItem{.size = size};
+    const kv::EncodedKeyValue message = kept.items.Get(slot);
+    return CachedItem{.size = message == nullptr ? 0 : message->size()};
   };
 }
 
