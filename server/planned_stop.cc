@@ -42,6 +42,16 @@ class TransferWatch {
   absl::Time moved_at_ = absl::InfinitePast();
 };
 
+// Or pods would be sent here until the announcement's lease expires. The write is repeated,
+// because it conflicts with that of another member that stops.
+void LeaveService(kube::KubeFace& face) {
+  constexpr int kTries = 10;
+  for (int i = 0; i < kTries && face.IsInService(); ++i) {
+    if (i > 0) face.BeginStop();
+    WaitWhile([&] { return face.IsInService(); }, kLeavesServiceWithin / kTries);
+  }
+}
+
 }  // namespace
 
 void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
@@ -63,7 +73,10 @@ void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* 
   const bool has_peers = !is_cut_off() && member.members().size() > 1;
   if (has_peers) node.HandOver(kHandedOverBy);
   const bool is_gradual = has_peers && has_many;
-  if (api != nullptr && (has_peers || delay > absl::ZeroDuration())) face->BeginStop();
+  // A leader that found no successor has probably lost its quorum, and cannot write.
+  const bool may_write = has_peers && !member.status().is_leader;
+  if (api != nullptr && (may_write || is_gradual || delay > absl::ZeroDuration()))
+    face->BeginStop();
   absl::SleepFor(delay);
   if (api == nullptr) return;
   if (is_gradual) {
@@ -71,9 +84,7 @@ void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* 
         {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
     api->Disperse(config.api.shutdown_watch_termination_grace_period, is_cut_off);
   }
-  // Or pods would be sent here until the announcement's lease expires.
-  if (has_peers)
-    WaitWhile([&] { return face->IsInService() && !is_cut_off(); }, kLeavesServiceWithin);
+  if (may_write) LeaveService(*face);
   api->Drain();
   // After a dispersal, the last clients to arrive may still be in their handshake.
   TransferWatch transfers(*api);

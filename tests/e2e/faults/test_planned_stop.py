@@ -67,15 +67,6 @@ class PlannedStop(StopTest):
             self.assertEqual(self.count_gradual_stops(0) - before, gradual)
             self.cluster.start()
 
-    def test_a_member_with_few_clients_leaves_the_service_before_it_exits(self):
-        def ports():
-            subsets = self.cluster.api(1).get(CORE + "/endpoints/kubernetes")["subsets"]
-            return {port["port"] for subset in subsets for port in subset["ports"]}
-        wait_for("three endpoints", lambda: len(ports()) == 3)
-        self.terminate(0)
-        self.assert_exits(0)
-        self.assertEqual(ports(), set(self.cluster.layout["api"][1:3]))
-
     def test_a_slow_upload_is_finished(self):
         body = b'{"metadata":{"name":"slow"}}'
         with self.cluster.api(0).connect() as connection:
@@ -111,6 +102,24 @@ class PlannedStop(StopTest):
             self.terminate(i)
         for i in range(3):
             self.assert_exits(i)
+
+
+class LeavingTheService(StopTest):
+    members = 5
+
+    def test_members_with_few_clients_leave_before_they_exit(self):
+        leader = self.cluster.leader()
+
+        def ports():
+            subsets = self.cluster.api(leader).get(CORE + "/endpoints/kubernetes")["subsets"]
+            return {port["port"] for subset in subsets for port in subset["ports"]}
+        wait_for("all endpoints", lambda: len(ports()) == 5)
+        stopped = [i for i in range(5) if i != leader][:2]  # their writes conflict
+        for i in stopped:
+            self.terminate(i)
+        for i in stopped:
+            self.assert_exits(i)
+        self.assertEqual(ports(), {self.cluster.layout["api"][i] for i in range(5) if i not in stopped})
 
 
 class GoawayChance(ClusterTest):
