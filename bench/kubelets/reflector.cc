@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/check.h"
@@ -58,7 +57,7 @@ void Reflector::List(const std::string& continue_token, absl::Time began) {
 void Reflector::Watch() {
   unread_.clear();
   watch_began_ = absl::Now();
-  has_events_ = is_throttled_ = false;
+  has_events_ = false;
   net::Http2ClientRequest request{.target = absl::StrCat(subject_.path,
                                                          "watch=true&allowWatchBookmarks=true",
                                                          "&resourceVersion=", resource_version_)};
@@ -66,7 +65,6 @@ void Reflector::Watch() {
     if (run != run_) return;
     watching_ = status == 200;
     if (!watching_ && status != 429) must_list_ = true;
-    is_throttled_ = status == 429;
     if (!watching_) return;
     failures_ = 0;
     tally_.Set("last_watch_opened_unix_ms", absl::ToUnixMillis(absl::Now()));
@@ -75,8 +73,8 @@ void Reflector::Watch() {
   request.on_data = [this, run = run_](std::string_view chunk) {
     if (run == run_ && watching_) OnChunk(chunk);
   };
-  request.on_end = [this, run = run_](const absl::Status& end) {
-    if (run == run_) OnWatchEnd(end);
+  request.on_end = [this, run = run_](const absl::Status&) {
+    if (run == run_) OnWatchEnd();
   };
   stream_ = client_.Stream(std::move(request));
 }
@@ -122,11 +120,9 @@ void Reflector::OnEvent(std::string_view event) {
   resource_version_ = std::max(resource_version_, version);
 }
 
-void Reflector::OnWatchEnd(const absl::Status& end) {
+void Reflector::OnWatchEnd() {
   stream_ = 0;
-  const bool is_retried = is_throttled_ || absl::StrContains(end.message(), "refused");
-  if (!is_retried && !has_events_ && absl::Now() - watch_began_ < absl::Seconds(1))
-    must_list_ = true;
+  if (watching_ && !has_events_ && absl::Now() - watch_began_ < absl::Seconds(1)) must_list_ = true;
   if (must_list_) tally_.Add("relists");
   if (!std::exchange(watching_, false) || must_list_) return RetryLater();
   tally_.Add("broken_watches");

@@ -1,9 +1,9 @@
 // Reflector: lists objects and then watches them, as client-go's does, and checks the events.
 //
 // A watch that breaks is resumed at once from the last resourceVersion. After a failed attempt it
-// backs off for 0.8 to 1.6 s, doubling up to 30 s; it also relists after an ERROR event (410),
-// an error status other than 429, or a watch that ends within a second without an event, unless its
-// connection was refused.
+// backs off for 0.8 to 1.6 s, doubling up to 30 s; it also relists after an ERROR event (410), an
+// error status other than 429, or a watch that ends within a second without an event. A connection
+// that is lost before the status is only retried, as by client-go's Request.Watch.
 // Thread: the executor's. Limit: kMaxEventBytes.
 #pragma once
 
@@ -48,7 +48,7 @@ class Reflector {
   void Watch();
   void OnChunk(std::string_view chunk);
   void OnEvent(std::string_view event);
-  void OnWatchEnd(const absl::Status& end);
+  void OnWatchEnd();
   void RetryLater();
 
   net::Executor& executor_;
@@ -61,7 +61,6 @@ class Reflector {
   uint64_t stream_ = 0;  // of the watch
   absl::Time watch_began_;
   bool has_events_ = false;  // this watch, bookmarks included
-  bool is_throttled_ = false;
   int failures_ = 0;
   bool started_ = false;
   bool watching_ = false;
