@@ -7,6 +7,7 @@
 
 #include "net/http/forwarding_exchange.h"
 #include "object/text.h"
+#include "server/kube/request/media.h"
 #include "server/kube/response/gzip_encoder.h"
 #include "tests/kube/harness.h"
 
