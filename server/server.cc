@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <functional>
 #include <thread>
 #include <utility>
 
@@ -11,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "net/client/http_pool.h"
@@ -58,8 +56,8 @@ namespace {
 
 constexpr int kApiWorkers = 2;
 
-// A stop, counted from its beginning: after kHandedOverBy, who waits for an answer
-// has it, streams are closed. What is left is to end threads and to flush the store.
+// Deadlines of a stop, from its beginning: after kHandedOverBy, waiting requests get their
+// responses, and then streams are closed. What is left is to end threads and to flush the store.
 constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
 constexpr absl::Duration kAuditedWithin = absl::Seconds(2);     // after that

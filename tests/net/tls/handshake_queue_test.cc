@@ -3,29 +3,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <deque>
 #include <latch>
 #include <random>
 #include <thread>
 #include <vector>
 
 #include "net/server.h"
+#include "tests/net/test_support.h"
 
 namespace pintle::net {
 namespace {
-
-class ManualExecutor final : public Executor {
- public:
-  void Post(absl::AnyInvocable<void()> work) override { posted_.push_back(std::move(work)); }
-  std::unique_ptr<Timer> After(absl::Duration, absl::AnyInvocable<void()>) override { return {}; }
-  bool OnThread() const override { return true; }
-  void Run() {
-    for (; !posted_.empty(); posted_.pop_front()) posted_.front()();
-  }
-
- private:
-  std::deque<absl::AnyInvocable<void()>> posted_;
-};
 
 TEST(HandshakeQueue, WaitsForTheLoopAndStarvesNeitherEnd) {
   ManualExecutor worker, loop;
@@ -38,11 +25,11 @@ TEST(HandshakeQueue, WaitsForTheLoopAndStarvesNeitherEnd) {
       return [] {};
     });
   }
-  worker.Run();
+  worker.RunPosted();
   EXPECT_THAT(order, ::testing::ElementsAre(0, 1, 2, 3));
   order.clear();
-  loop.Run();
-  worker.Run();
+  loop.RunPosted();
+  worker.RunPosted();
   EXPECT_THAT(order, ::testing::ElementsAre(99, 4, 98, 5));
 }
 
