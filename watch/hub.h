@@ -89,7 +89,7 @@ class Subscription {
   // or while waiting for a start revision in the future.
   virtual int64_t synced_revision() const = 0;
 
-  // How many watches get what it returns: what Stats counts. 1 at first.
+  // How many watches get what it returns, for Stats: 1 at first. With 0, it never counts as behind.
   virtual void StandFor(int64_t watches) = 0;
 };
 
