@@ -4,6 +4,5 @@ if [ -e "$root/build/uses-conda" ]; then
 fi
 
 # A unit needs up to 3 GB, and a container on a laptop has many cores and little memory.
-build_jobs() {
-  awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 2500000); print fit < 1 ? 1 : fit < cores ? fit : cores }' /proc/meminfo
-}
+export CMAKE_BUILD_PARALLEL_LEVEL="${CMAKE_BUILD_PARALLEL_LEVEL:-$(
+  awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 2500000); print fit < 1 ? 1 : fit < cores ? fit : cores }' /proc/meminfo)}"
