@@ -57,6 +57,7 @@ class ChangeFeed {
   int64_t base_revision() const { return base_revision_; }
   int64_t revision() const { return revision_; }
   size_t bytes() const { return bytes_; }
+  bool has_watchers() const { return !watchers_.empty(); }
 
   // In order, and followed by AdvanceTo once a revision is complete.
   void Append(ObjectChange change);

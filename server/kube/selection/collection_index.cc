@@ -147,6 +147,12 @@ void CollectionIndex::LoadPage() {
   subscription_ = store_.Watch(
       {.range = CollectionRange(resource_, ""), .start_revision = feed_.revision() + 1},
       [scheduler = scheduler_] { scheduler->Schedule(scheduler); });
+  ReportWatchers();
+}
+
+// In the metrics all its watchers are one watch, and lists and the node graph are none.
+void CollectionIndex::ReportWatchers() {
+  if (subscription_ != nullptr) subscription_->StandFor(feed_.has_watchers() ? 1 : 0);
 }
 
 bool CollectionIndex::FollowBatch() {
@@ -264,12 +270,14 @@ bool CollectionIndex::Attach(FeedWatcher& watcher) {
   const base::MutexLock lock(mutex_);
   if (!status_.ok() || watcher.next_revision <= feed_.base_revision()) return false;
   feed_.Attach(watcher);
+  ReportWatchers();
   return true;
 }
 
 void CollectionIndex::Detach(FeedWatcher& watcher) {
   const base::MutexLock lock(mutex_);
   feed_.Detach(watcher);
+  ReportWatchers();
 }
 
 CollectionIndex::Taken CollectionIndex::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) {

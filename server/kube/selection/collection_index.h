@@ -96,6 +96,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   void Narrow(kv::KeyValueView& pair, std::string& buffer) const;
   ValuesPtr ValuesOf(const kv::KeyValueView& pair) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void PutEdges(const kv::KeyValueView& pair) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ReportWatchers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Charge() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void End(absl::Status status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasReached(int64_t revision) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -181,6 +181,12 @@ class Metrics(EtcdTest):
         self.assertIn(done.returncode, (0, 3), complaints)  # 3: lint, of which etcd's own names are guilty
         self.assertEqual([line for line in complaints if not ETCD_NAMES.match(line)], [])
 
+    def test_an_index_counts_as_a_watch_only_while_it_has_watchers(self):
+        self.cluster.api().wait_for("/readyz")
+        with self.cluster.api().watch(CORE + "/configmaps?watch=1&labelSelector=a%3Db"):
+            wait_for("the watch", lambda: self.cluster.metrics(0)["etcd_debugging_mvcc_watcher_total"] == 1)
+        wait_for("its end", lambda: self.cluster.metrics(0)["etcd_debugging_mvcc_watcher_total"] == 0)
+
     def test_hashes_backups_watches_and_compaction(self):
         url = self.cluster.client_url(0)
         for i in range(5):
