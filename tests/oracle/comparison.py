@@ -10,7 +10,7 @@ OWN_VALUES = [(re.compile(pattern), stand_in) for pattern, stand_in in (
     (r"^\d{4}-\d\d-\d\dT[\d:.]+Z$", "TIME"), (r"^[0-9a-f]{8}-[0-9a-f-]{27}$", "UID"), (r"^10\.96\.\d+\.\d+$", "CLUSTER-IP"),
     (r"^kube-api-access-\w{5}$", "TOKEN-VOLUME"))]
 # Where 1.34 names the type of a value that fails a CEL rule, 1.36 and Pintle give a scalar's value, and nothing for the others.
-FAILED_RULE_OF_1_34 = re.compile(r'(.+: Invalid value: )"(?:object|array|string|integer|number|boolean)": (failed rule: .+)')
+FAILED_RULE_OF_1_34 = re.compile(r'(.+: Invalid value: )"(object|array|string|integer|number|boolean)": (failed rule: .+)')
 TOLD_TO_WEBHOOKS = ("operation", "kind", "resource", "requestKind", "requestResource", "subResource", "name", "namespace",
                     "dryRun", "options", "userInfo")
 
@@ -74,7 +74,8 @@ def compare_warnings(upstream, pintle) -> list[Difference]:
     theirs, ours = set(upstream.warnings), set(pintle.warnings)
     for warning in sorted(theirs - ours):
         if typed := FAILED_RULE_OF_1_34.fullmatch(warning):
-            valued = re.compile(f"{re.escape(typed[1])}(.+: )?{re.escape(typed[2])}")
+            value = "" if typed[2] in ("object", "array") else ".+: "
+            valued = re.compile(re.escape(typed[1]) + value + re.escape(typed[3]))
             ours = {warning if valued.fullmatch(each) else each for each in ours}
     return [*(Difference("warnings", each, None) for each in sorted(theirs - ours)),
             *(Difference("warnings", None, each) for each in sorted(ours - theirs))]
