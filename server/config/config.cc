@@ -405,6 +405,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
     PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
   }
   PINTLE_RETURN_IF_ERROR(ApplyKeyring(config, keyring));
+  if (!config.api_enabled) config.api_listen_urls.clear();
   PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
   if (base) PINTLE_RETURN_IF_ERROR(CheckSameStore(*base, config));
   if (base) WarnOfEventStore(*base, config);

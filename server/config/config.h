@@ -128,6 +128,7 @@ struct Config {
 
   // The façade. Empty: not served.
   std::vector<Url> api_listen_urls;
+  bool api_enabled = true;  // false empties the URLs
   ApiConfig api;
   // --auto-compaction-*; the retention as given: a number means hours, or revisions.
   std::string auto_compaction_mode = "periodic";

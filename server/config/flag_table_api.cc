@@ -98,6 +98,9 @@ std::vector<Flag> AccessFlags() {
        "URL to serve the Kubernetes API on. A non-loopback address requires TLS and "
        "authentication.",
        false, Urls(&Config::api_listen_urls)},
+      {"api-enabled", "true",
+       "If false, the Kubernetes API is off, even with --keyring or --api-listen-url.", true,
+       Truth(&Config::api_enabled)},
       {"api-advertise-address", "", "Address at which other machines reach the API.", false,
        Text(Api(&ApiConfig::advertise_address))},
       {"api-insecure", "false",

@@ -55,8 +55,11 @@ keyring: /etc/pintle/$(POD_NAME).keyring
 client-cert-auth: true
 api-listen-url: https://{{ ternary "0.0.0.0" "127.0.0.1" .Values.kubernetesApi }}:6443
 {{- if not .Values.kubernetesApi }}
-{{- /* The Service kubernetes belongs to a kube-apiserver that uses the store. */}}
+{{- /* The objects may belong to a kube-apiserver that uses the store. Images before 1.2.0 know only the first setting. */}}
 api-endpoint-reconciler-type: none
+{{- if not (hasKey (.Values.settings | default dict) "api-listen-url") }}
+api-enabled: false
+{{- end }}
 {{- end }}
 {{- else if .Values.kubernetesApi }}
 {{- fail "kubernetesApi needs keyrings: do not set insecure" }}

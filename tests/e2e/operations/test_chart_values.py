@@ -26,10 +26,12 @@ class ChartValues(unittest.TestCase):
         self.assertEqual(self.text(replicas=None, archive=None, restore=None, podMonitor=None, networkPolicy=None,
                                    extraVolumes=None, extraVolumeMounts=None), text)
 
-    def test_an_api_on_loopback_stays_out_of_the_service_kubernetes(self):
-        """With kubernetesApi off, that Service belongs to the kube-apiserver that uses the store."""
+    def test_the_api_is_off_unless_it_is_asked_for(self):
+        """The objects may belong to a kube-apiserver that uses the store."""
+        self.assertIn('ETCD_API_ENABLED\n          value: "false"', self.text())
         self.assertIn('ETCD_API_ENDPOINT_RECONCILER_TYPE\n          value: "none"', self.text())
-        self.assertNotIn("RECONCILER", self.text(kubernetesApi=True))
+        self.assertNotRegex(self.text(kubernetesApi=True), "RECONCILER|API_ENABLED")
+        self.assertNotIn("API_ENABLED", self.text(settings={"api-listen-url": "https://0.0.0.0:7443"}))
 
     def test_the_replica_count_names_the_members(self):
         text = self.text(replicas=5)

@@ -1,14 +1,16 @@
 """A keyring of several members is rejected on an unrelated single member's data, and accepted on a cluster of one that is
-intended. Runs in a network namespace, because a keyring implies the default ports."""
+intended; and what else a keyring implies. Runs in a network namespace, because a keyring implies the default ports."""
 
 import json
 import os
 import re
 import signal
+import socket
 import time
 import unittest
 
-from tests.lib.etcd import Gateway
+from tests.lib.deadline import wait_for
+from tests.lib.etcd import Gateway, encoded
 from tests.lib.etcd_servers import ServerTest, files_in, tools_of
 from tests.lib.machines import can_make_them, enter
 from tests.lib.member import wait_ready
@@ -48,6 +50,24 @@ class KeyringDataTest(ServerTest):
         self.assertRegex(done.stderr, "unrelated single member.*pintle snapshot save")
         self.assertEqual(files_in(self.path(data)), before)
         return done.stderr
+
+    def test_with_the_api_disabled_a_member_leaves_kubernetes_objects_alone(self):
+        pintle("certs", "--out", self.path("alone"), "m1=127.0.0.1")
+        flags = ("--keyring=" + self.path("alone/m1.keyring"), "--listen-client-urls=http://127.0.0.1:2379",
+                 "--advertise-client-urls=http://127.0.0.1:2379")
+        store = Gateway("http://127.0.0.1:2379")
+
+        def keys():
+            return int(store.must("kv/range", {"key": encoded("/"), "range_end": encoded("0"), "count_only": True})["count"])
+        for number, more in enumerate(([], ["--api-listen-url=https://127.0.0.1:6443"])):
+            member = self.start("m1", *flags, *more, "--api-enabled=false")
+            if number == 0:  # the sign of a store that Kubernetes uses
+                store.put("/registry/namespaces/default", '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"default"}}')
+            self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", 6443))
+            self.assertEqual(keys(), 1)
+            member.stop()
+        self.start("m1", *flags)
+        wait_for("the API's default objects", lambda: keys() > 1)
 
     def test_members_that_listen_on_one_address_form_one_cluster(self):
         for n in (3, 2, 1):
