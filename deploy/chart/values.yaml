@@ -11,7 +11,7 @@ image:
 keyringSecret: ""        # default: RELEASE-keyrings
 # Plain HTTP without keyrings: every pod that reaches the members can read and change all data.
 insecure: false
-# Also serve the Kubernetes API on the Service's port 6443. Needs keyrings.
+# Also serve the Kubernetes API on the Service's port 6443. Needs keyrings. Leave it off under a kube-apiserver.
 kubernetesApi: false
 # Members with empty volumes that reach no running cluster found one. Set it to false after the first start: two members
 # that lose their volumes while the third is down could otherwise start an empty cluster.

@@ -71,6 +71,9 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"archive-key-file", PresenceText(config.archive.key_file)},
       {"unsafe-no-fsync", TruthText(config.unsafe_no_fsync)}};
   if (!config.api_listen_urls.empty()) settings.merge(SharedApiSettings(config));
+  // A member that was never given an API, such as a small third one, contradicts neither value.
+  if (!config.api_enabled || !config.api_listen_urls.empty())
+    settings["api-enabled"] = TruthText(config.api_enabled);
   for (auto& [name, value] : settings) value.resize(std::min(value.size(), kMaxSharedValueBytes));
   return settings;
 }

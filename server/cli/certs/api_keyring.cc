@@ -13,6 +13,10 @@ absl::StatusOr<ApiKeyring> FindApiKeyring(Context& context) {
   if (context.member.keyring.empty()) {
     PINTLE_ASSIGN_OR_RETURN(member, context.FindMemberInsteadOf("--keyring"));
     if (!member.keyring) return context.UsageError("--keyring is required: the member has none");
+    if (!member.config.api_enabled) {
+      return absl::FailedPreconditionError(
+          "this member serves no Kubernetes API: api-enabled is false");
+    }
   } else {
     PINTLE_ASSIGN_OR_RETURN(member.keyring, keyring::ReadKeyring(context.member.keyring));
   }

@@ -8,6 +8,7 @@ import signal
 import socket
 import time
 import unittest
+from pathlib import Path
 
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import Gateway, encoded
@@ -68,6 +69,23 @@ class KeyringDataTest(ServerTest):
             member.stop()
         self.start("m1", *flags)
         wait_for("the API's default objects", lambda: keys() > 1)
+
+    def test_commands_tell_of_a_disabled_api(self):
+        for n in (3, 2, 1):
+            Path(self.path(f"m{n}.yaml")).write_text(json.dumps({
+                "data-dir": self.path(f"m{n}"), "keyring": self.path(f"m{n}.keyring"), "api-enabled": n == 3,
+                "listen-peer-urls": f"https://127.0.0.{n}:2380", "listen-metrics-urls": f"http://127.0.0.{n}:2381",
+                "listen-client-urls": f"https://127.0.0.{n}:2379", "advertise-client-urls": f"https://127.0.0.{n}:2379"}))
+            config = "--config-file=" + self.path(f"m{n}.yaml")
+            process = Process(f"m{n}", self.folder, [BINARY, config])
+            process.start()
+            self.addCleanup(process.stop)
+        wait_ready(process, METRICS, data_dir=self.path("m1"))
+        wait_for("the warning", lambda: "differ in api-enabled" in pintle("status", config, check=False).stdout)
+        for command in ("kubeconfig", "web-ui"):
+            done = pintle(command, config, check=False)
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertIn("api-enabled is false", done.stderr)
 
     def test_members_that_listen_on_one_address_form_one_cluster(self):
         for n in (3, 2, 1):
