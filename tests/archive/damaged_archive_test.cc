@@ -64,8 +64,9 @@ class ModelArchive {
     FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
     for (int64_t revision = first; revision <= last; ++revision) {
       AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
-      contents.marks.push_back({revision, ClockAt(revision)});
-      name.time = std::max(name.time, ClockAt(revision));
+      const absl::Time time = lag > 0 ? ClockAt(last + lag) : ClockAt(revision);
+      contents.marks.push_back({revision, time, /*is_late=*/lag > 0});
+      name.time = std::max(name.time, time);
     }
     contents.previous_witness = Witness(first - 1);
     contents.witness = Witness(last);
@@ -129,6 +130,7 @@ class ModelArchive {
   std::string series = kOne;
   Origin origin{1, replica::FirstTimeline(1), {7}};
   std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
+  int64_t lag = 0;  // revisions by which their writer was catching up
 
   size_t threads = 0;
   std::vector<State> states;
@@ -418,6 +420,27 @@ TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   EXPECT_EQ(catalog.FindSince({.time = time})->revision, 9);
   EXPECT_THAT(catalog.Find({.time = time - absl::Minutes(30)})->warning, HasSubstr("clock jumped"));
   EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(15)})->warning, "");
+}
+
+TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
+  for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    archive.Chain(1, 2);
+    std::set<int64_t> dated;
+    for (int64_t last = 2; last < ModelArchive::kLast;) {
+      const int64_t first = std::max<int64_t>(3, last + 1 - archive.Between(0, 3));
+      last = std::min(ModelArchive::kLast, last + archive.Between(1, 4));
+      archive.lag = archive.Between(0, 1) * archive.Between(1, 3);
+      archive.Segment(first, last);
+      for (int64_t each = first; each <= last && archive.lag == 0; ++each) dated.insert(each);
+    }
+    for (const int64_t revision : dated) {
+      if (revision == ModelArchive::kLast) continue;
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)}),
+                absl::StrCat(revision))
+          << "seed " << seed;
+    }
+  }
 }
 
 TEST(CatalogRefresh, ListsOnlyTheEnd) {

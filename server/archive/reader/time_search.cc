@@ -89,11 +89,11 @@ class TimeSearch {
     return times;
   }
 
-  // The segments that have the next revision.
-  std::vector<const FileName*> Successors(const ClockReading& reading) const {
+  // The segments that have the next revision, or a later one up to `through`.
+  std::vector<const FileName*> Successors(const ClockReading& reading, int64_t through = 0) const {
     std::vector<const FileName*> found;
     for (const FileName& file : parts_[reading.part].series.segments) {
-      if (file.first <= reading.revision + 1 && reading.revision < file.last)
+      if (file.first <= std::max(reading.revision + 1, through) && reading.revision < file.last)
         found.push_back(&file);
     }
     return found;
@@ -104,8 +104,20 @@ class TimeSearch {
     if (count == 0) return;
     const ClockReading& last = readings_[count - 1];
     around.push_back(last);
-    for (const FileName* file : Successors(last))
+    for (const FileName* file : Successors(last, NextDatedRevision(count)))
       around.push_back({.part = last.part, .file = file});
+  }
+
+  // A late mark does not show that its revision is too new: another member's segment may have an
+  // exact mark for it, or for a later one. Returns the first revision that may show it, or 0.
+  int64_t NextDatedRevision(size_t count) const {
+    for (const ClockReading& next : std::span(readings_).subspan(count)) {
+      if (next.part != readings_[count - 1].part) break;
+      const auto opened = opened_.find(next.file);
+      const bool is_read = opened != opened_.end() && opened->second.ok();
+      if (next.is_mark ? !next.is_late : next.file->has_records() && !is_read) return next.revision;
+    }
+    return 0;
   }
 
   absl::Status Open(size_t part, const FileName& file) {
