@@ -137,9 +137,8 @@ class ModelArchive {
   Replayed replayed;
   std::string warnings;
   MemoryBucket::Files stored;
-  ArchiveFiles files{std::make_shared<MemoryBucket>(stored), {}, [this](const std::string& text) {
-                       warnings += text;
-                     }};
+  const std::shared_ptr<MemoryBucket> bucket = std::make_shared<MemoryBucket>(stored);
+  ArchiveFiles files{bucket, {}, [this](const std::string& text) { warnings += text; }};
 
  private:
   struct Record {
@@ -441,6 +440,34 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
           << "seed " << seed;
     }
   }
+}
+
+TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 3;
+  archive.Segment(3, 8);
+  archive.lag = 6;
+  archive.stored[archive.Segment(3, 5)].back() ^= 1;
+  archive.lag = 0;
+  archive.Segment(9, 12);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}), "10");
+}
+
+TEST(LateMarks, CostNoReadOfTheIdleTimeAfterThem) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 1;
+  archive.Segment(3, 5);
+  for (int minute = 1; minute <= 200; ++minute) {
+    archive.clock_errors[5] = absl::Minutes(minute);
+    archive.Segment(6, 5);
+  }
+  archive.Segment(6, 6);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  archive.bucket->reads = 0;
+  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(4)})->revision, 2);
+  EXPECT_LE(archive.bucket->reads, 4);
 }
 
 TEST(CatalogRefresh, ListsOnlyTheEnd) {

@@ -1,6 +1,7 @@
 // MemoryBucket: one client's view of files in memory, with faults of its own.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -27,6 +28,7 @@ class MemoryBucket final : public Bucket {
   }
   absl::StatusOr<std::string> Get(const std::string& path) override {
     if (fault == Fault::kUnreachable) return Failure();
+    ++reads;
     const auto file = files_.find(path);
     if (file == files_.end()) return absl::NotFoundError(path);
     return file->second;
@@ -56,6 +58,7 @@ class MemoryBucket final : public Bucket {
   bool LeavesMachine() override { return true; }
 
   Fault fault = Fault::kNone;
+  std::atomic<int> reads = 0;
 
  private:
   static absl::Status Failure() { return absl::UnavailableError("a fault of the bucket"); }

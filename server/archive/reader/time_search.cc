@@ -93,7 +93,8 @@ class TimeSearch {
   std::vector<const FileName*> Successors(const ClockReading& reading, int64_t through = 0) const {
     std::vector<const FileName*> found;
     for (const FileName& file : parts_[reading.part].series.segments) {
-      if (file.first <= std::max(reading.revision + 1, through) && reading.revision < file.last)
+      if (file.has_records() && file.first <= std::max(reading.revision + 1, through) &&
+          reading.revision < file.last)
         found.push_back(&file);
     }
     return found;
@@ -109,13 +110,14 @@ class TimeSearch {
   }
 
   // A late mark does not show that its revision is too new: another member's segment may have an
-  // exact mark for it, or for a later one. Returns the first revision that may show it, or 0.
+  // exact mark for it, or for a later one. Returns the revision of the next exact mark, idle
+  // segment or unopened segment, or 0.
   int64_t NextDatedRevision(size_t count) const {
     for (const ClockReading& next : std::span(readings_).subspan(count)) {
       if (next.part != readings_[count - 1].part) break;
-      const auto opened = opened_.find(next.file);
-      const bool is_read = opened != opened_.end() && opened->second.ok();
-      if (next.is_mark ? !next.is_late : next.file->has_records() && !is_read) return next.revision;
+      if (next.is_late || next.file->is_base()) continue;
+      if (next.is_mark || !next.file->has_records() || !opened_.contains(next.file))
+        return next.revision;
     }
     return 0;
   }
