@@ -15,7 +15,8 @@ absl::StatusOr<ApiKeyring> FindApiKeyring(Context& context) {
     if (!member.keyring) return context.UsageError("--keyring is required: the member has none");
     if (!member.config.api_enabled) {
       return absl::FailedPreconditionError(
-          "this member serves no Kubernetes API: api-enabled is false");
+          "this member serves no Kubernetes API: api-enabled is false. For another member's, "
+          "give --keyring and --server");
     }
   } else {
     PINTLE_ASSIGN_OR_RETURN(member.keyring, keyring::ReadKeyring(context.member.keyring));

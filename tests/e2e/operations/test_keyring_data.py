@@ -85,7 +85,9 @@ class KeyringDataTest(ServerTest):
         for command in ("kubeconfig", "web-ui"):
             done = pintle(command, config, check=False)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
-            self.assertIn("api-enabled is false", done.stderr)
+            self.assertRegex(done.stderr, "api-enabled is false.* --keyring and --server")
+        done = pintle("kubeconfig", "--keyring=" + self.path("m1.keyring"), "--server=https://127.0.0.3:6443")
+        self.assertIn("https://127.0.0.3:6443", done.stdout)
 
     def test_members_that_listen_on_one_address_form_one_cluster(self):
         for n in (3, 2, 1):
