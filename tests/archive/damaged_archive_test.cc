@@ -451,7 +451,9 @@ TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {
   archive.stored[archive.Segment(3, 5)].back() ^= 1;
   archive.lag = 0;
   archive.Segment(9, 12);
-  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}), "10");
+  // The corrupt file's name may be late or from a wrong clock, so it stays a candidate.
+  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}),
+              testing::AllOf(HasSubstr("is ambiguous"), HasSubstr("--at 10")));
 }
 
 TEST(LateMarks, CostNoReadOfTheIdleTimeAfterThem) {
