@@ -10,7 +10,8 @@ if(COMPILER_MALLOC AND NOT CMAKE_CROSSCOMPILING)  # gcc takes 6% less time than 
   list(APPEND launcher LD_PRELOAD=${COMPILER_MALLOC})
 endif()
 find_program(CCACHE ccache)
-if(CCACHE)
+# A profile fits only a build with the same source paths, and ccache may rewrite those of one build but not of the other.
+if(CCACHE AND PINTLE_PROFILE STREQUAL "")
   # Paths are made relative, so that one clone's compilations serve the next. Precompiled headers need the sloppiness.
   list(APPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 ${CCACHE})
