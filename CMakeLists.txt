@@ -39,6 +39,7 @@ add_subdirectory(base)
 pintle_program(pintle COLD server/main.cc DEPS pintle_server)
 if(PINTLE_PROFILE STREQUAL "generate")
   target_sources(pintle PRIVATE cmake/write_profile.c)
+  set_source_files_properties(cmake/write_profile.c PROPERTIES COMPILE_OPTIONS -fno-lto)  # LTO does not see the calls that --wrap makes
   target_link_options(pintle PRIVATE LINKER:--wrap=raise)
 endif()
 if(PINTLE_BENCH)

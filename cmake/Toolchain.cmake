@@ -53,10 +53,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND PINTLE_JOIN AND PINTLE_PROFILE STREQ
     -fno-cse-follow-jumps -fno-dse)
 endif()
 
-# The two builds of deploy/optimize.
+# The two builds of deploy/optimize. -flto changes the control flow that gcc counts, so the first needs it too.
 if(PINTLE_PROFILE STREQUAL "generate")
-  add_compile_options(-fprofile-generate -fprofile-update=atomic)
-  add_link_options(-fprofile-generate)
+  add_compile_options(-flto=auto -fprofile-generate -fprofile-update=atomic)
+  add_link_options(-flto=auto -fprofile-generate)
 elseif(PINTLE_PROFILE STREQUAL "use")
   # Partial: what the training does not run is still optimized for speed.
   add_compile_options(-flto=auto -fprofile-use -fprofile-partial-training -Wno-missing-profile)
