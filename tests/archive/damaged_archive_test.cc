@@ -456,6 +456,39 @@ TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {
               testing::AllOf(HasSubstr("is ambiguous"), HasSubstr("--at 10")));
 }
 
+TEST(LateMarks, HideNoLossOfTheFileWithTheExactTime) {
+  for (int seed = 0; seed < 24; ++seed) {
+    ModelArchive archive(seed);
+    archive.Chain(1, 2);
+    archive.lag = 4;
+    archive.Segment(3, 5);
+    archive.lag = 0;
+    const std::string exact = archive.Segment(archive.Between(3, 6), 10);
+    archive.Segment(11, 12);
+    const When when{.time = ModelArchive::TrueTime(8) + absl::Seconds(5)};
+    ASSERT_EQ(archive.Outcome(when), "8");
+    archive.Damage(exact);
+    EXPECT_THAT(archive.Outcome(when),
+                testing::AnyOf(HasSubstr(exact), HasSubstr("revisions 6 to 10 are not there")))
+        << "seed " << seed;
+  }
+}
+
+TEST(LateMarks, InMoreSegmentsThanAreReadGetAWarningWithoutAnEnd) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 2;
+  for (int copy = 0; copy < 4; ++copy) {
+    for (int64_t revision = 3; revision < 40; ++revision) archive.Segment(revision, revision);
+  }
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  archive.bucket->reads = 0;
+  const Moment moment = catalog.Find({.time = ModelArchive::TrueTime(4)}).value();
+  EXPECT_EQ(moment.revision, 2);
+  EXPECT_THAT(moment.warning, HasSubstr("revisions from 3 on are left out"));
+  EXPECT_LE(archive.bucket->reads, 110);
+}
+
 TEST(LateMarks, CostNoReadOfTheIdleTimeAfterThem) {
   ModelArchive archive;
   archive.Chain(1, 2);

@@ -150,7 +150,7 @@ TEST_F(HandMadeArchive, WritesOfUnknownTimeAreLeftOutWithAWarning) {
   const Catalog catalog = Catalog::Open(files_, "").value();
   const Moment moment = catalog.Find({.time = Second(5)}).value();
   EXPECT_EQ(moment.revision, 2);
-  EXPECT_THAT(moment.warning, HasSubstr("revisions 3 to 4"));
+  EXPECT_THAT(moment.warning, HasSubstr("revisions from 3 on"));
   EXPECT_EQ(catalog.Find({.time = Second(9)}).value().warning, "");
 }
 

@@ -186,6 +186,8 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   // Only the next write shows that a state has lasted.
   const ArchiveLocation::Run* run = RunWith(runs_, timeline, first, last + 1);
   if (run == nullptr || time - slack < run->uploaded) return true;
+  // An upper bound does not show that the time comes before a lost file.
+  if (absl::IsDataLoss(failure) && location_.HasLateTime(timeline, first, last + 1)) return true;
   const absl::Time from = model_.StatesOf(timeline).at(first).earliest - slack;
   const absl::Time to = model_.StatesOf(timeline).at(last + 1).latest + slack;
   // A member that applies writes late dates them as a clock would that is ahead.

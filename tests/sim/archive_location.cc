@@ -81,6 +81,18 @@ bool ArchiveLocation::HasExactTime(const std::string& series, int64_t first, int
   return false;
 }
 
+bool ArchiveLocation::HasLateTime(uint64_t timeline, int64_t first, int64_t last) const {
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.timeline != timeline || upload.name.is_base()) continue;
+    int64_t from = upload.name.first;
+    for (const server::replica::TimeMark& mark : upload.marks) {
+      if (mark.is_late && from <= last && first <= mark.revision) return true;
+      from = mark.revision + 1;
+    }
+  }
+  return false;
+}
+
 std::vector<const ArchiveLocation::Upload*> ArchiveLocation::WholeUploads(
     bool ignores_damage) const {
   const auto is_intact = [&](const std::string& path) {

@@ -49,6 +49,8 @@ class ArchiveLocation {
   bool HasLostUsers(uint64_t timeline, int64_t revision) const;
   // Whether an intact segment has more than an upper bound for the time of one of these revisions.
   bool HasExactTime(const std::string& series, int64_t first, int64_t last) const;
+  // Whether a segment has only an upper bound for the time of one of these revisions.
+  bool HasLateTime(uint64_t timeline, int64_t first, int64_t last) const;
 
   Files& files() { return files_; }
   server::archive::ArchiveFiles Open() {

@@ -30,6 +30,14 @@ struct ClockReading {
   }
 };
 
+bool HasGap(const Series& series, int64_t after, int64_t last) {
+  for (const FileName& file : series.SegmentsOf(after, last)) {
+    if (file.first > after + 1) return true;
+    after = std::max(after, file.last);
+  }
+  return after < last;
+}
+
 class TimeSearch {
  public:
   TimeSearch(const ArchiveFiles& files, const ClusterSeries& cluster, absl::Time time)
@@ -111,15 +119,17 @@ class TimeSearch {
 
   // A late mark does not show that its revision is too new: another member's segment may have an
   // exact mark for it, or for a later one. Returns the revision of the next exact mark, idle
-  // segment or unopened segment, or 0.
+  // segment or unopened segment, or else of the last segment.
   int64_t NextDatedRevision(size_t count) const {
+    int64_t revision = 0;
     for (const ClockReading& next : std::span(readings_).subspan(count)) {
       if (next.part != readings_[count - 1].part) break;
-      if (next.is_late || next.file->is_base()) continue;
-      if (next.is_mark || !next.file->has_records() || !opened_.contains(next.file))
-        return next.revision;
+      if (next.file->is_base()) continue;
+      revision = next.revision;
+      if (next.is_late) continue;
+      if (next.is_mark || !next.file->has_records() || !opened_.contains(next.file)) break;
     }
-    return 0;
+    return revision;
   }
 
   absl::Status Open(size_t part, const FileName& file) {
@@ -175,7 +185,7 @@ class TimeSearch {
     StateAtTime state{&parts_[last.part].series, last.revision, last.time, IsIdleAfter(count)};
     if (state.is_bounded) return state;
     state.is_bounded = last.time == time_;
-    int64_t undated = INT64_MAX;  // up to this revision
+    bool is_next_late = false;
     for (const FileName* file : Successors(last)) {
       const auto opened = opened_.find(file);
       if (opened == opened_.end()) continue;
@@ -185,11 +195,18 @@ class TimeSearch {
       const auto mark = std::ranges::upper_bound(*opened->second, last.revision, {},
                                                  &replica::TimeMark::revision);
       if (mark == opened->second->end() || !mark->is_late) return state;
-      undated = std::min(undated, mark->revision);
+      is_next_late = true;
     }
-    if (undated == INT64_MAX) return state;
-    state.warning = absl::StrCat("revisions ", last.revision + 1, " to ", undated,
-                                 " are left out, but may be older than ", TimeText(time_),
+    if (!is_next_late) return state;
+    // The time may mean any revision up to the next dated one, so a lost file may have had it.
+    const int64_t dated = NextDatedRevision(count);
+    for (const FileName* file : Successors(last, dated)) {
+      if (const auto opened = opened_.find(file); opened != opened_.end())
+        state.unreadable.Update(opened->second.status());
+    }
+    state.is_bounded = state.unreadable.ok() && !HasGap(*state.series, last.revision, dated);
+    state.warning = absl::StrCat("revisions from ", last.revision + 1,
+                                 " on are left out, but some may be older than ", TimeText(time_),
                                  ": the member that archived them did not know their time");
     return state;
   }

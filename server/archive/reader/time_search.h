@@ -1,5 +1,5 @@
-// From a time to the states that it may mean. It reads the few files around each. Blocks; errors
-// are the bucket's.
+// From a time to the states that it may mean. It reads a few files around each, or about 100 if
+// their marks are late. Blocks; errors are the bucket's.
 #pragma once
 
 #include <cstdint>
