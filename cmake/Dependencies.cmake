@@ -37,13 +37,11 @@ pkg_check_modules(PROFILER REQUIRED IMPORTED_TARGET libprofiler)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
 
 # Debian's leveldb target names -lsnappy without depending on its -dev package: link the library itself.
-# If it can be linked statically, server/storage/store/leveldb_overrides.cc replaces its CRC-32C.
 find_library(LEVELDB_LIBRARY NAMES libleveldb.a leveldb REQUIRED)
 find_path(LEVELDB_INCLUDE leveldb/db.h REQUIRED)
 find_library(SNAPPY_LIBRARY snappy REQUIRED)
 add_library(pintle_leveldb INTERFACE)
 target_link_libraries(pintle_leveldb INTERFACE ${LEVELDB_LIBRARY} ${SNAPPY_LIBRARY})
-target_link_options(pintle_leveldb INTERFACE LINKER:--wrap=_ZN7leveldb6crc32c6ExtendEjPKcm)
 
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 find_path(XXHASH_INCLUDE xxhash.h REQUIRED)

@@ -17,7 +17,6 @@ pintle_sources(pintle_member
     posix_file_system.cc
     store/dead_set.cc
     store/key_list.cc
-    store/leveldb_overrides.cc
     store/manifest.cc
     store/manifest_format.cc
     store/record_buffer.cc
@@ -32,6 +31,7 @@ pintle_sources(pintle_member
     store/store_contents.cc
     store/store_invariants.cc
     store/table_block.cc
+    store/table_builder.cc
     store/write_behind.cc
   COLD
     layout.cc

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 # The first pattern that matches a function's name decides. What matches none, such as memcpy, counts for its callers.
 STAGES = [
-    ("table writing", r"SegmentWriter|SegmentStore::(Flush|Write)|leveldb::|snappy"),
+    ("table writing", r"SegmentWriter|TableBuilder|SegmentStore::(Flush|Write)|leveldb::|snappy"),
     ("write-behind", r"WriteBehind|SegmentStore|RecordBuffer|StoreWriter"),
     ("WAL", r"storage::(Wal|EncodeBatch)|LogWriter"),
     ("hash chain", r"NextHash|::EndEntry"),

@@ -12,7 +12,6 @@
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/storage/store/copies_file.h"
-#include "server/storage/store/leveldb_overrides.h"
 #include "server/storage/store/manifest.h"
 #include "server/storage/store/read_with_retries.h"
 #include "server/storage/store/segment_damage.h"
@@ -45,9 +44,7 @@ std::unique_ptr<SegmentDamage> SurveyUnlinked(leveldb::Cache& tables, const Segm
 SegmentFiles::SegmentFiles(FileSystem& files, std::string directory, int max_open_files)
     : files_(files),
       directory_(std::move(directory)),
-      tables_(leveldb::NewLRUCache(max_open_files)) {
-  LinkLeveldbOverrides();
-}
+      tables_(leveldb::NewLRUCache(max_open_files)) {}
 
 SegmentFiles::~SegmentFiles() = default;
 

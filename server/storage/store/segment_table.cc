@@ -118,7 +118,7 @@ class SegmentTable::Cursor {
 
 SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info)
     : file_(std::move(file)), info_(info) {
-  const std::string footer = ReadOrZeros(info.file_bytes - kFooterBytes, kFooterBytes);
+  const std::string footer = ReadOrZeros(info.file_bytes - kTableFooterBytes, kTableFooterBytes);
   if (base::Hash64(footer, 0) == info.footer_hash) {
     blocks_ = ReadIndex(footer);
     if (!blocks_.empty()) return;
@@ -130,7 +130,7 @@ SegmentTable::SegmentTable(std::unique_ptr<File> file, const SegmentInfo& info)
   std::string bytes = ReadOrZeros(0, std::min(size, info.file_bytes + kMaxForeignExtraBytes));
   // As after a restore by hand. It may have the same revisions, and other records.
   if (HasIntactIndex(bytes) &&
-      base::Hash64(bytes.substr(bytes.size() - kFooterBytes), 0) != info.footer_hash) {
+      base::Hash64(bytes.substr(bytes.size() - kTableFooterBytes), 0) != info.footer_hash) {
     index_error_ = "it is another segment's file";
     bytes.clear();
   }
@@ -244,7 +244,7 @@ std::unique_ptr<SegmentDamage> SegmentTable::Survey() const {
   if (file_ && file_->Size().value_or(info_.file_bytes) != info_.file_bytes)
     damage->error = "its size does not match the manifest";
   FindHoles(*damage);
-  const uint64_t end = info_.file_bytes - kFooterBytes;
+  const uint64_t end = info_.file_bytes - kTableFooterBytes;
   const uint64_t size = KeyListBytes(ReadOrZeros(end - kKeyListTrailerBytes, kKeyListTrailerBytes));
   const std::string list = size <= end ? ReadOrZeros(end - size, size) : "";
   if (!IsKeyListIntact(list, info_)) return damage;

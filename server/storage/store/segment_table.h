@@ -25,7 +25,6 @@ namespace pintle::server::storage {
 // Read, not mapped: mapped pages would count as this process's memory.
 class SegmentTable {
  public:
-  static constexpr size_t kFooterBytes = 48;
   static constexpr char kFileMissing[] = "the file is missing or cannot be opened";
 
   // `file` is null if it is missing.

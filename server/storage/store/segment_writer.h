@@ -1,4 +1,4 @@
-// SegmentWriter: writes one new segment file with leveldb::TableBuilder.
+// SegmentWriter: writes one new segment file.
 //
 // The file is synced by Finish, but its name is not. After an error the caller removes the file.
 // Thread: one. Errors: those of the disk; a failed sync stops the process (fatal.h).
@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -14,10 +15,7 @@
 #include "server/storage/store/key_list.h"
 #include "server/storage/store/segment.h"
 #include "server/storage/store/segment_files.h"
-
-namespace leveldb {
-class TableBuilder;
-}  // namespace leveldb
+#include "server/storage/store/table_builder.h"
 
 namespace pintle::server::storage {
 
@@ -25,7 +23,6 @@ class SegmentWriter {
  public:
   static absl::StatusOr<std::unique_ptr<SegmentWriter>> Create(const SegmentFiles& files,
                                                                uint64_t number);
-  ~SegmentWriter();
 
   // In ascending order. False after an error, which Finish returns.
   bool Add(std::string_view key, std::string_view value);
@@ -34,18 +31,18 @@ class SegmentWriter {
   absl::StatusOr<SegmentInfo> Finish();
 
  private:
-  class Output;
-
   SegmentWriter(std::unique_ptr<File> file, uint64_t number);
 
-  void SetCompression(bool compress);
+  // The buffer, and `more` behind it.
+  absl::Status Write(bool last, std::string_view more = {});
 
-  const std::unique_ptr<Output> output_;
-  std::unique_ptr<leveldb::TableBuilder> builder_;  // null once finished
+  const std::unique_ptr<File> file_;
+  std::string buffer_;
+  TableBuilder table_{buffer_};
   SegmentInfo info_;
   KeyListBuilder key_list_;
   CompressionGuess guess_;
-  bool compress_ = true;
+  absl::Status status_;
 };
 
 }  // namespace pintle::server::storage

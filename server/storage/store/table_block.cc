@@ -12,14 +12,8 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr uint64_t kEntriesPerRestart = 16;  // LevelDB's default
-
 // Its first key shares no bytes, while Snappy begins with a length.
 bool IsPlainBlock(std::string_view bytes) { return bytes.starts_with('\0'); }
-
-uint32_t MaskedBlockCrc(std::string_view bytes) {
-  return std::rotr(base::Crc32c(bytes), 15) + 0xa282ead8;
-}
 
 struct BlockEntry {
   uint64_t shared = 0;
@@ -90,6 +84,24 @@ kv::Revision LastRevisionUpTo(std::string_view bound) {
 }
 
 }  // namespace
+
+std::string BlockHandleOf(uint64_t offset, uint64_t size) {
+  std::string handle;
+  base::AppendVarint(handle, offset);
+  base::AppendVarint(handle, size);
+  return handle;
+}
+
+std::string FooterOf(std::string handles) {
+  constexpr uint64_t kTableMagic = 0xdb4775248b80fb57;
+  handles.resize(kTableFooterBytes - sizeof kTableMagic);
+  base::AppendFixed64(handles, kTableMagic);
+  return handles;
+}
+
+uint32_t MaskedBlockCrc(std::string_view bytes) {
+  return std::rotr(base::Crc32c(bytes), 15) + 0xa282ead8;
+}
 
 std::optional<kv::Revision> FirstRevisionOfBlock(std::string_view bytes) {
   BlockHead head{};

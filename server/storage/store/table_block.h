@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,7 +17,15 @@
 
 namespace pintle::server::storage {
 
-inline constexpr size_t kBlockTrailerBytes = 5;  // the compression type and the checksum
+inline constexpr size_t kBlockTrailerBytes = 5;   // the compression type and the checksum
+inline constexpr size_t kEntriesPerRestart = 16;  // of a data block; LevelDB's default
+inline constexpr size_t kTableFooterBytes = 48;
+
+// `size` is without the trailer.
+std::string BlockHandleOf(uint64_t offset, uint64_t size);
+// From the handles of the meta index and the index.
+std::string FooterOf(std::string handles);
+uint32_t MaskedBlockCrc(std::string_view bytes);
 
 // Of the block that `bytes` begin with, which may be damaged further on. Reads only its start.
 std::optional<kv::Revision> FirstRevisionOfBlock(std::string_view bytes);

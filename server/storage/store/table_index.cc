@@ -12,9 +12,6 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr size_t kFooterHandleBytes = 40;
-constexpr uint64_t kTableMagic = 0xdb4775248b80fb57;
-
 struct FoundBlock : BlockRecords {
   uint64_t offset = 0;
   std::string_view stored;
@@ -76,25 +73,11 @@ bool HoldAllRecords(const std::vector<FoundBlock>& blocks, const SegmentInfo& in
   return count == info.records && bytes == info.record_bytes;
 }
 
-std::string BlockHandleOf(uint64_t offset, uint64_t size) {
-  std::string handle;
-  base::AppendVarint(handle, offset);
-  base::AppendVarint(handle, size);
-  return handle;
-}
-
-std::string FooterOf(std::string handles) {
-  handles.resize(kFooterHandleBytes);
-  base::AppendFixed64(handles, kTableMagic);
-  return handles;
-}
-
 }  // namespace
 
 bool HasIntactIndex(std::string_view file) {
-  constexpr size_t kBytes = kFooterHandleBytes + sizeof kTableMagic;
-  if (file.size() < kBytes) return false;
-  const std::string_view footer = file.substr(file.size() - kBytes);
+  if (file.size() < kTableFooterBytes) return false;
+  const std::string_view footer = file.substr(file.size() - kTableFooterBytes);
   base::ByteReader reader(footer);
   uint64_t meta = 0, meta_bytes = 0, index = 0, index_bytes = 0;
   for (uint64_t* number : {&meta, &meta_bytes, &index, &index_bytes}) reader.TakeVarint(*number);
