@@ -361,6 +361,19 @@ TEST(SeveralSeries, ATimelineWithoutABaseHidesOnlyItsOwnStates) {
   EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(7)}), "7");
 }
 
+TEST(SeveralSeries, AnAncestorsSeriesWithoutABaseHidesNoEarlierOne) {
+  ModelArchive archive;
+  archive.Chain(1, 3);
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(7, 9);
+  archive.series = "2-00000001";
+  archive.origin.timeline = {
+      .id = 2, .began = ModelArchive::TrueTime(12), .ancestors = {{1, 1, 12}}};
+  archive.Base(14, /*compacted=*/14);
+  EXPECT_EQ(archive.Outcome(), "14");
+  EXPECT_EQ(archive.Outcome({.revision = 2}), "2");
+}
+
 TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
   for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
     ModelArchive archive(seed);

@@ -222,6 +222,23 @@ class ClusterFinder {
     return found;
   }
 
+  std::vector<const SeriesGroup*> GroupsOfAncestor(
+      const replica::Timeline::Ancestor& ancestor) const {
+    std::vector<const SeriesGroup*> found = GroupsOf(ancestor.id);
+    if (found.empty()) {  // its last series may have ended before its first base
+      for (const SeriesGroup& group : groups_) {
+        if (group.timeline() == ancestor.id && !group.earlier.empty()) found.push_back(&group);
+      }
+    }
+    // Several histories of one timeline are told apart by the revision at which it was left.
+    if (found.size() > 1) {
+      std::erase_if(found, [&](const SeriesGroup* each) {
+        return each->series.newest().last < ancestor.last_revision;
+      });
+    }
+    return found;
+  }
+
   ClusterSeries SeriesOf(const SeriesGroup& own) const {
     ClusterSeries cluster;
     const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
@@ -232,13 +249,7 @@ class ClusterFinder {
     add(own, INT64_MAX, INT64_MAX);
     Origin successor = *own.origin;
     for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
-      // Several histories of one timeline are told apart by the revision at which it was left.
-      std::vector<const SeriesGroup*> found = GroupsOf(ancestor.id);
-      if (found.size() > 1) {
-        std::erase_if(found, [&](const SeriesGroup* each) {
-          return each->series.newest().last < ancestor.last_revision;
-        });
-      }
+      const std::vector<const SeriesGroup*> found = GroupsOfAncestor(ancestor);
       if (found.size() != 1) continue;
       const Origin origin = found.front()->origin.value_or(Origin());
       const bool may_have_gone_on = origin.cluster_id != successor.cluster_id ||
