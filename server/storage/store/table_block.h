@@ -1,4 +1,4 @@
-// Reads a segment's blocks. Layout: LevelDB's doc/table_format.md
+// The encoding of a segment's blocks, and their reader. Layout: LevelDB's doc/table_format.md
 // and table/block_builder.cc, and Snappy's format_description.txt. Pure; any bytes are safe.
 #pragma once
 
