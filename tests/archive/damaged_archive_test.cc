@@ -374,6 +374,27 @@ TEST(SeveralSeries, AnAncestorsSeriesWithoutABaseHidesNoEarlierOne) {
   EXPECT_EQ(archive.Outcome({.revision = 2}), "2");
 }
 
+TEST(SeveralSeries, ATimeNeverMeansTheOriginalBesideItsCopy) {
+  for (const bool has_base : {false, true}) {
+    for (const int64_t end : {6, 20}) {
+      ModelArchive archive;
+      archive.Chain(1, 18);
+      archive.series = ModelArchive::kTwo;
+      if (has_base) archive.Base(30, /*compacted=*/30);
+      archive.Segment(31, 33);
+      archive.series = "2-00000001";
+      archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(4), .ancestors = {{1, 1, 4}}}};
+      archive.Diverge(4);
+      archive.Chain(4, end);
+      const std::string outcome = archive.Outcome({.time = ModelArchive::TrueTime(12)}, "2");
+      EXPECT_TRUE(end == 6 ? outcome.find("ends with revision 6") != std::string::npos
+                           : outcome == "12")
+          << outcome;
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
+    }
+  }
+}
+
 TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
   for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
     ModelArchive archive(seed);
@@ -485,6 +506,17 @@ TEST(LateMarks, HideNoLossOfTheFileWithTheExactTime) {
                 testing::AnyOf(HasSubstr(exact), HasSubstr("revisions 6 to 10 are not there")))
         << "seed " << seed;
   }
+}
+
+TEST(LateMarks, NeedNoFileThatIsKnownToBeTooNew) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 4;
+  archive.Segment(3, 5);
+  archive.lag = 0;
+  archive.Segment(6, 10);
+  archive.stored[archive.Segment(6, 9)].back() ^= 1;
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(4)}), "2");
 }
 
 TEST(LateMarks, InMoreSegmentsThanAreReadGetAWarningWithoutAnEnd) {

@@ -65,16 +65,22 @@ class TimeSearch {
 
  private:
   void Add(const ClockReading& reading) {
-    // From its beginning on, a time means the successor's state.
-    const ClusterSeries::Part& part = parts_[reading.part];
-    if (reading.revision >= part.parallel_from && reading.part + 1 < parts_.size()) {
-      const Series& successor = parts_[reading.part + 1].series;
-      absl::Time replaced = successor.bases.front().time;
-      if (!successor.segments.empty())
-        replaced = std::min(replaced, successor.segments.front().time);
+    // From its beginning on, a time means the next timeline's state.
+    if (reading.revision >= parts_[reading.part].parallel_from) {
+      const absl::Time replaced = BeginningOfNextTimeline(reading.part);
       if (time_ >= replaced && reading.time > replaced) return;
     }
     readings_.push_back(reading);
+  }
+
+  absl::Time BeginningOfNextTimeline(size_t part) const {
+    for (const ClusterSeries::Part& later : std::span(parts_).subspan(part + 1)) {
+      const Series& series = later.series;
+      if (TimelineOfSeries(series.name) == TimelineOfSeries(parts_[part].series.name)) continue;
+      const absl::Time base = series.bases.front().time;
+      return series.segments.empty() ? base : std::min(base, series.segments.front().time);
+    }
+    return absl::InfiniteFuture();
   }
 
   // A late reading is only an upper bound, so earlier times after it are no sign of a wrong clock.
@@ -113,21 +119,21 @@ class TimeSearch {
     if (count == 0) return;
     const ClockReading& last = readings_[count - 1];
     around.push_back(last);
-    for (const FileName* file : Successors(last, NextDatedRevision(count)))
+    for (const FileName* file : Successors(last, LastUndatedRevision(count)))
       around.push_back({.part = last.part, .file = file});
   }
 
   // A late mark does not show that its revision is too new: another member's segment may have an
-  // exact mark for it, or for a later one. Returns the revision of the next exact mark, idle
-  // segment or unopened segment, or else of the last segment.
-  int64_t NextDatedRevision(size_t count) const {
+  // exact mark for it, or for a later one. Returns the last revision that may be old enough: the
+  // search ends before an exact mark, and with an idle or unopened segment.
+  int64_t LastUndatedRevision(size_t count) const {
     int64_t revision = 0;
     for (const ClockReading& next : std::span(readings_).subspan(count)) {
       if (next.part != readings_[count - 1].part) break;
       if (next.file->is_base()) continue;
+      if (next.is_mark && !next.is_late) return std::max(revision, next.file->first - 1);
       revision = next.revision;
-      if (next.is_late) continue;
-      if (next.is_mark || !next.file->has_records() || !opened_.contains(next.file)) break;
+      if (!next.is_mark && (!next.file->has_records() || !opened_.contains(next.file))) break;
     }
     return revision;
   }
@@ -198,13 +204,14 @@ class TimeSearch {
       is_next_late = true;
     }
     if (!is_next_late) return state;
-    // The time may mean any revision up to the next dated one, so a lost file may have had it.
-    const int64_t dated = NextDatedRevision(count);
-    for (const FileName* file : Successors(last, dated)) {
+    // A lost file may have had the exact time.
+    const int64_t undated = LastUndatedRevision(count);
+    for (const FileName* file : Successors(last, undated)) {
       if (const auto opened = opened_.find(file); opened != opened_.end())
         state.unreadable.Update(opened->second.status());
     }
-    state.is_bounded = state.unreadable.ok() && !HasGap(*state.series, last.revision, dated);
+    state.is_bounded = last.time == time_ ||
+                       (state.unreadable.ok() && !HasGap(*state.series, last.revision, undated));
     state.warning = absl::StrCat("revisions from ", last.revision + 1,
                                  " on are left out, but some may be older than ", TimeText(time_),
                                  ": the member that archived them did not know their time");
