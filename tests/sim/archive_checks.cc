@@ -151,6 +151,10 @@ absl::Status ArchiveChecks::CheckRevision(const Catalog& catalog, uint64_t timel
     return absl::InternalError(absl::StrCat("revision ", revision, " is of another timeline"));
   if (moment.ok()) return CheckMoment(*moment);
   if (RunWith(runs_, timeline, revision, revision) == nullptr) return absl::OkStatus();
+  // A revision that the recovery left behind may belong to the timeline that has lost its bases.
+  if (location_.is_damaged() && timeline != chosen_ && revision > model_.LastContinued(timeline) &&
+      absl::StrContains(moment.status().message(), "has no base"))
+    return absl::OkStatus();
   return Violation(absl::StrCat("revision ", revision, " exists, but is not found"),
                    moment.status());
 }
