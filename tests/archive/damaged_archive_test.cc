@@ -443,6 +443,19 @@ TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
   }
 }
 
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
+  for (const absl::Duration error : {absl::Minutes(20), absl::Hours(9600)}) {
+    ModelArchive archive;
+    archive.Chain(1, 3);
+    archive.clock_errors[0] = error;
+    archive.Segment(4, 3);
+    archive.clock_errors[0] = {};
+    archive.Chain(10, 20);
+    const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+    EXPECT_FALSE(archive.Restore(when).ok()) << archive.Outcome(when);
+  }
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};

@@ -170,9 +170,13 @@ class TimeSearch {
     const auto& all = parts_[last.part].series.segments;
     const std::span segments(std::ranges::lower_bound(all, last.revision, {}, &FileName::last),
                              std::ranges::upper_bound(all, last.revision, {}, &FileName::last));
-    for (; count < readings_.size(); ++count) {
-      const ClockReading& next = readings_[count];
-      if (next.part != last.part || next.revision != last.revision) break;
+    const auto rest = std::span(readings_).subspan(count);
+    const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
+      return each.part != last.part || each.revision != last.revision;
+    });
+    for (const ClockReading& next : std::span(rest.begin(), newer)) {
+      // Its neighbors agree with each other, so its clock was ahead.
+      if (newer != rest.end() && time_ <= newer->time && newer->time < next.time) continue;
       const auto opened = opened_.find(next.file);
       const bool may_be_mark = next.is_mark || (next.file->has_records() &&
                                                 (opened == opened_.end() || !opened->second.ok()));
