@@ -64,6 +64,10 @@ elseif(PINTLE_PROFILE STREQUAL "use")
 elseif(NOT PINTLE_PROFILE STREQUAL "")
   message(FATAL_ERROR "PINTLE_PROFILE is '${PINTLE_PROFILE}': use generate, use or nothing")
 endif()
+if(NOT PINTLE_PROFILE STREQUAL "")  # conda-forge's ar does not find gcc's LTO plugin by itself
+  set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})
+  set(CMAKE_RANLIB ${CMAKE_CXX_COMPILER_RANLIB})
+endif()
 
 if(PINTLE_SANITIZER STREQUAL "address")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
