@@ -349,6 +349,18 @@ TEST(SeveralSeries, ARestoredCopyDoesNotHideAnIdleOriginal) {
   EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
 }
 
+TEST(SeveralSeries, AnIdleOriginalHasTheTimesBeforeItsCopy) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.clock_errors[0] = absl::Seconds(60);
+  archive.Segment(9, 8);
+  archive.series = "2-00000001";
+  archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 8}}}};
+  archive.clock_errors[0] = absl::Seconds(20);
+  archive.Chain(8, 20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(8) + absl::Seconds(10)}, "2"), "8");
+}
+
 TEST(SeveralSeries, ATimelineWithoutABaseHidesOnlyItsOwnStates) {
   ModelArchive archive;
   archive.Chain(1, 8);

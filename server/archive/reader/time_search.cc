@@ -174,9 +174,12 @@ class TimeSearch {
     const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
       return each.part != last.part || each.revision != last.revision;
     });
+    // The idle time ends before the newer reading, unless that is of a timeline beside this one.
+    const bool has_end =
+        newer != rest.end() && newer->time >= time_ &&
+        (newer->part == last.part || last.revision < parts_[last.part].parallel_from);
     for (const ClockReading& next : std::span(rest.begin(), newer)) {
-      // Its neighbors agree with each other, so its clock was ahead.
-      if (newer != rest.end() && time_ <= newer->time && newer->time < next.time) continue;
+      if (has_end && next.time > newer->time) continue;  // its clock was ahead
       const auto opened = opened_.find(next.file);
       const bool may_be_mark = next.is_mark || (next.file->has_records() &&
                                                 (opened == opened_.end() || !opened->second.ok()));
