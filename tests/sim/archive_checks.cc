@@ -211,6 +211,10 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
       model_.wrong_clocks, [&](const WrongClock& clock) { return MayHaveDated(clock, from, to); });
   if (absl::IsFailedPrecondition(failure))
     return is_misdated || HasConfusableClocks(model_, from, to);
+  // By the dates, the time may be just before any late mark.
+  if (is_misdated && absl::IsDataLoss(failure) &&
+      location_.HasLateTime(timeline, run->first, run->last))
+    return true;
   // By the dates, the time is before the archive, after it, or in a gap.
   return is_misdated && (absl::IsOutOfRange(failure) || absl::IsDataLoss(failure)) &&
          (time - slack < run->dated || run->end_dated < time + slack);
