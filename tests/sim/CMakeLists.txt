@@ -42,6 +42,8 @@ pintle_process_test(sim_archive_unfinished_ancestor LABELS e2e NEEDS pintle-sim 
 pintle_process_test(sim_archive_late_overlap LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 349123458)
 # A revision that a recovery left behind is asked for, and the new timeline has lost its only base.
 pintle_process_test(sim_archive_left_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 730000309)
+# A series that was given up is dated in the future, and retention removes all that overlapped it.
+pintle_process_test(sim_archive_future_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 740000056)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

@@ -69,6 +69,24 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
   return false;
 }
 
+// A series that was given up under a clock that was ahead outlasts the files that overlapped it.
+// It then looks like a later rollback, so a reader must name the other series, which this returns.
+std::optional<std::string> SeriesBesideFutureOne(const ArchiveModel& model,
+                                                 const archive::ArchiveFiles& files) {
+  const auto all = archive::ListArchive(files.bucket());
+  if (!all.ok() || all->size() != 2) return std::nullopt;
+  const archive::Series& live = all->front();
+  const archive::FileName& end = all->back().last_file();
+  const bool is_ahead = std::ranges::any_of(model.wrong_clocks, [&](const WrongClock& clock) {
+    const absl::Time written = end.time - clock.error;
+    return clock.error >= kObviousClockError &&
+           MayHaveDated(clock, written - kTimeSlack, written + kTimeSlack);
+  });
+  const bool is_outlasted = !live.bases.empty() && live.bases.front().last > end.last &&
+                            live.SegmentsOf(0, end.last + 1).empty();
+  return is_ahead && is_outlasted ? std::optional(live.name) : std::nullopt;
+}
+
 // 0: the timeline has no run.
 int64_t LastRevisionIn(const std::vector<ArchiveLocation::Run>& runs, uint64_t timeline) {
   int64_t last = 0;
@@ -98,12 +116,21 @@ absl::Status ArchiveChecks::CheckSample(const std::vector<uint64_t>& live) {
   for (const uint64_t timeline : timelines) {
     const absl::StatusOr<Catalog> catalog =
         Catalog::Open(files_, is_split ? absl::StrCat(absl::Hex(timeline)) : "");
-    if (!catalog.ok()) return Violation("the archive cannot be opened", catalog.status());
     chosen_ = is_split ? timeline : live.front();
+    if (!catalog.ok()) return CheckRefusal(catalog.status());
     PINTLE_RETURN_IF_ERROR(CheckLatest(*catalog));
     PINTLE_RETURN_IF_ERROR(CheckTimeline(*catalog, timeline));
   }
   return absl::OkStatus();
+}
+
+absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
+  const std::optional<std::string> series = SeriesBesideFutureOne(model_, files_);
+  if (!series || !absl::StrContains(refusal.message(), "several clusters"))
+    return Violation("the archive cannot be opened", refusal);
+  const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, *series);
+  if (!catalog.ok()) return Violation("the named series cannot be opened", catalog.status());
+  return CheckLatest(*catalog);
 }
 
 absl::Status ArchiveChecks::CheckTimeline(const Catalog& catalog, uint64_t timeline) {

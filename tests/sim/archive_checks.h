@@ -28,6 +28,7 @@ class ArchiveChecks {
  private:
   using Catalog = server::archive::Catalog;
 
+  absl::Status CheckRefusal(const absl::Status& refusal);
   absl::Status CheckTimeline(const Catalog& catalog, uint64_t timeline);
   absl::Status CheckLatest(const Catalog& catalog);
   absl::Status CheckRevision(const Catalog& catalog, uint64_t timeline, int64_t revision);
