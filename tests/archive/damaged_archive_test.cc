@@ -468,6 +468,37 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
   }
 }
 
+// Revisions 4 to 7 are in no file, and an idle segment before them is dated after them.
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
+  for (const bool is_copy : {true, false}) {
+    for (const int64_t parallel_from : {2, 3, 4}) {
+      ModelArchive archive;
+      archive.Chain(1, 3);
+      archive.clock_errors[0] = absl::Seconds(150);
+      archive.Segment(4, 3);
+      archive.clock_errors[0] = {};
+      if (is_copy) {
+        archive.series = ModelArchive::kTwo;
+        archive.Chain(8, 30);
+        archive.origin = {
+            2,
+            {.id = 2, .began = ModelArchive::TrueTime(40), .ancestors = {{1, 1, parallel_from}}}};
+        archive.clock_errors[0] = absl::Seconds(20 * (40 - parallel_from));
+      } else {
+        archive.origin.timeline = {.id = 2,
+                                   .kind = replica::Timeline::Kind::kRecovered,
+                                   .began = ModelArchive::TrueTime(8),
+                                   .ancestors = {{1, 1, 8, /*unconfirmed=*/8 - parallel_from}}};
+      }
+      archive.series = "2-00000001";
+      archive.Chain(is_copy ? parallel_from : 8, 30);
+      const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+      EXPECT_THAT(archive.Outcome(when, "2"), HasSubstr("ends with revision 3"))
+          << is_copy << " " << parallel_from;
+    }
+  }
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};

@@ -164,6 +164,14 @@ class TimeSearch {
     return absl::OkStatus();
   }
 
+  // Whether the store had left the revision of `last` by then. A copy of that revision or of an
+  // earlier one does not show it, since the original may have stayed idle beside it.
+  bool Succeeds(const ClockReading& newer, const ClockReading& last) const {
+    const ClusterSeries::Part& part = parts_[last.part];
+    return TimelineOfSeries(parts_[newer.part].series.name) == TimelineOfSeries(part.series.name) ||
+           last.revision < std::max(part.parallel_from, part.last_revision);
+  }
+
   // Whether a later reading shows the store still at the same revision. A mark does not.
   bool IsIdleAfter(size_t count) const {
     const ClockReading& last = readings_[count - 1];
@@ -174,10 +182,7 @@ class TimeSearch {
     const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
       return each.part != last.part || each.revision != last.revision;
     });
-    // The idle time ends before the newer reading, unless that is of a timeline beside this one.
-    const bool has_end =
-        newer != rest.end() && newer->time >= time_ &&
-        (newer->part == last.part || last.revision < parts_[last.part].parallel_from);
+    const bool has_end = newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last);
     for (const ClockReading& next : std::span(rest.begin(), newer)) {
       if (has_end && next.time > newer->time) continue;  // its clock was ahead
       const auto opened = opened_.find(next.file);
