@@ -74,7 +74,9 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
 std::optional<std::string> SeriesBesideFutureOne(const ArchiveModel& model,
                                                  const archive::ArchiveFiles& files) {
   const auto all = archive::ListArchive(files.bucket());
-  if (!all.ok() || all->size() != 2) return std::nullopt;
+  if (!all.ok() || all->size() != 2 ||
+      archive::TimelineOfSeries(all->front().name) != archive::TimelineOfSeries(all->back().name))
+    return std::nullopt;
   const archive::Series& live = all->front();
   const archive::FileName& end = all->back().last_file();
   const bool is_ahead = std::ranges::any_of(model.wrong_clocks, [&](const WrongClock& clock) {
@@ -239,7 +241,10 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   if (absl::IsFailedPrecondition(failure))
     return is_misdated || HasConfusableClocks(model_, from, to);
   // By the dates, the time may be just before any late mark.
-  if (is_misdated && absl::IsDataLoss(failure) &&
+  const bool has_lost_files =
+      location_.is_damaged() ||
+      RunWith(runs_, timeline, run->first, LastRevisionIn(runs_, timeline)) == nullptr;
+  if (is_misdated && has_lost_files && absl::IsDataLoss(failure) &&
       location_.HasLateTime(timeline, run->first, run->last))
     return true;
   // By the dates, the time is before the archive, after it, or in a gap.
