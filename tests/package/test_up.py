@@ -56,6 +56,14 @@ class UpTest(unittest.TestCase):
         self.assertEqual(list((self.directory / "build").iterdir()), [cache.parent])
         self.assertTrue(cache.exists())
 
+    def test_a_failed_setup_does_not_remember_the_binary(self) -> None:
+        shutil.copytree(DEPLOY, self.directory / "deploy")
+        (self.directory / "deploy/setup").write_text("#!/bin/sh\nexit 7\n")
+        done = run(self.directory / "deploy/up", "--binary", os.path.abspath(BINARY), env={"PATH": os.environ["PATH"]},
+                   check=False)
+        self.assertEqual(done.returncode, 7)
+        self.assertFalse((self.directory / "build").exists())
+
     def test_the_binary_is_hardened(self) -> None:
         headers = run("readelf", "--wide", "--dynamic", "--segments", "--dyn-syms", BINARY).stdout
         for sign in ("GNU_RELRO", "BIND_NOW", " PIE", "__stack_chk_fail", "printf_chk"):
