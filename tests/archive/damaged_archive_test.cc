@@ -470,8 +470,10 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
 
 // Revisions 4 to 7 are in no file, and an idle segment before them is dated after them.
 TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
-  for (const bool is_copy : {true, false}) {
+  enum Successor { kRecovery, kCopy, kCopyWithoutBase };  // of the original's last series
+  for (const Successor successor : {kRecovery, kCopy, kCopyWithoutBase}) {
     for (const int64_t parallel_from : {2, 3, 4}) {
+      const bool is_copy = successor != kRecovery;
       ModelArchive archive;
       archive.Chain(1, 3);
       archive.clock_errors[0] = absl::Seconds(150);
@@ -479,7 +481,9 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
       archive.clock_errors[0] = {};
       if (is_copy) {
         archive.series = ModelArchive::kTwo;
-        archive.Chain(8, 30);
+        if (successor == kCopy) archive.Base(8);
+        archive.Segment(9, 9);
+        archive.Segment(10, 30);
         archive.origin = {
             2,
             {.id = 2, .began = ModelArchive::TrueTime(40), .ancestors = {{1, 1, parallel_from}}}};
@@ -493,8 +497,9 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
       archive.series = "2-00000001";
       archive.Chain(is_copy ? parallel_from : 8, 30);
       const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
-      EXPECT_THAT(archive.Outcome(when, "2"), HasSubstr("ends with revision 3"))
-          << is_copy << " " << parallel_from;
+      EXPECT_THAT(archive.Outcome(when, "2"),
+                  testing::ContainsRegex("ends with revision 3 .*, but its files do not prove"))
+          << successor << " " << parallel_from;
     }
   }
 }

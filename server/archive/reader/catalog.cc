@@ -104,13 +104,15 @@ absl::Status Catalog::BeginsLater() const {
 }
 
 // Why no state at or just after `revision` can be restored.
-absl::Status Catalog::NotReached(const Series& series, int64_t revision) const {
+absl::Status Catalog::NotReached(const Series& series, int64_t revision, absl::Time time) const {
   const Interval* const interval = IntervalAtOrBefore(series, revision);
   if (interval == nullptr) return BeginsLater();
   const FileName& end = interval->end;
   PINTLE_RETURN_IF_ERROR(CheckNothingFollows(series, end));
-  return base::WithAdvice(absl::OutOfRangeError(absl::StrCat("the series ", series.name,
-                                                             " ends with ", PointText(end))),
+  std::string text = absl::StrCat("the series ", series.name, " ends with ", PointText(end));
+  if (time <= end.time)
+    absl::StrAppend(&text, ", but its files do not prove that state for ", TimeText(time));
+  return base::WithAdvice(absl::OutOfRangeError(text),
                           absl::StrCat("For that state, use ", FlagsFor(series, end.last), "."));
 }
 
@@ -166,7 +168,7 @@ absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now) const 
   const Series& series = *state.series;
   if (!state.is_bounded) {
     PINTLE_RETURN_IF_ERROR(WithLastState(state.unreadable, series, state.revision));
-    return NotReached(series, state.revision);
+    return NotReached(series, state.revision, time);
   }
   if (state.may_be_too_new) return ShutdownOrWrongClock(time, state);
   PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(series, state.revision));
@@ -227,7 +229,7 @@ absl::Status WithLastState(const absl::Status& fault, const Series& series, int6
 
 std::vector<Moment> Catalog::Generations() const {
   std::vector<Moment> generations;
-  for (const auto& [series, last_revision, parallel_from] : lineage()) {
+  for (const auto& [series, last_revision, parallel_from, continued] : lineage()) {
     for (auto base = series.bases.begin(); base != series.bases.end(); ++base) {
       if (base->last > last_revision) break;
       int64_t last = std::min(IntervalAtOrBefore(series, base->last)->end.last, last_revision);

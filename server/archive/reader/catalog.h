@@ -74,7 +74,8 @@ class Catalog {
   absl::StatusOr<std::optional<Moment>> FindIn(const Series& series, int64_t revision) const;
   absl::StatusOr<Moment> FindRevision(int64_t revision) const;
   absl::StatusOr<Moment> FindTime(absl::Time time, absl::Time now) const;
-  absl::Status NotReached(const Series& series, int64_t revision) const;
+  absl::Status NotReached(const Series& series, int64_t revision,
+                          absl::Time time = absl::InfiniteFuture()) const;
   absl::Status BeginsLater() const;
 
   const ArchiveFiles* files_;

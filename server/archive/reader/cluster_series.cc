@@ -243,9 +243,11 @@ class ClusterFinder {
     ClusterSeries cluster;
     const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
       if (group.has_base()) cluster.lineage.push_back({group.series, last_revision, parallel_from});
+      const absl::Time continued =
+          group.has_base() ? absl::InfiniteFuture() : group.series.segments.front().time;
       for (const Series& series : group.earlier) {
         cluster.lineage.push_back(
-            {series, std::min(last_revision, series.last_file().last), parallel_from});
+            {series, std::min(last_revision, series.last_file().last), parallel_from, continued});
       }
     };
     add(own, INT64_MAX, INT64_MAX);

@@ -19,6 +19,8 @@ struct ClusterSeries {
     Series series;
     int64_t last_revision = INT64_MAX;  // that its successor continues
     int64_t parallel_from = INT64_MAX;  // from here, it may have gone on beside its successor
+    // When its timeline went on in a series without a base, which the lineage leaves out.
+    absl::Time continued = absl::InfiniteFuture();
   };
 
   std::vector<Part> lineage;     // oldest first; the last is the chosen one

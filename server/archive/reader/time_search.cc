@@ -182,9 +182,11 @@ class TimeSearch {
     const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
       return each.part != last.part || each.revision != last.revision;
     });
-    const bool has_end = newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last);
+    absl::Time end = parts_[last.part].continued;
+    if (newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last))
+      end = std::min(end, newer->time);
     for (const ClockReading& next : std::span(rest.begin(), newer)) {
-      if (has_end && next.time > newer->time) continue;  // its clock was ahead
+      if (next.time > end) continue;  // its clock was ahead
       const auto opened = opened_.find(next.file);
       const bool may_be_mark = next.is_mark || (next.file->has_records() &&
                                                 (opened == opened_.end() || !opened->second.ok()));
