@@ -504,6 +504,28 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
   }
 }
 
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeASeriesWithoutBase) {
+  ModelArchive archive;
+  archive.Chain(1, 3);
+  archive.clock_errors[0] = absl::Seconds(150);
+  archive.Segment(4, 3);
+  archive.clock_errors[0] = {};
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(9, 9);
+  archive.series = "1-00000003";
+  archive.Chain(20, 22);
+  archive.clock_errors[0] = absl::Seconds(30);
+  archive.Segment(23, 22);
+  archive.clock_errors[0] = {};
+  archive.series = "1-00000004";
+  archive.Chain(30, 32);
+  const absl::Time now = ModelArchive::TrueTime(1000);
+  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(6), .now = now}),
+              HasSubstr("ends with revision 3"));
+  // It says nothing about the series after it.
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(23), .now = now}), "22");
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};

@@ -20,11 +20,21 @@ namespace {
 struct SeriesGroup {
   Series series;
   absl::StatusOr<Origin> origin;
-  std::vector<Series> earlier{};  // Kinship::kEarlier; newest first
+  std::vector<Series> earlier{};     // Kinship::kEarlier; newest first
+  std::vector<FileName> left_out{};  // the first segments of earlier series without a base
 
   uint64_t timeline() const { return *TimelineOfSeries(series.name); }
   bool has_base() const { return !series.bases.empty(); }
   absl::Time written() const { return series.last_file().time; }
+
+  // The first time of the series without a base that follow one of `earlier`.
+  absl::Time Continued(const Series& one) const {
+    absl::Time time = has_base() ? absl::InfiniteFuture() : series.segments.front().time;
+    for (const FileName& file : left_out) {
+      if (file.last > one.last_file().last) time = std::min(time, file.time);
+    }
+    return time;
+  }
 };
 
 absl::StatusOr<Origin> OriginOfSeries(const ArchiveFiles& files, const Series& series) {
@@ -152,7 +162,11 @@ class ClusterFinder {
       }
       return true;
     }
-    if (shorter.has_base()) group.earlier.push_back(shorter.series);
+    if (shorter.has_base()) {
+      group.earlier.push_back(shorter.series);
+    } else {
+      group.left_out.push_back(shorter.series.segments.front());
+    }
     return true;
   }
 
@@ -243,11 +257,9 @@ class ClusterFinder {
     ClusterSeries cluster;
     const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
       if (group.has_base()) cluster.lineage.push_back({group.series, last_revision, parallel_from});
-      const absl::Time continued =
-          group.has_base() ? absl::InfiniteFuture() : group.series.segments.front().time;
       for (const Series& series : group.earlier) {
-        cluster.lineage.push_back(
-            {series, std::min(last_revision, series.last_file().last), parallel_from, continued});
+        cluster.lineage.push_back({series, std::min(last_revision, series.last_file().last),
+                                   parallel_from, group.Continued(series)});
       }
     };
     add(own, INT64_MAX, INT64_MAX);
