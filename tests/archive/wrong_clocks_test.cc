@@ -4,6 +4,7 @@
 
 #include <array>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,24 @@ TEST(WrongClock, SeveralInARowLeaveTheTruthAmongTheCandidates) {
           << "seed " << seed << ", count " << count << ", errors" << errors;
     }
   }
+}
+
+// The clock falls behind for good after the readings, so they may all have been ahead.
+std::set<size_t> CountsBeforeAStepBack(const std::vector<int>& milliseconds, int time) {
+  std::vector<absl::Time> readings;
+  readings.reserve(milliseconds.size() + 1);
+  for (const int each : milliseconds) readings.push_back(absl::FromUnixMillis(each));
+  readings.push_back(readings.back() - absl::Hours(2));
+  return PlaceTime(readings, absl::FromUnixMillis(time), absl::InfiniteFuture()).counts;
+}
+
+TEST(WrongClock, DoesNotMakeSmallDifferencesBetweenMembersAmbiguous) {
+  EXPECT_EQ(CountsBeforeAStepBack({0, 4900, 5100, 4950, 5200, 9000}, 5000), std::set<size_t>{4});
+  EXPECT_EQ(CountsBeforeAStepBack({0, 5300, 4900, 5100, 4400, 9000}, 5000), std::set<size_t>{5});
+}
+
+TEST(WrongClock, ThatShowsATimeTwiceKeepsItAmbiguous) {
+  EXPECT_GT(CountsBeforeAStepBack({0, 5900, 4100, 5200, 9000}, 5000).size(), 1);
 }
 
 }  // namespace

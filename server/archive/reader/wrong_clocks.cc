@@ -1,6 +1,7 @@
 #include "server/archive/reader/wrong_clocks.h"
 
 #include <algorithm>
+#include <span>
 
 namespace pintle::server::archive {
 namespace {
@@ -49,13 +50,16 @@ class RightReadings {
     // The wrong readings between two right ones may have been taken at any time between those.
     if (least < readings_.size())
       counts.insert({least, before < right_.size() ? right_[before] : readings_.size()});
-    // A wrong clock has shown this time too.
+    // A wrong clock has shown this time too. After a harmless step, the later place counts.
+    std::vector<size_t> shown;
     for (size_t i = 1; i < readings_.size(); ++i) {
-      if (readings_[i - 1] <= time && time < readings_[i] &&
-          readings_[i] - readings_[i - 1] <= kLongestPause &&
-          !std::ranges::binary_search(right_, i))
-        counts.insert(i);
+      if (readings_[i - 1] > time || time >= readings_[i] ||
+          readings_[i] - readings_[i - 1] > kLongestPause || std::ranges::binary_search(right_, i))
+        continue;
+      if (!shown.empty() && Spread(shown.back(), i) <= kHarmlessStep) shown.pop_back();
+      shown.push_back(i);
     }
+    counts.insert(shown.begin(), shown.end());
   }
 
  private:
@@ -66,6 +70,12 @@ class RightReadings {
   };
 
   absl::Time last() const { return readings_[right_.back()]; }
+
+  absl::Duration Spread(size_t begin, size_t end) const {
+    const auto [earliest, latest] =
+        std::ranges::minmax(std::span(readings_).subspan(begin, end - begin));
+    return latest - earliest;
+  }
 
   size_t CountUpTo(absl::Time time) const {
     size_t count = right_.size();
