@@ -44,6 +44,22 @@ pintle_process_test(sim_archive_late_overlap LABELS e2e NEEDS pintle-sim COMMAND
 pintle_process_test(sim_archive_left_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 730000309)
 # A series that was given up is dated in the future, and retention removes all that overlapped it.
 pintle_process_test(sim_archive_future_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 740000056)
+# A series was given up, and its successor ends under a clock that is behind.
+pintle_process_test(sim_archive_successor_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 555000195)
+# Every file of a series that was given up is corrupt.
+pintle_process_test(sim_archive_unreadable_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758396574)
+# A base is corrupt, and only a series that was given up has the revision.
+pintle_process_test(sim_archive_base_in_other_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758391110)
+# A series that was given up adds a gap before the leader's own.
+pintle_process_test(sim_archive_gap_before_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758397298)
+# The changes are read after a recovery whose timeline has lost its only base.
+pintle_process_test(sim_archive_changes_left_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758393366)
+# A corrupt segment is named by a late time.
+pintle_process_test(sim_archive_corrupt_late_segment LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758389842)
+# Late times are followed by those of a clock that is ahead.
+pintle_process_test(sim_archive_late_then_ahead LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758387634)
+# Members date one revision slightly differently, and later a clock falls behind.
+pintle_process_test(sim_archive_jitter_before_step LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 555000851)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -69,24 +68,24 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
   return false;
 }
 
-// A series that was given up under a clock that was ahead outlasts the files that overlapped it.
-// It then looks like a later rollback, so a reader must name the other series, which this returns.
-std::optional<std::string> SeriesBesideFutureOne(const ArchiveModel& model,
-                                                 const archive::ArchiveFiles& files) {
+// A series that was given up outlasts the files that overlapped it. If a wrong clock has dated its
+// end after that of its successor, it looks like a later rollback.
+bool HasFalseRollback(const ArchiveLocation& location, const archive::ArchiveFiles& files) {
   const auto all = archive::ListArchive(files.bucket());
-  if (!all.ok() || all->size() != 2 ||
-      archive::TimelineOfSeries(all->front().name) != archive::TimelineOfSeries(all->back().name))
-    return std::nullopt;
-  const archive::Series& live = all->front();
-  const archive::FileName& end = all->back().last_file();
-  const bool is_ahead = std::ranges::any_of(model.wrong_clocks, [&](const WrongClock& clock) {
-    const absl::Time written = end.time - clock.error;
-    return clock.error >= kObviousClockError &&
-           MayHaveDated(clock, written - kTimeSlack, written + kTimeSlack);
-  });
-  const bool is_outlasted = !live.bases.empty() && live.bases.front().last > end.last &&
-                            live.SegmentsOf(0, end.last + 1).empty();
-  return is_ahead && is_outlasted ? std::optional(live.name) : std::nullopt;
+  if (!all.ok()) return false;
+  for (const archive::Series& live : *all) {
+    for (const archive::Series& other : *all) {
+      const archive::FileName& end = other.last_file();
+      const bool is_outlasted =
+          archive::TimelineOfSeries(live.name) == archive::TimelineOfSeries(other.name) &&
+          !live.bases.empty() && live.bases.front().last > end.last &&
+          live.SegmentsOf(0, end.last + 1).empty();
+      if (is_outlasted && end.time > live.last_file().time &&
+          location.UploadTime(other.Path(end)) < location.UploadTime(live.Path(live.last_file())))
+        return true;
+    }
+  }
+  return false;
 }
 
 // 0: the timeline has no run.
@@ -127,10 +126,13 @@ absl::Status ArchiveChecks::CheckSample(const std::vector<uint64_t>& live) {
 }
 
 absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
-  const std::optional<std::string> series = SeriesBesideFutureOne(model_, files_);
-  if (!series || !absl::StrContains(refusal.message(), "several clusters"))
+  const int64_t last = LastRevisionIn(runs_, chosen_);
+  const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, last, last);
+  // Nothing shows which cluster a series without an intact file belongs to.
+  const bool needs_name = location_.HasUnreadableSeries() || HasFalseRollback(location_, files_);
+  if (newest == nullptr || !needs_name || !absl::StrContains(refusal.message(), "several clusters"))
     return Violation("the archive cannot be opened", refusal);
-  const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, *series);
+  const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, newest->series);
   if (!catalog.ok()) return Violation("the named series cannot be opened", catalog.status());
   return CheckLatest(*catalog);
 }
@@ -201,11 +203,12 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
     return absl::InternalError(subject + " gives the timeline before the recovery");
   const auto [first, last] =
       model_.RevisionsDuring(TimelineOf(*moment), time - slack, time + slack);
-  // A member that was catching up has only upper bounds for its times.
-  const bool is_too_old =
-      moment->revision < first &&
-      (!absl::StrContains(moment->warning, "left out") ||
-       location_.HasExactTime(moment->series->name, moment->revision + 1, first));
+  // A member that was catching up has only upper bounds for its times, and a clock that was far
+  // ahead gives no better ones.
+  const bool is_too_old = moment->revision < first &&
+                          (!absl::StrContains(moment->warning, "left out") ||
+                           location_.HasExactTime(moment->series->name, moment->revision + 1, first,
+                                                  time + kObviousClockError));
   if (is_too_old || (moment->revision > last && !LooksLikeShutdown(*moment, time))) {
     return absl::InternalError(absl::StrCat(subject, " gives revision ", moment->revision,
                                             ", not one of ", first, " to ", last));
@@ -221,6 +224,10 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   if (run == nullptr || time - slack < run->uploaded) return true;
   // An upper bound does not show that the time comes before a lost file.
   if (absl::IsDataLoss(failure) && location_.HasLateTime(timeline, first, last + 1)) return true;
+  // Only its contents show that the time in a name is an upper bound, and not of a wrong clock.
+  if (absl::IsFailedPrecondition(failure) &&
+      location_.HasCorruptLateSegment(timeline, last, time - slack))
+    return true;
   const absl::Time from = model_.StatesOf(timeline).at(first).earliest - slack;
   const absl::Time to = model_.StatesOf(timeline).at(last + 1).latest + slack;
   // A member that applies writes late dates them as a clock would that is ahead.
@@ -268,9 +275,8 @@ bool ArchiveChecks::LooksLikeShutdown(const archive::Moment& moment, absl::Time 
 
 absl::Status ArchiveChecks::CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run) {
   // Without the writes that a recovery has left behind.
-  const int64_t last = run.timeline == archive::TimelineOfSeries(catalog.series().name)
-                           ? run.last
-                           : std::min(run.last, model_.LastContinued(run.timeline));
+  const int64_t last =
+      run.timeline == chosen_ ? run.last : std::min(run.last, model_.LastContinued(run.timeline));
   if (last <= run.first) return absl::OkStatus();
   const auto after = static_cast<int64_t>(random_.Between(run.first, last - 1));
   const int64_t end = std::min(last, after + static_cast<int64_t>(random_.Between(1, 150)));
@@ -294,10 +300,14 @@ absl::Status ArchiveChecks::CheckMoment(const archive::Moment& moment) {
         absl::StrCat("the cluster never had revision ", revision, " of ", moment.series->name));
   const absl::StatusOr<std::unique_ptr<kv::Store>> store = Restored(files_, moment);
   if (!store.ok()) {
-    const bool lacks_bytes = RunWith(runs_, timeline, revision, revision) == nullptr ||
-                             (location_.HasLostUsers(timeline, revision) &&
-                              absl::StrContains(store.status().message(), "changed users"));
+    const ArchiveLocation::Run* run = RunWith(runs_, timeline, revision, revision);
+    const bool lacks_bytes =
+        run == nullptr || (location_.HasLostUsers(timeline, revision) &&
+                           absl::StrContains(store.status().message(), "changed users"));
     if (lacks_bytes && location_.is_damaged()) return absl::OkStatus();
+    // A replay stays within its series, so the user has to name the intact one.
+    if (location_.is_damaged() && run->series != moment.series->name)
+      return CheckInSeries(run->series, revision);
     return Violation(absl::StrCat("revision ", revision, " exists, but is not restored"),
                      store.status());
   }
@@ -307,6 +317,16 @@ absl::Status ArchiveChecks::CheckMoment(const archive::Moment& moment) {
   ++outcome_.faults["archived-states-compared"];
   if (pairs == *expected) return absl::OkStatus();
   return absl::InternalError(absl::StrCat("the archive has another state at revision ", revision));
+}
+
+absl::Status ArchiveChecks::CheckInSeries(const std::string& series, int64_t revision) {
+  const std::string subject = absl::StrCat("revision ", revision, " is not found in ", series);
+  const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, series);
+  if (!catalog.ok()) return Violation(subject, catalog.status());
+  const absl::StatusOr<archive::Moment> moment = catalog->Find({.revision = revision});
+  if (!moment.ok()) return Violation(subject, moment.status());
+  if (moment->series->name != series) return absl::InternalError(subject);
+  return CheckMoment(*moment);
 }
 
 absl::Status CheckRemovals(const ArchiveModel& model,

@@ -38,6 +38,7 @@ class ArchiveChecks {
   bool LooksLikeShutdown(const server::archive::Moment& moment, absl::Time time) const;
   absl::Status CheckChanges(const Catalog& catalog, const ArchiveLocation::Run& run);
   absl::Status CheckMoment(const server::archive::Moment& moment);
+  absl::Status CheckInSeries(const std::string& series, int64_t revision);
 
   const ArchiveModel& model_;
   ArchiveLocation& location_;

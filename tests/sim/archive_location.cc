@@ -71,11 +71,21 @@ bool ArchiveLocation::HasLostUsers(uint64_t timeline, int64_t revision) const {
   });
 }
 
-bool ArchiveLocation::HasExactTime(const std::string& series, int64_t first, int64_t last) const {
+bool ArchiveLocation::HasUnreadableSeries() const {
+  std::map<std::string, bool> is_readable;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.timeline != 0 && files_.contains(path)) is_readable[upload.series] |= IsIntact(path);
+  }
+  return std::ranges::any_of(is_readable, [](const auto& each) { return !each.second; });
+}
+
+bool ArchiveLocation::HasExactTime(const std::string& series, int64_t first, int64_t last,
+                                   absl::Time before) const {
   for (const auto& [path, upload] : uploads_) {
     if (upload.series != series || !IsIntact(path)) continue;
     for (const server::replica::TimeMark& mark : upload.marks) {
-      if (!mark.is_late && first <= mark.revision && mark.revision <= last) return true;
+      if (!mark.is_late && mark.time < before && first <= mark.revision && mark.revision <= last)
+        return true;
     }
   }
   return false;
@@ -91,6 +101,18 @@ bool ArchiveLocation::HasLateTime(uint64_t timeline, int64_t first, int64_t last
     }
   }
   return false;
+}
+
+bool ArchiveLocation::HasCorruptLateSegment(uint64_t timeline, int64_t last,
+                                            absl::Time after) const {
+  return std::ranges::any_of(damaged_, [&](const std::string& path) {
+    const Upload& upload = uploads_.at(path);
+    return files_.contains(path) && upload.timeline == timeline && upload.name.has_records() &&
+           upload.name.last <= last && upload.name.time > after &&
+           std::ranges::any_of(upload.marks, [&](const server::replica::TimeMark& mark) {
+             return mark.is_late && mark.time == upload.name.time;
+           });
+  });
 }
 
 std::vector<const ArchiveLocation::Upload*> ArchiveLocation::WholeUploads(

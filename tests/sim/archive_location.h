@@ -44,13 +44,19 @@ class ArchiveLocation {
   std::vector<Run> RunsWithoutDamage() const {
     return RunsOf(WholeUploads(/*ignores_damage=*/true));
   }
+  absl::Time UploadTime(const std::string& path) const { return uploads_.at(path).time; }
   bool is_damaged() const { return !damaged_.empty(); }
   // Whether a file with users is damaged between this revision and the last whole base before it.
   bool HasLostUsers(uint64_t timeline, int64_t revision) const;
-  // Whether an intact segment has more than an upper bound for the time of one of these revisions.
-  bool HasExactTime(const std::string& series, int64_t first, int64_t last) const;
+  // Whether a series has files, but no intact base or segment.
+  bool HasUnreadableSeries() const;
+  // Whether an intact segment has an exact time before `before` for one of these revisions.
+  bool HasExactTime(const std::string& series, int64_t first, int64_t last,
+                    absl::Time before) const;
   // Whether a segment has only an upper bound for the time of one of these revisions.
   bool HasLateTime(uint64_t timeline, int64_t first, int64_t last) const;
+  // Whether a corrupt segment up to revision `last` is named by an upper bound after `after`.
+  bool HasCorruptLateSegment(uint64_t timeline, int64_t last, absl::Time after) const;
 
   Files& files() { return files_; }
   server::archive::ArchiveFiles Open() {

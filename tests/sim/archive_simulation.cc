@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/archive/format/listing.h"
 #include "server/archive/writer/archiver.h"
 #include "tests/archive/memory_bucket.h"
 #include "tests/sim/archive_checks.h"
@@ -213,8 +214,12 @@ class ArchiveSimulation final : public ScriptedCluster {
     }
     const server::archive::ArchiveFiles files = location_.Open();
     PINTLE_ASSIGN_OR_RETURN(const auto catalog, server::archive::Catalog::Open(files, series));
-    const std::vector<server::archive::Interval>& intervals = catalog.series().intervals;
-    const std::vector<server::archive::Gap> gaps = GapsBetween(intervals);
+    std::vector<server::archive::Gap> gaps = GapsBetween(catalog.series().intervals);
+    // A reader adds the files of a series that was given up. The leader lists only its own.
+    PINTLE_ASSIGN_OR_RETURN(const auto own, server::archive::ListBases(files.bucket(), series));
+    std::erase_if(gaps, [&](const server::archive::Gap& gap) {
+      return !own.files.empty() && gap.from.revision < own.files.front().last;
+    });
     const std::optional<Place> leader = LeaderOf(cluster);
     if (!leader) return absl::InternalError("there is no leader");
     const auto reported = processes_[*leader].archiver->report().gaps;
