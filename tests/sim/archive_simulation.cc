@@ -215,6 +215,8 @@ class ArchiveSimulation final : public ScriptedCluster {
     const server::archive::ArchiveFiles files = location_.Open();
     PINTLE_ASSIGN_OR_RETURN(const auto catalog, server::archive::Catalog::Open(files, series));
     std::vector<server::archive::Gap> gaps = GapsBetween(catalog.series().intervals);
+    if (is_gentle_ && !gaps.empty())
+      return absl::InternalError("elections and compactions have left a gap");
     // A reader adds the files of a series that was given up. The leader lists only its own.
     PINTLE_ASSIGN_OR_RETURN(const auto own, server::archive::ListBases(files.bucket(), series));
     std::erase_if(gaps, [&](const server::archive::Gap& gap) {
@@ -226,8 +228,6 @@ class ArchiveSimulation final : public ScriptedCluster {
     if (reported.size() != std::min(gaps.size(), server::archive::Report::kMaxListed) ||
         (!gaps.empty() && reported.back().from.revision != gaps.back().from.revision))
       return absl::InternalError("the leader reports other gaps than the archive has");
-    if (is_gentle_ && !gaps.empty())
-      return absl::InternalError("elections and compactions have left a gap");
     outcome_.faults["archive-gaps"] += gaps.size();
     return absl::OkStatus();
   }
