@@ -10,14 +10,13 @@ from pathlib import Path
 
 import kube_apiserver
 from tests.e2e.security.grpc_peers import KmsPlugin
-from tests.e2e.undo.archived_cluster import Archived, put
+from tests.e2e.undo.archived_cluster import ArchivedClusterTest, put
 from tests.lib.api import CORE, Api
 from tests.lib.api_server import CONFIG
-from tests.lib.cluster import ClusterTest
 from tests.lib.processes import main, temporary_directory
 
 
-class OnOneStore(Archived, ClusterTest):
+class OnOneStore(ArchivedClusterTest):
     members = 1
     program = ""
 

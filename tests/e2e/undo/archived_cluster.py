@@ -13,7 +13,7 @@ import time
 import unittest
 from pathlib import Path
 
-from tests.lib.cluster import EtcdCluster
+from tests.lib.cluster import ClusterTest, EtcdCluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd_servers import ALL_KEYS
 from tests.lib.member import wait_ready
@@ -112,6 +112,11 @@ def now():
     moment = datetime.datetime.now(datetime.timezone.utc).isoformat()
     time.sleep(0.3)
     return moment
+
+
+class ArchivedClusterTest(Archived, ClusterTest):
+    def setUp(self) -> None:
+        self.wait_archived(1)  # writes before the first base have no authors and no times of their own
 
 
 class ArchiveTest(Archived, unittest.TestCase):

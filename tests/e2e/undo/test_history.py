@@ -24,7 +24,6 @@ def briefly(rows: list[Json]) -> list[str]:
 class HistoryTest(UndoTest):
     def setUp(self) -> None:
         super().setUp()
-        self.wait_archived(1)  # the first base has no authors
         self.begin()
 
     def begin(self) -> None:

@@ -5,18 +5,18 @@ import json
 from pathlib import Path
 
 import kube_apiserver
-from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put
+from tests.e2e.undo.archived_cluster import ArchivedClusterTest, StoreAlone, put
 from tests.e2e.undo.undo_cluster import ENCRYPTION, item
-from tests.lib.cluster import ClusterTest
 from tests.lib.processes import KUBECTL, main, run
 
 
-class Tenant(Archived, ClusterTest):
+class Tenant(ArchivedClusterTest):
     cluster_type = StoreAlone
     members = 1
     program = ""
 
     def setUp(self) -> None:
+        super().setUp()
         Path(self.folder, "encryption").write_text(json.dumps(ENCRYPTION))
         self.flags = ["--etcd-prefix=/tenant", f"--encryption-provider-config={self.folder}/encryption"]
         server = kube_apiserver.KubeApiserver(self.program, self.folder, [

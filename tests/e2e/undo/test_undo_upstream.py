@@ -5,20 +5,20 @@ import json
 from pathlib import Path
 
 import kube_apiserver
-from tests.e2e.undo.archived_cluster import Archived, StoreAlone, put, run_pintle
+from tests.e2e.undo.archived_cluster import ArchivedClusterTest, StoreAlone, put, run_pintle
 from tests.e2e.undo.undo_cluster import NO_WAIT, POD, UndoTest, advised, item, path_of, run_advice
-from tests.lib.cluster import ClusterTest
 from tests.lib.deadline import wait_for
 from tests.lib.processes import KUBECTL, main, run
 from upstream_controllers import UpstreamControllers, find_programs
 
 
-class UnderKubeApiserver(Archived, ClusterTest):
+class UnderKubeApiserver(ArchivedClusterTest):
     cluster_type = StoreAlone
     members = 1
     program = ""
 
     def setUp(self):
+        super().setUp()
         stack = self.enterContext(contextlib.ExitStack())
         server = kube_apiserver.KubeApiserver(self.program, self.folder, [
             f"--token-auth-file={kube_apiserver.write_token_file(self.folder)}"], self.cluster.client_url(0))

@@ -5,9 +5,9 @@ import json
 import os
 from pathlib import Path
 
-from tests.e2e.undo.archived_cluster import Archived, compact, put
+from tests.e2e.undo.archived_cluster import ArchivedClusterTest, compact, put
 from tests.lib.api import has_condition
-from tests.lib.cluster import Cluster, ClusterTest
+from tests.lib.cluster import Cluster
 from tests.lib.processes import KUBECTL, run
 
 ENCRYPTION = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
@@ -67,13 +67,14 @@ def encrypting_cluster(folder, members, extra, secure):
         f"--archive={folder}/archive", f"--api-encryption-provider-config={folder}/encryption", *extra])
 
 
-class UndoTest(Archived, ClusterTest):
+class UndoTest(ArchivedClusterTest):
     cluster_type = staticmethod(encrypting_cluster)
     members = 1
     controllers = True
     secure = True
 
     def setUp(self):
+        super().setUp()
         self.api = self.cluster.api()
 
     def create(self, namespace, content):
