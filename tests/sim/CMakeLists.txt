@@ -46,6 +46,10 @@ pintle_process_test(sim_archive_left_behind LABELS e2e NEEDS pintle-sim COMMAND 
 pintle_process_test(sim_archive_future_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 740000056)
 # A series was given up, and its successor ends under a clock that is behind.
 pintle_process_test(sim_archive_successor_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 555000195)
+# The same, and the series that was given up has no base.
+pintle_process_test(sim_archive_false_start LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 556001942)
+# A series that was given up ends inside a gap of its successor.
+pintle_process_test(sim_archive_overtaken_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 556003809)
 # Every file of a series that was given up is corrupt.
 pintle_process_test(sim_archive_unreadable_series LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758396574)
 # A base is corrupt, and only a series that was given up has the revision.

@@ -70,7 +70,8 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
 
 // A series that was given up outlasts the files that overlapped it. If a wrong clock has dated its
 // end after that of its successor, it looks like a later rollback.
-bool HasFalseRollback(const ArchiveLocation& location, const archive::ArchiveFiles& files) {
+bool RefusesFalseRollback(const ArchiveLocation& location, const archive::ArchiveFiles& files,
+                          const absl::Status& refusal) {
   const auto all = archive::ListArchive(files.bucket());
   if (!all.ok()) return false;
   for (const archive::Series& live : *all) {
@@ -80,7 +81,10 @@ bool HasFalseRollback(const ArchiveLocation& location, const archive::ArchiveFil
           archive::TimelineOfSeries(live.name) == archive::TimelineOfSeries(other.name) &&
           !live.bases.empty() && live.bases.front().last > end.last &&
           live.SegmentsOf(0, end.last + 1).empty();
+      const std::string reason =
+          other.bases.empty() ? "has no base in " + other.name : "several clusters";
       if (is_outlasted && end.time > live.last_file().time &&
+          absl::StrContains(refusal.message(), reason) &&
           location.UploadTime(other.Path(end)) < location.UploadTime(live.Path(live.last_file())))
         return true;
     }
@@ -129,8 +133,9 @@ absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
   const int64_t last = LastRevisionIn(runs_, chosen_);
   const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, last, last);
   // Nothing shows which cluster a series without an intact file belongs to.
-  const bool needs_name = location_.HasUnreadableSeries() || HasFalseRollback(location_, files_);
-  if (newest == nullptr || !needs_name || !absl::StrContains(refusal.message(), "several clusters"))
+  const bool is_unreadable =
+      location_.HasUnreadableSeries() && absl::StrContains(refusal.message(), "several clusters");
+  if (newest == nullptr || !(is_unreadable || RefusesFalseRollback(location_, files_, refusal)))
     return Violation("the archive cannot be opened", refusal);
   const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, newest->series);
   if (!catalog.ok()) return Violation("the named series cannot be opened", catalog.status());
@@ -146,6 +151,9 @@ absl::Status ArchiveChecks::CheckTimeline(const Catalog& catalog, uint64_t timel
     if (run.timeline != timeline) continue;
     revisions.insert({run.first, run.last, run.last + 1});
     PINTLE_RETURN_IF_ERROR(CheckChanges(catalog, run));
+  }
+  for (const ArchiveLocation::Run& run : location_.OvertakenRuns()) {
+    if (run.timeline == timeline) PINTLE_RETURN_IF_ERROR(CheckInSeries(run.series, run.last));
   }
   for (int i = 0; i < kRevisions; ++i)
     revisions.insert(states.begin()->first + static_cast<int64_t>(random_.Below(states.size())));

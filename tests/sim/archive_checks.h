@@ -46,7 +46,7 @@ class ArchiveChecks {
   SimRandom& random_;
   Outcome& outcome_;
   const server::archive::ArchiveFiles files_ = location_.Open();
-  const std::vector<ArchiveLocation::Run> runs_ = location_.Runs();
+  const std::vector<ArchiveLocation::Run> runs_ = location_.RunsWithoutOvertaken();
   uint64_t chosen_ = 0;  // the timeline that the catalog under test must follow
 };
 

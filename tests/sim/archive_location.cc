@@ -131,6 +131,45 @@ std::vector<const ArchiveLocation::Upload*> ArchiveLocation::WholeUploads(
   return whole;
 }
 
+std::set<std::string> ArchiveLocation::OvertakenSeries(const std::vector<const Upload*>& whole) {
+  std::map<std::string, std::vector<server::archive::FileName>> names;
+  for (const Upload* each : whole) names[each->series].push_back(each->name);
+  std::set<std::string> overtaken;
+  for (const auto& [series, own] : names) {
+    const int64_t end = std::ranges::max(own, {}, &server::archive::FileName::last).last;
+    const auto is_before = [end](const auto& name) { return name.last < end; };
+    const auto is_after = [end](const auto& name) {
+      return (name.is_base() ? name.last : name.first - 1) > end;
+    };
+    for (const auto& [other, files] : names) {
+      const ptrdiff_t before = std::ranges::count_if(files, is_before);
+      const ptrdiff_t after = std::ranges::count_if(files, is_after);
+      if (server::archive::TimelineOfSeries(other) == server::archive::TimelineOfSeries(series) &&
+          before > 0 && after > 0 && before + after == std::ssize(files))
+        overtaken.insert(series);
+    }
+  }
+  return overtaken;
+}
+
+std::vector<ArchiveLocation::Run> ArchiveLocation::RunsWithoutOvertaken() const {
+  std::vector<const Upload*> whole = WholeUploads(/*ignores_damage=*/false);
+  const std::set<std::string> overtaken = OvertakenSeries(whole);
+  std::erase_if(whole, [&](const Upload* each) { return overtaken.contains(each->series); });
+  return RunsOf(whole);
+}
+
+std::vector<ArchiveLocation::Run> ArchiveLocation::OvertakenRuns() const {
+  const std::vector<const Upload*> whole = WholeUploads(/*ignores_damage=*/false);
+  std::vector<Run> runs;
+  for (const std::string& series : OvertakenSeries(whole)) {
+    std::vector<const Upload*> own = whole;
+    std::erase_if(own, [&](const Upload* each) { return each->series != series; });
+    for (const Run& run : RunsOf(own)) runs.push_back(run);
+  }
+  return runs;
+}
+
 std::vector<ArchiveLocation::Run> ArchiveLocation::RunsOf(const std::vector<const Upload*>& whole) {
   std::vector<Run> runs;
   for (const Upload* base : whole) {

@@ -44,6 +44,10 @@ class ArchiveLocation {
   std::vector<Run> RunsWithoutDamage() const {
     return RunsOf(WholeUploads(/*ignores_damage=*/true));
   }
+  // A series is overtaken if another one begins before its end and goes on after it, without a file
+  // of that revision. Nothing then shows that both have one history, so it has to be named.
+  std::vector<Run> RunsWithoutOvertaken() const;
+  std::vector<Run> OvertakenRuns() const;
   absl::Time UploadTime(const std::string& path) const { return uploads_.at(path).time; }
   bool is_damaged() const { return !damaged_.empty(); }
   // Whether a file with users is damaged between this revision and the last whole base before it.
@@ -78,6 +82,7 @@ class ArchiveLocation {
     return files_.contains(path) && !damaged_.contains(path);
   }
   std::vector<const Upload*> WholeUploads(bool ignores_damage) const;
+  static std::set<std::string> OvertakenSeries(const std::vector<const Upload*>& whole);
   static std::vector<Run> RunsOf(const std::vector<const Upload*>& whole);
   std::string AddStray(SimRandom& random, const std::string& beside);
 
