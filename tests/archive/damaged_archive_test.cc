@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
 #include "server/archive/reader/replay.h"
@@ -324,6 +326,18 @@ TEST(SeveralSeries, ARollbackWithoutWritesIsAnotherHistory) {
   EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "4");
 }
 
+TEST(SeveralSeries, AnUnreadableOneLeadsToTheOthers) {
+  for (const int hours : {-1, 1}) {
+    ModelArchive archive;
+    archive.Chain(1, 8);
+    archive.series = ModelArchive::kTwo;
+    archive.clock_errors[0] = absl::Hours(hours);
+    archive.stored[archive.Base(4).back()].back() ^= 1;
+    EXPECT_THAT(base::AdviceOf(archive.Restore().status()), HasSubstr("--series")) << hours;
+    EXPECT_EQ(archive.Outcome({}, ModelArchive::kOne), "8");
+  }
+}
+
 TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
   for (const int64_t restored : {6, 8}) {
     ModelArchive archive;
@@ -526,6 +540,42 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeASeriesWithoutBase) {
   EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(23), .now = now}), "22");
 }
 
+// Only a series that cannot be restored shows that the idle segment was dated too late.
+TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
+  for (int seed = 0; seed < base::Rounds(200) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    replica::Timeline& timeline = archive.origin.timeline;
+    const auto continue_after = [&](int64_t revision) {
+      if (archive.Between(0, 1) == 0) {
+        timeline.ancestors.insert(timeline.ancestors.begin(), {timeline.id++, 1, revision});
+        timeline.began = ModelArchive::TrueTime(revision);
+      }
+      archive.series = absl::StrFormat("%x-%08x", timeline.id, revision + 2);
+    };
+    archive.Chain(1, 3);
+    archive.clock_errors[0] = absl::Seconds(150);
+    archive.Segment(4, 3);
+
+    const int64_t first = archive.Between(3, 7);
+    continue_after(first);
+    archive.clock_errors[0] = archive.Between(0, 1) * absl::Seconds(150);
+    archive.Segment(first + archive.Between(0, 1), first);
+    archive.clock_errors[0] = {};
+    const int64_t last = archive.Between(12, 23);
+    for (int64_t revision = first + 1; revision < last; ++revision)
+      archive.Segment(revision, revision);
+    const std::string end = archive.Segment(last, last);
+    if (archive.Between(0, 1) == 0) archive.stored[end].back() ^= 1;
+
+    if (archive.Between(0, 3) > 0) {
+      continue_after(20);
+      archive.Chain(20, 25);
+    }
+    const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+    EXPECT_EQ(archive.Restore(when).value_or(6), 6) << seed;
+  }
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};
@@ -557,6 +607,21 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
           << "seed " << seed;
     }
   }
+}
+
+TEST(LateMarks, KeepTheirWarningBesideAClockThatIsAhead) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.clock_errors[0] = absl::Hours(72);
+  archive.Segment(3, 5);
+  archive.clock_errors[0] = {};
+  archive.lag = 1;
+  archive.Segment(2, 5);
+  archive.lag = 0;
+  archive.Segment(6, 10);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  const When when{.time = ModelArchive::TrueTime(4), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(catalog.Find(when).value().warning, HasSubstr("revisions from 3 on are left out"));
 }
 
 TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {

@@ -229,7 +229,7 @@ absl::Status WithLastState(const absl::Status& fault, const Series& series, int6
 
 std::vector<Moment> Catalog::Generations() const {
   std::vector<Moment> generations;
-  for (const auto& [series, last_revision, parallel_from, continued] : lineage()) {
+  for (const auto& [series, last_revision, parallel_from, reached] : lineage()) {
     for (auto base = series.bases.begin(); base != series.bases.end(); ++base) {
       if (base->last > last_revision) break;
       int64_t last = std::min(IntervalAtOrBefore(series, base->last)->end.last, last_revision);

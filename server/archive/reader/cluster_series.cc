@@ -20,22 +20,17 @@ namespace {
 struct SeriesGroup {
   Series series;
   absl::StatusOr<Origin> origin;
-  std::vector<Series> earlier{};     // Kinship::kEarlier; newest first
-  std::vector<FileName> left_out{};  // the first segments of earlier series without a base
+  std::vector<Series> earlier{};  // Kinship::kEarlier; newest first
+  std::vector<Point> unused{};    // the segments of its series that are overtaken or have no base
 
   uint64_t timeline() const { return *TimelineOfSeries(series.name); }
   bool has_base() const { return !series.bases.empty(); }
   absl::Time written() const { return series.last_file().time; }
-
-  // The first time of the series without a base that follow one of `earlier`.
-  absl::Time Continued(const Series& one) const {
-    absl::Time time = has_base() ? absl::InfiniteFuture() : series.segments.front().time;
-    for (const FileName& file : left_out) {
-      if (file.last > one.last_file().last) time = std::min(time, file.time);
-    }
-    return time;
-  }
 };
+
+void AddPoints(const Series& series, std::vector<Point>& points) {
+  for (const FileName& segment : series.segments) points.push_back(PointOf(segment));
+}
 
 absl::StatusOr<Origin> OriginOfSeries(const ArchiveFiles& files, const Series& series) {
   constexpr ptrdiff_t kMaxTriedSegments = 8;
@@ -77,7 +72,11 @@ class ClusterFinder {
                            absl::StrCat("--series chooses an earlier series. ", kSeeList));
     }
     if (!cluster.lineage.empty()) return cluster;
-    return own->has_base() ? own->origin.status() : cluster.rest;
+    if (!own->has_base()) return cluster.rest;
+    const absl::Status& unreadable = own->origin.status();
+    if (groups_.size() == 1 || !base::AdviceOf(unreadable).empty()) return unreadable;
+    return base::WithAdvice(unreadable,
+                            absl::StrCat("--series chooses another series. ", kSeeList));
   }
 
  private:
@@ -155,7 +154,10 @@ class ClusterFinder {
       if (kinship == Kinship::kSame) {
         if (is_named) std::swap(longer, shorter.series);
         longer.Merge(shorter.series);
-      } else if (shorter.has_base()) {
+        return true;
+      }
+      AddPoints(shorter.series, group.unused);
+      if (shorter.has_base()) {
         files_.Warn(absl::StrCat("not using the series ", shorter.series.name, ", up to ",
                                  PointText(shorter.series.newest()),
                                  ": nothing shows that it has the history of ", longer.name));
@@ -165,7 +167,7 @@ class ClusterFinder {
     if (shorter.has_base()) {
       group.earlier.push_back(shorter.series);
     } else {
-      group.left_out.push_back(shorter.series.segments.front());
+      AddPoints(shorter.series, group.unused);
     }
     return true;
   }
@@ -255,18 +257,34 @@ class ClusterFinder {
 
   ClusterSeries SeriesOf(const SeriesGroup& own) const {
     ClusterSeries cluster;
+    std::vector<Point> reached;  // by the timelines so far, from the newest to the oldest
     const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
-      if (group.has_base()) cluster.lineage.push_back({group.series, last_revision, parallel_from});
+      // A successor does not show that this timeline has gone beyond what it continues.
+      for (Point& point : reached)
+        point.revision = std::min(point.revision, std::max(last_revision, parallel_from));
+      reached.insert(reached.end(), group.unused.begin(), group.unused.end());
+      if (group.has_base()) {
+        cluster.lineage.push_back({group.series, last_revision, parallel_from, reached});
+      } else {
+        AddPoints(group.series, reached);
+      }
       for (const Series& series : group.earlier) {
-        cluster.lineage.push_back({series, std::min(last_revision, series.last_file().last),
-                                   parallel_from, group.Continued(series)});
+        cluster.lineage.push_back(
+            {series, std::min(last_revision, series.last_file().last), parallel_from, reached});
       }
     };
     add(own, INT64_MAX, INT64_MAX);
     Origin successor = *own.origin;
     for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
       const std::vector<const SeriesGroup*> found = GroupsOfAncestor(ancestor);
-      if (found.size() != 1) continue;
+      if (found.size() != 1) {
+        for (const SeriesGroup& group : groups_) {
+          if (group.timeline() != ancestor.id) continue;
+          reached.insert(reached.end(), group.unused.begin(), group.unused.end());
+          AddPoints(group.series, reached);
+        }
+        continue;
+      }
       const Origin origin = found.front()->origin.value_or(Origin());
       const bool may_have_gone_on = origin.cluster_id != successor.cluster_id ||
                                     successor.timeline.kind == replica::Timeline::Kind::kRecovered;

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "server/archive/format/archive_files.h"
 #include "server/archive/reader/series.h"
+#include "server/archive/report.h"
 
 namespace pintle::server::archive {
 
@@ -19,8 +20,8 @@ struct ClusterSeries {
     Series series;
     int64_t last_revision = INT64_MAX;  // that its successor continues
     int64_t parallel_from = INT64_MAX;  // from here, it may have gone on beside its successor
-    // When its timeline went on in a series without a base, which the lineage leaves out.
-    absl::Time continued = absl::InfiniteFuture();
+    // Series that the lineage leaves out show that the store had reached these revisions by then.
+    std::vector<Point> reached{};
   };
 
   std::vector<Part> lineage;     // oldest first; the last is the chosen one

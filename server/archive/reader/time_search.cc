@@ -182,7 +182,10 @@ class TimeSearch {
     const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
       return each.part != last.part || each.revision != last.revision;
     });
-    absl::Time end = parts_[last.part].continued;
+    absl::Time end = absl::InfiniteFuture();
+    for (const Point& point : parts_[last.part].reached) {
+      if (point.revision > last.revision) end = std::min(end, point.time);
+    }
     if (newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last))
       end = std::min(end, newer->time);
     for (const ClockReading& next : std::span(rest.begin(), newer)) {
@@ -205,7 +208,8 @@ class TimeSearch {
     StateAtTime state{&parts_[last.part].series, last.revision, last.time, IsIdleAfter(count)};
     if (state.is_bounded) return state;
     state.is_bounded = last.time == time_;
-    bool is_next_late = false;
+    absl::Time exact = absl::InfiniteFuture();  // of the next revision
+    absl::Time late = absl::InfiniteFuture();
     for (const FileName* file : Successors(last)) {
       const auto opened = opened_.find(file);
       if (opened == opened_.end()) continue;
@@ -214,10 +218,12 @@ class TimeSearch {
       state.is_bounded = true;
       const auto mark = std::ranges::upper_bound(*opened->second, last.revision, {},
                                                  &replica::TimeMark::revision);
-      if (mark == opened->second->end() || !mark->is_late) return state;
-      is_next_late = true;
+      if (mark == opened->second->end()) return state;
+      absl::Time& earliest = mark->is_late ? late : exact;
+      earliest = std::min(earliest, mark->time);
     }
-    if (!is_next_late) return state;
+    // An exact time far beyond an upper bound is from a clock that was ahead.
+    if (exact <= late + kLongestPause) return state;
     // A lost file may have had the exact time.
     const int64_t undated = LastUndatedRevision(count);
     for (const FileName* file : Successors(last, undated)) {
