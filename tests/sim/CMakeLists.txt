@@ -64,6 +64,14 @@ pintle_process_test(sim_archive_corrupt_late_segment LABELS e2e NEEDS pintle-sim
 pintle_process_test(sim_archive_late_then_ahead LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 193758387634)
 # Members date one revision slightly differently, and later a clock falls behind.
 pintle_process_test(sim_archive_jitter_before_step LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 555000851)
+# A clock that is ahead dates the writes that a recovery leaves behind.
+pintle_process_test(sim_archive_misdated_ancestor LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557000484)
+# A recovered cluster ends under a clock that is behind.
+pintle_process_test(sim_archive_recovery_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557001403)
+# Exact times follow a later upper bound, and no others follow soon.
+pintle_process_test(sim_archive_step_after_late LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557003932)
+# A base is completed by an upload from before a crash.
+pintle_process_test(sim_archive_base_after_crash LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557004393)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
 #include "kv/record/memory_backend.h"
@@ -68,24 +69,33 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
   return false;
 }
 
-// A series that was given up outlasts the files that overlapped it. If a wrong clock has dated its
-// end after that of its successor, it looks like a later rollback.
-bool RefusesFalseRollback(const ArchiveLocation& location, const archive::ArchiveFiles& files,
-                          const absl::Status& refusal) {
+// Whether a wrong clock makes a series seem to have gone on after `live` took its place.
+bool SeemsToGoOn(const ArchiveModel& model, const archive::Series& ended,
+                 const archive::Series& live) {
+  const archive::FileName& end = ended.last_file();
+  const uint64_t timeline = *archive::TimelineOfSeries(ended.name);
+  const uint64_t successor = *archive::TimelineOfSeries(live.name);
+  // It was given up, and outlasts the files that overlapped it: like a later rollback.
+  if (timeline == successor) {
+    return live.bases.front().last > end.last && live.SegmentsOf(0, end.last + 1).empty() &&
+           end.time > live.last_file().time;
+  }
+  // It has writes that a recovery has left behind: like an original beside its copy.
+  return timeline == model.ParentOf(successor) && end.last > model.LastContinued(timeline) &&
+         end.time > live.bases.front().time + kObviousClockError;
+}
+
+bool HasMisdatedEnd(const ArchiveModel& model, const ArchiveLocation& location,
+                    const archive::ArchiveFiles& files) {
   const auto all = archive::ListArchive(files.bucket());
   if (!all.ok()) return false;
+  const auto uploaded = [&](const archive::Series& series) {
+    return location.UploadTime(series.Path(series.last_file()));
+  };
   for (const archive::Series& live : *all) {
-    for (const archive::Series& other : *all) {
-      const archive::FileName& end = other.last_file();
-      const bool is_outlasted =
-          archive::TimelineOfSeries(live.name) == archive::TimelineOfSeries(other.name) &&
-          !live.bases.empty() && live.bases.front().last > end.last &&
-          live.SegmentsOf(0, end.last + 1).empty();
-      const std::string reason =
-          other.bases.empty() ? "has no base in " + other.name : "several clusters";
-      if (is_outlasted && end.time > live.last_file().time &&
-          absl::StrContains(refusal.message(), reason) &&
-          location.UploadTime(other.Path(end)) < location.UploadTime(live.Path(live.last_file())))
+    for (const archive::Series& ended : *all) {
+      if (!live.bases.empty() && uploaded(ended) < uploaded(live) &&
+          SeemsToGoOn(model, ended, live))
         return true;
     }
   }
@@ -133,12 +143,13 @@ absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
   const int64_t last = LastRevisionIn(runs_, chosen_);
   const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, last, last);
   // Nothing shows which cluster a series without an intact file belongs to.
-  const bool is_unreadable =
-      location_.HasUnreadableSeries() && absl::StrContains(refusal.message(), "several clusters");
-  if (newest == nullptr || !(is_unreadable || RefusesFalseRollback(location_, files_, refusal)))
+  const bool needs_name =
+      location_.HasUnreadableSeries() || HasMisdatedEnd(model_, location_, files_);
+  if (newest == nullptr || !needs_name || !absl::StrContains(base::AdviceOf(refusal), "--series"))
     return Violation("the archive cannot be opened", refusal);
   const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, newest->series);
   if (!catalog.ok()) return Violation("the named series cannot be opened", catalog.status());
+  PINTLE_RETURN_IF_ERROR(CheckChanges(*catalog, *newest));
   return CheckLatest(*catalog);
 }
 
@@ -219,7 +230,8 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
                                                   time + kObviousClockError));
   if (is_too_old || (moment->revision > last && !LooksLikeShutdown(*moment, time))) {
     return absl::InternalError(absl::StrCat(subject, " gives revision ", moment->revision,
-                                            ", not one of ", first, " to ", last));
+                                            ", not one of ", first, " to ", last, ". ",
+                                            moment->warning));
   }
   return random_.Below(6) == 0 ? CheckMoment(*moment) : absl::OkStatus();
 }
@@ -235,6 +247,10 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   // Only its contents show that the time in a name is an upper bound, and not of a wrong clock.
   if (absl::IsFailedPrecondition(failure) &&
       location_.HasCorruptLateSegment(timeline, last, time - slack))
+    return true;
+  // A clock that is set back at that point leaves the same marks.
+  if (absl::IsFailedPrecondition(failure) &&
+      location_.StepsBackAfterLateMark(timeline, time - slack, time, absl::Seconds(1)))
     return true;
   const absl::Time from = model_.StatesOf(timeline).at(first).earliest - slack;
   const absl::Time to = model_.StatesOf(timeline).at(last + 1).latest + slack;
@@ -263,8 +279,11 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
       location_.HasLateTime(timeline, run->first, run->last))
     return true;
   // By the dates, the time is before the archive, after it, or in a gap.
+  const int64_t latest = LastRevisionIn(runs_, chosen_);
+  const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, latest, latest);
+  const absl::Time end = std::min(run->end_dated, (newest != nullptr ? newest : run)->end_dated);
   return is_misdated && (absl::IsOutOfRange(failure) || absl::IsDataLoss(failure)) &&
-         (time - slack < run->dated || run->end_dated < time + slack);
+         (time - slack < run->dated || end < time + slack);
 }
 
 bool ArchiveChecks::IsSuperseded(uint64_t timeline, absl::Time time) const {
@@ -314,7 +333,9 @@ absl::Status ArchiveChecks::CheckMoment(const archive::Moment& moment) {
                            absl::StrContains(store.status().message(), "changed users"));
     if (lacks_bytes && location_.is_damaged()) return absl::OkStatus();
     // A replay stays within its series, so the user has to name the intact one.
-    if (location_.is_damaged() && run->series != moment.series->name)
+    const auto is_merged = [&](const auto& home) { return home.second == run->series; };
+    if (location_.is_damaged() && absl::IsDataLoss(store.status()) &&
+        run->series != moment.series->name && std::ranges::none_of(moment.series->homes, is_merged))
       return CheckInSeries(run->series, revision);
     return Violation(absl::StrCat("revision ", revision, " exists, but is not restored"),
                      store.status());

@@ -27,6 +27,12 @@ void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time
     upload.pieces.push_back(PiecePath(series, *name, piece));
 }
 
+void ArchiveLocation::CountRemovedPiecesAsDamage(const std::string& path) {
+  for (const std::string& piece : uploads_.at(path).pieces) {
+    if (uploads_.contains(piece) && !files_.contains(piece)) damaged_.insert(piece);
+  }
+}
+
 std::string ArchiveLocation::Damage(SimRandom& random, absl::Time since) {
   const bool only_bases = random.Below(3) == 0;
   std::vector<std::string> paths;
@@ -101,6 +107,23 @@ bool ArchiveLocation::HasLateTime(uint64_t timeline, int64_t first, int64_t last
     }
   }
   return false;
+}
+
+bool ArchiveLocation::StepsBackAfterLateMark(uint64_t timeline, absl::Time before, absl::Time until,
+                                             absl::Duration step) const {
+  std::vector<server::replica::TimeMark> marks;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.timeline == timeline && IsIntact(path))
+      marks.insert(marks.end(), upload.marks.begin(), upload.marks.end());
+  }
+  server::replica::TimeMark exact;
+  for (const server::replica::TimeMark& mark : marks) {
+    if (!mark.is_late && exact.time < mark.time && mark.time < before) exact = mark;
+  }
+  return std::ranges::any_of(marks, [&](const server::replica::TimeMark& mark) {
+    return mark.is_late && mark.revision < exact.revision && exact.time + step < mark.time &&
+           mark.time <= until;
+  });
 }
 
 bool ArchiveLocation::HasCorruptLateSegment(uint64_t timeline, int64_t last,

@@ -35,6 +35,7 @@ class ArchiveLocation {
   explicit ArchiveLocation(server::archive::Keys keys) : keys_(std::move(keys)) {}
 
   void Add(const std::string& path, std::string bytes, absl::Time now);
+  void CountRemovedPiecesAsDamage(const std::string& path);
   // Corrupts, truncates or removes a file that was added after `since`, or puts a stray beside it.
   // Says what it has done.
   std::string Damage(SimRandom& random, absl::Time since);
@@ -59,6 +60,10 @@ class ArchiveLocation {
                     absl::Time before) const;
   // Whether a segment has only an upper bound for the time of one of these revisions.
   bool HasLateTime(uint64_t timeline, int64_t first, int64_t last) const;
+  // Whether the last exact time before `before` follows a late mark that is more than `step` later,
+  // and not after `until`.
+  bool StepsBackAfterLateMark(uint64_t timeline, absl::Time before, absl::Time until,
+                              absl::Duration step) const;
   // Whether a corrupt segment up to revision `last` is named by an upper bound after `after`.
   bool HasCorruptLateSegment(uint64_t timeline, int64_t last, absl::Time after) const;
 

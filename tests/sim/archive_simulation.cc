@@ -293,18 +293,21 @@ class ArchiveSimulation final : public ScriptedCluster {
     for (ArchiveModel::WrongClock& clock : model_.wrong_clocks) {
       if (std::ranges::count(clock.places, place) > 0) clock.last_upload = Now();
     }
-    const auto arrive = [this, written = std::move(effects.written)] {
+    const auto arrive = [this, written = std::move(effects.written)](bool has_crashed) {
       for (const auto& [path, bytes] : written) {
         Tell("uploaded " + path);
         location_.Add(path, bytes, Now());
+        // The restarted member may have removed the base as unfinished.
+        if (has_crashed) location_.CountRemovedPiecesAsDamage(path);
       }
     };
-    if (slow_uploads_ == 0) return arrive();
+    if (slow_uploads_ == 0) return arrive(/*has_crashed=*/false);
     --slow_uploads_;
     ++outcome_.faults["archive-slow-upload"];
     const absl::Duration takes = absl::Milliseconds(random_.Between(500, 5000));
-    processes_[place].uploads_until = Now() + takes;
-    events_.After(takes, arrive);
+    const absl::Time until = processes_[place].uploads_until = Now() + takes;
+    events_.After(
+        takes, [this, place, until, arrive] { arrive(processes_[place].uploads_until != until); });
   }
 
   void Remove(const std::vector<std::string>& paths) {
