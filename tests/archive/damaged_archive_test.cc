@@ -576,6 +576,46 @@ TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
   }
 }
 
+TEST(WrongClock, ThatDatedAWriteTooLateIsExposedByAnUnusedSeries) {
+  ModelArchive archive;
+  archive.Chain(1, 3);
+  archive.clock_errors[0] = absl::Seconds(150);
+  archive.Segment(4, 4);
+  archive.clock_errors[0] = {};
+  archive.series = ModelArchive::kTwo;
+  for (int64_t revision = 5; revision <= 18; ++revision) archive.Segment(revision, revision);
+  archive.series = "1-00000003";
+  archive.Chain(20, 22);
+  const When when{.time = ModelArchive::TrueTime(9), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("do not prove"));
+}
+
+TEST(WrongClock, ThatWasAheadIsExposedByAnOvertakenBase) {
+  ModelArchive archive;
+  archive.Chain(1, 3);
+  archive.clock_errors[0] = absl::Seconds(150);
+  archive.Segment(4, 3);
+  archive.clock_errors[0] = {};
+  archive.Base(20, /*compacted=*/20);
+  archive.series = ModelArchive::kTwo;
+  archive.Base(5);
+  const When when{.time = ModelArchive::TrueTime(8), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("has a gap"));
+}
+
+TEST(WrongClock, IsNotSuspectedForTheWritesThatARollbackHasDropped) {
+  ModelArchive archive;
+  archive.Segment(14, 15);
+  archive.series = ModelArchive::kTwo;
+  archive.Diverge(3);
+  archive.clock_errors[0] = absl::Minutes(10);
+  archive.Chain(3, 6);
+  archive.clock_errors[0] = absl::Minutes(12);
+  archive.Segment(7, 6);
+  archive.Base(20, /*compacted=*/20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(6) + absl::Minutes(11)}), "6");
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};

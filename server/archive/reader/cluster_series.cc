@@ -21,7 +21,7 @@ struct SeriesGroup {
   Series series;
   absl::StatusOr<Origin> origin;
   std::vector<Series> earlier{};  // Kinship::kEarlier; newest first
-  std::vector<Point> unused{};    // the segments of its series that are overtaken or have no base
+  std::vector<Point> unused{};    // the files of its series that are overtaken or have no base
 
   uint64_t timeline() const { return *TimelineOfSeries(series.name); }
   bool has_base() const { return !series.bases.empty(); }
@@ -29,7 +29,9 @@ struct SeriesGroup {
 };
 
 void AddPoints(const Series& series, std::vector<Point>& points) {
-  for (const FileName& segment : series.segments) points.push_back(PointOf(segment));
+  for (const std::vector<FileName>* files : {&series.segments, &series.bases}) {
+    for (const FileName& file : *files) points.push_back(PointOf(file));
+  }
 }
 
 absl::StatusOr<Origin> OriginOfSeries(const ArchiveFiles& files, const Series& series) {

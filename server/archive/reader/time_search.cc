@@ -172,6 +172,18 @@ class TimeSearch {
            last.revision < std::max(part.parallel_from, part.last_revision);
   }
 
+  // When a series outside the lineage first shows a later revision. One from before this series
+  // has writes that a rollback dropped.
+  absl::Time LeftElsewhere(const ClockReading& last) const {
+    const ClusterSeries::Part& part = parts_[last.part];
+    absl::Time time = absl::InfiniteFuture();
+    for (const Point& point : part.reached) {
+      if (point.revision > last.revision && point.time >= part.series.bases.front().time)
+        time = std::min(time, point.time);
+    }
+    return time;
+  }
+
   // Whether a later reading shows the store still at the same revision. A mark does not.
   bool IsIdleAfter(size_t count) const {
     const ClockReading& last = readings_[count - 1];
@@ -182,10 +194,7 @@ class TimeSearch {
     const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
       return each.part != last.part || each.revision != last.revision;
     });
-    absl::Time end = absl::InfiniteFuture();
-    for (const Point& point : parts_[last.part].reached) {
-      if (point.revision > last.revision) end = std::min(end, point.time);
-    }
+    absl::Time end = LeftElsewhere(last);
     if (newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last))
       end = std::min(end, newer->time);
     for (const ClockReading& next : std::span(rest.begin(), newer)) {
@@ -206,7 +215,7 @@ class TimeSearch {
     if (count == 0) return {};
     const ClockReading& last = readings_[count - 1];
     StateAtTime state{&parts_[last.part].series, last.revision, last.time, IsIdleAfter(count)};
-    if (state.is_bounded) return state;
+    if (state.is_bounded || LeftElsewhere(last) + kHarmlessStep < time_) return state;
     state.is_bounded = last.time == time_;
     absl::Time exact = absl::InfiniteFuture();  // of the next revision
     absl::Time late = absl::InfiniteFuture();

@@ -6,9 +6,6 @@
 namespace pintle::server::archive {
 namespace {
 
-// Members' clocks differ, and they apply a write at different times.
-constexpr absl::Duration kHarmlessStep = absl::Seconds(1);
-
 // Idle segments have no order but their times, which can make a jump seem a little short.
 bool CanUndoStep(absl::Duration jump, absl::Duration step) {
   return jump > kLongestPause && jump >= step * 0.9;

@@ -15,6 +15,8 @@ namespace pintle::server::archive {
 
 // Between two readings. After a longer one, the cluster was down or its clock has jumped.
 inline constexpr absl::Duration kLongestPause = absl::Minutes(3);
+// Members' clocks differ, and they apply a write at different times.
+inline constexpr absl::Duration kHarmlessStep = absl::Seconds(1);
 
 struct TimePlaces {
   // How many of the readings may have been taken by that time. Not empty.
