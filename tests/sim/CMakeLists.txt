@@ -72,6 +72,14 @@ pintle_process_test(sim_archive_recovery_behind LABELS e2e NEEDS pintle-sim COMM
 pintle_process_test(sim_archive_step_after_late LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557003932)
 # A base is completed by an upload from before a crash.
 pintle_process_test(sim_archive_base_after_crash LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 557004393)
+# The same, while the restarted member is removing it.
+pintle_process_test(sim_archive_removal_after_crash LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558009389)
+# A clock that is behind dates the late marks of earlier writes.
+pintle_process_test(sim_archive_late_and_behind LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558001285)
+# A series that was given up closes a gap of the leader's.
+pintle_process_test(sim_archive_gap_closed_elsewhere LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558008390)
+# A series must be named, and the newest timeline has lost its only base.
+pintle_process_test(sim_archive_refusal_without_base LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558006852)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

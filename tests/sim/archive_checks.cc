@@ -88,7 +88,7 @@ bool SeemsToGoOn(const ArchiveModel& model, const archive::Series& ended,
 bool HasMisdatedEnd(const ArchiveModel& model, const ArchiveLocation& location,
                     const archive::ArchiveFiles& files) {
   const auto all = archive::ListArchive(files.bucket());
-  if (!all.ok()) return false;
+  if (!all.ok() || model.wrong_clocks.empty()) return false;
   const auto uploaded = [&](const archive::Series& series) {
     return location.UploadTime(series.Path(series.last_file()));
   };
@@ -145,8 +145,11 @@ absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
   // Nothing shows which cluster a series without an intact file belongs to.
   const bool needs_name =
       location_.HasUnreadableSeries() || HasMisdatedEnd(model_, location_, files_);
-  if (newest == nullptr || !needs_name || !absl::StrContains(base::AdviceOf(refusal), "--series"))
+  if (!needs_name || !absl::StrContains(base::AdviceOf(refusal), "--series"))
     return Violation("the archive cannot be opened", refusal);
+  if (newest == nullptr)
+    return location_.is_damaged() ? absl::OkStatus()
+                                  : Violation("the timeline has no base", refusal);
   const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, newest->series);
   if (!catalog.ok()) return Violation("the named series cannot be opened", catalog.status());
   PINTLE_RETURN_IF_ERROR(CheckChanges(*catalog, *newest));
@@ -163,7 +166,7 @@ absl::Status ArchiveChecks::CheckTimeline(const Catalog& catalog, uint64_t timel
     revisions.insert({run.first, run.last, run.last + 1});
     PINTLE_RETURN_IF_ERROR(CheckChanges(catalog, run));
   }
-  for (const ArchiveLocation::Run& run : location_.OvertakenRuns()) {
+  for (const ArchiveLocation::Run& run : overtaken_) {
     if (run.timeline == timeline) PINTLE_RETURN_IF_ERROR(CheckInSeries(run.series, run.last));
   }
   for (int i = 0; i < kRevisions; ++i)
@@ -269,8 +272,13 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
     return true;
   const bool is_misdated = std::ranges::any_of(
       model_.wrong_clocks, [&](const WrongClock& clock) { return MayHaveDated(clock, from, to); });
+  // A late mark is read from the clock long after its write.
+  const bool is_misdated_later =
+      location_.HasLateTime(timeline, first, last + 1) &&
+      std::ranges::any_of(model_.wrong_clocks,
+                          [&](const WrongClock& clock) { return MayHaveDated(clock, from, now_); });
   if (absl::IsFailedPrecondition(failure))
-    return is_misdated || HasConfusableClocks(model_, from, to);
+    return is_misdated || is_misdated_later || HasConfusableClocks(model_, from, to);
   // By the dates, the time may be just before any late mark.
   const bool has_lost_files =
       location_.is_damaged() ||
@@ -328,6 +336,10 @@ absl::Status ArchiveChecks::CheckMoment(const archive::Moment& moment) {
   const absl::StatusOr<std::unique_ptr<kv::Store>> store = Restored(files_, moment);
   if (!store.ok()) {
     const ArchiveLocation::Run* run = RunWith(runs_, timeline, revision, revision);
+    for (const ArchiveLocation::Run& each : overtaken_) {
+      if (each.series == moment.series->name && each.first <= revision && revision <= each.last)
+        run = &each;
+    }
     const bool lacks_bytes =
         run == nullptr || (location_.HasLostUsers(timeline, revision) &&
                            absl::StrContains(store.status().message(), "changed users"));

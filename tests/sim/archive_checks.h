@@ -47,6 +47,7 @@ class ArchiveChecks {
   Outcome& outcome_;
   const server::archive::ArchiveFiles files_ = location_.Open();
   const std::vector<ArchiveLocation::Run> runs_ = location_.RunsWithoutOvertaken();
+  const std::vector<ArchiveLocation::Run> overtaken_ = location_.OvertakenRuns();
   uint64_t chosen_ = 0;  // the timeline that the catalog under test must follow
 };
 

@@ -27,10 +27,17 @@ void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time
     upload.pieces.push_back(PiecePath(series, *name, piece));
 }
 
-void ArchiveLocation::CountRemovedPiecesAsDamage(const std::string& path) {
-  for (const std::string& piece : uploads_.at(path).pieces) {
+void ArchiveLocation::NoteArrivalAfterCrash(const std::string& path) {
+  Upload& base = uploads_.at(path);
+  for (const std::string& piece : base.pieces) {
+    base.may_seem_unfinished = true;
     if (uploads_.contains(piece) && !files_.contains(piece)) damaged_.insert(piece);
   }
+}
+
+void ArchiveLocation::NoteRemoval(const std::string& path) {
+  const auto upload = uploads_.find(path);
+  if (upload != uploads_.end() && upload->second.may_seem_unfinished) damaged_.insert(path);
 }
 
 std::string ArchiveLocation::Damage(SimRandom& random, absl::Time since) {

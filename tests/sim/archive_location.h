@@ -35,7 +35,10 @@ class ArchiveLocation {
   explicit ArchiveLocation(server::archive::Keys keys) : keys_(std::move(keys)) {}
 
   void Add(const std::string& path, std::string bytes, absl::Time now);
-  void CountRemovedPiecesAsDamage(const std::string& path);
+  // The restarted member may remove such a base as unfinished, before or after it arrives. That
+  // counts as damage.
+  void NoteArrivalAfterCrash(const std::string& path);
+  void NoteRemoval(const std::string& path);
   // Corrupts, truncates or removes a file that was added after `since`, or puts a stray beside it.
   // Says what it has done.
   std::string Damage(SimRandom& random, absl::Time since);
@@ -81,6 +84,7 @@ class ArchiveLocation {
     std::vector<std::string> pieces{};
     std::vector<server::replica::TimeMark> marks{};
     bool has_users = false;
+    bool may_seem_unfinished = false;
   };
 
   bool IsIntact(const std::string& path) const {

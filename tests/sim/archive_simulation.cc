@@ -214,14 +214,12 @@ class ArchiveSimulation final : public ScriptedCluster {
     }
     const server::archive::ArchiveFiles files = location_.Open();
     PINTLE_ASSIGN_OR_RETURN(const auto catalog, server::archive::Catalog::Open(files, series));
-    std::vector<server::archive::Gap> gaps = GapsBetween(catalog.series().intervals);
-    if (is_gentle_ && !gaps.empty())
+    if (is_gentle_ && !GapsBetween(catalog.series().intervals).empty())
       return absl::InternalError("elections and compactions have left a gap");
     // A reader adds the files of a series that was given up. The leader lists only its own.
-    PINTLE_ASSIGN_OR_RETURN(const auto own, server::archive::ListBases(files.bucket(), series));
-    std::erase_if(gaps, [&](const server::archive::Gap& gap) {
-      return !own.files.empty() && gap.from.revision < own.files.front().last;
-    });
+    server::archive::Series own{.name = series};
+    PINTLE_RETURN_IF_ERROR(ListOwnFiles(files, own));
+    const std::vector<server::archive::Gap> gaps = GapsBetween(own.intervals);
     const std::optional<Place> leader = LeaderOf(cluster);
     if (!leader) return absl::InternalError("there is no leader");
     const auto reported = processes_[*leader].archiver->report().gaps;
@@ -297,8 +295,7 @@ class ArchiveSimulation final : public ScriptedCluster {
       for (const auto& [path, bytes] : written) {
         Tell("uploaded " + path);
         location_.Add(path, bytes, Now());
-        // The restarted member may have removed the base as unfinished.
-        if (has_crashed) location_.CountRemovedPiecesAsDamage(path);
+        if (has_crashed) location_.NoteArrivalAfterCrash(path);
       }
     };
     if (slow_uploads_ == 0) return arrive(/*has_crashed=*/false);
@@ -312,6 +309,7 @@ class ArchiveSimulation final : public ScriptedCluster {
 
   void Remove(const std::vector<std::string>& paths) {
     if (paths.empty()) return;
+    for (const std::string& path : paths) location_.NoteRemoval(path);
     const std::vector<ArchiveLocation::Run> before = location_.Runs();
     for (const std::string& path : paths) {
       Tell("removed " + path);
