@@ -38,6 +38,19 @@ TEST(WrongClock, SeveralInARowLeaveTheTruthAmongTheCandidates) {
   }
 }
 
+TEST(WrongClock, ThatIsCorrectedALittleShortKeepsTheTruthAmongTheCandidates) {
+  for (const int short_by : {0, 3, 60}) {
+    // A clock that is 20 minutes behind dates three stretches, of which the first is idle.
+    std::vector<absl::Time> readings;
+    for (const int seconds : {-1198, 1, -1197, -1194, 10, 11, -1188, -1187})
+      readings.push_back(absl::FromUnixSeconds(seconds));
+    for (int seconds = 12; seconds < 100; ++seconds)
+      readings.push_back(absl::FromUnixSeconds(seconds - short_by));
+    const TimePlaces places = PlaceTime(readings, absl::FromUnixSeconds(4), readings.back());
+    EXPECT_LE(*places.counts.begin(), 3) << short_by;
+  }
+}
+
 // The clock falls behind for good after the readings, so they may all have been ahead.
 std::set<size_t> CountsBeforeAStepBack(const std::vector<int>& milliseconds, int time) {
   std::vector<absl::Time> readings;

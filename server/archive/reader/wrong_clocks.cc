@@ -101,6 +101,12 @@ class RightReadings {
     const absl::Duration step = last() - readings_[after_step];
     size_t first = after_step;
     while (first < readings_.size() && readings_[first] < last() - kHarmlessStep) ++first;
+    // The correction may have fallen a little short.
+    for (size_t i = after_step + 1; i < first; ++i) {
+      if (CanUndoStep(readings_[i] - readings_[i - 1], step) &&
+          last() - readings_[i] <= kLongestPause)
+        return {first, true};
+    }
     for (size_t i = first; i < readings_.size(); ++i) {
       const absl::Duration jump = readings_[i] - readings_[i - 1];
       if (i == first ? CanUndoStep(jump, step) : MatchesStep(jump, step)) return {i, true};
