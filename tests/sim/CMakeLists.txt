@@ -80,6 +80,10 @@ pintle_process_test(sim_archive_late_and_behind LABELS e2e NEEDS pintle-sim COMM
 pintle_process_test(sim_archive_gap_closed_elsewhere LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558008390)
 # A series must be named, and the newest timeline has lost its only base.
 pintle_process_test(sim_archive_refusal_without_base LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 558006852)
+# Only late marks follow the files of a clock that is behind.
+pintle_process_test(sim_archive_behind_then_late LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 559006553)
+# A recovered cluster ends under a clock that is behind, and loses its only base.
+pintle_process_test(sim_archive_behind_without_base LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 559008050)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

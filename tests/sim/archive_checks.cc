@@ -272,13 +272,13 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
     return true;
   const bool is_misdated = std::ranges::any_of(
       model_.wrong_clocks, [&](const WrongClock& clock) { return MayHaveDated(clock, from, to); });
-  // A late mark is read from the clock long after its write.
-  const bool is_misdated_later =
-      location_.HasLateTime(timeline, first, last + 1) &&
-      std::ranges::any_of(model_.wrong_clocks,
-                          [&](const WrongClock& clock) { return MayHaveDated(clock, from, now_); });
+  // A late mark is read from the clock long after its write, and ends no earlier doubt either.
+  const bool is_undated = location_.HasLateTime(timeline, first, last + 1) &&
+                          std::ranges::any_of(model_.wrong_clocks, [&](const WrongClock& clock) {
+                            return MayHaveDated(clock, absl::InfinitePast(), now_);
+                          });
   if (absl::IsFailedPrecondition(failure))
-    return is_misdated || is_misdated_later || HasConfusableClocks(model_, from, to);
+    return is_misdated || is_undated || HasConfusableClocks(model_, from, to);
   // By the dates, the time may be just before any late mark.
   const bool has_lost_files =
       location_.is_damaged() ||
@@ -287,8 +287,9 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
       location_.HasLateTime(timeline, run->first, run->last))
     return true;
   // By the dates, the time is before the archive, after it, or in a gap.
-  const int64_t latest = LastRevisionIn(runs_, chosen_);
-  const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, latest, latest);
+  const std::vector<ArchiveLocation::Run> written = location_.RunsWithoutDamage();
+  const int64_t latest = LastRevisionIn(written, chosen_);
+  const ArchiveLocation::Run* newest = RunWith(written, chosen_, latest, latest);
   const absl::Time end = std::min(run->end_dated, (newest != nullptr ? newest : run)->end_dated);
   return is_misdated && (absl::IsOutOfRange(failure) || absl::IsDataLoss(failure)) &&
          (time - slack < run->dated || end < time + slack);
