@@ -616,6 +616,20 @@ TEST(WrongClock, IsNotSuspectedForTheWritesThatARollbackHasDropped) {
   EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(6) + absl::Minutes(11)}), "6");
 }
 
+TEST(WrongClock, IsNotSuspectedWhenARolledBackClusterContinuesAnOlderSeries) {
+  ModelArchive archive;
+  archive.Chain(1, 5);
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(14, 15);
+  archive.series = ModelArchive::kOne;
+  archive.Diverge(5);
+  archive.clock_errors[0] = absl::Minutes(10);
+  for (int64_t revision = 6; revision <= 12; ++revision) archive.Segment(revision, revision);
+  archive.series = "1-00000003";
+  archive.Base(20, /*compacted=*/20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(8) + absl::Seconds(605)}), "8");
+}
+
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
   ModelArchive archive;
   archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};

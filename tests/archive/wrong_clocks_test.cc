@@ -51,6 +51,19 @@ TEST(WrongClock, ThatIsCorrectedALittleShortKeepsTheTruthAmongTheCandidates) {
   }
 }
 
+TEST(WrongClock, ThatWasAheadAndThenBehindKeepsTheTruthAmongTheCandidates) {
+  std::vector<absl::Time> readings;
+  for (int i = 0; i < 60; ++i) {
+    const int error = i >= 30 && i < 33 ? 100 : i == 33 ? -1200 : 0;
+    readings.push_back(absl::FromUnixSeconds(20 * i + error));
+  }
+  for (size_t count = 30; count < 36; ++count) {
+    const TimePlaces places =
+        PlaceTime(readings, absl::FromUnixSeconds(20 * count - 5), readings.back());
+    EXPECT_TRUE(*places.counts.begin() <= count && count <= *places.counts.rbegin()) << count;
+  }
+}
+
 // The clock falls behind for good after the readings, so they may all have been ahead.
 std::set<size_t> CountsBeforeAStepBack(const std::vector<int>& milliseconds, int time) {
   std::vector<absl::Time> readings;

@@ -172,13 +172,12 @@ class TimeSearch {
            last.revision < std::max(part.parallel_from, part.last_revision);
   }
 
-  // When a series outside the lineage first shows a later revision. One from before this series
-  // has writes that a rollback dropped.
+  // When a series outside the lineage first shows a later revision. A file from before `last` has
+  // writes that a rollback dropped.
   absl::Time LeftElsewhere(const ClockReading& last) const {
-    const ClusterSeries::Part& part = parts_[last.part];
     absl::Time time = absl::InfiniteFuture();
-    for (const Point& point : part.reached) {
-      if (point.revision > last.revision && point.time >= part.series.bases.front().time)
+    for (const Point& point : parts_[last.part].reached) {
+      if (point.revision > last.revision && point.time >= last.time)
         time = std::min(time, point.time);
     }
     return time;

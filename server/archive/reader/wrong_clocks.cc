@@ -1,6 +1,7 @@
 #include "server/archive/reader/wrong_clocks.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <span>
 
 namespace pintle::server::archive {
@@ -15,10 +16,17 @@ bool MatchesStep(absl::Duration jump, absl::Duration step) {
   return step > kLongestPause && jump >= step && jump <= step + kLongestPause;
 }
 
+// Which side of a doubtful step back was wrong.
+enum class Suspect : uint8_t {
+  kEarlier,
+  kLater,
+  kLaterCorrectedShort,  // the correction may have left the clock a little behind
+};
+
 // Finds the readings that are right under one explanation of the doubtful steps.
 class RightReadings {
  public:
-  RightReadings(const std::vector<absl::Time>& readings, absl::Time now, bool suspects_earlier)
+  RightReadings(const std::vector<absl::Time>& readings, absl::Time now, Suspect suspect)
       : readings_(readings), future_(now + kLongestPause) {
     for (size_t i = 0; i < readings.size();) {
       if (right_.empty() || readings[i] >= last() - kHarmlessStep) {
@@ -26,8 +34,9 @@ class RightReadings {
         continue;
       }
       const Extent ahead = IfAhead(i);
-      const Extent behind = IfBehind(i);
-      const bool was_ahead = ahead.has_jump == behind.has_jump ? suspects_earlier : ahead.has_jump;
+      const Extent behind = IfBehind(i, suspect);
+      const bool was_ahead =
+          ahead.has_jump == behind.has_jump ? suspect == Suspect::kEarlier : ahead.has_jump;
       if (last() > future_ && readings[i] <= future_) {
         // The clock may have gone from ahead to behind, which the next round finds.
         right_.resize(ahead.has_jump ? ahead.bound : CountUpTo(future_));
@@ -97,12 +106,11 @@ class RightReadings {
   }
 
   // The bound is the next right reading.
-  Extent IfBehind(size_t after_step) const {
+  Extent IfBehind(size_t after_step, Suspect suspect) const {
     const absl::Duration step = last() - readings_[after_step];
     size_t first = after_step;
     while (first < readings_.size() && readings_[first] < last() - kHarmlessStep) ++first;
-    // The correction may have fallen a little short.
-    for (size_t i = after_step + 1; i < first; ++i) {
+    for (size_t i = after_step + 1; i < first && suspect == Suspect::kLaterCorrectedShort; ++i) {
       if (CanUndoStep(readings_[i] - readings_[i - 1], step) &&
           last() - readings_[i] <= kLongestPause)
         return {first, true};
@@ -125,8 +133,8 @@ class RightReadings {
 TimePlaces PlaceTime(const std::vector<absl::Time>& readings, absl::Time time, absl::Time now) {
   if (time > now) now = absl::InfiniteFuture();  // the reader's own clock may be behind
   TimePlaces places;
-  for (const bool suspects_earlier : {false, true})
-    RightReadings(readings, now, suspects_earlier).AddCounts(time, places.counts);
+  for (const Suspect suspect : {Suspect::kEarlier, Suspect::kLater, Suspect::kLaterCorrectedShort})
+    RightReadings(readings, now, suspect).AddCounts(time, places.counts);
   if (places.counts.empty()) places.counts.insert(readings.size());
   for (size_t i = 0; i < readings.size(); ++i) {
     places.is_contradicted |= (i < *places.counts.begin() && readings[i] > time + kHarmlessStep) ||
