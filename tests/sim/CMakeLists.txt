@@ -84,6 +84,10 @@ pintle_process_test(sim_archive_refusal_without_base LABELS e2e NEEDS pintle-sim
 pintle_process_test(sim_archive_behind_then_late LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 559006553)
 # A recovered cluster ends under a clock that is behind, and loses its only base.
 pintle_process_test(sim_archive_behind_without_base LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 559008050)
+# Wrong clocks put a time at the end of a series.
+pintle_process_test(sim_archive_misdated_into_end LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560003991)
+# A series that was given up ends in a gap, and a clock that is behind dates its successor.
+pintle_process_test(sim_archive_false_start_in_gap LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560006326)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

@@ -75,10 +75,10 @@ bool SeemsToGoOn(const ArchiveModel& model, const archive::Series& ended,
   const archive::FileName& end = ended.last_file();
   const uint64_t timeline = *archive::TimelineOfSeries(ended.name);
   const uint64_t successor = *archive::TimelineOfSeries(live.name);
-  // It was given up, and outlasts the files that overlapped it: like a later rollback.
+  // It was given up, and no segment is left to compare its end with: like a later rollback.
   if (timeline == successor) {
-    return live.bases.front().last > end.last && live.SegmentsOf(0, end.last + 1).empty() &&
-           end.time > live.last_file().time;
+    return live.last_file().last > end.last &&
+           live.SegmentsOf(end.last - 1, end.last + 1).empty() && end.time > live.last_file().time;
   }
   // It has writes that a recovery has left behind: like an original beside its copy.
   return timeline == model.ParentOf(successor) && end.last > model.LastContinued(timeline) &&
@@ -275,10 +275,11 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
   // A late mark is read from the clock long after its write, and ends no earlier doubt either.
   const bool is_undated = location_.HasLateTime(timeline, first, last + 1) &&
                           std::ranges::any_of(model_.wrong_clocks, [&](const WrongClock& clock) {
-                            return MayHaveDated(clock, absl::InfinitePast(), now_);
+                            return MayHaveDated(clock, clock.from, now_);
                           });
   if (absl::IsFailedPrecondition(failure))
     return is_misdated || is_undated || HasConfusableClocks(model_, from, to);
+  if (is_misdated && absl::StrContains(failure.message(), "do not prove that state")) return true;
   // By the dates, the time may be just before any late mark.
   const bool has_lost_files =
       location_.is_damaged() ||

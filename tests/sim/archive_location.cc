@@ -35,9 +35,11 @@ void ArchiveLocation::NoteArrivalAfterCrash(const std::string& path) {
   }
 }
 
-void ArchiveLocation::NoteRemoval(const std::string& path) {
+void ArchiveLocation::NoteRemoval(const std::string& path, absl::Time now) {
   const auto upload = uploads_.find(path);
-  if (upload != uploads_.end() && upload->second.may_seem_unfinished) damaged_.insert(path);
+  if (upload != uploads_.end() && upload->second.may_seem_unfinished &&
+      now - upload->second.time < absl::Seconds(1))
+    damaged_.insert(path);
 }
 
 std::string ArchiveLocation::Damage(SimRandom& random, absl::Time since) {

@@ -35,10 +35,10 @@ class ArchiveLocation {
   explicit ArchiveLocation(server::archive::Keys keys) : keys_(std::move(keys)) {}
 
   void Add(const std::string& path, std::string bytes, absl::Time now);
-  // The restarted member may remove such a base as unfinished, before or after it arrives. That
-  // counts as damage.
+  // The restarted member may remove such a base as unfinished, before or just after it arrives.
+  // That counts as damage.
   void NoteArrivalAfterCrash(const std::string& path);
-  void NoteRemoval(const std::string& path);
+  void NoteRemoval(const std::string& path, absl::Time now);
   // Corrupts, truncates or removes a file that was added after `since`, or puts a stray beside it.
   // Says what it has done.
   std::string Damage(SimRandom& random, absl::Time since);

@@ -309,7 +309,7 @@ class ArchiveSimulation final : public ScriptedCluster {
 
   void Remove(const std::vector<std::string>& paths) {
     if (paths.empty()) return;
-    for (const std::string& path : paths) location_.NoteRemoval(path);
+    for (const std::string& path : paths) location_.NoteRemoval(path, Now());
     const std::vector<ArchiveLocation::Run> before = location_.Runs();
     for (const std::string& path : paths) {
       Tell("removed " + path);
