@@ -255,6 +255,17 @@ Contents WithOnlyUser(const std::string& name, uint64_t index) {
   return users;
 }
 
+TEST(DamagedArchive, FindsUsersThatAreNewerThanABaseInASegmentOfItsRevision) {
+  ModelArchive archive;
+  const Contents late = WithOnlyUser("late", 5);
+  archive.Segment(2, 3, late);
+  archive.clock_errors[0] = absl::Seconds(1);
+  archive.Base(3, 1, WithOnlyUser("early", 4));
+  archive.Segment(4, 5, {.index = 7, .auth = late.auth});
+  EXPECT_EQ(archive.Outcome(), "5");
+  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+}
+
 TEST(DamagedArchive, TakesOnlyTheKeysFromALaterBase) {
   ModelArchive archive;
   archive.Damage(archive.Base(1, 1, WithOnlyUser("early", 1)).front());
@@ -676,6 +687,17 @@ TEST(LateMarks, KeepTheirWarningBesideAClockThatIsAhead) {
   const Catalog catalog = Catalog::Open(archive.files, "").value();
   const When when{.time = ModelArchive::TrueTime(4), .now = ModelArchive::TrueTime(1000)};
   EXPECT_THAT(catalog.Find(when).value().warning, HasSubstr("revisions from 3 on are left out"));
+}
+
+TEST(LateMarks, DoNotShowThatTheirRevisionHasLasted) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  for (archive.lag = 1; archive.lag <= 3; archive.lag += 2) archive.Segment(3, 3);
+  archive.lag = 0;
+  archive.clock_errors = {{0, {}}, {4, absl::Hours(72)}, {8, {}}};
+  for (int64_t revision = 4; revision <= 10; ++revision) archive.Segment(revision, revision);
+  const When when{.time = ModelArchive::TrueTime(5), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("is ambiguous"));
 }
 
 TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {

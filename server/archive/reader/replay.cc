@@ -19,11 +19,10 @@ namespace {
 // Also those without records, which may have changed users and roles. By their first revision.
 std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& moment) {
   std::vector<FileName> found;
-  // Only a clock says that an idle segment of the base's revision is older than the base.
-  const bool wants_all_idle = moment.revision > base.last || moment.until == absl::InfiniteFuture();
+  // Only a clock says that a segment of the base's revision has older users than the base.
+  const bool wants_all = moment.revision > base.last || moment.until == absl::InfiniteFuture();
   for (const FileName& segment : moment.series->segments) {
-    const bool is_idle = segment.last == base.last && !segment.has_records();
-    if ((EndsBefore(base, segment) || (is_idle && wants_all_idle)) &&
+    if ((EndsBefore(base, segment) || (segment.last == base.last && wants_all)) &&
         std::min(segment.first, segment.last) <= moment.revision)
       found.push_back(segment);
   }

@@ -85,6 +85,16 @@ class TimeSearch {
 
   // A late reading is only an upper bound, so earlier times after it are no sign of a wrong clock.
   std::vector<absl::Time> Times() {
+    // Nor does it show that a revision has lasted.
+    const ClockReading* reached = nullptr;
+    for (ClockReading& each : readings_) {
+      if (each.time <= time_) {
+        reached = &each;
+      } else if (each.is_late && reached != nullptr && reached->part == each.part &&
+                 reached->revision == each.revision) {
+        each.file = nullptr;
+      }
+    }
     absl::Time earliest = absl::InfiniteFuture();
     for (auto each = readings_.rbegin(); each != readings_.rend(); ++each) {
       if (each->is_late && each->time > earliest) {
