@@ -5,7 +5,7 @@ pintle_library(pintle_sim_cluster
   SOURCES archive_location.cc archive_model.cc scripted_cluster.cc
     damage_clients.cc damage_simulation.cc record_copies.cc reference_store.cc
     auditor.cc changed_values.cc clients.cc fault_atlas.cc freshness.cc lease_users.cc network.cc operator.cc
-    peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc store_checks.cc
+    manifest_on_disk.cc peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc store_checks.cc
     timeline_simulation.cc watchers.cc
   COLD advised_operator.cc archive_change_checks.cc archive_checks.cc archive_simulation.cc
     commands.cc diagnosis_simulation.cc site.cc
@@ -88,6 +88,8 @@ pintle_process_test(sim_archive_behind_without_base LABELS e2e NEEDS pintle-sim 
 pintle_process_test(sim_archive_misdated_into_end LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560003991)
 # A series that was given up ends in a gap, and a clock that is behind dates its successor.
 pintle_process_test(sim_archive_false_start_in_gap LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560006326)
+# The manifest loses its last write, and the only newer segment is lost too.
+pintle_process_test(sim_outdated_manifest LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --seeds 1 --from 445843407827 --members 3)
 # A clone yields while its original is down.
 pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000511)
 # One member of the timeline to give up cannot be reached.

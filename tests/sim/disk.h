@@ -107,6 +107,7 @@ class VirtualDisk final : public server::storage::FileSystem {
   bool TruncateFile(const std::string& part);
   // As if the last Damage had never been.
   void UndoDamage();
+  void CountAsLostIfMissing(const std::string& path);
   // Whether a file whose path contains `part` is damaged, and has not been written anew or removed.
   bool IsDamaged(const std::string& part) const;
   // With 0xee in the place of every sector that cannot be read.

@@ -232,6 +232,11 @@ void VirtualDisk::UndoDamage() {
   lost_files_.erase(path);
 }
 
+void VirtualDisk::CountAsLostIfMissing(const std::string& path) {
+  const std::lock_guard lock(mutex_);
+  if (!names_.contains(path)) lost_files_.insert(path);
+}
+
 std::string VirtualDisk::ReadWhatCanBeRead(const std::string& path) const {
   const std::lock_guard lock(mutex_);
   const Content& content = *names_.at(path);

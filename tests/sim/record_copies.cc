@@ -15,8 +15,8 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
-#include "server/storage/store/manifest.h"
 #include "server/storage/store/table_index.h"
+#include "tests/sim/manifest_on_disk.h"
 
 namespace pintle::sim {
 namespace {
@@ -38,18 +38,6 @@ class TableInMemory final : public leveldb::RandomAccessFile {
 
 std::string BytesOrEmpty(VirtualDisk& disk, const std::string& path) {
   return disk.Exists(path) ? disk.ReadWhatCanBeRead(path) : "";
-}
-
-// From a copy, because loading syncs the file.
-absl::StatusOr<server::storage::Committed> ReadManifest(VirtualDisk& disk,
-                                                        const std::string& path) {
-  if (!disk.Exists(path) || disk.HasUnreadableSector(path)) return absl::DataLossError(path);
-  const std::string bytes = disk.ReadWhatCanBeRead(path);
-  const std::string_view whole = bytes;
-  VirtualDisk copy(/*seed=*/1);
-  PINTLE_ASSIGN_OR_RETURN(const auto file, copy.OpenForWrite("/manifest"));
-  PINTLE_RETURN_IF_ERROR(file->WriteAt(0, {&whole, 1}));
-  return server::storage::Manifest(copy, "", /*min_growth_bytes=*/0).Load();
 }
 
 }  // namespace

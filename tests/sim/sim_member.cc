@@ -15,6 +15,7 @@
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/store/segment_store.h"
+#include "tests/sim/manifest_on_disk.h"
 
 namespace pintle::sim {
 namespace {
@@ -141,6 +142,7 @@ absl::StatusOr<std::optional<server::replica::MemberList>> SimMember::AskMembers
 }
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> SimMember::OpenBackend(const std::string& folder) {
+  CountRemovedSegmentsAsLost(disk_, folder);
   auto backend =
       server::storage::SegmentStore::Open({.directory = folder,
                                            .files = &disk_,
