@@ -256,14 +256,17 @@ Contents WithOnlyUser(const std::string& name, uint64_t index) {
 }
 
 TEST(DamagedArchive, FindsUsersThatAreNewerThanABaseInASegmentOfItsRevision) {
-  ModelArchive archive;
-  const Contents late = WithOnlyUser("late", 5);
-  archive.Segment(2, 3, late);
-  archive.clock_errors[0] = absl::Seconds(1);
-  archive.Base(3, 1, WithOnlyUser("early", 4));
-  archive.Segment(4, 5, {.index = 7, .auth = late.auth});
-  EXPECT_EQ(archive.Outcome(), "5");
-  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+  for (const bool is_of_copy : {false, true}) {
+    ModelArchive archive;
+    const Contents late = WithOnlyUser("late", 5);
+    Contents base = WithOnlyUser("early", 4);
+    base.witness = archive.files.Read(archive.Segment(2, 3, late))->witness + (is_of_copy ? 1 : 0);
+    archive.clock_errors[0] = absl::Seconds(1);
+    archive.Base(3, 1, base);
+    if (!is_of_copy) archive.Segment(4, 3, {.index = 7, .auth = late.auth});
+    EXPECT_EQ(archive.Outcome(), "3");
+    EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey(is_of_copy ? "early" : "late")));
+  }
 }
 
 TEST(DamagedArchive, TakesOnlyTheKeysFromALaterBase) {

@@ -55,7 +55,12 @@ class Replayer {
                                    [&](const FileName& each) { return CountsForUsers(each); });
     std::vector<FileName> names =
         SegmentsAfterBase(base == series_.bases.rend() ? FileName() : *base, moment_);
-    if (base != series_.bases.rend()) names.insert(names.begin(), *base);
+    if (base != series_.bases.rend()) {
+      std::erase_if(names, [&](const FileName& each) {
+        return each.has_records() && !EndsBefore(*base, each);
+      });
+      names.insert(names.begin(), *base);
+    }
     if (std::ranges::none_of(names,
                              [&](const FileName& each) { return each.last >= moment_.revision; }))
       return false;
@@ -114,6 +119,7 @@ class Replayer {
   absl::Status ReadSegmentsAfter(const FileName& base) {
     const std::vector<FileName> names = SegmentsAfterBase(base, moment_);
     const std::vector<std::string> paths = PathsOf(names);
+    const uint64_t base_witness = witness_;
     ReadAhead segments(files_, paths, options_.parallel_reads);
     for (size_t i = 0; i < names.size(); ++i) {
       path_ = paths[i];
@@ -121,7 +127,10 @@ class Replayer {
       const absl::StatusOr<Contents> contents = segments.Next();
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
       if (!EndsBefore(base, name)) {  // it may have expired, or have a key that is gone
-        if (contents.ok()) users_.Take(name, *contents);
+        if (!contents.ok()) continue;
+        // The base may have been written to leave out the segment of a copy of the cluster.
+        const bool agrees = base_witness != 0 && contents->witness == base_witness;
+        if (agrees || !name.has_records()) users_.Take(name, *contents);
         continue;
       }
       if (!contents.ok()) {
