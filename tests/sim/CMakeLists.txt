@@ -88,6 +88,8 @@ pintle_process_test(sim_archive_behind_without_base LABELS e2e NEEDS pintle-sim 
 pintle_process_test(sim_archive_misdated_into_end LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560003991)
 # A series that was given up ends in a gap, and a clock that is behind dates its successor.
 pintle_process_test(sim_archive_false_start_in_gap LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 560006326)
+# A series that was given up is dated in the future, and the only segment with its end is corrupt.
+pintle_process_test(sim_archive_corrupt_overlap LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 1 --from 349683308126)
 # The manifest loses its last write, and the only newer segment is lost too.
 pintle_process_test(sim_outdated_manifest LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --seeds 1 --from 445843407827 --members 3)
 # A clone yields while its original is down.

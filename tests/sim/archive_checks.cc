@@ -70,15 +70,17 @@ bool HasConfusableClocks(const ArchiveModel& model, absl::Time from, absl::Time 
 }
 
 // Whether a wrong clock makes a series seem to have gone on after `live` took its place.
-bool SeemsToGoOn(const ArchiveModel& model, const archive::Series& ended,
-                 const archive::Series& live) {
+bool SeemsToGoOn(const ArchiveModel& model, const archive::ArchiveFiles& files,
+                 const archive::Series& ended, const archive::Series& live) {
   const archive::FileName& end = ended.last_file();
   const uint64_t timeline = *archive::TimelineOfSeries(ended.name);
   const uint64_t successor = *archive::TimelineOfSeries(live.name);
-  // It was given up, and no segment is left to compare its end with: like a later rollback.
+  // It was given up, and no intact segment is left to compare its end with: like a later rollback.
   if (timeline == successor) {
+    const auto is_intact = [&](const auto& segment) { return files.Read(live.Path(segment)).ok(); };
     return live.last_file().last > end.last &&
-           live.SegmentsOf(end.last - 1, end.last + 1).empty() && end.time > live.last_file().time;
+           std::ranges::none_of(live.SegmentsOf(end.last - 1, end.last + 1), is_intact) &&
+           end.time > live.last_file().time;
   }
   // It has writes that a recovery has left behind: like an original beside its copy.
   return timeline == model.ParentOf(successor) && end.last > model.LastContinued(timeline) &&
@@ -95,7 +97,7 @@ bool HasMisdatedEnd(const ArchiveModel& model, const ArchiveLocation& location,
   for (const archive::Series& live : *all) {
     for (const archive::Series& ended : *all) {
       if (!live.bases.empty() && uploaded(ended) < uploaded(live) &&
-          SeemsToGoOn(model, ended, live))
+          SeemsToGoOn(model, files, ended, live))
         return true;
     }
   }
