@@ -483,13 +483,18 @@ TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
   }
 }
 
+// Revisions 1 to 3 have the right time. The segment after them, up to `last`, has not.
+void BeginWithMisdatedSegment(ModelArchive& archive, int64_t last, absl::Duration error) {
+  archive.Chain(1, 3);
+  archive.clock_errors[0] = error;
+  archive.Segment(4, last);
+  archive.clock_errors[0] = {};
+}
+
 TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
   for (const absl::Duration error : {absl::Minutes(20), absl::Hours(9600)}) {
     ModelArchive archive;
-    archive.Chain(1, 3);
-    archive.clock_errors[0] = error;
-    archive.Segment(4, 3);
-    archive.clock_errors[0] = {};
+    BeginWithMisdatedSegment(archive, /*last=*/3, error);
     archive.Chain(10, 20);
     const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
     EXPECT_FALSE(archive.Restore(when).ok()) << archive.Outcome(when);
@@ -503,10 +508,7 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
     for (const int64_t parallel_from : {2, 3, 4}) {
       const bool is_copy = successor != kRecovery;
       ModelArchive archive;
-      archive.Chain(1, 3);
-      archive.clock_errors[0] = absl::Seconds(150);
-      archive.Segment(4, 3);
-      archive.clock_errors[0] = {};
+      BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
       if (is_copy) {
         archive.series = ModelArchive::kTwo;
         if (successor == kCopy) archive.Base(8);
@@ -534,10 +536,7 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
 
 TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeASeriesWithoutBase) {
   ModelArchive archive;
-  archive.Chain(1, 3);
-  archive.clock_errors[0] = absl::Seconds(150);
-  archive.Segment(4, 3);
-  archive.clock_errors[0] = {};
+  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
   archive.series = ModelArchive::kTwo;
   archive.Segment(9, 9);
   archive.series = "1-00000003";
@@ -566,9 +565,7 @@ TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
       }
       archive.series = absl::StrFormat("%x-%08x", timeline.id, revision + 2);
     };
-    archive.Chain(1, 3);
-    archive.clock_errors[0] = absl::Seconds(150);
-    archive.Segment(4, 3);
+    BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
 
     const int64_t first = archive.Between(3, 7);
     continue_after(first);
@@ -592,10 +589,7 @@ TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
 
 TEST(WrongClock, ThatDatedAWriteTooLateIsExposedByAnUnusedSeries) {
   ModelArchive archive;
-  archive.Chain(1, 3);
-  archive.clock_errors[0] = absl::Seconds(150);
-  archive.Segment(4, 4);
-  archive.clock_errors[0] = {};
+  BeginWithMisdatedSegment(archive, /*last=*/4, absl::Seconds(150));
   archive.series = ModelArchive::kTwo;
   for (int64_t revision = 5; revision <= 18; ++revision) archive.Segment(revision, revision);
   archive.series = "1-00000003";
@@ -606,10 +600,7 @@ TEST(WrongClock, ThatDatedAWriteTooLateIsExposedByAnUnusedSeries) {
 
 TEST(WrongClock, ThatWasAheadIsExposedByAnOvertakenBase) {
   ModelArchive archive;
-  archive.Chain(1, 3);
-  archive.clock_errors[0] = absl::Seconds(150);
-  archive.Segment(4, 3);
-  archive.clock_errors[0] = {};
+  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
   archive.Base(20, /*compacted=*/20);
   archive.series = ModelArchive::kTwo;
   archive.Base(5);

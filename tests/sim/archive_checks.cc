@@ -113,6 +113,13 @@ int64_t LastRevisionIn(const std::vector<ArchiveLocation::Run>& runs, uint64_t t
   return last;
 }
 
+// Null: the timeline has no run.
+const ArchiveLocation::Run* NewestRunIn(const std::vector<ArchiveLocation::Run>& runs,
+                                        uint64_t timeline) {
+  const int64_t last = LastRevisionIn(runs, timeline);
+  return RunWith(runs, timeline, last, last);
+}
+
 absl::StatusOr<std::unique_ptr<kv::Store>> Restored(const archive::ArchiveFiles& files,
                                                     const archive::Moment& moment) {
   const auto backend = std::make_shared<kv::MemoryBackend>();
@@ -142,8 +149,7 @@ absl::Status ArchiveChecks::CheckSample(const std::vector<uint64_t>& live) {
 }
 
 absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal) {
-  const int64_t last = LastRevisionIn(runs_, chosen_);
-  const ArchiveLocation::Run* newest = RunWith(runs_, chosen_, last, last);
+  const ArchiveLocation::Run* newest = NewestRunIn(runs_, chosen_);
   // Nothing shows which cluster a series without an intact file belongs to.
   const bool needs_name =
       location_.HasUnreadableSeries() || HasMisdatedEnd(model_, location_, files_);
@@ -291,8 +297,7 @@ bool ArchiveChecks::MayFail(uint64_t timeline, absl::Time time, const absl::Stat
     return true;
   // By the dates, the time is before the archive, after it, or in a gap.
   const std::vector<ArchiveLocation::Run> written = location_.RunsWithoutDamage();
-  const int64_t latest = LastRevisionIn(written, chosen_);
-  const ArchiveLocation::Run* newest = RunWith(written, chosen_, latest, latest);
+  const ArchiveLocation::Run* newest = NewestRunIn(written, chosen_);
   const absl::Time end = std::min(run->end_dated, (newest != nullptr ? newest : run)->end_dated);
   return is_misdated && (absl::IsOutOfRange(failure) || absl::IsDataLoss(failure)) &&
          (time - slack < run->dated || end < time + slack);

@@ -14,7 +14,6 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/archive/format/listing.h"
 #include "server/archive/writer/archiver.h"
 #include "tests/archive/memory_bucket.h"
 #include "tests/sim/archive_checks.h"
