@@ -123,11 +123,25 @@ TEST_F(DefragmenterTest, RespondsAlthoughABackupStaysOpen) {
   EXPECT_LT(SegmentFileBytes(), batches_.live_bytes() * 11 / 10);
 }
 
+TEST_F(DefragmenterTest, ARequestGetsTheSpaceThatIsFreedAfterItsFirstPass) {
+  Compact(50);
+  ASSERT_TRUE(queue_->Flush().ok());
+  files_.SetRoom(0);
+  Request();
+  EXPECT_EQ(Run(), Progress::kDone);
+  EXPECT_EQ(response_, std::nullopt);
+  files_.SetRoom(storage::MemoryFileSystem::kNever);
+  EXPECT_TRUE(defragmenter_.wants_step());
+  EXPECT_EQ(Run(), Progress::kDone);
+  EXPECT_EQ(response_, absl::OkStatus());
+  EXPECT_EQ(garbage_bytes(), 0U);
+}
+
 TEST_F(DefragmenterTest, FailsARequestWithoutAFreeByteAndTriesAgainLater) {
   Compact(50);
   files_.SetRoom(0);
   Request();
-  EXPECT_EQ(Run(), Progress::kDone);
+  for (int pass = 0; pass < 3; ++pass) ASSERT_EQ(Run(), Progress::kDone);
   EXPECT_TRUE(absl::IsResourceExhausted(response_.value()));
   files_.SetRoom(storage::MemoryFileSystem::kNever);
   EXPECT_EQ(Run(), Progress::kWait);

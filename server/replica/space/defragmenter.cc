@@ -15,6 +15,8 @@ constexpr absl::Duration kCheckReadersEvery = absl::Milliseconds(100);
 constexpr uint64_t kFreedPerFlushedByte = 2;
 // Writers pay for garbage beyond three quarters of the live data and this many minimums.
 constexpr uint64_t kToleratedMinimums = 16;
+// A pass can run out of space before the WAL has been trimmed for it, which takes a few ticks.
+constexpr int kMaxPassesPerRequest = 3;
 
 }  // namespace
 
@@ -188,8 +190,12 @@ void Defragmenter::Finish() {
   {
     const base::MutexLock lock(mutex_);
     finishing_ = false;
-    for (Waiter& waiter : std::exchange(waiters_, {}))
+    for (Waiter& waiter : std::exchange(waiters_, {})) {
+      if (waiter.stage == Stage::kEnded && absl::IsResourceExhausted(waiter.result) &&
+          ++waiter.passes < kMaxPassesPerRequest)
+        waiter.stage = Stage::kAdmitted;
       (waiter.stage == Stage::kEnded ? ended : waiters_).push_back(std::move(waiter));
+    }
   }
   for (Waiter& waiter : ended) waiter.done(waiter.result);
 }

@@ -56,7 +56,7 @@ class Defragmenter {
   absl::StatusOr<Progress> Step(storage::WriteBehind& store, bool idle);
   // Of the pass that has ended last. Store thread.
   const absl::Status& result() const { return result_; }
-  // Responds to the requests of the passes that have ended.
+  // Responds to the requests of the passes that have ended, or admits them again if space ran out.
   void Finish();
 
   // From the start of a pass to Finish, if the disk is full or a request waits.
@@ -69,6 +69,7 @@ class Defragmenter {
     Done done;
     Stage stage = Stage::kCompacting;
     absl::Status result;
+    int passes = 0;
   };
   struct Pass {
     const storage::WriteBehind* store = nullptr;  // only compared
