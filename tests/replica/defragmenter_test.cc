@@ -128,7 +128,10 @@ TEST_F(DefragmenterTest, ARequestGetsTheSpaceThatIsFreedAfterItsFirstPass) {
   ASSERT_TRUE(queue_->Flush().ok());
   files_.SetRoom(0);
   Request();
-  EXPECT_EQ(Run(), Progress::kDone);
+  for (int pass = 0; pass < 5; ++pass) {
+    EXPECT_EQ(Run(), Progress::kDone);
+    clock_.now += Defragmenter::kWaitForSpace / 5;
+  }
   EXPECT_EQ(response_, std::nullopt);
   files_.SetRoom(storage::MemoryFileSystem::kNever);
   EXPECT_TRUE(defragmenter_.wants_step());
@@ -141,13 +144,29 @@ TEST_F(DefragmenterTest, FailsARequestWithoutAFreeByteAndTriesAgainLater) {
   Compact(50);
   files_.SetRoom(0);
   Request();
-  for (int pass = 0; pass < 3; ++pass) ASSERT_EQ(Run(), Progress::kDone);
+  EXPECT_EQ(Run(), Progress::kDone);
+  clock_.now += Defragmenter::kWaitForSpace;
+  EXPECT_EQ(Run(), Progress::kDone);
   EXPECT_TRUE(absl::IsResourceExhausted(response_.value()));
   files_.SetRoom(storage::MemoryFileSystem::kNever);
   EXPECT_EQ(Run(), Progress::kWait);
   clock_.now += Defragmenter::kRetryAfter;
   EXPECT_EQ(Run(), Progress::kDone);
   EXPECT_TRUE(defragmenter_.result().ok());
+}
+
+TEST_F(DefragmenterTest, ARequestWaitsForABackupOnlyOnceOnAFullDisk) {
+  const auto backup = queue_->NewSnapshot();
+  ++counters_.frozen_stores;
+  ASSERT_TRUE(queue_->Apply(batches_.Records(20, 200)).ok() && queue_->Flush().ok());
+  Compact(50);
+  ASSERT_TRUE(queue_->Flush().ok());
+  files_.SetRoom(0);
+  Request();
+  EXPECT_EQ(Run(), Progress::kWait);
+  clock_.now += Defragmenter::kWaitForReaders;
+  EXPECT_EQ(Run(), Progress::kDone);
+  EXPECT_TRUE(absl::IsResourceExhausted(response_.value()));
 }
 
 TEST_F(DefragmenterTest, FailsRequestsWhenClosed) {

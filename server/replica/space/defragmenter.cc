@@ -15,8 +15,6 @@ constexpr absl::Duration kCheckReadersEvery = absl::Milliseconds(100);
 constexpr uint64_t kFreedPerFlushedByte = 2;
 // Writers pay for garbage beyond three quarters of the live data and this many minimums.
 constexpr uint64_t kToleratedMinimums = 16;
-// A pass can run out of space before the WAL has been trimmed for it, which takes a few ticks.
-constexpr int kMaxPassesPerRequest = 3;
 
 }  // namespace
 
@@ -93,7 +91,9 @@ bool Defragmenter::Observe(const storage::WriteBehind& store) {
       pass_ && (pass_->store != &store || (counters_.disk_full && !pass_->rewrite.thorough));
   if (!admits && !outdated && (pass_ || !IsDue())) return pass_.has_value();
   for (Waiter& waiter : waiters_) {
-    if (waiter.stage == Stage::kAdmitted) waiter.stage = Stage::kRewriting;
+    if (waiter.stage != Stage::kAdmitted) continue;
+    waiter.stage = Stage::kRewriting;
+    if (!waiter.repeats_until) waiter.repeats_until = clock_.Now() + kWaitForSpace;
   }
   const bool requested = Has(Stage::kRewriting);
   pass_ = Pass{.store = &store,
@@ -192,7 +192,7 @@ void Defragmenter::Finish() {
     finishing_ = false;
     for (Waiter& waiter : std::exchange(waiters_, {})) {
       if (waiter.stage == Stage::kEnded && absl::IsResourceExhausted(waiter.result) &&
-          ++waiter.passes < kMaxPassesPerRequest)
+          clock_.Now() < waiter.repeats_until)
         waiter.stage = Stage::kAdmitted;
       (waiter.stage == Stage::kEnded ? ended : waiters_).push_back(std::move(waiter));
     }

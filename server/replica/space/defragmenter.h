@@ -35,6 +35,9 @@ class Defragmenter {
   // without it. Hashes soon do; a backup, snapshot or content check may not.
   static constexpr absl::Duration kWaitForHashes = absl::Seconds(30);
   static constexpr absl::Duration kWaitForReaders = absl::Seconds(2);
+  // A pass can run out of space before the WAL has been trimmed for it. A request repeats such
+  // passes for this long.
+  static constexpr absl::Duration kWaitForSpace = absl::Seconds(2);
 
   // Less garbage than `min_garbage_bytes` starts no pass.
   Defragmenter(const Clock& clock, MemberCounters& counters, uint64_t min_garbage_bytes)
@@ -69,7 +72,7 @@ class Defragmenter {
     Done done;
     Stage stage = Stage::kCompacting;
     absl::Status result;
-    int passes = 0;
+    std::optional<absl::Time> repeats_until;
   };
   struct Pass {
     const storage::WriteBehind* store = nullptr;  // only compared
