@@ -255,16 +255,25 @@ Contents WithOnlyUser(const std::string& name, uint64_t index) {
   return users;
 }
 
-TEST(DamagedArchive, FindsUsersThatAreNewerThanABaseInASegmentOfItsRevision) {
-  for (const bool is_of_copy : {false, true}) {
+TEST(DamagedArchive, TakesNewerUsersFromASegmentOfABasesRevisionUnlessItIsACopys) {
+  for (int variant = 0; variant < 8; ++variant) {
+    SCOPED_TRACE(variant);
+    const bool is_of_copy = (variant & 1) != 0;
+    const bool is_idle = (variant & 2) != 0;
+    const bool needs_later_base = (variant & 4) != 0;
     ModelArchive archive;
     const Contents late = WithOnlyUser("late", 5);
     Contents base = WithOnlyUser("early", 4);
-    base.witness = archive.files.Read(archive.Segment(2, 3, late))->witness + (is_of_copy ? 1 : 0);
+    const std::string segment = archive.Segment(is_idle ? 4 : 2, 3, late);
+    base.witness = archive.files.Read(segment)->witness + (is_of_copy ? 1 : 0);
     archive.clock_errors[0] = absl::Seconds(1);
-    archive.Base(3, 1, base);
+    const std::string piece = archive.Base(3, 1, base).front();
     if (!is_of_copy) archive.Segment(4, 3, {.index = 7, .auth = late.auth});
-    EXPECT_EQ(archive.Outcome(), "3");
+    if (needs_later_base) {
+      archive.stored.erase(piece);
+      archive.Base(9, 1, WithOnlyUser("future", 9));
+    }
+    EXPECT_EQ(archive.Outcome({3}), "3");
     EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey(is_of_copy ? "early" : "late")));
   }
 }

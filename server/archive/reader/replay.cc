@@ -30,6 +30,12 @@ std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& mome
   return found;
 }
 
+// For a segment that does not come after a base. The base may have been written to leave out the
+// segments of a copy of the cluster.
+bool HasHistoryOfBase(const FileName& name, uint64_t witness, uint64_t base_witness) {
+  return witness != 0 && base_witness != 0 ? witness == base_witness : !name.has_records();
+}
+
 class Replayer {
  public:
   Replayer(const ArchiveFiles& files, const Moment& moment, const ReplayOptions& options,
@@ -55,19 +61,23 @@ class Replayer {
                                    [&](const FileName& each) { return CountsForUsers(each); });
     std::vector<FileName> names =
         SegmentsAfterBase(base == series_.bases.rend() ? FileName() : *base, moment_);
-    if (base != series_.bases.rend()) {
-      std::erase_if(names, [&](const FileName& each) {
-        return each.has_records() && !EndsBefore(*base, each);
-      });
-      names.insert(names.begin(), *base);
-    }
+    const bool has_base = base != series_.bases.rend();
+    if (has_base) names.insert(names.begin(), *base);
     if (std::ranges::none_of(names,
                              [&](const FileName& each) { return each.last >= moment_.revision; }))
       return false;
     ArchivedUsers users;
+    uint64_t base_witness = 0;
     ReadAhead reads(files_, PathsOf(names), options_.parallel_reads);
     for (const FileName& name : names) {
       absl::StatusOr<Contents> contents = reads.Next();
+      PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+      const uint64_t witness = contents.ok() ? contents->witness : 0;
+      if (has_base && &name == &names.front()) {
+        base_witness = witness;
+      } else if (has_base && !EndsBefore(*base, name)) {
+        if (!HasHistoryOfBase(name, witness, base_witness)) continue;
+      }
       if (CountsForUsers(name) && contents.ok()) users.Take(name, *contents);
       if (CountsForUsers(name) && !contents.ok()) users.Miss(name, contents.status());
       if (contents.ok() && contents->pieces > 0)  // its leases come last
@@ -127,10 +137,8 @@ class Replayer {
       const absl::StatusOr<Contents> contents = segments.Next();
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
       if (!EndsBefore(base, name)) {  // it may have expired, or have a key that is gone
-        if (!contents.ok()) continue;
-        // The base may have been written to leave out the segment of a copy of the cluster.
-        const bool agrees = base_witness != 0 && contents->witness == base_witness;
-        if (agrees || !name.has_records()) users_.Take(name, *contents);
+        if (contents.ok() && HasHistoryOfBase(name, contents->witness, base_witness))
+          users_.Take(name, *contents);
         continue;
       }
       if (!contents.ok()) {
