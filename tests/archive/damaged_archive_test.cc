@@ -269,12 +269,15 @@ TEST(DamagedArchive, TakesNewerUsersFromASegmentOfABasesRevisionUnlessItIsACopys
     archive.clock_errors[0] = absl::Seconds(1);
     const std::string piece = archive.Base(3, 1, base).front();
     if (!is_of_copy) archive.Segment(4, 3, {.index = 7, .auth = late.auth});
+    const std::string user = kv::auth::UserKey(is_of_copy ? "early" : "late");
+    EXPECT_EQ(archive.Outcome(), "3");
+    EXPECT_TRUE(archive.replayed.auth.contains(user));
     if (needs_later_base) {
       archive.stored.erase(piece);
       archive.Base(9, 1, WithOnlyUser("future", 9));
     }
     EXPECT_EQ(archive.Outcome({3}), "3");
-    EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey(is_of_copy ? "early" : "late")));
+    EXPECT_TRUE(archive.replayed.auth.contains(user));
   }
 }
 
