@@ -14,6 +14,7 @@ pintle_sources(pintle_archive
     bucket/curl_client.cc
     bucket/directory_bucket.cc
     bucket/location.cc
+    bucket/mount_guard.cc
     bucket/s3_address.cc
     bucket/s3_bucket.cc
     bucket/s3_client.cc

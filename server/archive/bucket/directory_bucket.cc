@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/old_glibc.h"
 #include "base/status_macros.h"
+#include "server/archive/bucket/mount_guard.h"
 #include "server/storage/file_system.h"
 #include "server/storage/log/log_place.h"
 
@@ -35,6 +36,9 @@ class DirectoryBucket final : public Bucket {
       : root_(std::move(root)), data_dir_(std::move(data_dir)) {}
 
   absl::Status Put(const std::string& path, std::string_view bytes) override {
+    PINTLE_RETURN_IF_ERROR(mount_.Check());
+    // A full data disk must not stop the archive. The next Put tries again.
+    mount_.Remember().IgnoreError();
     const std::string target = PathOf(path);
     const std::string directory = storage::ParentOf(target);
     const std::string partial = absl::StrCat(directory, "/.", target.substr(directory.size() + 1));
@@ -49,8 +53,12 @@ class DirectoryBucket final : public Bucket {
   }
 
   absl::StatusOr<std::string> Get(const std::string& path) override {
-    PINTLE_ASSIGN_OR_RETURN(const uint64_t bytes, files_->FileSize(PathOf(path)));
-    if (bytes > kMaxFileBytes) return absl::DataLossError(PathOf(path) + " is too large");
+    const absl::StatusOr<uint64_t> bytes = files_->FileSize(PathOf(path));
+    if (!bytes.ok()) {
+      PINTLE_RETURN_IF_ERROR(mount_.Check());
+      return bytes.status();
+    }
+    if (*bytes > kMaxFileBytes) return absl::DataLossError(PathOf(path) + " is too large");
     return files_->ReadWhole(PathOf(path));
   }
 
@@ -62,6 +70,7 @@ class DirectoryBucket final : public Bucket {
   }
 
   absl::StatusOr<Listing> List(const std::string& directory) override {
+    PINTLE_RETURN_IF_ERROR(mount_.Check());
     Listing listing;
     const absl::StatusOr<std::vector<std::string>> names = files_->List(PathOf(directory));
     if (absl::IsNotFound(names.status())) return listing;
@@ -122,6 +131,7 @@ class DirectoryBucket final : public Bucket {
 
   const std::string root_;
   const std::string data_dir_;
+  const MountGuard mount_{root_, data_dir_};
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
 };
 

@@ -1,4 +1,5 @@
-// A Bucket in a directory, which is created by the first Put.
+// A Bucket in a directory, which is created by the first Put. It fails while its file system is
+// not mounted (mount_guard.h).
 #pragma once
 
 #include <memory>
