@@ -57,24 +57,27 @@ TEST_F(GarbageCollectorTest, CollectsACustomResourceNamedEvents) {
   EXPECT_FALSE(Exists(events, "dependent"));
 }
 
-TEST_F(GarbageCollectorTest, AResourceThatCannotBeListedStopsNothingAndLosesNothing) {
+TEST_F(GarbageCollectorTest, AResourceThatCannotBeListedDelaysOnlyOrphanDeletions) {
   Reject("GET", "/boxes", 500);
   Define(boxes_);
-  for (const char* name : {"deleted", "orphaning"}) {
+  for (const char* name : {"deleted", "foreground", "orphaning"}) {
     Create(ConfigMaps(), name);
     CreateOwned(ServiceAccounts(), name, ConfigMaps(), name);
   }
   CreateOwned(boxes_, "unseen", ConfigMaps(), "orphaning");
   Remove(ConfigMaps(), "deleted");
+  Remove(ConfigMaps(), "foreground", "Foreground");
   Remove(ConfigMaps(), "orphaning", "Orphan");
   Pass(2);
   EXPECT_FALSE(Exists(ServiceAccounts(), "deleted"));
+  Pass(60);
+  EXPECT_FALSE(Exists(ConfigMaps(), "foreground"));
+  // Only the owner tells a later leader that its dependents are to be kept.
   EXPECT_TRUE(Exists(ConfigMaps(), "orphaning"));
-  Pass(10);
-  EXPECT_FALSE(Exists(ConfigMaps(), "orphaning"));
   server_.intercept = nullptr;
-  Pass(10);
+  Pass(60);
   EXPECT_TRUE(IsOrphan(boxes_, "unseen"));
+  EXPECT_FALSE(Exists(ConfigMaps(), "orphaning"));
 }
 
 TEST_F(GarbageCollectorTest, AVersionThatIsNoLongerServedIsNotAnAbsentOwner) {

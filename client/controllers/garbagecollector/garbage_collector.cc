@@ -9,6 +9,7 @@ namespace pintle::client::controllers {
 namespace {
 
 constexpr absl::Duration kWaitForCaches = absl::Milliseconds(250);
+constexpr absl::Duration kWaitForUnlistedResource = absl::Seconds(5);
 constexpr absl::Duration kRecheckUncachedOwner = absl::Minutes(1);
 constexpr size_t kLargeCascade = 100;
 
@@ -117,21 +118,27 @@ void GarbageCollector::Finalize(const Dependent& item, SyncDone done) {
     return Run(std::move(plan), std::move(done));
   if (!MayRelease(item)) return done({}, absl::InfiniteDuration());
   // Its dependents may be of a kind that was defined a moment ago.
-  monitors_.Refresh(
-      [this, key = QueueKey(item.type, *item.object), done = std::move(done)]() mutable {
-        const std::optional<Dependent> owner = Lookup(key);
-        if (!owner || !MayRelease(*owner)) return done({}, absl::InfiniteDuration());
-        if (!monitors_.Settled()) return done({}, kWaitForCaches);
-        const Json& object = *owner->object;
-        const bool orphans = StateOfOwner(object) == OwnerState::kOrphaning;
-        if (orphans) {
-          orphaned_.Add(
-              Uid(object),
-              ParseTime(Str(object, "metadata.deletionTimestamp")).value_or(context().loop.now()));
-        }
-        Run(RemoveFinalizer(owner->type, object, orphans ? kOrphanFinalizer : kForegroundFinalizer),
-            std::move(done));
-      });
+  monitors_.Refresh([this, key = QueueKey(item.type, *item.object),
+                     done = std::move(done)]() mutable {
+    const std::optional<Dependent> owner = Lookup(key);
+    if (!owner || !MayRelease(*owner)) return done({}, absl::InfiniteDuration());
+    if (!monitors_.Settled()) return done({}, kWaitForCaches);
+    const Json& object = *owner->object;
+    const bool orphans = StateOfOwner(object) == OwnerState::kOrphaning;
+    if (orphans) {
+      // Once the owner is gone, a dependent that was not seen would be taken for garbage.
+      if (const std::string unlisted = monitors_.Unlisted(); !unlisted.empty()) {
+        context().events.Record({owner->type, owner->object, /*warning=*/true, "OrphaningBlocked",
+                                 "Dependents may exist that cannot be listed: " + unlisted});
+        return done({}, kWaitForUnlistedResource);
+      }
+      orphaned_.Add(
+          Uid(object),
+          ParseTime(Str(object, "metadata.deletionTimestamp")).value_or(context().loop.now()));
+    }
+    Run(RemoveFinalizer(owner->type, object, orphans ? kOrphanFinalizer : kForegroundFinalizer),
+        std::move(done));
+  });
 }
 
 bool GarbageCollector::MayRelease(const Dependent& owner) const {

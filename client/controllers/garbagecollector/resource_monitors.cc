@@ -69,6 +69,7 @@ void ResourceMonitors::RunDiscovery() {
     if (!complete && failing_since_ == absl::InfiniteFuture())
       base::LogWarning("garbagecollector: {}", failure);
     failing_since_ = complete ? absl::InfiniteFuture() : std::min(failing_since_, last_discovery_);
+    discovery_failure_ = failure;
     Apply(resources, failure);
     discovering_ = false;
     // An aggregated API may be stale for months.
@@ -145,6 +146,14 @@ bool ResourceMonitors::Settled() {
       settled = false;
   }
   return settled;
+}
+
+std::string ResourceMonitors::Unlisted() const {
+  const absl::Time now = context_.loop.monotonic_now();
+  for (const auto& [id, monitor] : monitors_) {
+    if (now - monitor.behind_since >= kMaxWaitForFailingResource) return id;
+  }
+  return discovery_failure_;
 }
 
 bool ResourceMonitors::Loading(const ResourceType& type) const {

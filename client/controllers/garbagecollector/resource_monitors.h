@@ -38,6 +38,8 @@ class ResourceMonitors {
   // Whether every cache is current. One that keeps failing stops counting, so that a broken
   // resource cannot block all deletions.
   bool Settled();
+  // A resource or API group that the last Settled() has not counted; empty: there is none.
+  std::string Unlisted() const;
   bool Loading(const ResourceType& type) const;  // its first list is under way
 
   const ResourceType* TypeOf(const Json& reference) const;  // null: the kind is not served
@@ -70,6 +72,7 @@ class ResourceMonitors {
   absl::Time last_discovery_ = absl::InfinitePast();
   absl::Time last_api_change_ = absl::InfinitePast();
   absl::Time failing_since_ = absl::InfiniteFuture();
+  std::string discovery_failure_;
   Loop::Timer timer_;
 };
 
