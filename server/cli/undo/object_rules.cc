@@ -197,6 +197,13 @@ bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data) {
           Contains(At(object, "spec").dump(), Quoted(name)));
 }
 
+bool IsolatesPods(std::string_view type) {
+  // Network plugins and service meshes name theirs alike, such as CiliumNetworkPolicy.
+  const std::string name = Lower(type.substr(0, type.find('.')));
+  return Contains(name, "networkpolic") || name.starts_with("authorizationpolic") ||
+         name.starts_with("peerauthentication");
+}
+
 bool IsImmutable(const nlohmann::json& object) {
   return IsAnyKind(object, {"Pod", "Job", "PersistentVolume", "PersistentVolumeClaim"});
 }

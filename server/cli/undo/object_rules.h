@@ -39,6 +39,8 @@ std::string WhySkipped(const nlohmann::json& object);
 bool IsClaimOf(const nlohmann::json& object, const nlohmann::json& claim);
 // It might do so with `data`: a claim, Secret or ConfigMap.
 bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data);
+// Objects of this kind, or of the CRD with this name, restrict which traffic reaches pods.
+bool IsolatesPods(std::string_view type);
 // Its spec cannot be changed.
 bool IsImmutable(const nlohmann::json& object);
 

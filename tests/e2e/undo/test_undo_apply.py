@@ -202,6 +202,21 @@ class Apply(UndoTest):
         self.assertGreater(self.creation_revision("networkpolicies/later/n"), self.creation_revision("rolebindings/later/r"))
         self.assertLess(self.creation_revision("networkpolicies/later/n"), self.creation_revision("pods/later/app"))
 
+    def test_no_pod_starts_without_its_network_policy(self):
+        self.enter("isolated")
+        self.define("Cache")
+        for content in (item("NetworkPolicy", "n", spec={"podSelector": {}}), item("Secret", "password"), item("Cache", "db"),
+                        item("Pod", "app", spec=POD), workload("StatefulSet", "db")):
+            self.add(content)
+        self.add_policy("networkpolicies", "false")
+        self.wait_admitted(item("NetworkPolicy", "probe", spec={"podSelector": {}}), False)
+        self.delete_namespace()
+        self.assertIn("Pod/app: it waits for NetworkPolicy/n", self.undo_namespace(NO_WAIT, status=1))
+        names = ("Secret/password", "Cache/db", "Pod/app", "StatefulSet/db")
+        self.assertEqual([self.api.status(self.path(name)) for name in names], [200, 404, 404, 404])
+        self.undo_namespace("--exclude=networkpolicy/n")
+        self.assertEqual([self.api.status(self.path(name)) for name in names], [200] * 4)
+
     def test_a_denied_object_holds_up_no_other(self):
         self.enter("partly")
         self.define("Store")

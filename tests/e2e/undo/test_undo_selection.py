@@ -100,6 +100,18 @@ class Objects(SeveralUsersTest):
         self.assertNotIn("Done", output)
         self.assertEqual(self.values("sealed"), {"app": "old"})
 
+    def test_nothing_returns_without_an_unreadable_network_policy(self) -> None:
+        self.new_namespace("closed", config("app"), item("NetworkPolicy", "n", spec={"podSelector": {}}))
+        flags = [each for each in self.cluster.members[0].arguments[1:] if "encryption-provider" not in each]
+        command = ["undo", "namespace/closed", f"--at={self.revision()}"]
+        for name in ("NetworkPolicy/n", "ConfigMap/app"):
+            self.remove("alice", "closed", name)
+        self.assertRegex(self.run_while_archiving([*command, "--", *flags], 1),
+                         "(?s)pods would be exposed.*--exclude networkpolicy/n")
+        self.assertEqual(self.values("closed"), {})
+        self.run_while_archiving([*command, "--exclude=networkpolicy/n", "--", *flags], 0)
+        self.assertEqual(self.values("closed"), {"app": "old"})
+
     def test_a_binding_that_was_revoked_before_its_namespace_went_stays_deleted(self) -> None:
         self.new_namespace("revoked", GUEST, config("app"))
         before = self.revision()

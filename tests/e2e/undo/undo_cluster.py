@@ -11,7 +11,7 @@ from tests.lib.cluster import Cluster
 from tests.lib.processes import KUBECTL, run
 
 ENCRYPTION = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
-    "resources": ["secrets"],
+    "resources": ["secrets", "networkpolicies.networking.k8s.io"],
     "providers": [{"aesgcm": {"keys": [{"name": "a", "secret": base64.b64encode(b"k" * 32).decode()}]}}]}]}
 NO_WAIT_SECONDS = 0  # for a command that cannot succeed
 NO_WAIT = f"--timeout={NO_WAIT_SECONDS}s"

@@ -76,6 +76,7 @@ class ObjectSchedule {
     std::map<std::string_view, UndoStage> leading{};  // by namespace; "" stands for all
     std::set<std::string_view> denied_policies{};     // their namespaces, likewise
     std::vector<const Work*> missing_data{};
+    std::map<std::string_view, const PlannedObject*> missing_isolation{};  // by namespace, likewise
   };
 
   static bool IsLate(const PlannedObject& planned) {
@@ -118,6 +119,8 @@ class ObjectSchedule {
       if (!IsLate(planned) && MaySucceed(work)) pass.has_open_work = true;
       if (planned.stage == UndoStage::kData && planned.action == UndoAction::kCreate)
         pass.missing_data.push_back(&work);
+      if (planned.action == UndoAction::kCreate && IsolatesPods(Str(planned.past, "kind")))
+        pass.missing_isolation.emplace(Str(planned.past, "metadata.namespace"), &planned);
     }
     return pass.has_written;
   }
@@ -189,6 +192,15 @@ class ObjectSchedule {
                                                     ", which it would replace with an empty one"));
       }
     }
+    // An operator may start pods for a custom resource.
+    const bool starts_pods = planned.stage >= UndoStage::kCustom && !IsLate(planned);
+    for (const std::string_view scope :
+         {std::string_view(), Str(planned.past, "metadata.namespace")}) {
+      if (!starts_pods || !pass.missing_isolation.contains(scope)) continue;
+      return absl::FailedPreconditionError(StrCat("it waits for ",
+                                                  LabelOf(pass.missing_isolation.at(scope)->past),
+                                                  ", without which its pods would be exposed"));
+    }
     return IsLate(planned) ? CheckBackendHasReturned(planned.past, plan_, api_) : absl::OkStatus();
   }
 
@@ -222,7 +234,8 @@ class ObjectSchedule {
       if (work.result.ok()) continue;
       const nlohmann::json& object = work.planned->past;
       StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
-      if (IsMissingPolicy(*work.planned) && !absl::IsFailedPrecondition(work.result))
+      if (IsMissingPolicy(*work.planned) && !absl::IsFailedPrecondition(work.result) &&
+          !IsolatesPods(Str(object, "kind")))
         failures += ". The other objects do not wait for it.";
       if (work.planned->action == UndoAction::kFail)
         missing_namespaces.emplace(Str(object, "metadata.namespace"));

@@ -108,6 +108,9 @@ class PastObjectsBuilder {
     }
   }
 
+  // An error if a network policy is unreadable. Nothing returns then.
+  const absl::Status& isolation() const { return isolation_; }
+
  private:
   void AddUnreadable(const UndoChoice& choice, const ObjectKey& key) {
     const absl::Status& problem = choice.version->problem;
@@ -121,11 +124,18 @@ class PastObjectsBuilder {
                  "replace that with new contents. ",
                  advice));
     }
-    found_.unreadable =
-        Obstacle(StrCat(unreadable_, unreadable_ == 1 ? " object" : " objects",
-                        " cannot return: ", std::string(problem.message())),
-                 StrCat(advice, advice.empty() ? "" : " ", "To do without it, add --exclude ",
-                        ShellWord(StrCat(Lower(key.Type()), "/", key.name))));
+    const std::string remedy =
+        StrCat(advice, advice.empty() ? "" : " ", "To do without it, add --exclude ",
+               ShellWord(StrCat(Lower(key.Type()), "/", key.name)));
+    found_.unreadable = Obstacle(StrCat(unreadable_, unreadable_ == 1 ? " object" : " objects",
+                                        " cannot return: ", std::string(problem.message())),
+                                 remedy);
+    if (IsolatesPods(key.Type())) {
+      isolation_ = Obstacle(
+          StrCat(key.Type(), "/", key.name,
+                 " cannot return, so pods would be exposed: ", std::string(problem.message())),
+          remedy);
+    }
   }
 
   void Note(std::string warning) {
@@ -145,6 +155,7 @@ class PastObjectsBuilder {
   const ObjectKeys& keys_;
   const UndoScope& scope_;
   PastObjects& found_;
+  absl::Status isolation_;
   int notes_ = 0;
   int unreadable_ = 0;
 };
@@ -185,6 +196,7 @@ absl::StatusOr<PastObjects> FindPastObjects(Past& past, const UndoRequest& reque
       builder.AddLeftAlone(choice);
     }
   }
+  PINTLE_RETURN_IF_ERROR(builder.isolation());
   return found;
 }
 
