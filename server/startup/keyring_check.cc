@@ -90,6 +90,15 @@ absl::Status UnrelatedData(const Config& config, size_t members, const LoneMembe
                       config.initial_advertise_peer_urls.front()));
 }
 
+absl::Status MemberListIgnored(size_t members) {
+  return base::WithAdvice(
+      absl::FailedPreconditionError(absl::StrFormat(
+          "the keyring names %d members, but --name or the peer URLs replace its list, so this "
+          "member would found a cluster of its own",
+          members)),
+      "remove those settings, or list the members in --initial-cluster");
+}
+
 }  // namespace
 
 absl::Status CheckKeyringFitsData(const Config& config) {
@@ -104,6 +113,8 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place place{config.data_dir, config.wal_dir};
   const storage::Layout found = storage::Locate(*files, place);
+  if (found.kind == storage::DataKind::kEmpty && config.initial_cluster.size() == 1)
+    return MemberListIgnored(keys.members.size());
   const std::optional<LoneMember> lone = found.kind == storage::DataKind::kEtcd
                                              ? LoneEtcdMember(*files, place)
                                              : LonePintleMember(*files, place);

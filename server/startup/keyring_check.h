@@ -1,5 +1,6 @@
 // Rejects a keyring of several members on the data of an unrelated single member. Existing data
 // decides the membership, so every machine would otherwise come up as a healthy cluster of one.
+// Likewise rejects an empty data directory if other settings leave the member alone.
 //
 // Data that was restored for this member, whose cluster has shrunk, or that already belongs to this
 // keyring is accepted. Only reads; call it before the keyring's certificates are written. Blocks.

@@ -107,12 +107,14 @@ class KeyringDataTest(ServerTest):
                          {"etcd CA": 10, "Kubernetes CA": 10, "client port certificate": 1, "peer port certificate": 1,
                           "API port certificate": 1})
 
-    def test_a_member_list_that_cannot_apply_is_warned_about(self):
+    def test_a_member_list_that_cannot_apply_founds_no_cluster_of_one(self):
         for data, flags in (("port", ["--listen-peer-urls=https://127.0.0.1:12380"]),
-                            ("name", ["--listen-peer-urls=" + PEER, "--name=a"])):
-            process = self.start(data, self.keyring, *flags)
-            self.assertIn("the keyring's member list is ignored", process.log())
-            process.stop()
+                            ("name", ["--listen-peer-urls=" + PEER, "--name=a"]),
+                            ("advertised", ["--initial-advertise-peer-urls=" + PEER])):
+            done = pintle("--data-dir=" + self.path(data), self.keyring, *flags, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, "would found a cluster of its own.*--initial-cluster")
+            self.assertFalse(os.path.exists(self.path(data)))
 
     def log_of(self, *flags):
         process = self.start("data", "--name=m1", *flags)
