@@ -1,5 +1,5 @@
-{{/* A warning that names the unknown values, or nothing. Helm lets a template read neither values.yaml nor the schema. */}}
-{{- define "pintle.unknownValuesWarning" -}}
+{{/* A misspelt value, such as archive.keysecret, would leave a protection off. Helm lets a template read neither values.yaml nor the schema. */}}
+{{- define "pintle.rejectUnknownValues" -}}
 {{- $sections := dict
   "image" (list "repository" "tag" "downgradeFrom" "pullPolicy" "pullSecrets")
   "storage" (list "size" "className")
@@ -21,5 +21,5 @@
     {{- end }}
   {{- end }}
 {{- end }}
-{{- with $unknown }}WARNING: unknown values have no effect: {{ join ", " . }}{{ end }}
+{{- with $unknown }}{{ fail (printf "unknown values: %s; correct or remove them (see values.yaml)" (join ", " .)) }}{{ end }}
 {{- end }}

@@ -4,10 +4,7 @@
 {{- $restores := and .Values.bootstrap (.Values.restore | default dict).from -}}
 apiVersion: apps/v1
 kind: StatefulSet
-{{- /* `helm template` prints no notes. */}}
-{{- with include "pintle.unknownValuesWarning" . }}
-# {{ . }}
-{{- end }}
+{{- include "pintle.rejectUnknownValues" . }}
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "pintle.labels" . | nindent 4 }}

@@ -21,7 +21,7 @@ class ChartValues(unittest.TestCase):
     def test_the_defaults_have_three_members_and_nothing_optional(self):
         text = self.text()
         self.assertIn("replicas: 3", text)
-        self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy|WARNING")
+        self.assertNotRegex(text, "ARCHIVE|initContainers|PodMonitor|NetworkPolicy")
         # As after an upgrade with --reuse-values from a chart that lacked them.
         self.assertEqual(self.text(replicas=None, archive=None, restore=None, podMonitor=None, networkPolicy=None,
                                    extraVolumes=None, extraVolumeMounts=None), text)
@@ -68,12 +68,11 @@ class ChartValues(unittest.TestCase):
         self.assertIn('storageClassName: "1"', self.text(storage={"className": 1}))
         self.assertRegex(self.text(image={"pullPolicy": ""}), "imagePullPolicy: *\n")
 
-    def test_unknown_values_cause_a_warning_and_nothing_else(self):
+    def test_unknown_values_are_rejected(self):
         values = {"replicaCount": 5, "archive": {"URL": "s3://b"}, "storage": {"storageClass": "fast"}, "two\nlines": {}}
-        warning = 'WARNING: unknown values have no effect: "archive.URL", "replicaCount", "storage.storageClass", "two\\nlines"\n'
-        before, found, after = self.text(**values).partition("# " + warning)
-        self.assertTrue(found)
-        self.assertEqual(before + after, self.text())
+        done = render(values)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn('unknown values: "archive.URL", "replicaCount", "storage.storageClass", "two\\nlines"', done.stderr)
 
     def test_invalid_values_are_rejected(self):
         for values, name in (({"replicas": 2}, "replicas"), ({"kubernetesApi": "false"}, "kubernetesApi"),
