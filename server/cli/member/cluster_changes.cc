@@ -98,10 +98,12 @@ Step RemoveMemberStep(const AdminClient& client, const MemberReport& report) {
 }
 
 Step AddMemberStep(const AdminClient& client, const std::string& name,
-                   const std::vector<std::string>& peer_urls) {
+                   const std::vector<std::string>& peer_urls, bool is_learner) {
   etcdserverpb::MemberAddRequest request;
+  request.set_islearner(is_learner);
   for (const std::string& url : peer_urls) request.add_peerurls(url);
-  return {absl::StrCat("add ", name, " (", absl::StrJoin(peer_urls, ","), ") to the cluster"),
+  return {absl::StrCat("add ", name, " (", absl::StrJoin(peer_urls, ","), ") to the cluster",
+                       is_learner ? " as a learner" : ""),
           [client, request] {
             return ChangeMembership<etcdserverpb::MemberAddResponse>(
                 *client, "Cluster/MemberAdd", request, replica::ErrPeerUrlsExist());

@@ -26,7 +26,7 @@ absl::StatusOr<AdminClient> ConnectAsRoot(const Connector& connector, const Surv
 
 Step RemoveMemberStep(const AdminClient& client, const MemberReport& report);
 Step AddMemberStep(const AdminClient& client, const std::string& name,
-                   const std::vector<std::string>& peer_urls);
+                   const std::vector<std::string>& peer_urls, bool is_learner);
 
 // Surveys the cluster until `pending`, which describes what is still missing, returns nullopt. It
 // fails if the member exits, and after an hour.

@@ -158,6 +158,12 @@ absl::Status PlanNewData(const Installation& installation, const Connector& conn
   return absl::OkStatus();
 }
 
+// A replacement takes its predecessor's role, so that the quorum does not change.
+bool JoinsAsLearner(const health::JoinSteps& steps) {
+  const MemberReport* model = steps.adds() ? steps.old : steps.own;
+  return model != nullptr && model->member.is_learner && !model->member.promotes_itself;
+}
+
 absl::Status PlanMembership(const Connector& connector, const Survey& survey, const NewMember& self,
                             const health::JoinSteps& steps, Plan& plan) {
   const MemberReport* old = steps.old;
@@ -165,7 +171,9 @@ absl::Status PlanMembership(const Connector& connector, const Survey& survey, co
   PINTLE_ASSIGN_OR_RETURN(const AdminClient client,
                           ConnectAsRoot(connector, survey, old == nullptr ? 0 : old->member.id));
   if (old != nullptr) plan.steps.push_back(RemoveMemberStep(client, *old));
-  if (steps.adds()) plan.steps.push_back(AddMemberStep(client, self.config.name, self.urls()));
+  if (steps.adds())
+    plan.steps.push_back(
+        AddMemberStep(client, self.config.name, self.urls(), JoinsAsLearner(steps)));
   return absl::OkStatus();
 }
 
@@ -215,20 +223,17 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
       plan.notes.emplace_back("To rebuild its data from the others, stop it first.");
     return plan;
   }
-  if (old != nullptr && old->member.is_learner && !old->member.promotes_itself)
-    plan.notes.push_back(absl::StrCat(old->label(), " was a learner, but its replacement votes."));
   plan.is_dangerous = old != nullptr || (!has_data && IdentityOf(installation.config));
   PINTLE_RETURN_IF_ERROR(has_data ? PlanStartMode(installation, "existing", plan)
                                   : PlanNewData(installation, connector, survey, request, plan));
   PINTLE_RETURN_IF_ERROR(PlanMembership(connector, survey, self, steps, plan));
   PINTLE_RETURN_IF_ERROR(PlanNewKeyring(installation, survey, self, old, plan));
   if (installation.supervisor == nullptr || installation.config_file.empty()) {
-    const bool stays_learner =
-        own != nullptr && own != old && own->member.is_learner && !own->member.promotes_itself;
-    plan.notes.push_back(absl::StrCat(
-        "Start ", name, " now. ",
-        stays_learner ? "It stays a learner."
-                      : "It gets its vote once it has caught up, which `pintle status` shows."));
+    plan.notes.push_back(
+        absl::StrCat("Start ", name, " now. ",
+                     JoinsAsLearner(steps)
+                         ? "It stays a learner."
+                         : "It gets its vote once it has caught up, which `pintle status` shows."));
     return plan;
   }
   plan.steps.push_back(StartStep(installation));

@@ -14,8 +14,9 @@ from tests.lib import http1
 from tests.lib.cluster import Cluster
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import Gateway, encoded
+from tests.lib.member import Member
 from tests.lib.metrics import scrape
-from tests.lib.processes import free_ports, main, temporary_directory
+from tests.lib.processes import free_ports, main, pintle, temporary_directory
 
 WRITER_SECONDS = 5  # after which the writer moves on to another member
 
@@ -385,6 +386,19 @@ class LongLog(MembershipTest):
         new.stop()
         new.start()
         self.wait_has(new.client_url, "large/7", values["large/7"])
+
+
+class ReplacedLearner(unittest.TestCase):
+    def test_its_replacement_gets_no_vote(self):
+        directory = temporary_directory(self.addCleanup)
+        voter, new = Member(directory, "voter"), Member(directory, "new")
+        self.addCleanup(voter.stop)
+        lost = voter.start().gateway.must("cluster/member/add", {"peerURLs": ["http://127.0.0.1:1"], "isLearner": True})
+        flags = new.command("--initial-cluster-state=existing", initial_cluster=f"voter={voter.peer_url},new={new.peer_url}")
+        self.assertIn("It stays a learner", pintle("member", "replace", f"{int(lost['member']['ID']):x}", "--", *flags[1:]).stdout)
+        members = voter.gateway.must("cluster/member/list")["members"]
+        self.assertEqual({each["peerURLs"][0]: each.get("isLearner", False) for each in members},
+                         {voter.peer_url: False, new.peer_url: True})
 
 
 if __name__ == "__main__":
