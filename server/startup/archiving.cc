@@ -75,14 +75,18 @@ class ArchiveOpener {
 absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
                                            std::vector<std::string> environment) {
   const ArchiveConfig& own = config.archive;
-  if (!own.is_enabled()) {
-    if (!own.key_file.empty() || !own.credentials_file.empty())
-      base::LogWarning("--archive-key-file and --archive-credentials-file need --archive");
-    return Archiving();
-  }
-  ArchiveOpener open(config, std::move(environment));
   const storage::Layout layout =
       storage::Locate(*storage::MakePosixFileSystem(), {config.data_dir, config.wal_dir});
+  if (own.url.empty() && (!own.key_file.empty() || !own.credentials_file.empty())) {
+    constexpr char kNothingIsArchived[] =
+        "--archive-key-file and --archive-credentials-file need --archive; to archive nothing, set "
+        "it to 'none'";
+    if (layout.kind == storage::DataKind::kEmpty)
+      return absl::FailedPreconditionError(kNothingIsArchived);
+    base::LogWarning("{}", kNothingIsArchived);
+  }
+  if (!own.is_enabled()) return Archiving();
+  ArchiveOpener open(config, std::move(environment));
   if (layout.kind == storage::DataKind::kEmpty) PINTLE_RETURN_IF_ERROR(open().status());
   const std::string location = PrintableLocation(own.url);
   if (own.key_file.empty()) {

@@ -147,6 +147,7 @@ class OneMember(ArchiveTest):
         Path(self.folder, "short.key").write_text("c2hvcnQ=\n")
         without_aws = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "HOME"))}
         for wrong, problem in ((["--archive=gs://bucket"], "its scheme is not s3 or file"),
+                               (["--archive-key-file=key"], "need --archive"),
                                (["--archive=s3://bucket?regoin=x"], "its parameters are"),
                                (["--archive=s3://bucket?endpoint=http://127.0.0.1:1"], "has no credentials"),
                                ([flags[1].replace("data-dir", "archive") + "/archive"], "must not be inside"),
