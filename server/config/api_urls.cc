@@ -29,6 +29,11 @@ bool KnowsUsers(const Config& config) {
          !api.authentication_config.empty() || !api.token_webhook.config_file.empty();
 }
 
+bool ApiNeedsEtcdCertificate(const Config& config) {
+  return !KnowsUsers(config) &&
+         (config.client_tls.client_cert_auth || !config.client_tls.trusted_ca_file.empty());
+}
+
 absl::Status CheckApiUrls(const Config& config) {
   // With kube-apiserver's command line, AlwaysAllow admits no anonymous request.
   const bool open = !KnowsUsers(config) ||
@@ -46,7 +51,8 @@ absl::Status CheckApiUrls(const Config& config) {
                     "--keyring (see pintle certs), or set --api-client-ca-file");
     }
     // Below the API lies the store, with everything in it.
-    for (const auto* urls : {&config.listen_client_urls, &config.listen_peer_urls}) {
+    for (const auto* urls :
+         {&config.listen_client_urls, &config.listen_client_http_urls, &config.listen_peer_urls}) {
       for (const Url& below : *urls) {
         if (below.tls() || IsLoopback(below)) continue;
         return Refuse(

@@ -12,6 +12,9 @@ bool IsLoopback(const Url& url);
 // Whether anything says who the API's users are. Without that it serves everybody.
 bool KnowsUsers(const Config& config);
 
+// An API that knows no users has only the etcd port's client authentication, on its https URLs.
+bool ApiNeedsEtcdCertificate(const Config& config);
+
 // FAILED_PRECONDITION: it would be open to who must not reach it; one line that says what to do.
 absl::Status CheckApiUrls(const Config& config);
 

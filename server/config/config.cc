@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/advice.h"
+#include "base/error_list.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
@@ -109,11 +110,12 @@ absl::StatusOr<CommandLine> Split(const std::vector<std::string>& arguments) {
 }
 
 absl::Status ApplyFlags(Config& config, const CommandLine& line) {
+  absl::Status errors;
   for (const auto& [name, value] : line.values) {
     const Flag& flag = *FindFlag(name);
-    PINTLE_RETURN_IF_ERROR(SetFlag(config, flag, value, (flag.boolean ? "-" : "flag -") + name));
+    base::AddErrors(errors, SetFlag(config, flag, value, (flag.boolean ? "-" : "flag -") + name));
   }
-  return absl::OkStatus();
+  return errors;
 }
 
 bool IsGiven(const Flag& flag, const CommandLine& line) {
@@ -133,6 +135,7 @@ absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::s
                      "\" is shadowed by corresponding command-line flag (either unset environment "
                      "variable or disable flag)"));
   }
+  absl::Status errors;
   for (const Flag& flag : Flags()) {
     std::vector<std::string_view> spellings = flag.older;
     spellings.push_back(flag.name);  // last: the newest wins
@@ -141,14 +144,14 @@ absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::s
       known.insert(variable);
       const auto found = variables.find(variable);
       if (found == variables.end() || found->second.empty() || IsGiven(flag, line)) continue;
-      PINTLE_RETURN_IF_ERROR(SetFlag(config, flag, found->second, variable));
+      base::AddErrors(errors, SetFlag(config, flag, found->second, variable));
     }
   }
   for (const auto& [name, value] : variables) {
     if (!absl::StartsWith(name, "ETCD_") || known.contains(name)) continue;
     config.warnings.push_back(absl::StrCat("unrecognized environment variable ", name));
   }
-  return absl::OkStatus();
+  return errors;
 }
 
 std::vector<Url> MustParse(std::initializer_list<const char*> texts) {
@@ -262,13 +265,15 @@ std::vector<std::string> AdvertisedFor(const Url& listen, const char* otherwise)
 
 // `from_file`: then the default is advertised when nothing else is, as with etcd.
 absl::Status FillInAndCheck(Config& config, bool from_file) {
-  PINTLE_RETURN_IF_ERROR(CheckLog(config));
+  absl::Status errors = CheckLog(config);
   ExpandShortPeerAddresses(config);
-  PINTLE_RETURN_IF_ERROR(CheckUrls(config));
-  PINTLE_RETURN_IF_ERROR(CheckTiming(config));
+  base::AddErrors(errors, CheckUrls(config));
+  base::AddErrors(errors, CheckTiming(config));
   if (!from_file && ListenFlagGiven(config) && config.advertise_client_urls.empty()) {
-    return Contradiction(
-        "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+    base::AddErrors(
+        errors,
+        Contradiction(
+            "--advertise-client-urls is required when --listen-client-urls is set explicitly"));
   }
   if (config.data_dir.empty()) config.data_dir = config.name + ".etcd";
   UseKeyringCertificates(config);
@@ -290,7 +295,8 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
   if (!config.initial_cluster_given) {
     config.initial_cluster = {{config.name, config.initial_advertise_peer_urls}};
   }
-  return CheckTls(config);
+  base::AddErrors(errors, CheckTls(config));
+  return errors;
 }
 
 void PrintFlags(std::ostream& out, FlagStanding standing) {
@@ -310,14 +316,15 @@ void PrintFlags(std::ostream& out, FlagStanding standing) {
 // Only what is wrong with a flag itself is a matter of usage.
 absl::Status NotUsage(const absl::Status& status) {
   if (!absl::IsInvalidArgument(status)) return status;
-  return base::WithAdvice(Contradiction(std::string(status.message())), base::AdviceOf(status));
+  return base::RewordErrors(status, absl::StatusCode::kFailedPrecondition, "");
 }
 
 absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
                               const std::map<std::string, std::string>& variables) {
   if (line.config_file.empty()) {
-    PINTLE_RETURN_IF_ERROR(ApplyFlags(config, line));
-    return NotUsage(ApplyEnvironment(config, variables, line));
+    absl::Status errors = ApplyFlags(config, line);
+    base::AddErrors(errors, NotUsage(ApplyEnvironment(config, variables, line)));
+    return errors;
   }
   if (!line.values.empty())
     config.warnings.push_back("--config-file is set: all other flags are ignored");
@@ -326,7 +333,56 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
 
 absl::Status InApiServerFile(const std::string& path, const absl::Status& status) {
   if (status.ok() || path.empty()) return status;
-  return Contradiction(absl::StrCat("--api-flags-from=", path, ": ", status.message()));
+  return base::RewordErrors(status, absl::StatusCode::kFailedPrecondition,
+                            absl::StrCat("--api-flags-from=", path, ": "));
+}
+
+// Goes on after an error, so that one run finds all of them.
+absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& arguments,
+                       const std::vector<std::string>& environment,
+                       const ApiServerFlags* api_server, const keyring::Keyring* keyring) {
+  PINTLE_ASSIGN_OR_RETURN(CommandLine line, Split(arguments));
+  if (line.help || line.version) {
+    invocation.kind = line.help ? Invocation::Kind::kHelp : Invocation::Kind::kVersion;
+    return absl::OkStatus();
+  }
+
+  std::map<std::string, std::string> variables;
+  for (const auto& entry : environment) {
+    const auto equals = entry.find('=');
+    if (equals != std::string::npos) variables[entry.substr(0, equals)] = entry.substr(equals + 1);
+  }
+  if (line.config_file.empty()) line.config_file = variables["ETCD_CONFIG_FILE"];
+
+  invocation.config_file = line.config_file;
+  Config& config = invocation.config;
+  absl::Status errors = ApplyOwnSettings(config, line, variables);
+  std::optional<ApiServerFlags> base;
+  if (api_server != nullptr) base = *api_server;
+  if (const std::string path = config.api.flags_from; !base && !path.empty()) {
+    const absl::StatusOr<ApiServerFlags> read = ApiServerFlags::Read(path, variables);
+    base::AddErrors(errors, InApiServerFile(path, read.status()));
+    if (read.ok()) base = *read;
+  }
+  if (base) {
+    const std::string path = std::exchange(config, {}).api.flags_from;
+    base::AddErrors(errors, InApiServerFile(path, base->ApplyTo(config)));
+    base::AddErrors(errors, ApplyOwnSettings(config, line, variables));
+  }
+  if (base || !config.api_listen_urls.empty()) config.api_is_requested = true;
+  base::AddErrors(errors, ApplyKeyring(config, keyring));
+  if (!config.api_enabled) config.api_listen_urls.clear();
+  base::AddErrors(errors, FillInAndCheck(config, !line.config_file.empty()));
+  if (base) base::AddErrors(errors, CheckSameStore(*base, config));
+  if (base) WarnOfEventStore(*base, config);
+  // An error stops the API's start.
+  if (!config.api.runtime_config.empty())
+    kube::ServedResources(config.api.runtime_config, &config.warnings).IgnoreError();
+  if (config.unsafe_no_fsync) {
+    config.warnings.push_back(
+        "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");
+  }
+  return errors;
 }
 
 }  // namespace
@@ -378,45 +434,16 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
                                             const std::vector<std::string>& environment,
                                             const ApiServerFlags* api_server,
                                             const keyring::Keyring* keyring) {
-  PINTLE_ASSIGN_OR_RETURN(CommandLine line, Split(arguments));
-  if (line.help) return Invocation{.kind = Invocation::Kind::kHelp};
-  if (line.version) return Invocation{.kind = Invocation::Kind::kVersion};
-
-  std::map<std::string, std::string> variables;
-  for (const auto& entry : environment) {
-    const auto equals = entry.find('=');
-    if (equals != std::string::npos) variables[entry.substr(0, equals)] = entry.substr(equals + 1);
-  }
-  if (line.config_file.empty()) line.config_file = variables["ETCD_CONFIG_FILE"];
-
-  Invocation invocation{.config_file = line.config_file};
-  Config& config = invocation.config;
-  PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
-  std::optional<ApiServerFlags> base;
-  if (api_server != nullptr) base = *api_server;
-  if (const std::string path = config.api.flags_from; !base && !path.empty()) {
-    const absl::StatusOr<ApiServerFlags> read = ApiServerFlags::Read(path, variables);
-    if (!read.ok()) return InApiServerFile(path, read.status());
-    base = *read;
-  }
-  if (base) {
-    const std::string path = std::exchange(config, {}).api.flags_from;
-    PINTLE_RETURN_IF_ERROR(InApiServerFile(path, base->ApplyTo(config)));
-    PINTLE_RETURN_IF_ERROR(ApplyOwnSettings(config, line, variables));
-  }
-  PINTLE_RETURN_IF_ERROR(ApplyKeyring(config, keyring));
-  if (!config.api_enabled) config.api_listen_urls.clear();
-  PINTLE_RETURN_IF_ERROR(FillInAndCheck(config, !line.config_file.empty()));
-  if (base) PINTLE_RETURN_IF_ERROR(CheckSameStore(*base, config));
-  if (base) WarnOfEventStore(*base, config);
-  // An error stops the API's start.
-  if (!config.api.runtime_config.empty())
-    kube::ServedResources(config.api.runtime_config, &config.warnings).IgnoreError();
-  if (config.unsafe_no_fsync) {
-    config.warnings.push_back(
-        "--unsafe-no-fsync: fsync is disabled, so a power failure can lose acknowledged writes");
-  }
+  Invocation invocation;
+  PINTLE_RETURN_IF_ERROR(ParseInto(invocation, arguments, environment, api_server, keyring));
   return invocation;
+}
+
+ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
+                                      const std::vector<std::string>& environment) {
+  ReviewedCommandLine reviewed;
+  reviewed.errors = ParseInto(reviewed.invocation, arguments, environment, nullptr, nullptr);
+  return reviewed;
 }
 
 void PrintHelp(std::ostream& out) {

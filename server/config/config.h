@@ -125,10 +125,14 @@ struct Config {
   int64_t memory_limit_bytes = 0;  // 0: what is available
 
   std::string keyring;  // a file (keyring/keyring.h); empty: none
+  // The port has the operator's certificate, and no CA was given for it.
+  bool client_keeps_keyring_ca = false;
+  bool api_keeps_keyring_ca = false;
 
   // The façade. Empty: not served.
   std::vector<Url> api_listen_urls;
-  bool api_enabled = true;  // false empties the URLs
+  bool api_enabled = true;        // false empties the URLs
+  bool api_is_requested = false;  // by a setting; otherwise a keyring has only implied it
   ApiConfig api;
   // --auto-compaction-*; the retention as given: a number means hours, or revisions.
   std::string auto_compaction_mode = "periodic";
@@ -167,6 +171,14 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
                                             const std::vector<std::string>& environment,
                                             const ApiServerFlags* api_server = nullptr,
                                             const keyring::Keyring* keyring = nullptr);
+
+// As ParseCommandLine, but with all that could be read in spite of the errors (base/error_list.h).
+struct ReviewedCommandLine {
+  Invocation invocation;
+  absl::Status errors;
+};
+ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
+                                      const std::vector<std::string>& environment);
 
 // What --initial-cluster has to be for a member that begins, or joins; nobody asks it of one that
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.

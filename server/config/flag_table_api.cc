@@ -61,6 +61,11 @@ absl::Status SetApiTlsVersion(Config& config, std::string_view value) {
   return absl::OkStatus();
 }
 
+absl::Status SetApiEnabled(Config& config, std::string_view value) {
+  config.api_is_requested = true;
+  return Truth(&Config::api_enabled)(config, value);
+}
+
 absl::Status SetServiceRange(Config& config, std::string_view value) {
   config.service_cluster_ip_range = value;
   config.service_range_is_explicit = true;
@@ -99,8 +104,9 @@ std::vector<Flag> AccessFlags() {
        "authentication.",
        false, Urls(&Config::api_listen_urls)},
       {"api-enabled", "true",
-       "If false, the Kubernetes API is off, even with --keyring or --api-listen-url.", true,
-       Truth(&Config::api_enabled)},
+       "If false, the Kubernetes API is off. If unset, a keyring turns it on, unless the store "
+       "belongs to another API server.",
+       true, SetApiEnabled},
       {"api-advertise-address", "", "Address at which other machines reach the API.", false,
        Text(Api(&ApiConfig::advertise_address))},
       {"api-insecure", "false",

@@ -44,21 +44,25 @@ bool KeepsMemberList(Config& config, const keyring::Keyring& keyring) {
   return false;
 }
 
-// As in etcd, a certificate without a CA lets every client in. A keyring makes one expect
-// otherwise, but requiring its CA would lock out the clients of existing clusters.
-void WarnOfOpenPort(const net::TlsOptions& tls, const char* port, const char* cert_flag,
-                    const char* missing_flags, Config& config) {
-  if (tls.cert_file.empty() || !tls.trusted_ca_file.empty() || tls.client_cert_auth) return;
-  config.warnings.push_back(absl::StrCat(
-      "the ", port, " port accepts clients without a certificate: ", cert_flag,
-      " replaces the keyring's certificate and CA; use https URLs, and set ", missing_flags));
-}
-
-void UsePair(net::TlsOptions& tls, const std::string& stem) {
-  if (!tls.cert_file.empty()) return;  // the operator's own
+// An operator's own certificate replaces only the pair: without a CA, a port lets everybody in.
+// Returns whether such a certificate stands beside the keyring's CA.
+bool UsePair(net::TlsOptions& tls, const std::string& stem) {
+  const bool lacks_ca = tls.trusted_ca_file.empty();
+  if (lacks_ca) tls.trusted_ca_file = stem + "-ca.crt";
+  if (!tls.cert_file.empty()) return lacks_ca;
   tls.cert_file = stem + ".crt";
   tls.key_file = stem + ".key";
-  if (tls.trusted_ca_file.empty()) tls.trusted_ca_file = stem + "-ca.crt";
+  return false;
+}
+
+void UsePeerPair(Config& config, const std::string& stem) {
+  net::TlsOptions& tls = config.peer_tls;
+  if (!tls.cert_file.empty()) return;  // it needs a CA of its own: see CheckKeyringPorts
+  UsePair(tls, stem);
+  if (!tls.allowed_hostnames.empty() || !tls.allowed_common_names.empty()) return;
+  // The same CA issues the clients' certificates. A member's name is better proof than its address.
+  tls.allowed_common_names = {keyring::kMemberCommonName};
+  config.peer_skip_client_san_verification = true;
 }
 
 }  // namespace
@@ -132,21 +136,9 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
 void UseKeyringCertificates(Config& config) {
   if (config.keyring.empty()) return;
   const std::string folder = keyring::CertificateFolder(config.data_dir);
-  WarnOfOpenPort(config.client_tls, "etcd", "--cert-file", "--trusted-ca-file", config);
-  WarnOfOpenPort(config.peer_tls, "peer", "--peer-cert-file",
-                 "--peer-trusted-ca-file, with either --peer-cert-allowed-cn or "
-                 "--peer-cert-allowed-hostname",
-                 config);
-  UsePair(config.client_tls, folder + "/etcd");
-  if (config.peer_tls.cert_file.empty() && config.peer_tls.allowed_hostnames.empty() &&
-      config.peer_tls.allowed_common_names.empty()) {
-    // The same authority vouches for clients, who have no business there. Where a member connects
-    // from says less than that.
-    config.peer_tls.allowed_common_names = {keyring::kMemberCommonName};
-    config.peer_skip_client_san_verification = true;
-  }
-  UsePair(config.peer_tls, folder + "/etcd");
-  UsePair(config.api.tls, folder + "/kubernetes");
+  config.client_keeps_keyring_ca = UsePair(config.client_tls, folder + "/etcd");
+  UsePeerPair(config, folder + "/etcd");
+  config.api_keeps_keyring_ca = UsePair(config.api.tls, folder + "/kubernetes");
   ApiConfig& api = config.api;
   if (api.kubelet_client_certificate.empty()) {
     api.kubelet_client_certificate = folder + "/kubelet-client.crt";

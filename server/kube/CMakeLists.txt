@@ -158,6 +158,7 @@ pintle_sources(pintle_kube
     storage/encryption/kms_envelope.cc
     storage/encryption/kms_plugin.cc
     storage/feature_levels.cc
+    storage/store_owner.cc
     webhook/egress_selector.cc
     admission/amounts.cc
     admission/certificate_requests.cc

@@ -20,6 +20,7 @@
 namespace pintle::server::kube {
 namespace {
 
+void RejectForeignStore(const PassPtr& pass);
 void AwaitNodeGraph(const PassPtr& pass);
 void AwaitDefaultRoles(const PassPtr& pass);
 void Authorize(const PassPtr& pass);
@@ -32,6 +33,7 @@ constexpr Filter kFilters[] = {
     Resolve,
     HoldBody,
     AwaitServing,
+    RejectForeignStore,
     Authenticate,
     NoteRequester,
     NoteLegacyToken,
@@ -58,6 +60,14 @@ constexpr Filter kFilters[] = {
 // After a wait (Rechecks).
 constexpr Filter kFullRecheck[] = {Authenticate, Impersonate, AuthorizeAgain};
 constexpr Filter kAuthorizationRecheck[] = {AuthorizeAgain};
+
+// Before authentication, which would trust the other server's tokens and role bindings.
+void RejectForeignStore(const PassPtr& pass) {
+  Call& call = *pass->call;
+  if (call.request.path.starts_with("/api") && call.face.store.IsForeign())
+    return call.Fail(ServiceUnavailable(kForeignStoreMessage));
+  Continue(pass);
+}
 
 // Its Secret gets today's date, for which the request does not wait.
 void NoteLegacyToken(const PassPtr& pass) {

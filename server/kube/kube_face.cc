@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_list.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/admission/image_policy.h"
@@ -185,7 +186,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember&
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
-  auto store = std::make_unique<Store>(member, options.encryption);
+  auto store = std::make_unique<Store>(member, options.encryption, options.is_implied);
   PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, store.get()));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
@@ -211,12 +212,13 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
 }
 
 absl::Status KubeFace::Check(const KubeOptions& options) {
-  PINTLE_RETURN_IF_ERROR(AddressesOf(options, nullptr).status());
-  PINTLE_RETURN_IF_ERROR(PluginsOf(options).status());
-  PINTLE_RETURN_IF_ERROR(ServedResources(options.runtime_config).status());
+  absl::Status errors = AddressesOf(options, nullptr).status();
+  base::AddErrors(errors, PluginsOf(options).status());
+  base::AddErrors(errors, ServedResources(options.runtime_config).status());
   for (const auto& [plugin, directory] : options.admission.manifest_directories)
-    PINTLE_RETURN_IF_ERROR(StaticManifests::Read(plugin, directory).status());
-  return NodeClients::Create(options.kubelet).status();
+    base::AddErrors(errors, StaticManifests::Read(plugin, directory).status());
+  base::AddErrors(errors, NodeClients::Create(options.kubelet).status());
+  return errors;
 }
 
 KubeFace::KubeFace(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -193,8 +193,8 @@ class LocalMember {
   // The version, "3.6.0", that operators want to go back to (kDowngrade); empty: none.
   virtual std::string downgrade_target() const = 0;
   virtual uint32_t feature_level() const = 0;  // the cluster's (feature_level.h)
-  // The highest level that every member knows, as far as they have said; during a downgrade, the
-  // cluster's. Unlike that, it can fall.
+  // The highest level that every member knows, as far as they have said. Unlike the cluster's, it
+  // can fall, and an enabled downgrade does not hold it back.
   virtual uint32_t shared_feature_level() const { return feature_level(); }
   // This member is a learner, also to clients: it answers few of them.
   virtual bool is_learner() const = 0;

@@ -11,6 +11,7 @@ pintle_sources(pintle_server
     listeners.cc
     membership.cc
     notify.cc
+    port_guards.cc
     reloader.cc
     request_log.cc
     start_progress.cc

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/advice.h"
+#include "base/error_list.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/config/api_urls.h"
@@ -75,6 +77,21 @@ absl::Status SetAuthorization(const Config& config, kube::KubeOptions& options) 
   return absl::OkStatus();
 }
 
+// As CheckApiUrls does for --api-authorization-mode, which it can see without reading a file.
+absl::Status CheckAnonymousAccess(const Config& config, const kube::KubeOptions& options) {
+  using Type = kube::AuthorizerOptions::Type;
+  if (config.api.authorization_config.empty() || config.api.insecure ||
+      std::ranges::all_of(config.api_listen_urls, IsLoopback) ||
+      !options.authentication.AllowsAnonymous("/api") ||
+      std::ranges::count(options.authorizers, Type::kAlwaysAllow, &kube::AuthorizerOptions::type) ==
+          0)
+    return absl::OkStatus();
+  return OfFlag("authorization-config", config.api.authorization_config,
+                base::WithAdvice(absl::FailedPreconditionError(
+                                     "AlwaysAllow would give anonymous requests full access"),
+                                 "remove that authorizer, or turn off anonymous access"));
+}
+
 absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
   std::vector<std::string>& enabled = options.enabled_admission_plugins =
       api.enabled_admission_plugins;
@@ -104,12 +121,15 @@ absl::Status SetAdmission(const ApiConfig& api, kube::KubeOptions& options) {
                 kube::ReadAdmissionConfig({path, api.host_paths}, is_on, options.admission));
 }
 
+absl::Status SetAuditPolicy(const ApiConfig& api, kube::KubeOptions& options) {
+  if (api.audit_policy_file.empty()) return absl::OkStatus();
+  absl::StatusOr<kube::AuditPolicy> policy = kube::AuditPolicy::Read(api.audit_policy_file);
+  PINTLE_RETURN_IF_ERROR(OfFlag("audit-policy-file", api.audit_policy_file, policy.status()));
+  options.audit_policy = std::make_shared<const kube::AuditPolicy>(*std::move(policy));
+  return absl::OkStatus();
+}
+
 absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
-  if (!api.audit_policy_file.empty()) {
-    absl::StatusOr<kube::AuditPolicy> policy = kube::AuditPolicy::Read(api.audit_policy_file);
-    PINTLE_RETURN_IF_ERROR(OfFlag("audit-policy-file", api.audit_policy_file, policy.status()));
-    options.audit_policy = std::make_shared<const kube::AuditPolicy>(*std::move(policy));
-  }
   if (!api.audit_log_path.empty()) {
     PINTLE_ASSIGN_OR_RETURN(options.audit,
                             AuditFile::Open(api.audit_log_path, api.audit_log_rotation));
@@ -137,12 +157,43 @@ absl::Status SetAudit(const ApiConfig& api, kube::KubeOptions& options) {
   return absl::OkStatus();
 }
 
+absl::Status SetTokenWebhook(const ApiConfig& api, const kube::EgressSelector& egress,
+                             kube::AuthenticationOptions& options) {
+  if (api.token_webhook.config_file.empty()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(
+      options.token_webhook,
+      WebhookOf(api, egress, "authentication-token-webhook-config-file", api.token_webhook));
+  options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
+  return absl::OkStatus();
+}
+
+absl::Status SetIssuers(const ApiConfig& api, const kube::EgressSelector& egress,
+                        kube::AuthenticationOptions& options) {
+  if (!api.oidc.issuer_url.empty()) {
+    options.oidc.push_back(api.oidc);
+    if (!api.oidc_signing_algs.empty())
+      options.oidc.back().signing_algorithms = api.oidc_signing_algs;
+  }
+  if (api.authentication_config.empty()) return absl::OkStatus();
+  if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
+  PINTLE_RETURN_IF_ERROR(
+      OfFlag("authentication-config", api.authentication_config,
+             kube::ReadAuthenticationConfig(api.authentication_config, options)));
+  for (kube::OidcOptions& issuer : options.oidc) {
+    if (issuer.egress_selector_type.empty()) continue;
+    if (api.egress_selector_config_file.empty())
+      return absl::FailedPreconditionError(
+          "issuer.egressSelectorType needs --api-egress-selector-config-file");
+    issuer.proxy = issuer.egress_selector_type == "cluster" ? egress.cluster : egress.control_plane;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status) {
-  if (status.ok()) return status;
-  return absl::FailedPreconditionError(
-      absl::StrCat("--api-", flag, "=", path, ": ", status.message()));
+  return base::RewordErrors(status, absl::StatusCode::kFailedPrecondition,
+                            absl::StrCat("--api-", flag, "=", path, ": "));
 }
 
 absl::StatusOr<std::vector<kube::AuthorizerOptions>> ReadAuthorizers(
@@ -171,45 +222,28 @@ absl::Status SetAuthentication(const ApiConfig& api, const kube::EgressSelector&
         {&api.requestheader_extra_headers_prefix, &proxy.extra_header_prefixes}}) {
     if (!given->empty() || api.is_from_kube_apiserver) *headers = *given;
   }
-  if (!api.token_webhook.config_file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(
-        options.token_webhook,
-        WebhookOf(api, egress, "authentication-token-webhook-config-file", api.token_webhook));
-    options.token_webhook->negative_ttl = options.token_webhook->positive_ttl;
-  }
-  if (!api.oidc.issuer_url.empty()) {
-    options.oidc.push_back(api.oidc);
-    if (!api.oidc_signing_algs.empty())
-      options.oidc.back().signing_algorithms = api.oidc_signing_algs;
-  }
-  if (api.authentication_config.empty()) return absl::OkStatus();
-  if (!options.oidc.empty()) return Excludes("authentication-config", "oidc-*");
-  PINTLE_RETURN_IF_ERROR(
-      OfFlag("authentication-config", api.authentication_config,
-             kube::ReadAuthenticationConfig(api.authentication_config, options)));
-  for (kube::OidcOptions& issuer : options.oidc) {
-    if (issuer.egress_selector_type.empty()) continue;
-    if (api.egress_selector_config_file.empty())
-      return absl::FailedPreconditionError(
-          "issuer.egressSelectorType needs --api-egress-selector-config-file");
-    issuer.proxy = issuer.egress_selector_type == "cluster" ? egress.cluster : egress.control_plane;
-  }
-  return absl::OkStatus();
+  absl::Status errors = SetTokenWebhook(api, egress, options);
+  base::AddErrors(errors, SetIssuers(api, egress, options));
+  return errors;
 }
 
 absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) {
   options.authentication.enabled = KnowsUsers(config);
   options.has_own_roles = !config.api.is_from_kube_apiserver;
+  absl::Status errors;
   if (const std::string& path = config.api.egress_selector_config_file; !path.empty()) {
     absl::StatusOr<kube::EgressSelector> egress =
         kube::EgressSelector::Read({path, config.api.host_paths});
-    PINTLE_RETURN_IF_ERROR(OfFlag("egress-selector-config-file", path, egress.status()));
-    options.egress = *std::move(egress);
+    errors = OfFlag("egress-selector-config-file", path, egress.status());
+    if (egress.ok()) options.egress = *std::move(egress);
   }
-  PINTLE_RETURN_IF_ERROR(SetAuthentication(config.api, options.egress, options.authentication));
-  PINTLE_RETURN_IF_ERROR(SetAuthorization(config, options));
-  PINTLE_RETURN_IF_ERROR(SetAdmission(config.api, options));
-  return SetAudit(config.api, options);
+  base::AddErrors(errors, SetAuthentication(config.api, options.egress, options.authentication));
+  base::AddErrors(errors, SetAuthorization(config, options));
+  base::AddErrors(errors, CheckAnonymousAccess(config, options));
+  base::AddErrors(errors, SetAdmission(config.api, options));
+  base::AddErrors(errors, SetAuditPolicy(config.api, options));
+  base::AddErrors(errors, SetAudit(config.api, options));
+  return errors;
 }
 
 }  // namespace pintle::server

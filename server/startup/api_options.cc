@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/error_list.h"
 #include "base/line_ends.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
@@ -55,6 +56,13 @@ absl::StatusOr<std::string> ReadTokenFile(const std::string& path) {
   return text;
 }
 
+// So that the other files are still read after an error.
+template <typename Value>
+Value ValueOrNoteError(absl::StatusOr<Value> result, absl::Status& errors) {
+  base::AddErrors(errors, result.status());
+  return result.ok() ? *std::move(result) : Value();
+}
+
 absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   const ApiConfig& api = config.api;
   kube::ServiceAccountOptions options;
@@ -67,12 +75,13 @@ absl::StatusOr<kube::ServiceAccountOptions> AccountsOf(const Config& config) {
   } else if (!api.service_account_signing_key_file.empty()) {
     options.longest = absl::InfiniteDuration();  // only generated keys are ever dropped
   }
-  PINTLE_ASSIGN_OR_RETURN(options.signing_key, ReadKeyFile("service-account-signing-key-file",
-                                                           api.service_account_signing_key_file));
-  for (const std::string& path : api.service_account_key_files) {
-    PINTLE_ASSIGN_OR_RETURN(std::string key, ReadKeyFile("service-account-key-file", path));
-    options.keys.push_back(std::move(key));
-  }
+  absl::Status errors;
+  options.signing_key = ValueOrNoteError(
+      ReadKeyFile("service-account-signing-key-file", api.service_account_signing_key_file),
+      errors);
+  for (const std::string& path : api.service_account_key_files)
+    options.keys.push_back(ValueOrNoteError(ReadKeyFile("service-account-key-file", path), errors));
+  PINTLE_RETURN_IF_ERROR(errors);
   if (!config.keyring.empty()) {
     PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring own, keyring::ReadKeyring(config.keyring));
     for (const keyring::Secrets* secrets : own.trusted()) {
@@ -177,8 +186,8 @@ void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& fa
                  [api, &face] { return RepublishCas(api, *face); });
 }
 
-absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
-  kube::KubeOptions options;
+absl::Status SetKubeOptions(const Config& config, kube::KubeOptions& options) {
+  options.is_implied = !config.keyring.empty() && !config.api_is_requested;
   options.service_cluster_ip_range = config.service_cluster_ip_range;
   options.service_range_is_explicit = config.service_range_is_explicit;
   options.service_node_port_range = config.service_node_port_range;
@@ -202,13 +211,20 @@ absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
   options.compresses_responses = config.api.compresses_responses;
   options.routes_to_endpoints = config.api.enable_aggregator_routing;
   options.flags = config.api.given_flags;
-  PINTLE_ASSIGN_OR_RETURN(options.authentication.service_accounts, AccountsOf(config));
-  PINTLE_ASSIGN_OR_RETURN(options.authentication.static_tokens,
-                          ReadTokenFile(config.api.token_auth_file));
+  absl::Status errors;
+  options.authentication.service_accounts = ValueOrNoteError(AccountsOf(config), errors);
+  options.authentication.static_tokens =
+      ValueOrNoteError(ReadTokenFile(config.api.token_auth_file), errors);
   options.proxy_client_cert_file = config.api.proxy_client_cert_file;
   options.proxy_client_key_file = config.api.proxy_client_key_file;
-  PINTLE_ASSIGN_OR_RETURN(options.published_cas, ReadPublishedCas(config.api));
-  PINTLE_RETURN_IF_ERROR(SetAccessOptions(config, options));
+  options.published_cas = ValueOrNoteError(ReadPublishedCas(config.api), errors);
+  base::AddErrors(errors, SetAccessOptions(config, options));
+  return errors;
+}
+
+absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config) {
+  kube::KubeOptions options;
+  PINTLE_RETURN_IF_ERROR(SetKubeOptions(config, options));
   return options;
 }
 

@@ -12,6 +12,8 @@
 namespace pintle::server {
 
 absl::StatusOr<kube::KubeOptions> KubeOptionsOf(const Config& config);
+// The same, with all that could be read in spite of the errors (base/error_list.h).
+absl::Status SetKubeOptions(const Config& config, kube::KubeOptions& options);
 
 // Makes and renews certificates of the keyring; nothing without one.
 absl::Status KeepCertificates(const Config& config);

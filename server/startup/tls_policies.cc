@@ -10,12 +10,15 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/advice.h"
+#include "base/error_list.h"
 #include "base/line_ends.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/certificates.h"
 #include "net/tls/tls_self_signed.h"
+#include "server/config/api_urls.h"
 #include "server/logging/logging.h"
+#include "server/startup/port_guards.h"
 
 namespace pintle::server {
 namespace {
@@ -183,10 +186,14 @@ absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForPeers(const Config& config) {
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> ForApi(const Config& config) {
   const net::TlsOptions& own = config.api.tls;
   const bool has_own_files = !own.cert_file.empty() || !own.trusted_ca_file.empty();
-  net::TlsOptions options = WithShared(config, has_own_files ? own : config.client_tls);
-  if (has_own_files) {
+  const bool authenticates_itself = has_own_files && !ApiNeedsEtcdCertificate(config);
+  net::TlsOptions options = WithShared(config, authenticates_itself ? own : config.client_tls);
+  if (authenticates_itself) {
     options.ask_for_certificate = true;
     options.proxy_ca_file = config.api.requestheader_client_ca_file;
+  } else if (has_own_files) {
+    options.cert_file = own.cert_file;
+    options.key_file = own.key_file;
   }
   if (!config.api.tls_min_version.empty()) {
     options.min_version = config.api.tls_min_version;
@@ -215,17 +222,22 @@ absl::Status RenewSelfSigned(const Config& config) {
 absl::Status CheckApiTls(const Config& config) { return ForApi(config).status(); }
 
 absl::StatusOr<TlsPolicies> MakeTlsPolicies(const Config& config) {
+  absl::Status errors = CheckKeyringPorts(config);
+  const auto take = [&errors](absl::StatusOr<std::shared_ptr<net::TlsPolicy>> policy) {
+    base::AddErrors(errors, policy.status());
+    return std::move(policy).value_or(nullptr);
+  };
   TlsPolicies policies;
-  PINTLE_ASSIGN_OR_RETURN(policies.clients, ForClients(config));
-  PINTLE_ASSIGN_OR_RETURN(policies.peers, ForPeers(config));
-  policies.api = policies.clients;
-  if (!AnyTls(config.api_listen_urls) || !HasOwnApiTls(config)) return policies;
+  policies.clients = take(ForClients(config));
+  policies.peers = take(ForPeers(config));
+  const bool has_api_policy = AnyTls(config.api_listen_urls) && HasOwnApiTls(config);
   // Not fatal, because such a member still serves etcd clients.
-  if (config.api.tls.cert_file.empty() && config.client_tls.cert_file.empty()) {
+  if (has_api_policy && config.api.tls.cert_file.empty() && config.client_tls.cert_file.empty()) {
     Log(spdlog::level::err, "the Kubernetes API has no certificate, so its TLS handshakes fail",
         {{"advice", "set --api-tls-cert-file and --api-tls-private-key-file"}});
   }
-  PINTLE_ASSIGN_OR_RETURN(policies.api, ForApi(config));
+  policies.api = has_api_policy ? take(ForApi(config)) : policies.clients;
+  PINTLE_RETURN_IF_ERROR(errors);
   return policies;
 }
 

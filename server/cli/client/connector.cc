@@ -6,6 +6,7 @@
 #include "absl/time/clock.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/system_cas.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server::cli {
@@ -78,7 +79,15 @@ absl::Status Connector::UseKeyring(const Installation& installation, const std::
                                    net::TlsOptions& own) {
   // The member's own files may be missing, or expired after a long outage.
   const std::optional<keyring::Keyring>& keyring = installation.keyring;
-  if (!keyring || !keyring::IsMemberCertificate(own.cert_file)) return absl::OkStatus();
+  const bool has_own_certificate = !keyring::IsMemberCertificate(own.cert_file);
+  if (!keyring || (has_own_certificate && !keyring::IsMemberCertificate(own.trusted_ca_file)))
+    return absl::OkStatus();
+  std::string cas = keyring->Bundle(&keyring::Secrets::etcd_authority);
+  // The keyring's CA admits the clients, but has not issued the certificate that the port presents.
+  if (has_own_certificate) {
+    absl::StrAppend(&cas, "\n", base::ReadOrEmpty(own.cert_file), "\n",
+                    base::ReadOrEmpty(base::SystemCaBundle()));
+  }
   const absl::Time now = absl::Now();
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
                           net::MakeCertificate({.common_name = name,
@@ -88,7 +97,7 @@ absl::Status Connector::UseKeyring(const Installation& installation, const std::
                                                &keyring->current.etcd_authority));
   PINTLE_RETURN_IF_ERROR(Keep(pair.certificate, own.cert_file));
   PINTLE_RETURN_IF_ERROR(Keep(pair.key, own.key_file));
-  return Keep(keyring->Bundle(&keyring::Secrets::etcd_authority), own.trusted_ca_file);
+  return Keep(cas, own.trusted_ca_file);
 }
 
 // A path through /proc ends with the member's process, which the command may stop.

@@ -172,6 +172,8 @@ void Bootstrap::Make(net::Executor& executor, int rounds, Finished next) {
 
 void Bootstrap::PlanAndCommit(const StoreView& view, net::Executor& executor, int rounds,
                               Finished next) {
+  if (face_.store.IsForeign()) return next(ServiceUnavailable(kForeignStoreMessage));
+  if (face_.store.LeavesUpkeep(view)) return next(Done{});
   const CasPtr planned = cas();
   const bool can_compare = CanReadPublishedCas(view);
   std::vector<StoreTxn> txns = Plan(view, planned);

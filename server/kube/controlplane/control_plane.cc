@@ -24,7 +24,7 @@ void KeepNodeGraph(FaceContext& face, net::Executor& executor) {
 ControlPlane::ControlPlane(FaceContext& face) : face_(face), runner_(face.store, Tasks()) {}
 
 std::vector<Task> ControlPlane::Tasks() {
-  return {
+  std::vector<Task> tasks = {
       OnceInUse([this](const RoundPtr& round) { bootstrap_.Run(round); }),
       OnceInUse([this](const RoundPtr& round) { addresses_.Run(round); }),
       OnceInUse([this](const RoundPtr& round) { face_.address_repair.RunIfDue(round); }),
@@ -41,9 +41,18 @@ std::vector<Task> ControlPlane::Tasks() {
            CleanUpDefinition(face_.store, std::move(name), round);
        }},
       {kTaskInterval, [this](const RoundPtr&) { face_.kinds.RetryRejectedNames(); }},
-      OnceInUse([this](const RoundPtr& round) { KeepNodeGraph(face_, round->executor); }),
-      {IndexSet::kSweepInterval, [this](const RoundPtr&) { face_.indexes->Sweep(); }},
   };
+  for (Task& task : tasks) {
+    task.run = [this, run = std::move(task.run)](const RoundPtr& round) mutable {
+      if (!face_.store.LeavesUpkeep(face_.store.view())) run(round);
+    };
+  }
+  // These write nothing.
+  tasks.push_back(OnceInUse([this](const RoundPtr& round) {
+    if (!face_.store.IsForeign()) KeepNodeGraph(face_, round->executor);
+  }));
+  tasks.push_back({IndexSet::kSweepInterval, [this](const RoundPtr&) { face_.indexes->Sweep(); }});
+  return tasks;
 }
 
 Task ControlPlane::OnceInUse(std::function<void(const RoundPtr&)> run) {

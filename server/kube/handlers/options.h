@@ -78,7 +78,8 @@ struct KubeOptions {
   bool records_authors = false;    // in the log, for the archive
   // For the past: it serves only what is stored, has no background tasks and calls no other server.
   bool is_read_only = false;
-  bool routes_to_endpoints = false;            // callee_client.h
+  bool is_implied = false;           // by a keyring, and not asked for (storage/store_owner.h)
+  bool routes_to_endpoints = false;  // callee_client.h
   std::map<std::string, std::string> flags{};  // for /flagz
   absl::Duration bookmark_interval = absl::Minutes(1);
   // After an event a watch rests for so long; what comes meanwhile leaves in one piece.

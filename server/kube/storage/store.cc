@@ -54,6 +54,10 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
 }
 
 void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author) {
+  if (IsForeign()) {
+    if (done != nullptr) done(absl::UnavailableError(kForeignStoreMessage));
+    return;
+  }
   const Encryption::RulesPtr rules = encryption_ == nullptr ? nullptr : encryption_->rules();
   for (const StoreTxn::Put& put : txn.puts) {
     if (rules != nullptr && rules->For(put.key) != nullptr) continue;

@@ -15,6 +15,7 @@
 #include "net/io/executor.h"
 #include "server/kube/storage/decrypted_subscription.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
+#include "server/kube/storage/store_owner.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
 #include "server/replica/member_state.h"
@@ -40,8 +41,9 @@ class Store {
   using StatusCallback = absl::AnyInvocable<void(absl::Status)>;
 
   // `member` outlives this. `encryption` may be null.
-  Store(replica::LocalMember& member, std::shared_ptr<const Encryption> encryption)
-      : member_(member), encryption_(std::move(encryption)) {}
+  Store(replica::LocalMember& member, std::shared_ptr<const Encryption> encryption,
+        bool is_api_implied = false)
+      : member_(member), encryption_(std::move(encryption)), owner_(is_api_implied) {}
 
   // This member's newest view, which may be behind. StoreView::At reads the past.
   StoreView view() const;
@@ -62,6 +64,10 @@ class Store {
   void Compact(int64_t revision, StatusCallback done);
   // For reads that no request waits for. Dropped when the member stops first.
   void RunInBackground(std::function<void()> work);
+
+  // --- Other API servers, as in StoreOwner. Commit fails on a foreign store.
+  bool IsForeign() { return owner_.may_be_foreign() && owner_.IsForeign(view()); }
+  bool LeavesUpkeep(const StoreView& seen) { return owner_.LeavesUpkeep(seen); }
 
   // --- KMS (encryption/kms_plugin.h)
   bool uses_kms() const;
@@ -88,6 +94,7 @@ class Store {
   replica::LocalMember& member_;
   const std::shared_ptr<const Encryption> encryption_;
   PlaintextGuard plaintext_guard_;
+  StoreOwner owner_;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

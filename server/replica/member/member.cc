@@ -182,7 +182,6 @@ int64_t Member::min_lease_ttl_seconds() const {
 
 uint32_t Member::shared_feature_level() const {
   const auto list = cluster_.list();
-  if (!cluster_.downgrade_target().empty()) return list->feature_level;
   uint32_t level = options_->feature_level;
   for (const ClusterMember& member : list->members) {
     if (member.feature_level != 0) level = std::min(level, member.feature_level);
