@@ -56,7 +56,8 @@ initial-cluster: default=http://localhost:2380
 # This member's keyring from `pintle certs`. It replaces the URL, membership and TLS settings above: remove them.
 #keyring: /etc/pintle/keyring                   # example
 
-# The Kubernetes API. A keyring enables it on port 6443. This example serves it to all local users, without authentication.
+# The Kubernetes API. A keyring enables it on port 6443, except on the store of a kube-apiserver.
+# This example serves it to all local users, without authentication.
 #api-listen-url: http://127.0.0.1:6443          # example
 
 # API audit log, disabled unless a path is set. Files rotate at 100 MB; without maxbackup all are kept.

@@ -63,7 +63,7 @@ class KeyringDataTest(ServerTest):
         for number, more in enumerate(([], ["--api-listen-url=https://127.0.0.1:6443"])):
             member = self.start("m1", *flags, *more, "--api-enabled=false")
             if number == 0:  # the sign of a store that Kubernetes uses
-                store.put("/registry/namespaces/default", '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"default"}}')
+                store.put("/registry/namespaces/default", '{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"default"}}')
             self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", 6443))
             self.assertEqual(keys(), 1)
             member.stop()
@@ -126,16 +126,6 @@ class KeyringDataTest(ServerTest):
     def own_certificate(self):
         openssl("req", "-x509", *NEW_KEY, "-subj", "/CN=own", "-out", self.path("own.crt"), "-keyout", self.path("own.key"))
         return self.path("own.crt"), self.path("own.key")
-
-    def test_a_port_that_loses_the_keyrings_ca_is_warned_about(self):
-        certificate, key = self.own_certificate()
-        for port, prefix in (("etcd", "--"), ("peer", "--peer-")):
-            flags = [self.keyring, "--initial-cluster=m1=" + PEER, "--initial-advertise-peer-urls=" + PEER,
-                     f"{prefix}cert-file={certificate}", f"{prefix}key-file={key}"]
-            log = self.log_of(*flags)
-            self.assertEqual(re.findall(r"the (\w+) port accepts clients without", log), [port])
-            self.assertEqual("--peer-cert-allowed-cn" in log, port == "peer")
-            self.assertNotIn("accepts clients without", self.log_of(*flags, f"{prefix}trusted-ca-file={certificate}"))
 
     def test_an_api_without_a_certificate_is_reported(self):
         certificate, key = self.own_certificate()

@@ -32,7 +32,8 @@ class ForeignStoreTest(unittest.TestCase):
     def setUp(self):
         self.directory = temporary_directory(self.addCleanup)
         self.keyring = f"--keyring={self.directory}/m1.keyring"
-        for flags in (["m1=" + HOST], [self.keyring, "--etcd-client=client"], [self.keyring, "--user=admin", "--group=system:masters"]):
+        for flags in (["m1=" + HOST], [self.keyring, "--etcd-client=client"],
+                      [self.keyring, "--user=admin", "--group=system:masters"]):
             pintle("certs", *flags, cwd=self.directory)
         self.store = Gateway(ETCD, issued_tls(self.directory + "/client"))
         self.member = Process("m1", self.directory, [])
