@@ -137,4 +137,8 @@ pintle_sources(pintle_server
     undo/versions/past_objects.cc
     undo/versions/undo_scope.cc
     undo/versions/undo_start.cc
-    upgrade/upgrade_command.cc)
+    upgrade/differences.cc
+    upgrade/member_check.cc
+    upgrade/store_probe.cc
+    upgrade/upgrade_command.cc
+    upgrade/workload_check.cc)

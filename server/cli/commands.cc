@@ -137,9 +137,10 @@ constexpr Command kCommands[] = {
      "It keeps all writes. Stop all members first, then run it on each."},
     {"upgrade", nullptr, 0, "Check a cluster before its upgrade to this release"},
     {"upgrade check", UpgradeCheckCommand, kFindsMember | kAnyMember | kBadInputFails,
-     "List the workloads whose pods or claims this release would reject",
+     "List the settings, files and workloads that this release rejects or reads differently",
      "\n--kubeconfig admin.kubeconfig",
-     "Run it with the new binary while the cluster still runs the old release. It only reads.",
+     "Run it with the new binary on every member's machine, before you restart that member. It "
+     "only reads.",
      "0 none, 1 some or failure, 2 usage error"},
     {"downgrade", DowngradeCommand, kOnFiles | kMakesChanges,
      "Convert a stopped member's store for release 1.0.0", "--data-dir /var/lib/pintle",

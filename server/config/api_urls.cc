@@ -21,6 +21,10 @@ bool IsLoopback(const Url& url) {
          absl::StartsWith(url.host, "127.");
 }
 
+bool HasImpliedApi(const Config& config) {
+  return !config.keyring.empty() && !config.api_is_requested;
+}
+
 bool KnowsUsers(const Config& config) {
   const ApiConfig& api = config.api;
   return !config.keyring.empty() || !api.tls.trusted_ca_file.empty() ||

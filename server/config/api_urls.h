@@ -9,6 +9,9 @@ namespace pintle::server {
 
 bool IsLoopback(const Url& url);
 
+// By a keyring alone: no setting asks for it.
+bool HasImpliedApi(const Config& config);
+
 // Whether anything says who the API's users are. Without that it serves everybody.
 bool KnowsUsers(const Config& config);
 

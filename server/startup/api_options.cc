@@ -11,6 +11,7 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
+#include "server/config/api_urls.h"
 #include "server/config/default_host.h"
 #include "server/crypto/public_keys.h"
 #include "server/keyring/keyring.h"
@@ -187,7 +188,7 @@ void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& fa
 }
 
 absl::Status SetKubeOptions(const Config& config, kube::KubeOptions& options) {
-  options.is_implied = !config.keyring.empty() && !config.api_is_requested;
+  options.is_implied = HasImpliedApi(config);
   options.service_cluster_ip_range = config.service_cluster_ip_range;
   options.service_range_is_explicit = config.service_range_is_explicit;
   options.service_node_port_range = config.service_node_port_range;

@@ -163,6 +163,16 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(self.get("greeting"), "hello")
         self.assertIn("\nauto-compaction-retention: 1h\n", self.machine.run("cat /etc/pintle/pintle.yaml"))
 
+    def test_06_upgrade_does_not_restart_a_member_that_fails_the_check(self) -> None:
+        before = self.show("MainPID")
+        said = self.machine.run("cp /etc/pintle/pintle.yaml good.yaml; echo 'election-timeout: 1' >>/etc/pintle/pintle.yaml\n"
+                                "! dpkg --force-confold --install pintle_*.deb 2>&1")
+        self.assertRegex(said, "(?s)rejected: --election-timeout.*dpkg --configure pintle")
+        self.assertEqual(self.show("MainPID"), before)
+        self.machine.run("cat good.yaml >/etc/pintle/pintle.yaml; rm good.yaml; dpkg --configure pintle")
+        self.assertNotIn(self.show("MainPID"), ("0", before))
+        self.assertEqual(self.get("greeting"), "hello")
+
     def test_06_upgrade_is_undone_by_an_older_package(self) -> None:
         """The older package has this build's binary, so its start converts the store again."""
         def stores() -> list[str]:

@@ -38,12 +38,8 @@ void ResolvePaths(Config& config, PathResolver resolve, PathResolver resolve_for
   for (std::string* path : paths) {
     if (!path->empty()) *path = resolve_for_archive(*path);
   }
-  paths = {&config.data_dir, &config.wal_dir, &config.keyring,
-           &config.api.encryption_provider_config};
-  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &config.api.tls}) {
-    paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
-                               &tls->client_key_file, &tls->trusted_ca_file});
-  }
+  paths = FileSettingsOf(config);
+  paths.insert(paths.end(), {&config.data_dir, &config.wal_dir});
   for (std::string* path : paths) {
     if (!path->empty()) *path = resolve(*path);
   }
@@ -55,9 +51,9 @@ absl::Status AddKeyring(Installation& installation) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Installation> OfLaunch(Launch launch) {
-  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
-                          ParseCommandLine(launch.arguments, launch.environment));
+absl::StatusOr<Installation> OfLaunch(const MemberHints& hints, Launch launch) {
+  auto [invocation, errors] = ReviewCommandLine(launch.arguments, launch.environment);
+  if (!hints.may_be_invalid) PINTLE_RETURN_IF_ERROR(errors);
   if (invocation.kind != Invocation::Kind::kServe)
     return absl::InvalidArgumentError("--help and --version are not settings of a member");
   Installation installation{.config = std::move(invocation.config),
@@ -66,44 +62,57 @@ absl::StatusOr<Installation> OfLaunch(Launch launch) {
   const std::filesystem::path directory = installation.launch.directory;
   const auto resolve = [&](const std::string& path) { return directory / path; };
   ResolvePaths(installation.config, resolve, resolve);
-  PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
+  if (!hints.may_be_invalid) PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
   return installation;
 }
 
-absl::StatusOr<Installation> OfSupervisor(const SupervisorPtr& supervisor) {
+// Its settings may not even tell its data directory.
+absl::StatusOr<Installation> OfInvalidProcess(const MemberHints& hints, MemberProcess process) {
+  PINTLE_ASSIGN_OR_RETURN(Launch launch, process.ReadLaunch());
+  PINTLE_ASSIGN_OR_RETURN(Installation installation, OfLaunch(hints, std::move(launch)));
+  installation.config.data_dir = process.Resolve(process.data_dir);
+  installation.supervisor = SupervisorOf(process);
+  installation.process = std::make_shared<const MemberProcess>(std::move(process));
+  return installation;
+}
+
+absl::StatusOr<Installation> OfSupervisor(const MemberHints& hints,
+                                          const SupervisorPtr& supervisor) {
   PINTLE_ASSIGN_OR_RETURN(Launch launch, supervisor->ReadLaunch());
-  PINTLE_ASSIGN_OR_RETURN(Installation installation, OfLaunch(std::move(launch)));
+  PINTLE_ASSIGN_OR_RETURN(Installation installation, OfLaunch(hints, std::move(launch)));
   installation.supervisor = supervisor;
   return installation;
 }
 
-absl::StatusOr<Installation> OfFile(const std::string& path) {
-  return OfLaunch({.arguments = {"--config-file=" + path}});
+absl::StatusOr<Installation> OfFile(const MemberHints& hints, const std::string& path) {
+  return OfLaunch(hints, {.arguments = {"--config-file=" + path}});
 }
 
-absl::StatusOr<Installation> Packaged() {
-  absl::StatusOr<Installation> unit = OfSupervisor(SystemdUnit(kPackagedUnit));
+absl::StatusOr<Installation> Packaged(const MemberHints& hints) {
+  absl::StatusOr<Installation> unit = OfSupervisor(hints, SystemdUnit(kPackagedUnit));
   if (!absl::IsNotFound(unit.status())) return unit;
-  if (access(kPackagedConfig, F_OK) == 0) return OfFile(kPackagedConfig);
+  if (access(kPackagedConfig, F_OK) == 0) return OfFile(hints, kPackagedConfig);
   return base::WithAdvice(absl::NotFoundError("found no member's configuration on this machine"),
                           kHowToName);
 }
 
-Installations Running() {
+Installations Running(const MemberHints& hints) {
   Installations found;
   for (MemberProcess& process : MemberProcess::All()) {
     if (process.is_etcd) continue;
-    if (auto each = InstallationOf(std::move(process)); each.ok())
-      found.push_back(*std::move(each));
+    absl::StatusOr<Installation> each = hints.may_be_invalid
+                                            ? OfInvalidProcess(hints, std::move(process))
+                                            : InstallationOf(std::move(process));
+    if (each.ok()) found.push_back(*std::move(each));
   }
   return found;
 }
 
 // The copy of etcd's supervisor outlives a rollback, and kubeadm's manifest may run either program.
-Installations MigratedBySupervisor() {
+Installations MigratedBySupervisor(const MemberHints& hints) {
   Installations found;
   for (const SupervisorPtr& supervisor : SupervisorsOfMigrations()) {
-    absl::StatusOr<Installation> each = OfSupervisor(supervisor);
+    absl::StatusOr<Installation> each = OfSupervisor(hints, supervisor);
     if (each.ok() && LayoutOf(each->config).kind != storage::DataKind::kEtcd)
       found.push_back(*std::move(each));
   }
@@ -150,11 +159,11 @@ absl::StatusOr<Installation> OneOf(const Installations& members, const MemberHin
 }
 
 absl::StatusOr<Installation> Discover(const MemberHints& hints) {
-  absl::StatusOr<Installation> packaged = Packaged();
+  absl::StatusOr<Installation> packaged = Packaged(hints);
   const auto is_packaged = [&](const Installation& each) {
     return packaged.ok() && HasSameData(each, *packaged);
   };
-  Installations running = Running();
+  Installations running = Running(hints);
   const bool by_endpoint =
       hints.any_of_cluster && std::ranges::any_of(running, IsEndpointOfEnvironment);
   if (by_endpoint) std::erase_if(running, std::not_fn(IsEndpointOfEnvironment));
@@ -168,7 +177,7 @@ absl::StatusOr<Installation> Discover(const MemberHints& hints) {
     const auto process = std::ranges::find_if(running, is_same);
     migrated.push_back(process == running.end() ? each : *process);
   };
-  for (const Installation& each : MigratedBySupervisor()) add(each);
+  for (const Installation& each : MigratedBySupervisor(hints)) add(each);
   for (const Installation& each : running) {
     if (LayoutOf(each.config).kind == storage::DataKind::kMigrated) add(each);
   }
@@ -182,35 +191,37 @@ absl::StatusOr<Installation> Discover(const MemberHints& hints) {
   return OneOf(running, hints);
 }
 
-Installations KnownMembers() {
-  Installations known = Running();
-  if (absl::StatusOr<Installation> packaged = Packaged(); packaged.ok())
+Installations KnownMembers(const MemberHints& hints) {
+  Installations known = Running(hints);
+  if (absl::StatusOr<Installation> packaged = Packaged(hints); packaged.ok())
     known.push_back(*std::move(packaged));
-  for (Installation& each : MigratedBySupervisor()) known.push_back(std::move(each));
+  for (Installation& each : MigratedBySupervisor(hints)) known.push_back(std::move(each));
   return known;
 }
 
-absl::StatusOr<Installation> WithDataDir(const std::string& path) {
-  for (Installation& each : KnownMembers()) {
+absl::StatusOr<Installation> WithDataDir(const MemberHints& hints, const std::string& path) {
+  for (Installation& each : KnownMembers(hints)) {
     if (IsSameFile(each.config.data_dir, path)) return std::move(each);
   }
   return Obstacle("no member runs in " + path + ", so its settings are unknown", kHowToName);
 }
 
 // The file names the settings, but not what runs the member with them.
-absl::StatusOr<Installation> WithConfigFile(const std::string& path) {
-  for (Installation& each : KnownMembers()) {
-    if (each.supervisor != nullptr && IsSameFile(each.config_file, path)) return std::move(each);
+absl::StatusOr<Installation> WithConfigFile(const MemberHints& hints, const std::string& path) {
+  for (Installation& each : KnownMembers(hints)) {
+    // A check of the settings also needs the directory and the variables of a bare process.
+    if ((each.supervisor != nullptr || hints.may_be_invalid) && IsSameFile(each.config_file, path))
+      return std::move(each);
   }
-  return OfFile(path);
+  return OfFile(hints, path);
 }
 
 // After a migration, etcd's unit still describes the member, but its copy runs it.
-absl::StatusOr<Installation> OfNamedSupervisor(const std::string& name) {
+absl::StatusOr<Installation> OfNamedSupervisor(const MemberHints& hints, const std::string& name) {
   const SupervisorPtr named = SupervisorNamed(name);
   const std::vector<std::string> copies = CopiedUnits();
   const auto copy = std::ranges::find(copies, "pintle-" + named->name());
-  return OfSupervisor(copy == copies.end() ? named : SystemdUnit(*copy));
+  return OfSupervisor(hints, copy == copies.end() ? named : SystemdUnit(*copy));
 }
 
 bool DescribesMember(const std::string& variable) {
@@ -222,6 +233,41 @@ bool DescribesMember(const std::string& variable) {
 
 }  // namespace
 
+std::vector<std::string*> FileSettingsOf(Config& config) {
+  ApiConfig& api = config.api;
+  std::vector<std::string*> paths = {&config.keyring,
+                                     &api.encryption_provider_config,
+                                     &api.proxy_client_cert_file,
+                                     &api.proxy_client_key_file,
+                                     &api.requestheader_client_ca_file,
+                                     &api.kubelet_client_certificate,
+                                     &api.kubelet_client_key,
+                                     &api.kubelet_certificate_authority,
+                                     &api.authorization_config,
+                                     &api.authentication_config,
+                                     &api.authorization_webhook.config_file,
+                                     &api.token_webhook.config_file,
+                                     &api.token_auth_file,
+                                     &api.service_account_signing_key_file,
+                                     &api.admission_control_config_file,
+                                     &api.audit_policy_file,
+                                     &api.audit_webhook_config_file,
+                                     &api.egress_selector_config_file,
+                                     &api.oidc.ca_file};
+  for (std::string& path : api.service_account_key_files) paths.push_back(&path);
+  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &api.tls}) {
+    paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
+                               &tls->client_key_file, &tls->trusted_ca_file, &tls->crl_file});
+  }
+  return paths;
+}
+
+void ResolvePathsIn(const MemberProcess& process, Config& config) {
+  ResolvePaths(
+      config, [&](const std::string& path) { return process.Resolve(path); },
+      [&](const std::string& path) { return process.ResolveOnMount(path); });
+}
+
 absl::StatusOr<Config> Installation::With(const keyring::Keyring& next) const {
   PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
                           ParseCommandLine(launch.arguments, launch.environment, nullptr, &next));
@@ -232,13 +278,13 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {
   const std::vector<std::string> environment = base::ProcessEnvironment();
   if (!hints.member_flags.empty() && !hints.data_dir.empty())
     return absl::InvalidArgumentError("put --data-dir after `--`, with the member's other flags");
-  if (!hints.member_flags.empty()) return OfLaunch({hints.member_flags, environment});
-  if (!hints.config_file.empty()) return WithConfigFile(hints.config_file);
-  if (!hints.keyring.empty()) return OfLaunch({.arguments = {"--keyring=" + hints.keyring}});
-  if (!hints.supervisor.empty()) return OfNamedSupervisor(hints.supervisor);
-  if (!hints.data_dir.empty()) return WithDataDir(hints.data_dir);
-  if (std::ranges::any_of(environment, DescribesMember)) return OfLaunch({{}, environment});
-  return hints.is_to_be_run ? Packaged() : Discover(hints);
+  if (!hints.member_flags.empty()) return OfLaunch(hints, {hints.member_flags, environment});
+  if (!hints.config_file.empty()) return WithConfigFile(hints, hints.config_file);
+  if (!hints.keyring.empty()) return OfLaunch(hints, {.arguments = {"--keyring=" + hints.keyring}});
+  if (!hints.supervisor.empty()) return OfNamedSupervisor(hints, hints.supervisor);
+  if (!hints.data_dir.empty()) return WithDataDir(hints, hints.data_dir);
+  if (std::ranges::any_of(environment, DescribesMember)) return OfLaunch(hints, {{}, environment});
+  return hints.is_to_be_run ? Packaged(hints) : Discover(hints);
 }
 
 absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
@@ -246,9 +292,7 @@ absl::StatusOr<Installation> InstallationOf(MemberProcess process) {
   PINTLE_ASSIGN_OR_RETURN(installation.launch, process.ReadLaunch());
   PINTLE_ASSIGN_OR_RETURN(installation.config, process.ReadConfig());
   installation.config_file = ConfigFileIn(installation.launch);
-  ResolvePaths(
-      installation.config, [&](const std::string& path) { return process.Resolve(path); },
-      [&](const std::string& path) { return process.ResolveOnMount(path); });
+  ResolvePathsIn(process, installation.config);
   PINTLE_RETURN_IF_ERROR(AddKeyring(installation));
   installation.supervisor = SupervisorOf(process);
   installation.process = std::make_shared<const MemberProcess>(std::move(process));

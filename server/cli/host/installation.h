@@ -28,7 +28,8 @@ struct MemberHints {
   // The command is about the cluster, so any of its members will do. ETCDCTL_ENDPOINTS chooses
   // among those that run.
   bool any_of_cluster = false;
-  bool by_data_dir = true;  // false: the command's --data-dir means something else
+  bool may_be_invalid = false;  // a member whose settings have errors is found too
+  bool by_data_dir = true;      // false: the command's --data-dir means something else
 
   bool names_one() const {
     return !member_flags.empty() || !(config_file + keyring + supervisor + data_dir).empty();
@@ -58,5 +59,10 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints);
 
 // Of a running etcd or Pintle.
 absl::StatusOr<Installation> InstallationOf(MemberProcess process);
+
+// The settings that name a file which the member reads.
+std::vector<std::string*> FileSettingsOf(Config& config);
+// Replaces the member's own paths with those at which this process finds the files.
+void ResolvePathsIn(const MemberProcess& process, Config& config);
 
 }  // namespace pintle::server::cli

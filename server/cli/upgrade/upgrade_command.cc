@@ -1,106 +1,118 @@
-// pintle upgrade check: this release's rules, applied to the templates in a cluster of any release.
+// pintle upgrade check: what this release would reject or read differently, on a member that still
+// runs an earlier one.
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "base/percent.h"
+#include "absl/strings/str_cat.h"
+#include "base/error_list.h"
 #include "base/status_macros.h"
-#include "object/dotted_path.h"
-#include "object/text.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/undo/member_api.h"
-#include "server/health/finding.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/apps/template_check.h"
+#include "server/cli/upgrade/differences.h"
+#include "server/cli/upgrade/member_check.h"
+#include "server/cli/upgrade/store_probe.h"
+#include "server/cli/upgrade/workload_check.h"
+#include "server/config/api_urls.h"
 
 namespace pintle::server::cli {
 namespace {
 
-struct CheckedWorkloads {
-  size_t all = 0, invalid = 0;
-};
-
-void CheckWorkload(const kube::Resource& resource, const nlohmann::json& item,
-                   CheckedWorkloads& counts) {
-  kube::Json object = kube::ParseJsonText(item.dump());
-  const absl::Status decoded =
-      kube::DecodeObject(*kube::BuiltInSchema().Find(resource.definition), object, nullptr);
-  if (decoded.ok()) resource.set_defaults(object);
-  const std::vector<std::string> problems = decoded.ok()
-                                                ? kube::TemplateProblems(resource, object)
-                                                : std::vector{std::string(decoded.message())};
-  ++counts.all;
-  if (problems.empty()) return;
-  ++counts.invalid;
-  Say(StrCat(resource.kind, " ", Str(item, "metadata.namespace"), "/", Str(item, "metadata.name")));
-  for (std::string problem : problems) {
-    std::ranges::replace_if(problem, absl::ascii_iscntrl, '?');  // a path may have a user's key
-    Say("  " + problem);
-  }
+void PrintUpgradeFinding(const char* label, const absl::Status& finding) {
+  const std::string advice = base::AdviceOf(finding);
+  Say(absl::StrCat(label, ": ", finding.message()));
+  if (!advice.empty()) Say("  " + advice);
 }
 
-absl::Status CheckWorkloads(LiveApi& api, const kube::Resource& resource,
-                            CheckedWorkloads& counts) {
-  const std::string path = StrCat(resource.group.empty() ? "/api/" : "/apis/",
-                                  resource.group_version(), "/", resource.plural, "?limit=100");
-  for (std::string next;;) {
-    const absl::StatusOr<nlohmann::json> page = api.Read(path + next);
-    // A group may be disabled, but a server without the core group is no Kubernetes API.
-    if (absl::IsNotFound(page.status()) && !resource.group.empty() && next.empty())
-      return absl::OkStatus();
-    PINTLE_RETURN_IF_ERROR(page.status());
-    if (Str(*page, "kind") != resource.kind + "List")
-      return absl::InvalidArgumentError("the response is not a list");
-    for (const nlohmann::json& item : Array(*page, "items")) CheckWorkload(resource, item, counts);
-    if (Str(*page, "metadata.continue").empty()) return absl::OkStatus();
-    next = "&continue=" + base::PercentEncode(Str(*page, "metadata.continue"));
+absl::Status CheckMemberSettings(Installation& member, ReleaseNumber from) {
+  // The loaders log what the running member has logged already.
+  spdlog::set_level(spdlog::level::off);
+  absl::Status errors = ReviewSettings(member);
+  base::AddErrors(errors, ReviewFiles(member));
+  size_t problems = 0;
+  for (const absl::Status& error : base::ErrorsOf(errors)) {
+    PrintUpgradeFinding("rejected", error);
+    ++problems;
   }
+  for (const ReadingChange& change : ReadingChangesOf(member, from)) {
+    PrintUpgradeFinding(change.is_harmless ? "note" : "changed", change.what);
+    if (!change.is_harmless) ++problems;
+  }
+  if (problems > 0) {
+    return Obstacle(absl::StrCat("this release rejects or reads differently ", problems,
+                                 " of the member's settings and files"),
+                    "Correct them and run this check again, before you restart the member.");
+  }
+  Say(absl::StrCat("Settings checked: this release accepts those of member ", member.config.name,
+                   ", and their files."));
+  return absl::OkStatus();
 }
 
-absl::StatusOr<LiveApi> ApiToCheck(const std::string& kubeconfig, Context& context) {
-  if (!kubeconfig.empty() ||
-      (!context.member.names_one() && !VariableOrEmpty("KUBECONFIG").empty()))
-    return LiveApi::OfKubeconfig(kubeconfig);
-  PINTLE_ASSIGN_OR_RETURN(const Installation member, context.FindMemberInsteadOf("--kubeconfig"));
-  if (HasUsableApi(member)) return ApiOfMember(member, "pintle-upgrade");
-  return Obstacle("the member serves no Kubernetes API, or has no keyring for it",
-                  "If it serves one, use --kubeconfig.");
+absl::Status CheckWorkloadsOfMember(const Installation& member) {
+  const auto skip = [](const std::string& reason) {
+    Say("Workloads not checked: " + reason + ".");
+    return absl::OkStatus();
+  };
+  if (member.config.api_listen_urls.empty()) return skip("no Kubernetes API is configured");
+  if (!IsMemberRunning(member)) return skip("the member is not running; use --kubeconfig");
+  if (HasImpliedApi(member.config)) {
+    const absl::StatusOr<StoreUse> use = ProbeStore(member);
+    if (use.ok() && !use->has_objects) return skip("the store has no Kubernetes objects");
+  }
+  if (!HasUsableApi(member)) {
+    return Obstacle("the workloads were not checked: the member has no keyring for its API",
+                    "Use --kubeconfig, or --skip-workloads.");
+  }
+  PINTLE_ASSIGN_OR_RETURN(LiveApi api, ApiOfMember(member, "pintle-upgrade"));
+  return CheckAllWorkloads(api);
 }
 
 }  // namespace
 
 absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
-  std::string kubeconfig;
-  AddOption(app, "--kubeconfig FILE", kubeconfig,
-            "The cluster to check (default: KUBECONFIG, or this machine's member)")
-      ->check(NotEmpty());
+  std::string kubeconfig, from = "0.0.0";
+  bool skips_workloads = false;
+  CLI::Option* cluster =
+      AddOption(app, "--kubeconfig FILE", kubeconfig,
+                "The cluster whose workloads to check (default: KUBECONFIG, or the member's)")
+          ->check(NotEmpty());
+  app.add_flag("--skip-workloads", skips_workloads, "Check only the member's settings and files")
+      ->excludes(cluster);
+  AddOption(app, "--from RELEASE", from,
+            "The release that the member runs, such as 1.2.0 (default: any earlier one)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(LiveApi api, ApiToCheck(kubeconfig, context));
-  CheckedWorkloads counts;
-  std::vector<std::string> forbidden;
-  for (const kube::Resource& resource : kube::AllResources()) {
-    if (!kube::HasTemplates(resource)) continue;
-    const absl::Status listed = CheckWorkloads(api, resource, counts);
-    if (absl::IsPermissionDenied(listed)) {
-      forbidden.push_back(resource.plural);
-    } else if (!listed.ok()) {
-      return {listed.code(),
-              StrCat("cannot list ", resource.plural, ": ", std::string(listed.message()))};
-    }
+  const std::optional<ReleaseNumber> release = ParseReleaseNumber(from);
+  if (!release) return context.UsageError("--from must be a release such as 1.2.0");
+  const bool has_kubeconfig =
+      !skips_workloads && (!kubeconfig.empty() ||
+                           (!context.member.names_one() && !VariableOrEmpty("KUBECONFIG").empty()));
+  context.member.may_be_invalid = true;
+  absl::StatusOr<Installation> member = FindInstallation(context.member);
+  if (!member.ok() && context.member.names_one()) return member.status();
+  if (!member.ok() && !has_kubeconfig) return context.FindMemberInsteadOf("--kubeconfig").status();
+  // Its path is relative to this directory, which the check of the settings leaves.
+  std::optional<absl::StatusOr<LiveApi>> api;
+  if (has_kubeconfig) api.emplace(LiveApi::OfKubeconfig(kubeconfig));
+
+  absl::Status settings;
+  if (member.ok()) {
+    settings = CheckMemberSettings(*member, *release);
+  } else {
+    Say(absl::StrCat("Settings not checked: ", member.status().message(), "."));
   }
-  if (!forbidden.empty())
-    return Obstacle(
-        "the check is incomplete: this user may not list " + pintle::Join(forbidden, ", "),
-        "Run it as a user who may list them in all namespaces.");
-  if (counts.invalid > 0)
-    return Obstacle(StrCat(counts.invalid, " of ", counts.all,
-                           " workloads would create objects that this release rejects"),
-                    "Fix their templates before you upgrade.");
-  Say(StrCat("Workloads checked: ", counts.all, ". This release accepts their templates."));
-  return absl::OkStatus();
+  if (skips_workloads) return settings;
+  const absl::Status workloads = !api        ? CheckWorkloadsOfMember(*member)
+                                 : api->ok() ? CheckAllWorkloads(**api)
+                                             : api->status();
+  if (settings.ok()) return workloads;
+  if (!workloads.ok()) Warn(absl::StrCat("pintle: ", workloads.message()));
+  return settings;
 }
 
 }  // namespace pintle::server::cli

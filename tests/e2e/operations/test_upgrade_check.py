@@ -1,0 +1,125 @@
+"""`pintle upgrade check` lists all that this release rejects or reads differently in a member's settings, and changes nothing.
+
+A running member's files are edited after its start, which is how those of an earlier release look to the check."""
+
+import json
+import os
+import re
+import unittest
+from pathlib import Path
+
+from tests.lib.etcd import Gateway, encoded
+from tests.lib.etcd_servers import files_in
+from tests.lib.machines import can_make_them, enter
+from tests.lib.member import wait_ready
+from tests.lib.pki import Authority, issued_tls
+from tests.lib.processes import BINARY, Process, main, pintle, temporary_directory
+
+ETCD = "https://127.0.0.1:2379"
+
+
+@unittest.skipUnless(can_make_them(), "needs root and network namespaces")
+class UpgradeCheckTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        enter()
+
+    def setUp(self):
+        self.directory = Path(temporary_directory(self.addCleanup))
+        pintle("certs", "m1=127.0.0.1", cwd=self.directory)
+        pintle("certs", "--keyring=m1.keyring", "--etcd-client=client", cwd=self.directory)
+        self.store = Gateway(ETCD, issued_tls(f"{self.directory}/client"))
+        self.config = self.directory / "pintle.yaml"
+        self.configure()
+
+    def configure(self, *lines):
+        self.config.write_text("".join(line + "\n" for line in ("keyring: m1.keyring", "data-dir: data", *lines)))
+
+    def start(self):
+        member = Process("m1", self.directory, ["env", "-C", str(self.directory), BINARY, "--config-file=pintle.yaml"])
+        member.start()
+        self.addCleanup(member.stop)
+        wait_ready(member, ETCD, tls=self.store.tls)
+        return member
+
+    def check(self, status, *flags, cwd=None):
+        done = pintle("upgrade", "check", *flags, check=False, cwd=cwd or self.directory, env={"PATH": os.environ["PATH"]})
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout
+
+    def assert_findings(self, printed, label, *expected):
+        found = re.findall(f"^{label}: (.*)", printed, re.M)
+        self.assertEqual(len(found), len(expected), printed)
+        for pattern in expected:
+            self.assertTrue(any(re.search(pattern, line) for line in found), f"{pattern} is not in:\n{printed}")
+
+    def own_certificate(self):
+        certificate, key = Authority(self.directory, "own").sign("server", "server", "IP:127.0.0.1")
+        return {"cert-file": certificate, "key-file": key}
+
+    def test_it_lists_every_error_of_a_running_member(self):
+        self.start()
+        flags = ("encryption-provider-config", "audit-policy-file", "authentication-config", "authorization-config",
+                 "admission-control-config-file", "egress-selector-config-file", "audit-webhook-config-file",
+                 "authentication-token-webhook-config-file", "token-auth-file", "service-account-key-file")
+        (self.directory / "broken").write_text('kind: "unclosed\n')
+        self.configure(*(f"api-{flag}: broken" for flag in flags), "election-timeout: 1",
+                       "listen-client-http-urls: http://0.0.0.0:2382", "api-listen-url: https://127.0.0.1:6443",
+                       "peer-transport-security: " + json.dumps(self.own_certificate()))
+        for name in (f"--config-file={self.config}", f"--data-dir={self.directory}/data"):
+            self.assert_findings(self.check(1, name, "--skip-workloads", cwd="/"), "rejected",
+                                 *(f"--api-{flag}=" for flag in flags),
+                                 "--election-timeout", "--listen-client-http-urls", "without --peer-trusted-ca-file")
+
+    def test_it_finds_a_running_member_whose_file_does_not_parse(self):
+        self.start()
+        self.config.write_text("name: [\n")
+        self.assert_findings(self.check(1, f"--data-dir={self.directory}/data"), "rejected", "pintle.yaml.*line")
+
+    def test_it_lists_every_bad_flag(self):
+        self.assert_findings(self.check(1, "--", "--quota-backend-bytes=x", "--max-txn-ops=y", "--auth-token=z"), "rejected",
+                             "quota-backend-bytes", "max-txn-ops", "token")
+
+    def test_a_changed_meaning_counts_until_it_is_settled_or_older_than_the_member(self):
+        pair = self.own_certificate()
+        self.configure("client-transport-security: " + json.dumps(pair))
+        printed = self.check(1, "--config-file=pintle.yaml", "--from=1:1.2.0+local")
+        self.assert_findings(printed, "changed", "--cert-file")
+        self.check(0, "--config-file=pintle.yaml", "--from=1.3.0")
+        self.check(2, "--config-file=pintle.yaml", "--from=new")
+        advised = re.search(r"set --trusted-ca-file to (\S+),", printed)[1]
+        self.configure("client-transport-security: " + json.dumps({**pair, "trusted-ca-file": advised}))
+        self.check(0, "--config-file=pintle.yaml")
+
+    def test_the_apis_own_certificate(self):
+        pair = self.own_certificate()
+        api = ["--api-tls-cert-file=" + pair["cert-file"], "--api-tls-private-key-file=" + pair["key-file"],
+               "--api-listen-url=https://127.0.0.1:6443"]
+        self.assert_findings(self.check(0, "--", "--keyring=m1.keyring", *api), "note", "--api-tls-cert-file")
+        self.assert_findings(self.check(1, "--", "--trusted-ca-file=own/ca.pem", *api), "changed", "--api-tls-cert-file")
+
+    def test_it_writes_no_file_of_a_stopped_member(self):
+        self.configure("api-audit-log-path: audit/log", "archive: archive", "archive-key-file: key")
+        (self.directory / "key").write_text(encoded("k" * 32) + "\n")
+        before = files_in(self.directory), os.listdir(self.directory)
+        self.assertIn("the member is not running", self.check(0, "--config-file=pintle.yaml"))
+        self.assertIn("no Kubernetes API", self.check(0, "--", "--auto-tls", "--peer-auto-tls"))
+        self.assertEqual((files_in(self.directory), os.listdir(self.directory)), before)
+
+    def test_it_creates_no_objects_in_a_plain_store_and_reports_a_kube_apiserver(self):
+        self.start()
+        self.assertIn("no Kubernetes objects", self.check(0, "--config-file=pintle.yaml"))
+        self.assertEqual(self.store.must("kv/range", {"key": encoded("k")})["header"]["revision"], "1")
+        self.store.put("/registry/masterleases/10.0.0.9", b"k8s\0")
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "a kube-apiserver uses this store")
+        self.configure("api-enabled: false")
+        self.check(0, "--config-file=pintle.yaml")
+
+    def test_it_checks_the_workloads_of_a_control_plane(self):
+        self.configure("api-enabled: true")
+        self.start()
+        self.assertIn("Workloads checked: 0", self.check(0, "--config-file=pintle.yaml"))
+
+
+if __name__ == "__main__":
+    main()
