@@ -14,6 +14,12 @@ int64_t Budget::Left(int64_t after) const {
   return std::min(in_parent, std::min(share, limit_) - used() - after);
 }
 
+// A share can fill long before the whole is scarce, and would then reject all who draw on it.
+bool Budget::is_parent_scarce() const {
+  return parent_ != nullptr &&
+         (parent_->Left(parent_->used() / 4) < 0 || parent_->is_parent_scarce());
+}
+
 // Once a flood is over, its memory goes back to the system: malloc would keep it.
 void Budget::Add(int64_t amount) {
   constexpr int64_t kSmallestFlood = int64_t{16} << 20, kCertainFlood = int64_t{128} << 20;
@@ -42,6 +48,13 @@ Account::Account(std::shared_ptr<Account> group, double share, size_t max_work)
       partial_heads(parent->partial_heads, share),
       work(parent->work, share, max_work),
       connections(parent->connections, share) {}
+
+bool Account::has_too_many_connections() const {
+  if (parent == nullptr) return false;
+  const Account& client = parent->is_one_client ? *parent : *this;
+  return client.connections.used() > kBlamelessConnections && connections.full() &&
+         connections.is_parent_scarce();
+}
 
 bool Charge::TryAdd(size_t more) {
   if (account_ != nullptr && more > 0 && !(*account_.*kind_).Fits(more)) return false;

@@ -29,8 +29,8 @@ class Budget {
   // Full through its own use: a client that holds little is not to blame for a full parent.
   bool over_share() const { return is_share() && used() > kBlamelessBytes && full(); }
   bool Fits(size_t more) const { return Left(static_cast<int64_t>(more)) >= 0; }
-  // Less than a fifth of the whole limit is left.
-  bool scarce() const { return parent_ == nullptr ? Left(0) < limit_ / 5 : parent_->scarce(); }
+  // Four fifths are used of the parent, or of any budget above it. Never true for the whole.
+  bool is_parent_scarce() const;
 
   void Add(int64_t amount);
 
@@ -48,6 +48,7 @@ class Budget {
 // flood of requests holds up no response.
 struct Account {
   static constexpr size_t kDefaultBytes = size_t{256} << 20;
+  static constexpr int64_t kBlamelessConnections = 16;
   struct Limits {
     size_t responses = kDefaultBytes;
     size_t requests = kDefaultBytes;
@@ -60,12 +61,12 @@ struct Account {
   explicit Account(const Limits& limits);
   Account(std::shared_ptr<Account> group, double share, size_t max_work = Budget::kUnlimited);
 
-  // Only while connections are scarce: a DaemonSet's user has one for each node.
-  bool has_too_many_connections() const {
-    return connections.is_share() && connections.scarce() && connections.full();
-  }
+  // Only while connections are scarce: a DaemonSet's user has one for each node. A client with
+  // kBlamelessConnections or fewer is not to blame for a full parent.
+  bool has_too_many_connections() const;
 
   const std::shared_ptr<Account> parent;  // null: this is the whole
+  bool is_one_client = false;             // one client can create any number of its shares
   Budget responses;                       // unsent
   Budget requests;                        // incomplete, or waiting for room
   Budget heads;          // of open streams, and cached ones: nobody is closed for them

@@ -52,7 +52,9 @@ std::shared_ptr<net::Account> UserShares::NewAccount(const User& user) {
   std::shared_ptr<net::Account> group = tenants_;
   if (service_account) {
     group = UserShare::AccountOf(Find("n" + service_account->name_space, [&] {
-      return std::make_shared<net::Account>(tenants_, kNamespaceShare, 2 * max_work);
+      auto name_space = std::make_shared<net::Account>(tenants_, kNamespaceShare, 2 * max_work);
+      name_space->is_one_client = true;
+      return name_space;
     }));
   }
   return std::make_shared<net::Account>(std::move(group), kUserShare, max_work);

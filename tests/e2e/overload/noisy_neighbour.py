@@ -4,6 +4,7 @@ The server must know the users of `write_tokens`, with the Node and RBAC authori
 """
 
 import contextlib
+import functools
 import json
 import multiprocessing
 import random
@@ -123,9 +124,30 @@ def abuses() -> list[bytes]:
     return sent
 
 
-def make_noise(port: int, seed: int, per_second: int) -> None:
+def raise_file_limit() -> None:
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+
+
+@contextlib.contextmanager
+def all_connections(port: int) -> Iterator[None]:
+    """The neighbour keeps connections open until the server rejects it for their number, which the noise reaches only on a fast machine."""
+    raise_file_limit()
+    with contextlib.ExitStack() as kept:
+        admin, tls = kept.enter_context(User(port, "admin")), client_tls(alpn="http/1.1")
+        rejected = functools.partial(admin.metric, "apiserver_flowcontrol_rejected_requests_total", reason="connections")
+        before, opened = rejected(), 0
+        while rejected() == before:
+            assert opened < MAX_CONNECTIONS, "the server does not limit a user's connections"
+            for _ in range(50):
+                plain = socket.create_connection(("127.0.0.1", port), DEADLINE)
+                kept.enter_context(tls.wrap_socket(plain)).sendall(http1("GET", "/version", "noisy"))
+                opened += 1
+        yield
+
+
+def make_noise(port: int, seed: int, per_second: int) -> None:
+    raise_file_limit()
     choices, chooser, kept = abuses(), random.Random(seed), []
     contexts = {True: client_tls(alpn="h2"), False: client_tls(alpn="http/1.1")}
     while True:

@@ -55,9 +55,10 @@ class Isolation(unittest.TestCase):
                    noisy_neighbour.Victim("etcd", lambda n: etcd.put("key", "x" * 500_000 + str(n)), 1)]
         with noisy_neighbour.running(victims), noisy_neighbour.noise(self.port, int(os.environ.get("PINTLE_SEED", "1")), 300):
             time.sleep(25)
-            # A victim that is starved would be served, and not fail, once the noise ends.
-            wanted = {victim: len(victim.seconds) + 3 for victim in victims}
-            wait_for("every victim to be served", lambda: all(len(each.seconds) >= count for each, count in wanted.items()))
+            with noisy_neighbour.all_connections(self.port):
+                # A victim that is starved would be served, and not fail, once the noise ends.
+                wanted = {victim: len(victim.seconds) + 3 for victim in victims}
+                wait_for("every victim to be served", lambda: all(len(each.seconds) >= count for each, count in wanted.items()))
         peak = self.memory("VmHWM")
         print(f"peak {peak >> 20} MiB;", {victim.name: len(victim.seconds) for victim in victims}, flush=True)
         self.assertEqual([failure for victim in victims for failure in victim.failures[:3]], [])

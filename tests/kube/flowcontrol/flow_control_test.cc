@@ -175,5 +175,46 @@ TEST(UserShares, NoNumberOfTenantsTakesEverything) {
   EXPECT_EQ(shares.total().work.used(), 0);
 }
 
+class ConnectionShares : public ::testing::Test {
+ protected:
+  static constexpr size_t kLimit = 4096;
+
+  // Returns how many the user could open.
+  size_t OpenUntilRejected(const User& user) {
+    net::Charge& open = Charge(user);
+    do {
+      open.Add(1);
+    } while (!open.account()->has_too_many_connections());
+    open.Set(open.amount() - 1);
+    return open.amount();
+  }
+  net::Charge& Charge(const User& user) {
+    return charges_.emplace_back(UserShare::AccountOf(shares_.Of(user)),
+                                 &net::Account::connections);
+  }
+
+  UserShares shares_{{.connections = kLimit}, /*knows_users=*/true};
+  std::deque<net::Charge> charges_;
+};
+
+TEST_F(ConnectionShares, OneUserLeavesRoomForOtherTenantsAndTheReserve) {
+  for (const char* greedy : {"system:serviceaccount:a:app", "alice"}) {
+    EXPECT_GT(OpenUntilRejected({greedy}), kLimit / 2);
+    EXPECT_GT(OpenUntilRejected({"system:serviceaccount:a:other"}), kLimit / 20);
+    EXPECT_GT(OpenUntilRejected({"system:serviceaccount:b:app"}), kLimit / 50);
+    EXPECT_LE(shares_.total().connections.used(), kLimit * 3 / 4);
+    charges_.clear();
+  }
+}
+
+TEST_F(ConnectionShares, AFewAreLeftForEachClientWhenOthersHaveTakenAll) {
+  Charge({"system:anonymous"}).Set(kLimit);  // they are closed only after some seconds
+  constexpr size_t kFew = net::Account::kBlamelessConnections;
+  EXPECT_EQ(OpenUntilRejected({"alice"}), kFew);
+  EXPECT_EQ(OpenUntilRejected({"system:node:n", "", {"system:nodes"}}), kFew);
+  EXPECT_EQ(OpenUntilRejected({"system:serviceaccount:a:first"}), kFew);
+  EXPECT_EQ(OpenUntilRejected({"system:serviceaccount:a:second"}), 0);
+}
+
 }  // namespace
 }  // namespace pintle::server::kube
