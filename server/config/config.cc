@@ -10,9 +10,12 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "base/advice.h"
 #include "base/error_list.h"
 #include "base/status_macros.h"
@@ -124,6 +127,38 @@ bool IsGiven(const Flag& flag, const CommandLine& line) {
   });
 }
 
+// etcd lacks these, so no installer of etcd passes one by habit.
+bool IsOnlyPintles(const Flag& flag) {
+  return flag.section == "Kubernetes API" || flag.section == "Pintle-specific";
+}
+
+// Pintle's own flags and variables that are set, as they are spelled.
+std::vector<std::string> OwnSettingsIn(const CommandLine& line,
+                                       const std::map<std::string, std::string>& variables) {
+  std::vector<std::string> own;
+  for (const Flag& flag : Flags()) {
+    if (!IsOnlyPintles(flag)) continue;
+    if (IsGiven(flag, line)) own.push_back("--" + std::string(flag.name));
+    const auto variable = variables.find(EnvironmentName(flag.name));
+    if (variable != variables.end() && !variable->second.empty()) own.push_back(variable->first);
+  }
+  return own;
+}
+
+// Installers and Kubernetes' service links set further ETCD_* variables, so only a near miss is an
+// error, and only where the settings are written for Pintle.
+absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings, Config& config) {
+  const std::string message = absl::StrCat("unrecognized environment variable ", name);
+  const Flag* meant = NearestFlag(
+      absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}}));
+  if (meant != nullptr && (has_own_settings || IsOnlyPintles(*meant))) {
+    return base::WithAdvice(Contradiction(message),
+                            absl::StrCat("did you mean ", EnvironmentName(meant->name), "?"));
+  }
+  config.warnings.push_back(message);
+  return absl::OkStatus();
+}
+
 absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::string>& variables,
                               const CommandLine& line) {
   std::set<std::string> known = {"ETCD_CONFIG_FILE", "ETCD_VERSION"};
@@ -147,9 +182,10 @@ absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::s
       base::AddErrors(errors, SetFlag(config, flag, found->second, variable));
     }
   }
+  const bool has_own_settings = !OwnSettingsIn(line, variables).empty();
   for (const auto& [name, value] : variables) {
     if (!absl::StartsWith(name, "ETCD_") || known.contains(name)) continue;
-    config.warnings.push_back(absl::StrCat("unrecognized environment variable ", name));
+    base::AddErrors(errors, CheckUnknownVariable(name, has_own_settings, config));
   }
   return errors;
 }
@@ -328,7 +364,15 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
   }
   if (!line.values.empty())
     config.warnings.push_back("--config-file is set: all other flags are ignored");
-  return NotUsage(ApplyConfigFile(config, line.config_file));
+  absl::Status errors = NotUsage(ApplyConfigFile(config, line.config_file));
+  // An ignored keyring, archive or encryption setting would leave the data unprotected.
+  for (const std::string& ignored : OwnSettingsIn(line, variables)) {
+    base::AddErrors(
+        errors,
+        base::WithAdvice(Contradiction(ignored + " cannot be used with a configuration file"),
+                         "move the setting into " + line.config_file));
+  }
+  return errors;
 }
 
 absl::Status InApiServerFile(const std::string& path, const absl::Status& status) {

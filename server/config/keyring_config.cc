@@ -28,20 +28,15 @@ void ListenEverywhere(std::vector<Url>& urls, uint16_t port) {
   if (urls.empty()) urls.push_back(*ParseUrl(UrlOf("0.0.0.0", port)));
 }
 
-// With listen-peer-urls, but no other peer setting. Without the list, each member founds a cluster
-// alone. Earlier releases started like that, so it is warned about and not rejected.
-bool KeepsMemberList(Config& config, const keyring::Keyring& keyring) {
+// With listen-peer-urls, but no other peer setting. Without the list, CheckKeyringFitsData rejects
+// a member that has no data.
+bool KeepsMemberList(const Config& config, const keyring::Keyring& keyring) {
   if (keyring.members.size() == 1) return false;
   const auto is_as_listed = [](const Url& url) {
     return url.scheme == "https" && url.port == kPeerPort;
   };
-  if (config.name == keyring.member && std::ranges::any_of(config.listen_peer_urls, is_as_listed))
-    return true;
-  config.warnings.emplace_back(
-      "the keyring's member list is ignored, because --name or --listen-peer-urls does not match "
-      "it: without data, this member "
-      "founds a cluster of its own; set --initial-cluster and --initial-advertise-peer-urls");
-  return false;
+  return config.name == keyring.member &&
+         std::ranges::any_of(config.listen_peer_urls, is_as_listed);
 }
 
 // An operator's own certificate replaces only the pair: without a CA, a port lets everybody in.

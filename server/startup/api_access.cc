@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/config/api_urls.h"
+#include "server/crypto/pem_certificates.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/authentication/authentication_config.h"
@@ -189,6 +190,20 @@ absl::Status SetIssuers(const ApiConfig& api, const kube::EgressSelector& egress
   return absl::OkStatus();
 }
 
+// As kube-apiserver since 1.35. Extension servers get the same settings through a ConfigMap.
+absl::Status CheckFrontProxyIsNoUser(const ApiConfig& api, const kube::PublishedCas& cas) {
+  if (!api.requestheader_allowed_names.empty()) return absl::OkStatus();
+  const std::vector<crypto::PemBlock> clients = crypto::ReadPemBlocks(cas.clients);
+  for (const crypto::PemBlock& proxy : crypto::ReadPemBlocks(cas.proxies)) {
+    if (std::ranges::count(clients, proxy.der, &crypto::PemBlock::der) == 0) continue;
+    return absl::FailedPreconditionError(
+        "--requestheader-client-ca-file and --client-ca-file contain overlapping certificates; "
+        "--requestheader-allowed-names must be specified to ensure regular client certificates "
+        "cannot set authenticating proxy headers for arbitrary users");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status OfFlag(const char* flag, const std::string& path, const absl::Status& status) {
@@ -238,6 +253,7 @@ absl::Status SetAccessOptions(const Config& config, kube::KubeOptions& options) 
     if (egress.ok()) options.egress = *std::move(egress);
   }
   base::AddErrors(errors, SetAuthentication(config.api, options.egress, options.authentication));
+  base::AddErrors(errors, CheckFrontProxyIsNoUser(config.api, options.published_cas));
   base::AddErrors(errors, SetAuthorization(config, options));
   base::AddErrors(errors, CheckAnonymousAccess(config, options));
   base::AddErrors(errors, SetAdmission(config.api, options));

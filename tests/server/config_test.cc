@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/advice.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
 
@@ -446,6 +447,30 @@ TEST(Config, UnixSocketsBetweenMembers) {
   ASSERT_TRUE(parsed.ok()) << parsed.status();
   EXPECT_TRUE(parsed->config.listen_peer_urls.at(0).local());
   EXPECT_EQ(parsed->config.listen_peer_urls.at(0).host, "m1.sock");
+}
+
+TEST(Config, RejectsAMisspeltVariableUnlessOnlyEtcdsSettingsAreUsed) {
+  const std::string own = "ETCD_ARCHIVE=/archive";
+  for (const auto& [environment, meant] :
+       std::initializer_list<std::pair<std::vector<std::string>, std::string>>{
+           {{"ETCD_API_ENCRYPTION_PROVIDER_CONFG=e.yaml"}, "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
+           {{"ETCD_KEYRNG=k"}, "ETCD_KEYRING"},
+           {{own, "ETCD_CLIENT_CERT_AUHT=true"}, "ETCD_CLIENT_CERT_AUTH"}}) {
+    EXPECT_EQ(base::AdviceOf(Parse({}, environment).status()), "did you mean " + meant + "?");
+  }
+  EXPECT_TRUE(Parse({}, {"ETCD_CLIENT_CERT_AUHT=true"}).ok());
+  EXPECT_TRUE(Parse({}, {own, "ETCD_PORT=tcp://10.0.0.1:2379", "ETCD_SERVICE_HOST=10.0.0.1",
+                         "ETCD_API=3", "ETCD_UNSUPPORTED_ARCH=arm64"})
+                  .ok());
+}
+
+TEST(Config, RejectsOwnSettingsThatAConfigurationFileWouldHide) {
+  const std::string file = "--config-file=/dev/null";
+  EXPECT_EQ(Parse({file, "--api-encryption-provider-config=e.yaml"}).status().message(),
+            "--api-encryption-provider-config cannot be used with a configuration file");
+  EXPECT_EQ(Parse({file}, {"ETCD_ARCHIVE=/archive"}).status().message(),
+            "ETCD_ARCHIVE cannot be used with a configuration file");
+  EXPECT_TRUE(Parse({file, "--name=a"}, {"ETCD_DATA_DIR=/d", "ETCD_ARCHIVE="}).ok());
 }
 
 class ConfigFile : public testing::Test {

@@ -61,7 +61,7 @@ MAY_INCLUDE = [
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/offline/",
                          "server/storage/", "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h",
-                         "server/activity/", "server/admin/page.h", "server/crypto/digest.h"]),
+                         "server/activity/", "server/admin/page.h", "server/crypto/digest.h", "server/crypto/pem_certificates.h"]),
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",

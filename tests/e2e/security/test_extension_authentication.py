@@ -4,7 +4,7 @@ import json
 import unittest
 from pathlib import Path
 
-from tests.lib.api_server import ApiServer
+from tests.lib.api_server import ApiServer, pintle_only
 from tests.lib.deadline import wait_for
 from tests.lib.pki import Authority
 from tests.lib.processes import main
@@ -32,6 +32,16 @@ class ExtensionAuthentication(unittest.TestCase):
         self.api.start()
         wait_for("the ConfigMap", lambda: self.published("client-ca-file"))
         self.assertEqual(self.api.request("GET", CONFIG_MAP)[1]["data"], {"client-ca-file": pem(self.api.users)})
+
+    @pintle_only  # kube-apiserver has this rule since 1.35
+    def test_a_ca_of_both_users_and_proxies_needs_allowed_names(self):
+        bundle = self.api.write("proxies", pem(Authority(self.api.directory, "proxy")) + pem(self.api.users))
+        flags = ("--client-ca-file=" + self.api.write("clients", pem(self.api.users)), "--requestheader-client-ca-file=" + bundle,
+                 "--requestheader-username-headers=X-Remote-User")
+        with self.assertRaisesRegex(AssertionError, "contain overlapping certificates"):
+            self.api.start(*flags)
+        self.api.start(*flags, "--requestheader-allowed-names=front")
+        self.assertEqual(self.api.username(certificate=self.api.users.sign("ann", "ann"), headers={"X-Remote-User": "bea"}), "ann")
 
     def test_new_allowed_names_join_the_published_ones(self):
         proxy = Authority(self.api.directory, "proxy")
