@@ -1,5 +1,7 @@
 #include "server/own_facts.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -73,6 +75,11 @@ OwnFacts::OwnFacts(const Config& config, std::shared_ptr<const kube::Encryption>
 
 void OwnFacts::Attach(replica::Member& member, uint64_t quota_bytes) {
   quota_bytes_ = quota_bytes;
+  // The identity is written again only for a repair or another format.
+  const std::string identity =
+      absl::StrCat(directories_.front(), storage::kMemberPath, storage::kIdentityCopies[0]);
+  if (struct stat info{}; stat(identity.c_str(), &info) == 0)
+    data_created_ = absl::FromTimeT(info.st_mtime);
   member_ = &member;
 }
 
@@ -93,6 +100,12 @@ std::optional<health::MemberFacts> OwnFacts::Read() {
   return facts;
 }
 
+std::optional<std::string> OwnFacts::TryWrite() {
+  replica::Member* const member = member_;
+  if (member == nullptr) return std::nullopt;
+  return trial_writer_->Try(*member);
+}
+
 health::Details OwnFacts::DetailsOf(const replica::Member& member) {
   const absl::Time now = replica::SteadyClock().Now();
   health::Details details = fixed_;
@@ -104,6 +117,7 @@ health::Details OwnFacts::DetailsOf(const replica::Member& member) {
     details.archive_age =
         std::max(absl::Now() - details.archive->newest->time, absl::ZeroDuration());
   details.uptime = now - started_;
+  details.data_age = std::max(absl::Now() - data_created_, absl::ZeroDuration());
   if (const int64_t compared = member.counters().content_compared_ns; compared != 0)
     details.check_age = now - absl::FromUnixNanos(compared);
   const base::MutexLock lock(mutex_);

@@ -14,6 +14,7 @@
 #include "server/archive/writer/archiver_thread.h"
 #include "server/config/config.h"
 #include "server/health/member_facts.h"
+#include "server/health/trial_writer.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/replica/member/member.h"
 
@@ -29,6 +30,8 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   void Attach(replica::Member& member, uint64_t quota_bytes);
   // nullopt: the member is still opening.
   std::optional<health::MemberFacts> Read();
+  // See TrialWriter::Try. nullopt: the member is still opening.
+  std::optional<std::string> TryWrite();
   void BackupSent(absl::Time taken);
 
  private:
@@ -42,7 +45,10 @@ class OwnFacts : public std::enable_shared_from_this<OwnFacts> {
   const std::shared_ptr<const archive::ArchiverThread> archiver_;
   const health::Details fixed_;
   const absl::Time started_ = replica::SteadyClock().Now();
+  const std::shared_ptr<health::TrialWriter> trial_writer_ =
+      std::make_shared<health::TrialWriter>();
   uint64_t quota_bytes_ = 0;
+  absl::Time data_created_ = absl::InfiniteFuture();
   std::atomic<replica::Member*> member_ = nullptr;
 
   base::Mutex mutex_;

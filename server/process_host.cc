@@ -35,6 +35,11 @@ absl::StatusOr<std::optional<replica::MemberList>> ProcessHost::AskMembers() {
 
 std::optional<replica::PeerPage> ProcessHost::PeerPageAt(const replica::LocalMember& member,
                                                          std::string_view path) {
+  if (path == health::kTrialWritePath) {
+    std::optional<std::string> state = deps_.facts->TryWrite();
+    if (!state) return std::nullopt;
+    return replica::PeerPage{.body = *std::move(state)};
+  }
   if (path != health::kFactsPath) return etcd::PeerPageAt(member, path);
   const std::optional<health::MemberFacts> facts = deps_.facts->Read();
   if (!facts) return std::nullopt;

@@ -18,7 +18,7 @@ constexpr Command kCommands[] = {
      "Show the cluster's health, and what to do about problems", "\n--json",
      "It shows each member's state, release, lag and size, the alarms, and this machine's free\n"
      "space and certificates. It needs no quorum. It tries a write that changes nothing, and a\n"
-     "read through each member; with etcd authentication, those need --user.",
+     "read through each member; with etcd authentication, the reads need --user.",
      "0 healthy or only warnings, 1 a problem or failure, 2 usage error"},
     {"top", TopCommand, kOnCluster | kAsClient | kBadInputFails,
      "Show who loads the cluster, what fills it, and why requests are slow",
@@ -36,7 +36,7 @@ constexpr Command kCommands[] = {
      "Remove a member from the cluster", "m3"},
     {"member sync", MemberSyncCommand, kMembership | kByKeyring,
      "Write the cluster's member list into this machine's keyring"},
-    {"member recover", MemberRecoverCommand, kMembership | kMayBeStopped,
+    {"member recover", MemberRecoverCommand, kMembership | kMayBeStopped | kMayLoseData,
      "After quorum loss, continue with this machine's member alone", "--dry-run"},
     {"member resume", MemberResumeCommand, kMembership | kMayBeStopped,
      "After two timelines have met, choose that of this machine's member", "--dry-run"},
@@ -80,7 +80,8 @@ constexpr Command kCommands[] = {
      "If ETCDCTL_ENDPOINTS names one member, it is the default for --endpoint."},
     {"snapshot status", SnapshotStatusCommand, kBadInputFails,
      "Show the hash, revision, key count and size of a snapshot file", "backup.db -w table"},
-    {"snapshot restore", SnapshotRestoreCommand, kOnFiles | kMakesChanges | kBadInputFails,
+    {"snapshot restore", SnapshotRestoreCommand,
+     kOnFiles | kMakesChanges | kBadInputFails | kMayLoseData,
      "Replace the data of this machine's member with a backup, or from an archive",
      "backup.db\n--at latest\nbackup.db --data-dir restored"},
     {"archive", nullptr, 0, "List, verify, export or serve the archive of all writes", "",
@@ -89,9 +90,9 @@ constexpr Command kCommands[] = {
      "Show the times and revisions that can be restored", "--from s3://backups/production"},
     {"archive verify", ArchiveVerifyCommand, kFindsMember | kAsClient,
      "Read every file, restore the newest state and compare it with the cluster"},
-    {"archive export", ArchiveExportCommand, kFindsMember,
+    {"archive export", ArchiveExportCommand, kFindsMember | kMayLoseData,
      "Write a past state as a backup that etcd reads too", "--at 40m before.db"},
-    {"archive serve", ArchiveServeCommand, kFindsMember,
+    {"archive serve", ArchiveServeCommand, kFindsMember | kMayLoseData,
      "Serve a past state or a backup to kubectl and etcdctl, read-only on loopback", "--at 2h"},
     {"history", HistoryCommand, kFindsMember, "Show what changed, and who changed it",
      "--since 1h\n--since 1h -n shop --by alice -o json\ndeployment/web -n shop\n--prefix /config/ "
@@ -100,7 +101,7 @@ constexpr Command kCommands[] = {
      "shows every version. For a prefix, or a type without --since, it shows the last change of "
      "each.",
      "0 success, 1 nothing found or failure, 2 usage error"},
-    {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges,
+    {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges | kMayLoseData,
      "Bring back deleted objects or keys, or reverse a user's changes",
      "namespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
      "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
@@ -124,11 +125,11 @@ constexpr Command kCommands[] = {
      kInspectStatuses},
 
     {.summary = "Migration commands"},
-    {"migrate", MigrateCommand, kMigration, "Move a running etcd member to Pintle",
+    {"migrate", MigrateCommand, kMigration | kMayLoseData, "Move a running etcd member to Pintle",
      "\n--api-server",
      "Run it as root on every member's machine; they switch together when all are ready. After an\n"
      "interruption, run it again."},
-    {"migrate check", MigrateCommand, kMigration,
+    {"migrate check", MigrateCommand, kMigration | kMayLoseData,
      "Rehearse the migration in scratch files, up to the switch", "--json", "",
      "0 go, 1 no go, 2 usage error"},
     {"migrate abort", MigrateCommand, kMigration, "Undo a migration that has not switched yet"},

@@ -48,7 +48,7 @@ int RunMember(const std::vector<std::string>& flags) {
     return LogFailure("failed to verify flags", invocation.status(), spdlog::level::warn);
   if (invocation->kind == Invocation::Kind::kVersion) return PrintText(VersionText());
   if (invocation->kind == Invocation::Kind::kServe)
-    return Serve(invocation->config, {.before_start = TakeRecoveryRequest});
+    return Serve(invocation->config, {.before_start = PrepareRecovery});
   PrintHelp(std::cout << Overview() << '\n');
   return 0;
 }

@@ -75,7 +75,8 @@ struct Config {
   bool enable_pprof = false;
   bool force_new_cluster = false;
   bool raise_revision = false;
-  bool is_recovering = false;  // `pintle member recover` has set the two above, for this start
+  bool accept_data_loss = false;
+  bool is_recovering = false;  // `pintle member recover` has forced the new cluster, for this start
   absl::Duration backup_max_age = absl::Hours(48);  // 0: any
   ArchiveConfig archive;
   int64_t heartbeat_interval_ms = 100;

@@ -242,9 +242,13 @@ std::vector<Flag> OwnFlags() {
        "With --force-new-cluster, raise the revision above all that the lost members used, and "
        "compact.",
        true, Truth(&Config::raise_revision)},
+      {"accept-data-loss", "false",
+       "Start although --force-new-cluster would lose writes, or a migration etcd's v2 keys.", true,
+       Truth(&Config::accept_data_loss)},
       {"backup-max-age",
        "48h0m0s",
-       "Warn when the cluster's last backup is older than this; 0: never.",
+       "Warn when the cluster's last backup is older than this; 0: never. Without an archive, up "
+       "to 48h means a day.",
        false,
        GoDuration(&Config::backup_max_age),
        {},

@@ -4,6 +4,7 @@
 
 #include "net/http/http.h"
 #include "server/etcd/auth/auth_caller.h"
+#include "server/etcd/cluster/backup_receipt.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
@@ -72,7 +73,7 @@ bool RequiresLeader(const net::GrpcCall& call) {
 
 bool LearnersAnswer(std::string_view path) {
   return path == "/etcdserverpb.Maintenance/Status" || path == "/etcdserverpb.KV/Range" ||
-         path.starts_with("/grpc.health.v1.Health/");
+         path == kBackupReceiptMethod || path.starts_with("/grpc.health.v1.Health/");
 }
 
 absl::Status CheckMetadata(const Service& service, const net::GrpcCall& call, bool stream) {

@@ -16,4 +16,5 @@ pintle_sources(pintle_health
     restores.cc
     serving.cc
     survey.cc
-    trial_rules.cc)
+    trial_rules.cc
+    trial_writer.cc)

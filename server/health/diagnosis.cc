@@ -201,13 +201,28 @@ void DiagnoseContentChecks(const Survey& survey, Findings& found) {
 
 // A member that does not respond may have sent a later backup.
 void DiagnoseBackups(const Survey& survey, Findings& found) {
+  constexpr absl::Duration kDefaultMaxAge = absl::Hours(48);
+  constexpr absl::Duration kMaxAgeWithoutArchive = absl::Hours(24);
   const std::optional<absl::Duration> age = survey.LastBackupAge();
   absl::Duration allowed = absl::InfiniteDuration();
+  absl::Duration cluster_age;
   for (const MemberReport& report : survey.members) {
     const Details* details = report.details();
     if (details == nullptr) return;
     if (details->backup_max_age > absl::ZeroDuration())
       allowed = std::min(allowed, details->backup_max_age);
+    cluster_age = std::max({cluster_age, details->uptime, details->data_age});
+  }
+  // An archive that cannot restore anything is a problem of its own.
+  const bool has_archive = survey.BestArchive() != nullptr;
+  if (!has_archive && allowed <= kDefaultMaxAge) allowed = std::min(allowed, kMaxAgeWithoutArchive);
+  if (!age && !has_archive && cluster_age > allowed) {
+    found.push_back(
+        Warning("backup",
+                absl::StrCat("the cluster has had neither a backup nor an archive for ",
+                             AgeText(cluster_age)),
+                "Set `archive`, or run `systemctl enable --now pintle-backup.timer`; "
+                "see docs/backup.md. If the data needs no backup, set backup-max-age to 0."));
   }
   if (!age || *age <= allowed) return;
   found.push_back(Warning("backup", absl::StrCat("the last backup is ", AgeText(*age), " old"),

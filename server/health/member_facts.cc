@@ -30,6 +30,7 @@ json DetailsJson(const Details& details) {
                  {"applyWaits", details.damage.apply_waits},
                  {"wantsArchive", details.wants_archive},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
+                 {"dataAgeSeconds", absl::ToInt64Seconds(details.data_age)},
                  {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
                  {"backupMaxAgeSeconds", absl::ToInt64Seconds(details.backup_max_age)},
                  {"measured", details.is_measured},
@@ -106,6 +107,7 @@ Details ParseDetails(const json& object) {
   ReadField(object, "corrupt", details.damage.is_corrupt);
   ReadField(object, "applyWaits", details.damage.apply_waits);
   ReadField(object, "uptimeSeconds", details.uptime);
+  ReadField(object, "dataAgeSeconds", details.data_age);
   ReadField(object, "checkIntervalSeconds", details.check_interval);
   ReadField(object, "checkAgeSeconds", details.check_age);
   ReadField(object, "backupMaxAgeSeconds", details.backup_max_age);

@@ -19,6 +19,8 @@
 namespace pintle::server::health {
 
 inline constexpr std::string_view kFactsPath = "/page/member";
+// Makes the member try a write that changes nothing (server/health/trial_writer.h).
+inline constexpr std::string_view kTrialWritePath = "/page/trial-write";
 
 // By resource. The first key writes.
 using KeyIds = std::map<std::string, std::vector<std::string>>;
@@ -57,6 +59,7 @@ struct Details {
 
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
+  absl::Duration data_age{};        // of its data directory; 0: a release up to 1.2.0
   absl::Duration check_interval{};  // of content checks; 0: none
   std::optional<absl::Duration> check_age{};
   absl::Duration backup_max_age{};

@@ -76,9 +76,10 @@ void DiagnoseWrites(const Survey& survey, std::vector<Finding>& found) {
   }
   if (survey.write && !survey.write->passed() && !survey.write->failed()) {
     const bool is_denied = survey.write->outcome == Trial::Outcome::kDenied;
-    found.push_back(Warning("untried",
-                            absl::StrCat("a write was not tried (", survey.write->error, ")"),
-                            is_denied ? kCredentialsAdvice : "Check advertise-client-urls."));
+    found.push_back(Problem(
+        "untried",
+        absl::StrCat("a write was not tried (", survey.write->error, "), so writes may not commit"),
+        is_denied ? kCredentialsAdvice : "Check advertise-client-urls."));
   }
   for (const MemberReport& report : survey.members) DiagnoseStall(survey, report, found);
 }

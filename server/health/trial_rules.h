@@ -15,12 +15,14 @@ inline constexpr absl::Duration kTrialTimeout = absl::Seconds(6);
 static_assert(kTrialTimeout > replica::WriteProgress::kLogStallsAfter);
 inline constexpr absl::Duration kTrialPause = absl::Milliseconds(50);  // between two requests
 
+inline constexpr char kTrialKey[] = "pintle status";
+
 // No key is in the range. Every release takes its deletion through the log, also under NOSPACE,
 // and gives it no revision.
 template <typename Request>
 Request OfEmptyRange() {
   Request request;
-  request.set_key("pintle status");
+  request.set_key(kTrialKey);
   request.set_range_end(request.key());
   return request;
 }

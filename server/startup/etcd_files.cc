@@ -28,11 +28,12 @@ Config BesideEtcd(Config config) {
 }
 
 absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etcd,
-                          const takeover::EtcdSettings& settings, const Wait& wait) {
+                          const takeover::EtcdSettings& settings, bool drops_v2_keys,
+                          const Wait& wait) {
   PINTLE_ASSIGN_OR_RETURN(
       const takeover::TakenOver taken,
       takeover::TakeOver(files, etcd, NewDataDirId(), StartProgress("migrating etcd's data", wait),
-                         settings));
+                         settings, drops_v2_keys));
   if (!taken.torn.empty()) {
     Log(spdlog::level::warn, "discarding a torn write at the end of etcd's WAL, as etcd would",
         {{"where", taken.torn}});
@@ -73,7 +74,8 @@ takeover::Standby::Options StandbyOptionsOf(const Config& config, const TlsPolic
                        .min_lease_ttl_seconds = replica::MinLeaseTtlSeconds(
                            config.election_timeout_ms, config.heartbeat_interval_ms)},
           .tls = {.peers = tls.peers, .clients = tls.clients},
-          .ports = ListenPortsOf(config)};
+          .ports = ListenPortsOf(config),
+          .drops_v2_keys = config.accept_data_loss};
 }
 
 absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& tls,
@@ -98,7 +100,10 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
   }
   if (found.kind == storage::DataKind::kEtcd) {
     options.settings.version = takeover::NotedVersion(*files, etcd.data_dir);
-    const absl::Status converted = TakeOverFrom(*files, etcd, options.settings, wait);
+    const bool drops_v2_keys =
+        config.accept_data_loss || files->Exists(etcd.data_dir + takeover::kDropsV2File);
+    const absl::Status converted =
+        TakeOverFrom(*files, etcd, options.settings, drops_v2_keys, wait);
     // The remedy is to run etcd once more, which a live migration's fence would prevent.
     if (absl::IsFailedPrecondition(converted))
       PINTLE_RETURN_IF_ERROR(takeover::RemoveMigratedGuard(*files, etcd.data_dir));

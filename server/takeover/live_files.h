@@ -23,6 +23,8 @@ inline constexpr char kVersionFile[] = "/pintle.migration/version";  // etcd's
 inline constexpr char kLeasesFile[] = "/pintle.migration/leases";    // the standby's IDs, by line
 inline constexpr char kAuthFile[] = "/pintle.migration/auth";        // its AuthListing
 inline constexpr char kErrorFile[] = "/pintle.migration/error";      // why the last standby exited
+// It exists if the command has accepted the loss of the v2 keys.
+inline constexpr char kDropsV2File[] = "/pintle.migration/drops-v2";
 // `pintle migrate check` has all of these, and Pintle's copy, in here.
 inline constexpr char kScratchDirectory[] = "/pintle.check";
 // Relative to Pintle's own directory: it is only a copy.

@@ -93,6 +93,7 @@ absl::Status LogFeeder::FeedBatch(raft::Index last) {
       return absl::AbortedError(
           "etcd's members or, with etcd 3.4, a password changed during the migration");
     }
+    if (entry.type == EtcdEntryType::kNormal) v2_keys_.Apply(data);
     if (auto logins = LoginsIn(index, data); !logins.empty()) logins_.push_back(std::move(logins));
     bytes += translated->cost_bytes();
     append.entries.push_back(*std::move(translated));

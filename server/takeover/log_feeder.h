@@ -12,6 +12,7 @@
 #include "server/replica/member/member.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_wal.h"
+#include "server/takeover/v2_keys.h"
 
 namespace pintle::server::takeover {
 
@@ -27,6 +28,8 @@ class LogFeeder {
   // etcd is dead. When this returns, the member durably has etcd's whole log, and a term in which
   // etcd has not voted.
   absl::Status Finish();
+  // Those that the entries so far have created.
+  const V2Keys& v2_keys() const { return v2_keys_; }
 
  private:
   raft::Term Term() const;
@@ -38,6 +41,7 @@ class LogFeeder {
   const std::unique_ptr<EtcdWal> wal_;
   const EtcdSettings settings_;
   raft::EntryId fed_;
+  V2Keys v2_keys_{""};
   std::vector<std::vector<Login>> logins_;  // of the entries that are being applied
 };
 

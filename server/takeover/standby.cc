@@ -103,6 +103,9 @@ absl::Status Standby::Follow() {
   }
   base::LogInfo("etcd has ended; taking its place");
   PINTLE_RETURN_IF_ERROR(feeder.Finish());
+  // A client may have written one after the command's last comparison.
+  if (!options_.drops_v2_keys && !files_->Exists(options_.etcd.data_dir + kDropsV2File))
+    PINTLE_RETURN_IF_ERROR(feeder.v2_keys().CheckNone(absl::Now()));
   PINTLE_RETURN_IF_ERROR(Commit(*files_, options_.etcd));
   return member_->Activate();
 }

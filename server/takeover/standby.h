@@ -33,6 +33,7 @@ class Standby {
     StandbyTls tls;
     std::string ports;                         // on which it will listen
     std::function<bool(absl::Duration)> wait;  // false: a signal has come
+    bool drops_v2_keys = false;                // also if the command has not said so
   };
 
   // Creates Pintle's copy of the data. Null: no migration is under way, or etcd has ended for good

@@ -13,6 +13,7 @@
 #include "server/storage/set_aside.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/origin.h"
+#include "server/takeover/v2_keys.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -84,9 +85,10 @@ absl::Status RemoveUnfinished(storage::FileSystem& files, const Place& unfinishe
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
                                    const backup::StoppableProgress& progress,
-                                   const EtcdSettings& settings) {
+                                   const EtcdSettings& settings, bool drops_v2_keys) {
   PINTLE_ASSIGN_OR_RETURN(const EtcdMember member,
                           OpenEtcdMember(files, etcd.data_dir, etcd.wal_dir, progress, settings));
+  if (!drops_v2_keys) PINTLE_RETURN_IF_ERROR(CheckNoV2Keys(files, etcd.data_dir, *member.wal));
   return Convert(files, etcd, member, fresh, progress, [&](const std::string& own_dir) {
     return RecordOrigin(files, etcd, own_dir, member.position.index);
   });

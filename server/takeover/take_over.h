@@ -35,11 +35,11 @@ struct TakenOver {
   std::string torn;        // what etcd's log lost at its end; empty: nothing
   backup::Restored content;
 };
-// Of kEtcd. `fresh`: the id of the new data-dir.
+// Of kEtcd. `fresh`: the id of the new data-dir. Unless `drops_v2_keys`, those are an error.
 absl::StatusOr<TakenOver> TakeOver(storage::FileSystem& files, const Place& etcd,
                                    storage::DataDirId fresh,
                                    const backup::StoppableProgress& progress,
-                                   const EtcdSettings& settings = {});
+                                   const EtcdSettings& settings = {}, bool drops_v2_keys = false);
 
 // The conversion itself. `complete` runs on the new directory before it gets its name.
 absl::StatusOr<TakenOver> Convert(storage::FileSystem& files, const Place& etcd,

@@ -1,11 +1,16 @@
 #include "server/takeover/v2_keys.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "base/bounded_json.h"
 #include "base/byte_codec.h"
+#include "base/status_macros.h"
+#include "server/storage/layout.h"
+#include "server/takeover/etcd_snap.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -141,6 +146,38 @@ std::vector<std::string> V2Keys::At(absl::Time now) const {
       keys.push_back(path.substr(kUserKeys.size() - 1));
   }
   return keys;
+}
+
+absl::Status V2Keys::CheckNone(absl::Time now) const {
+  const std::vector<std::string> keys = At(now);
+  if (keys.empty()) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("etcd has v2 keys (", keys.size(), ", such as ", keys.front(),
+                   "), which would be lost: move them to v3 and delete them, or drop them with "
+                   "--accept-data-loss"));
+}
+
+V2Snapshot NewestV2Snapshot(storage::FileSystem& files, const std::string& data_dir,
+                            const EtcdWal& wal) {
+  std::vector<raft::EntryId> snapshots = wal.snapshots();
+  std::ranges::reverse(snapshots);
+  for (const raft::EntryId id : snapshots) {
+    if (const auto snap = ReadEtcdSnap(files, data_dir + storage::kEtcdSnapPath, id))
+      return {V2Keys(snap->v2_store), id.index};
+  }
+  return {};
+}
+
+absl::Status CheckNoV2Keys(storage::FileSystem& files, const std::string& data_dir,
+                           const EtcdWal& wal) {
+  V2Snapshot v2 = NewestV2Snapshot(files, data_dir, wal);
+  for (raft::Index index = std::max(v2.index + 1, wal.first()); index <= wal.last(); ++index) {
+    if (wal.At(index).type != EtcdEntryType::kNormal) continue;
+    PINTLE_ASSIGN_OR_RETURN(const std::string data, wal.DataOf(index));
+    v2.keys.Apply(data);
+  }
+  const absl::Status none = v2.keys.CheckNone(absl::Now());
+  return none.ok() ? none : absl::FailedPreconditionError(none.message());
 }
 
 }  // namespace pintle::server::takeover

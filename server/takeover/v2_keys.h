@@ -8,7 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "server/storage/file_system.h"
+#include "server/takeover/etcd_wal.h"
 
 namespace pintle::server::takeover {
 
@@ -22,6 +25,8 @@ class V2Keys {
   void Apply(std::string_view data);
   // As clients name them. Directories do not count.
   std::vector<std::string> At(absl::Time now) const;
+  // DATA_LOSS: there are some.
+  absl::Status CheckNone(absl::Time now) const;
 
  private:
   struct Node {
@@ -38,5 +43,18 @@ class V2Keys {
 
   std::map<std::string, Node> nodes_;  // by path
 };
+
+struct V2Snapshot {
+  V2Keys keys{""};
+  raft::Index index;  // of the last entry in it
+};
+// The newest that can be read, or an empty one.
+V2Snapshot NewestV2Snapshot(storage::FileSystem& files, const std::string& data_dir,
+                            const EtcdWal& wal);
+
+// Of a stopped etcd, with all of its WAL: the commit index there may lag behind what was
+// acknowledged. FAILED_PRECONDITION: it has v2 keys.
+absl::Status CheckNoV2Keys(storage::FileSystem& files, const std::string& data_dir,
+                           const EtcdWal& wal);
 
 }  // namespace pintle::server::takeover

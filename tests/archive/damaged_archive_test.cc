@@ -680,7 +680,7 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
   }
 }
 
-TEST(LateMarks, KeepTheirWarningBesideAClockThatIsAhead) {
+TEST(LateMarks, AreRefusedAlsoBesideAClockThatIsAhead) {
   ModelArchive archive;
   archive.Chain(1, 2);
   archive.clock_errors[0] = absl::Hours(72);
@@ -692,7 +692,8 @@ TEST(LateMarks, KeepTheirWarningBesideAClockThatIsAhead) {
   archive.Segment(6, 10);
   const Catalog catalog = Catalog::Open(archive.files, "").value();
   const When when{.time = ModelArchive::TrueTime(4), .now = ModelArchive::TrueTime(1000)};
-  EXPECT_THAT(catalog.Find(when).value().warning, HasSubstr("revisions from 3 on are left out"));
+  EXPECT_THAT(catalog.Find(when).status().ToString(),
+              HasSubstr("revisions from 3 on may be older"));
 }
 
 TEST(LateMarks, DoNotShowThatTheirRevisionHasLasted) {
@@ -746,10 +747,10 @@ TEST(LateMarks, NeedNoFileThatIsKnownToBeTooNew) {
   archive.lag = 0;
   archive.Segment(6, 10);
   archive.stored[archive.Segment(6, 9)].back() ^= 1;
-  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(4)}), "2");
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(4), .accepts_loss = true}), "2");
 }
 
-TEST(LateMarks, InMoreSegmentsThanAreReadGetAWarningWithoutAnEnd) {
+TEST(LateMarks, InMoreSegmentsThanAreReadAreRefusedWithoutAnEnd) {
   ModelArchive archive;
   archive.Chain(1, 2);
   archive.lag = 2;
@@ -758,9 +759,8 @@ TEST(LateMarks, InMoreSegmentsThanAreReadGetAWarningWithoutAnEnd) {
   }
   const Catalog catalog = Catalog::Open(archive.files, "").value();
   archive.bucket->reads = 0;
-  const Moment moment = catalog.Find({.time = ModelArchive::TrueTime(4)}).value();
-  EXPECT_EQ(moment.revision, 2);
-  EXPECT_THAT(moment.warning, HasSubstr("revisions from 3 on are left out"));
+  EXPECT_THAT(catalog.Find({.time = ModelArchive::TrueTime(4)}).status().ToString(),
+              HasSubstr("revisions from 3 on may be older"));
   EXPECT_LE(archive.bucket->reads, 110);
 }
 
@@ -776,7 +776,7 @@ TEST(LateMarks, CostNoReadOfTheIdleTimeAfterThem) {
   archive.Segment(6, 6);
   const Catalog catalog = Catalog::Open(archive.files, "").value();
   archive.bucket->reads = 0;
-  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(4)})->revision, 2);
+  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(4), .accepts_loss = true})->revision, 2);
   EXPECT_LE(archive.bucket->reads, 4);
 }
 

@@ -145,13 +145,13 @@ TEST_F(HandMadeArchive, AStrayFileIsNamedUnlessItIsHidden) {
   EXPECT_THAT(Catalog::Open(files_, "")->series().strays, testing::ElementsAre(path + " (copy)"));
 }
 
-TEST_F(HandMadeArchive, WritesOfUnknownTimeAreLeftOutWithAWarning) {
+TEST_F(HandMadeArchive, WritesOfUnknownTimeAreLeftOutOnlyIfThatIsAccepted) {
   AddSegment({2, 4, Second(9), 1}, "one", {.marks = {{2, Second(1)}, {4, Second(9), true}}});
   const Catalog catalog = Catalog::Open(files_, "").value();
-  const Moment moment = catalog.Find({.time = Second(5)}).value();
-  EXPECT_EQ(moment.revision, 2);
-  EXPECT_THAT(moment.warning, HasSubstr("revisions from 3 on"));
-  EXPECT_EQ(catalog.Find({.time = Second(9)}).value().warning, "");
+  EXPECT_THAT(catalog.Find({.time = Second(5)}).status().ToString(),
+              HasSubstr("revisions from 3 on"));
+  EXPECT_EQ(catalog.Find({.time = Second(5), .accepts_loss = true}).value().revision, 2);
+  EXPECT_EQ(catalog.Find({.time = Second(9)}).value().revision, 4);
 }
 
 }  // namespace

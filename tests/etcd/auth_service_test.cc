@@ -161,7 +161,7 @@ TEST_F(AuthServiceTest, WhatIsRootsIsRefusedToOthers) {
   for (const AuthRow& row : AuthTable()) {
     const std::string whole(row.path);
     const bool served = harness_.router.unary().contains(whole) && IsBuilt(whole);
-    if (row.rule != AuthRule::kRoot || !served) continue;
+    if (row.rule != AuthRule::kRoot || !served || !whole.starts_with("/etcdserverpb.")) continue;
     const std::string path(row.path.substr(std::string("/etcdserverpb.").size()));
     EXPECT_EQ(As("u", path, SampleRequest(std::string(row.path))), kDenied) << path;
     ++refused;

@@ -212,6 +212,25 @@ TEST(Findings, ShowBackupsAndContentChecksThatHaveStopped) {
               HasSubstr("last backup failed"));
 }
 
+TEST(Findings, ShowADayWithoutBackupOrArchive) {
+  Survey survey = HealthyCluster(2);
+  DetailsOf(survey, 0) = {.data_age = absl::Hours(23), .backup_max_age = absl::Hours(48)};
+  EXPECT_EQ(FindingsText(survey), "");
+  DetailsOf(survey, 1).data_age = absl::Hours(25);
+  EXPECT_THAT(FindingsText(survey), HasSubstr("neither a backup nor an archive for 25 hours"));
+  for (const absl::Duration chosen : {absl::ZeroDuration(), absl::Hours(168)}) {
+    Survey relaxed = survey;
+    DetailsOf(relaxed, 0).backup_max_age = chosen;
+    EXPECT_EQ(FindingsText(relaxed), "");
+  }
+  Survey archived = survey;
+  DetailsOf(archived, 0).archive.emplace();
+  EXPECT_EQ(FindingsText(archived), "");
+  for (Survey* each : {&survey, &archived}) DetailsOf(*each, 1).backup_age = absl::Hours(25);
+  EXPECT_THAT(FindingsText(survey), HasSubstr("the last backup is 25 hours old"));
+  EXPECT_EQ(FindingsText(archived), "");
+}
+
 TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   Survey survey = HealthyCluster(1);
   DetailsOf(survey, 0) = {.meeting = health::Warning("timeline", "text", "advice"),

@@ -222,7 +222,11 @@ absl::Status ArchiveChecks::CheckRevision(const Catalog& catalog, uint64_t timel
 
 absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline, absl::Time time) {
   const std::string subject = "the time " + archive::TimeText(time);
-  const absl::StatusOr<archive::Moment> moment = catalog.Find({.time = time, .now = now_});
+  absl::StatusOr<archive::Moment> moment = catalog.Find({.time = time, .now = now_});
+  // The state that is refused for its undated writes is checked too, as --accept-data-loss gives
+  // it.
+  const bool is_undated = absl::StrContains(moment.status().message(), "did not know their time");
+  if (is_undated) moment = catalog.Find({.time = time, .now = now_, .accepts_loss = true});
   ++outcome_.faults[moment.ok() ? "archived-times-compared" : "archived-times-rejected"];
   if (!moment.ok()) {
     if (MayFail(timeline, time, moment.status())) return absl::OkStatus();
@@ -235,10 +239,10 @@ absl::Status ArchiveChecks::CheckTime(const Catalog& catalog, uint64_t timeline,
       model_.RevisionsDuring(TimelineOf(*moment), time - slack, time + slack);
   // A member that was catching up has only upper bounds for its times, and a clock that was far
   // ahead gives no better ones.
-  const bool is_too_old = moment->revision < first &&
-                          (!absl::StrContains(moment->warning, "left out") ||
-                           location_.HasExactTime(moment->series->name, moment->revision + 1, first,
-                                                  time + kObviousClockError));
+  const bool is_too_old =
+      moment->revision < first &&
+      (!is_undated || location_.HasExactTime(moment->series->name, moment->revision + 1, first,
+                                             time + kObviousClockError));
   if (is_too_old || (moment->revision > last && !LooksLikeShutdown(*moment, time))) {
     return absl::InternalError(absl::StrCat(subject, " gives revision ", moment->revision,
                                             ", not one of ", first, " to ", last, ". ",

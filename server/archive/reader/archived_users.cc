@@ -54,7 +54,7 @@ absl::StatusOr<std::map<std::string, std::string>> ArchivedUsers::Finish(const A
     return CorruptFile(series.Path(newest_.name),
                        "follows a missing file, which changed users or roles");
   }
-  if (!fault_.ok() && EndsBefore(newest_.name, missed_)) {
+  if (may_be_outdated()) {
     if (IsKeyError(fault_) && !missed_.has_records()) return fault_;
     files.Warn(absl::StrCat("changes of etcd's users and roles after ", TimeText(newest_.name.time),
                             " may be missing"));

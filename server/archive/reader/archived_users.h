@@ -21,6 +21,8 @@ class ArchivedUsers {
   // Encoded as in the store. DATA_LOSS: they were changed, and no readable file says how.
   absl::StatusOr<std::map<std::string, std::string>> Finish(const ArchiveFiles& files,
                                                             const Series& series);
+  // A file after the newest one that was taken is unreadable, and may have changed them.
+  bool may_be_outdated() const { return !fault_.ok() && EndsBefore(newest_.name, missed_); }
 
  private:
   struct Source {

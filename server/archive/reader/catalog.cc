@@ -62,6 +62,16 @@ absl::Status ShutdownOrWrongClock(absl::Time time, const StateAtTime& state) {
                    ". Otherwise, choose a revision with `pintle history`."));
 }
 
+absl::Status UndatedWrites(absl::Time time, const StateAtTime& state) {
+  return base::WithAdvice(
+      absl::FailedPreconditionError(
+          absl::StrCat("revisions from ", state.revision + 1, " on may be older than ",
+                       TimeText(time), ": the member that archived them did not know their time")),
+      absl::StrCat("Use another member's archive, or choose a revision with `pintle history`. For "
+                   "the state before them, use ",
+                   FlagsFor(*state.series, state.revision), ", or add --accept-data-loss."));
+}
+
 // Within the series' files.
 Moment NearestMoment(const Series& series, int64_t revision) {
   return MomentIn(series, std::clamp(revision, series.bases.front().last, series.last_file().last));
@@ -120,7 +130,7 @@ absl::StatusOr<Moment> Catalog::Find(const When& when) const {
   if (when.revision > lineage().back().last_revision || when.time >= cluster_.until)
     PINTLE_RETURN_IF_ERROR(cluster_.rest);
   if (when.revision) return FindRevision(*when.revision);
-  if (when.time) return FindTime(*when.time, when.now);
+  if (when.time) return FindTime(*when.time, when.now, when.accepts_loss);
   PINTLE_RETURN_IF_ERROR(CheckNothingFollows(series(), series().newest()));
   return MomentIn(series(), series().newest().last);
 }
@@ -159,7 +169,7 @@ absl::StatusOr<Moment> Catalog::FindRevision(int64_t revision) const {
   return BeginsLater();
 }
 
-absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now) const {
+absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now, bool accepts_loss) const {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<StateAtTime> states,
                           SearchTime(*files_, cluster_, time, now));
   if (states.size() > 1) return AmbiguousTime(time, states);
@@ -173,6 +183,7 @@ absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now) const 
   if (state.may_be_too_new) return ShutdownOrWrongClock(time, state);
   PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(series, state.revision));
   if (!moment) return NotReached(series, state.revision);
+  if (state.may_be_too_old && !accepts_loss) return UndatedWrites(time, state);
   // A later base of the same revision may have later users.
   if (moment->base.last == state.revision) {
     const int64_t first = IntervalAtOrBefore(series, state.revision)->base.last;

@@ -22,6 +22,7 @@ struct When {
   std::optional<int64_t> revision{};
   std::optional<absl::Time> time{};
   absl::Time now = absl::InfiniteFuture();  // files from after it were dated by a wrong clock
+  bool accepts_loss = false;  // a time may then give a state that lacks earlier writes
 };
 
 struct Moment {
@@ -53,7 +54,8 @@ class Catalog {
   const Series& series() const { return cluster_.lineage.back().series; }
   const std::vector<ClusterSeries::Part>& lineage() const { return cluster_.lineage; }
 
-  // FAILED_PRECONDITION: a wrong clock has made the time ambiguous.
+  // FAILED_PRECONDITION: a wrong clock has made the time ambiguous, or writes that may be older
+  // than it have no exact time.
   absl::StatusOr<Moment> Find(const When& when) const;
   // The state after which the changes since `when` begin; a revision counts as that state. It is
   // the earliest candidate for an ambiguous time, with a warning, and the first base or the last
@@ -73,7 +75,7 @@ class Catalog {
 
   absl::StatusOr<std::optional<Moment>> FindIn(const Series& series, int64_t revision) const;
   absl::StatusOr<Moment> FindRevision(int64_t revision) const;
-  absl::StatusOr<Moment> FindTime(absl::Time time, absl::Time now) const;
+  absl::StatusOr<Moment> FindTime(absl::Time time, absl::Time now, bool accepts_loss) const;
   absl::Status NotReached(const Series& series, int64_t revision,
                           absl::Time time = absl::InfiniteFuture()) const;
   absl::Status BeginsLater() const;

@@ -46,6 +46,7 @@ class Replayer {
     PINTLE_RETURN_IF_ERROR(ReadBase(base));
     if (moment_.revision >= base.last) PINTLE_RETURN_IF_ERROR(ReadSegmentsAfter(base));
     PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
+    replayed_.auth_may_be_outdated = users_.may_be_outdated();
     const bool is_later = base.last > moment_.revision || EndsBefore(moment_.base, base);
     if (is_later && !moment_.keeps_base && !options_.skips_base) {
       PINTLE_ASSIGN_OR_RETURN(const bool has_users, ReadEarlierUsersAndLeases());
@@ -89,6 +90,7 @@ class Replayer {
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(auth.status()));
     if (!auth.ok() || auth->empty()) return false;
     replayed_.auth = *std::move(auth);
+    replayed_.auth_may_be_outdated = users.may_be_outdated();
     return true;
   }
 

@@ -38,6 +38,7 @@ struct Replayed {
   // Encoded as in the store. Among the leases are some that have ended.
   std::map<std::string, std::string> leases;
   std::map<std::string, std::string> auth;
+  bool auth_may_be_outdated = false;
 };
 
 struct ReplayOptions {

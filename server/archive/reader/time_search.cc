@@ -250,9 +250,7 @@ class TimeSearch {
     }
     state.is_bounded = last.time == time_ ||
                        (state.unreadable.ok() && !HasGap(*state.series, last.revision, undated));
-    state.warning = absl::StrCat("revisions from ", last.revision + 1,
-                                 " on are left out, but some may be older than ", TimeText(time_),
-                                 ": the member that archived them did not know their time");
+    state.may_be_too_old = true;
     return state;
   }
 
@@ -278,17 +276,15 @@ class TimeSearch {
         states.push_back(state);
     }
     std::string& warning = states.front().warning;
-    const char* const separator = warning.empty() ? "" : "; ";
     const size_t count = *places.counts.begin();
     if (places.is_contradicted) {
-      absl::StrAppend(&warning, separator,
-                      "a wrong clock has dated some of the archive's files; without those, ",
-                      TimeText(time_), " means revision ", states.front().revision);
+      warning = absl::StrCat("a wrong clock has dated some of the archive's files; without those, ",
+                             TimeText(time_), " means revision ", states.front().revision);
     } else if (count > 0 && count < readings_.size() &&
                readings_[count].time - readings_[count - 1].time > kLongestPause) {
-      absl::StrAppend(&warning, separator, "the archive has no times between ",
-                      TimeText(readings_[count - 1].time), " and ", TimeText(readings_[count].time),
-                      "; if a clock jumped then, use a revision");
+      warning = absl::StrCat(
+          "the archive has no times between ", TimeText(readings_[count - 1].time), " and ",
+          TimeText(readings_[count].time), "; if a clock jumped then, use a revision");
       states.front().may_be_too_new = MayHaveBegunBehind(count);
     }
     return states;

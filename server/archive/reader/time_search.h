@@ -22,6 +22,7 @@ struct StateAtTime {
   absl::Status unreadable{};  // a file that might have shown it
   std::string warning{};
   bool may_be_too_new = false;  // all files up to it may be from a clock that was behind
+  bool may_be_too_old = false;  // the next writes have no exact time, and may be from before it
 };
 
 // Oldest first. There are several only after a wrong clock.

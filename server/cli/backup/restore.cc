@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -79,11 +78,12 @@ void PlanForUsedRevisions(int64_t used, int64_t of_backup, int64_t bump, Plan& p
   const absl::Time now = absl::Now();
   if (used < replica::RaisedRevision(of_backup + bump, now)) return;
   if (used >= replica::RaisedRevision(of_backup + bump, now + kMaxWait)) {
-    plan.warnings.push_back(absl::StrCat(
-        "this machine's data has revision ", used,
-        ", which the restored cluster will not reach, so watches that resume would miss writes. "
-        "Restore every member with --bump-revision=",
-        used - of_backup, " --mark-compacted, or restart all clients."));
+    plan.losses.push_back(
+        {absl::StrCat("this machine's data has revision ", used,
+                      ", which the restored cluster will not reach, so watches that resume would "
+                      "miss writes"),
+         absl::StrCat("Restore every member with --bump-revision=", used - of_backup,
+                      " --mark-compacted.")});
     return;
   }
   plan.steps.push_back({"wait until the clock has passed the revisions in use", [=] {
@@ -156,7 +156,7 @@ absl::Status ReportOrigin(const backup::EtcdSnapshot& snapshot) {
   PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
                           backup::ReadOrigin(snapshot.database()));
   if (!origin) return absl::OkStatus();
-  std::cerr << "The backup was " << origin->Text() << ".\n";
+  Note("The backup was " + origin->Text() + ".");
   if (!origin->had_leader) Warn(backup::kTakenWithoutLeader);
   return absl::OkStatus();
 }

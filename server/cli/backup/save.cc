@@ -1,4 +1,5 @@
 // Taking a backup.
+#include <google/protobuf/wrappers.pb.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -8,11 +9,15 @@
 #include "base/address.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/backup/etcd_snapshot.h"
+#include "server/backup/origin.h"
 #include "server/backup/status_text.h"
 #include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/host/data_files.h"
 #include "server/cli/member/cluster_changes.h"
 #include "server/cli/member/procedures.h"
+#include "server/etcd/cluster/backup_receipt.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -28,6 +33,26 @@ std::optional<std::string> WhyBackupMayBeStale(Client& client) {
                       read.message(), "), so the backup may lack acknowledged writes");
 }
 
+std::string AddressOf(const Client& client) {
+  const net::Endpoint& at = client.endpoint();
+  return at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
+}
+
+absl::Status SendReceipt(Client& client, const std::string& path) {
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
+                          backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped,
+                                                     [](const char*, uint64_t, uint64_t) {}));
+  PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
+  if (!origin || !origin->had_leader) return absl::OkStatus();
+  google::protobuf::Int64Value seconds;
+  seconds.set_value(absl::ToUnixSeconds(origin->time));
+  const absl::Status sent =
+      client.Call<google::protobuf::BoolValue>(etcd::kBackupReceiptMethod, seconds).status();
+  // Release 1.2.0 has counted the backup already.
+  return absl::IsUnimplemented(sent) ? absl::OkStatus() : sent;
+}
+
 absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
   const std::string directory = storage::ParentOf(path);
   if (access(directory.c_str(), W_OK) != 0) return absl::ErrnoToStatus(errno, directory);
@@ -38,15 +63,31 @@ absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(const auto status,
                           client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
                                                                     etcdserverpb::StatusRequest()));
-  const net::Endpoint& at = client.endpoint();
-  const std::string place =
-      at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
-  return absl::StrCat("revision ", status.header().revision(), " of ", place, ", about ",
-                      backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())), ", at ",
-                      path, " (", backup::HumanBytes(free), " free)");
+  return absl::StrCat("revision ", status.header().revision(), " of ", AddressOf(client),
+                      ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())),
+                      ", at ", path, " (", backup::HumanBytes(free), " free)");
 }
 
 }  // namespace
+
+absl::Status CheckIsIntendedMember(Client& client, const Installation* member) {
+  const std::string address = AddressOf(client);
+  const std::string advice = "To save whatever listens there, use --endpoint " + address + ".";
+  const auto identity = member == nullptr ? std::nullopt : IdentityOf(member->config);
+  // Clusters with the same flags have the same IDs, so those alone do not tell.
+  if (identity && CheckStopped(member->config).ok()) {
+    return Obstacle(absl::StrCat("the member in ", member->config.data_dir, " is not running"),
+                    "Start it. " + advice);
+  }
+  PINTLE_ASSIGN_OR_RETURN(const auto status,
+                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
+                                                                    etcdserverpb::StatusRequest()));
+  if (identity && status.header().cluster_id() != identity->cluster_id)
+    return Obstacle("a member of another cluster listens at " + address, advice);
+  if (!client.IsPintle(absl::Seconds(5)))
+    return Obstacle(absl::StrCat("the program at ", address, " is not Pintle"), advice);
+  return absl::OkStatus();
+}
 
 absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
   if (dry_run) {
@@ -58,6 +99,8 @@ absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
   PINTLE_RETURN_IF_ERROR(DownloadSnapshot(client, path, TerminalProgress()));
   Say("Snapshot saved at " + path);
   if (stale) Warn(*stale);
+  if (const absl::Status sent = SendReceipt(client, path); !sent.ok())
+    Warn(absl::StrCat("`pintle status` will not count this backup: ", sent.message()));
   return absl::OkStatus();
 }
 

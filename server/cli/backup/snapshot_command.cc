@@ -19,7 +19,6 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/directory_lock.h"
-#include "server/cli/host/proc.h"
 #include "server/cli/member/procedures.h"
 #include "server/cli/past/export.h"
 #include "server/cli/past/past_options.h"
@@ -49,12 +48,6 @@ struct RestoreArguments {
   uint64_t memory_map_size = 0;
 };
 
-// By the local port, 2379 in hex, and a listener's empty remote address.
-bool IsDefaultPortInUse() {
-  const std::string sockets = ProcText(getpid(), "net/tcp") + ProcText(getpid(), "net/tcp6");
-  return sockets.find(":094B 00000000") != std::string::npos;
-}
-
 absl::Status NotOneEndpoint(Context& context, const std::vector<std::string>& endpoints) {
   return context.UsageError("snapshot must be requested to one selected node, not multiple [" +
                             absl::StrJoin(endpoints, " ") + "]");
@@ -64,7 +57,7 @@ absl::Status NotOneEndpoint(Context& context, const std::vector<std::string>& en
 absl::StatusOr<std::optional<Installation>> InstallationForSave(
     Context& context, const std::vector<std::string>& endpoints) {
   if (context.member.names_one()) return FindInstallation(context.member);
-  if (endpoints.size() == 1 || (endpoints.empty() && context.client.tls.any())) return std::nullopt;
+  if (endpoints.size() == 1) return std::nullopt;
   absl::StatusOr<Installation> local = FindInstallation(context.member);
   if (endpoints.size() > 1) {
     // A list in the environment is meant for etcdctl's other commands. If it names other machines,
@@ -75,13 +68,12 @@ absl::StatusOr<std::optional<Installation>> InstallationForSave(
     if (!local.ok()) return NotOneEndpoint(context, endpoints);
     return *std::move(local);
   }
-  const bool at_default_endpoint =
-      local.ok() && std::ranges::count(local->config.listen_client_urls, 2379, &Url::port) > 0;
-  if (at_default_endpoint) return *std::move(local);
-  // Whatever else listens there, such as etcd or a tunnel, is what etcdctl would save.
-  if (IsDefaultPortInUse()) return std::nullopt;
+  // After a migration, the package's configuration is unused, whatever its directory holds.
+  if (local.ok() && LayoutOf(local->config).kind == storage::DataKind::kMigrated)
+    return *std::move(local);
   // While the installed member is down, its backup must fail, and not hold another member's data.
   local = FindInstallation({.may_be_stopped = true, .any_of_cluster = true});
+  if (absl::IsFailedPrecondition(local.status())) return local.status();  // there are several
   if (!local.ok()) return std::nullopt;
   return *std::move(local);
 }
@@ -278,14 +270,21 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   if (has_flag && endpoints.size() != 1) return NotOneEndpoint(context, endpoints);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
                           InstallationForSave(context, endpoints));
+  // A user who brings TLS files may be unable to read the member's.
+  const bool as_member =
+      installation && (context.member.names_one() || !endpoints.empty() || !flags.tls.any());
   PINTLE_ASSIGN_OR_RETURN(
       const Connector connector,
-      installation ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
+      as_member ? Connector::ForMember(*installation, flags) : Connector::ForFlags(flags));
   std::string url = installation ? LocalClientUrl(installation->config) : kDefaultEndpoint;
   if (endpoints.size() == 1) url = endpoints.front();
   const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
   if (absl::IsInvalidArgument(client.status())) context.exit_status = kExitUsage;
-  return client.ok() ? SaveBackup(**client, file, context.run.dry_run) : client.status();
+  PINTLE_RETURN_IF_ERROR(client.status());
+  if (endpoints.size() != 1)
+    PINTLE_RETURN_IF_ERROR(
+        CheckIsIntendedMember(**client, installation ? &*installation : nullptr));
+  return SaveBackup(**client, file, context.run.dry_run);
 }
 
 absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {

@@ -89,11 +89,10 @@ absl::StatusOr<net::HttpClientResponse> Client::Send(net::HttpClientRequest requ
   return response.future().get();
 }
 
-bool Client::IsPintle() {
+bool Client::IsPintle(absl::Duration timeout) {
   grpc::health::v1::HealthCheckRequest request;
   request.set_service("pintle");
-  return Unary("/grpc.health.v1.Health/Check", request.SerializeAsString(), absl::Milliseconds(500))
-      .ok();
+  return Unary("/grpc.health.v1.Health/Check", request.SerializeAsString(), timeout).ok();
 }
 
 // The metrics need no login, but may be on another port.

@@ -71,7 +71,7 @@ class Client {
   absl::StatusOr<net::HttpClientResponse> Send(net::HttpClientRequest request,
                                                absl::Duration timeout = absl::Seconds(10));
 
-  bool IsPintle();
+  bool IsPintle(absl::Duration timeout = absl::Milliseconds(500));
   // Another cluster on the same machine may listen at a URL that a member advertises.
   bool IsPintleMember(uint64_t id);
   // A simple token that is accepted starts its TTL again.

@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "base/status_macros.h"
+#include "server/cli/core/terminal.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -23,7 +24,7 @@ class EchoOff {
   ~EchoOff() {
     if (!terminal_) return;
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
-    std::fputc('\n', stderr);
+    Prompt("\n");
   }
   EchoOff(const EchoOff&) = delete;
   EchoOff& operator=(const EchoOff&) = delete;
@@ -34,7 +35,7 @@ class EchoOff {
 };
 
 absl::StatusOr<std::string> AskPassword() {
-  std::fputs("Password: ", stderr);
+  if (isatty(STDIN_FILENO) == 0 || !Prompt("Password: ")) std::fputs("Password: ", stderr);
   const EchoOff quiet;
   std::string line;
   if (!std::getline(std::cin, line))

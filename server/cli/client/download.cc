@@ -10,6 +10,7 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/backup_file.h"
 #include "server/backup/sha256.h"
+#include "server/etcd/cluster/backup_receipt.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::cli {
@@ -66,8 +67,8 @@ absl::Status SaveTo(storage::File& file, Client& client, const backup::Progress&
   constexpr absl::Duration kPatience = absl::Minutes(10);
   SnapshotWriter writer(file, progress);
   PINTLE_RETURN_IF_ERROR(
-      client.Receive("Maintenance/Snapshot", etcdserverpb::SnapshotRequest().SerializeAsString(),
-                     kPatience, [&](const std::string& message) { return writer.Take(message); }));
+      client.Receive("Maintenance/Snapshot", std::string(etcd::kSnapshotWithReceipt), kPatience,
+                     [&](const std::string& message) { return writer.Take(message); }));
   return writer.Finish();
 }
 

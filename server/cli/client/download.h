@@ -10,7 +10,7 @@
 namespace pintle::server::cli {
 
 // Writes "<path>.part", which gets its name once its SHA-256 is right and it is synced, and is
-// removed after an error.
+// removed after an error. The member does not count it as a backup (etcd/cluster/backup_receipt.h).
 absl::Status DownloadSnapshot(Client& client, const std::string& path,
                               const backup::Progress& progress);
 

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/bounded_json.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
@@ -154,6 +156,27 @@ absl::Status SendTrialWrite(Client& client, absl::Duration timeout) {
   const auto request = health::OfEmptyRange<etcdserverpb::DeleteRangeRequest>();
   return client.Call<etcdserverpb::DeleteRangeResponse>("KV/DeleteRange", request, timeout)
       .status();
+}
+
+absl::Status AskForTrialWrite(const Connector& connector, const std::string& peer_url) {
+  replica::PeerAddress address;
+  if (!replica::ParsePeerUrl(peer_url, address))
+    return absl::InvalidArgumentError("invalid peer URL");
+  Client client(net::EndpointOf(address, connector.peer_tls()));
+  std::optional<uint64_t> earlier;  // a write that began before the question proves nothing
+  const absl::Time deadline = base::MonotonicNow() + health::kTrialTimeout;
+  for (; base::MonotonicNow() < deadline; absl::SleepFor(health::kTrialPause)) {
+    PINTLE_ASSIGN_OR_RETURN(
+        const net::HttpClientResponse response,
+        client.Send({.target = std::string(health::kTrialWritePath)}, health::kTrialTimeout));
+    nlohmann::json state = base::ParseJson(response.body);
+    if (!state.is_object() || !state["begun"].is_number_integer() ||
+        !state["committed"].is_number_integer())
+      return absl::UnimplementedError("the member's release cannot try a write");
+    if (!earlier) earlier = state["begun"].get<uint64_t>();
+    if (state["committed"].get<uint64_t>() > *earlier) return absl::OkStatus();
+  }
+  return absl::DeadlineExceededError("timed out");
 }
 
 }  // namespace pintle::server::cli

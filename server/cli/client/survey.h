@@ -34,5 +34,8 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
 // A trial changes nothing, so it is repeated after an election. `attempt` gets the time left.
 absl::Status RetryTrial(absl::FunctionRef<absl::Status(absl::Duration)> attempt);
 absl::Status SendTrialWrite(Client& client, absl::Duration timeout);
+// Has the member at `peer_url` make that write, which needs no login. UNIMPLEMENTED: its release
+// cannot.
+absl::Status AskForTrialWrite(const Connector& connector, const std::string& peer_url);
 
 }  // namespace pintle::server::cli

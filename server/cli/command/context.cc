@@ -61,6 +61,10 @@ void Context::AddSharedFlags(CLI::App& app, int traits) {
     app.add_flag("--dry-run", run.dry_run, "Check and print the steps, but change nothing");
     app.add_flag("-y,--yes", run.confirmed, "Do not ask for confirmation on a terminal");
   }
+  if (has(kMayLoseData)) {
+    app.add_flag("--accept-data-loss", run.accepts_loss,
+                 "Go on although data would be lost; --yes does not imply this");
+  }
 }
 
 absl::Status Context::Parse(CLI::App& app) {

@@ -28,6 +28,7 @@ enum Trait : uint16_t {
   kHasEndpoint = 1 << 6,    // --endpoint
   kMakesChanges = 1 << 7,   // --dry-run, --yes
   kBadInputFails = 1 << 8,  // INVALID_ARGUMENT is about a file or a response, so it exits with 1
+  kMayLoseData = 1 << 9,    // --accept-data-loss
 };
 
 using Planner = std::function<absl::StatusOr<Plan>(const Installation&, const Connector&)>;

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/status_macros.h"
 #include "server/cli/core/terminal.h"
 
 namespace pintle::server::cli {
@@ -15,9 +16,23 @@ std::string QuestionAbout(const Plan& plan) {
 
 }  // namespace
 
+absl::Status RefuseLosses(const std::vector<Loss>& losses) {
+  if (losses.empty()) return absl::OkStatus();
+  std::string text;
+  std::string advice;
+  for (const Loss& loss : losses) {
+    absl::StrAppend(&text, text.empty() ? "" : "; also, ", loss.text);
+    absl::StrAppend(&advice, loss.advice, "\n");
+  }
+  return Obstacle(text,
+                  advice + "Nothing was changed. To go on regardless, add --accept-data-loss.");
+}
+
 absl::Status Execute(const Plan& plan, RunOptions options) {
+  if (!options.accepts_loss) PINTLE_RETURN_IF_ERROR(RefuseLosses(plan.losses));
   if (options.dry_run) Say("Dry run: nothing is changed.");
   for (const std::string& warning : plan.warnings) Say("warning: " + warning);
+  for (const Loss& loss : plan.losses) Say("accepted: " + loss.text);
   if (plan.is_dangerous && !options.dry_run && !options.confirmed && !Confirm(QuestionAbout(plan)))
     return absl::CancelledError("not confirmed; nothing was changed");
   size_t number = 0;

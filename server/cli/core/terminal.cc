@@ -1,5 +1,7 @@
 #include "server/cli/core/terminal.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -7,18 +9,63 @@
 #include <csignal>
 #include <iostream>
 #include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/mutex.h"
 #include "server/backup/status_text.h"
+#include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {
+namespace {
+
+// The lines that a person at the terminal may not have seen, because they went to a file or a pipe.
+class UnseenLines {
+ public:
+  static UnseenLines& OfProcess() {
+    static auto* const lines = new UnseenLines;
+    return *lines;
+  }
+
+  void Add(int output, const std::string& line) {
+    constexpr size_t kMaxBytes = size_t{16} << 20;
+    struct stat in {};
+    struct stat out {};
+    if (isatty(STDIN_FILENO) == 0 ||
+        (fstat(STDIN_FILENO, &in) == 0 && fstat(output, &out) == 0 && in.st_rdev == out.st_rdev))
+      return;
+    const base::MutexLock lock(mutex_);
+    if (text_.size() > kMaxBytes) return;
+    absl::StrAppend(&text_, line, "\n");
+    if (text_.size() > kMaxBytes) text_ += "The rest is only in the command's output.\n";
+  }
+
+  std::string Take() {
+    const base::MutexLock lock(mutex_);
+    return std::exchange(text_, "");
+  }
+
+ private:
+  base::Mutex mutex_;
+  std::string text_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace
 
 void Say(const std::string& text) {
+  UnseenLines::OfProcess().Add(STDOUT_FILENO, text);
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
 }
 
-void Warn(const std::string& text) { std::cerr << "pintle: warning: " << text << '\n'; }
+void Note(const std::string& text) {
+  UnseenLines::OfProcess().Add(STDERR_FILENO, text);
+  std::cerr << text << '\n';
+}
+
+void Warn(const std::string& text) { Note("pintle: warning: " + text); }
 
 std::string Aligned(const TableRows& rows) {
   std::vector<size_t> widths;
@@ -52,9 +99,25 @@ backup::Progress TerminalProgress() {
   };
 }
 
+bool Prompt(const std::string& text) {
+  // After `su`, the terminal cannot be opened again. After `</dev/tty`, the input is read-only.
+  const bool is_read_only = (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_RDONLY;
+  const storage::Descriptor terminal(is_read_only ? open("/dev/tty", O_WRONLY | O_CLOEXEC)
+                                                  : fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0));
+  for (std::string_view rest = text; !rest.empty();) {
+    const ssize_t written = write(terminal.get(), rest.data(), rest.size());
+    if (written <= 0) return false;
+    rest.remove_prefix(static_cast<size_t>(written));
+  }
+  return true;
+}
+
 bool Confirm(const std::string& question) {
-  if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) return true;
-  std::cout << question << " [y/N] " << std::flush;
+  if (isatty(STDIN_FILENO) == 0) return true;
+  const std::string unseen = UnseenLines::OfProcess().Take();
+  // Otherwise `tee` would print its copy after the question, and bury it.
+  if (!unseen.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  if (!Prompt(unseen + question + " [y/N] ")) return false;
   std::string answer;
   std::getline(std::cin, answer);
   answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer));

@@ -11,6 +11,7 @@ namespace pintle::server::cli {
 // A line on the standard output.
 void Say(const std::string& text);
 // A line on the standard error.
+void Note(const std::string& text);
 void Warn(const std::string& text);
 // A bar on the standard error, if that is a terminal.
 backup::Progress TerminalProgress();
@@ -19,7 +20,10 @@ backup::Progress TerminalProgress();
 using TableRows = std::vector<std::vector<std::string>>;
 std::string Aligned(const TableRows& rows);
 
-// False only if a person at a terminal does not answer yes. Scripts are not asked.
+// Writes to the terminal that is the standard input, wherever the output goes. False: it cannot.
+bool Prompt(const std::string& text);
+// If the standard input is a terminal, shows there the lines that have gone elsewhere, and asks.
+// False only if that person does not answer yes. Scripts are not asked.
 bool Confirm(const std::string& question);
 
 // From the first call on, a first signal asks for a clean end, and a second ends the process.

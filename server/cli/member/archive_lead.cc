@@ -47,17 +47,20 @@ class LeadSearch {
 
  private:
   absl::StatusOr<archive::Lead> Find(const PastSource& source, const archive::Survivor& survivor) {
-    PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(source.key_file));
-    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<archive::Bucket> bucket,
-                            archive::OpenBucket({.url = source.from,
-                                                 .credentials_file = source.credentials_file,
-                                                 .environment = source.environment,
-                                                 .settings_owner = source.settings_owner}));
+    // NOT_FOUND is about the archive, and a missing key or credentials file says nothing of that.
+    absl::StatusOr<archive::Keys> keys = archive::Keys::Read(source.key_file);
+    if (!keys.ok()) return absl::UnavailableError(keys.status().message());
+    const absl::StatusOr<std::shared_ptr<archive::Bucket>> bucket =
+        archive::OpenBucket({.url = source.from,
+                             .credentials_file = source.credentials_file,
+                             .environment = source.environment,
+                             .settings_owner = source.settings_owner});
+    if (!bucket.ok()) return absl::UnavailableError(bucket.status().message());
     {
       const base::MutexLock lock(mutex_);
-      bucket_ = bucket;
+      bucket_ = *bucket;
     }
-    return FindLead({bucket, std::move(keys), [](const std::string& /*warning*/) {}}, survivor);
+    return FindLead({*bucket, *std::move(keys), [](const std::string& /*warning*/) {}}, survivor);
   }
 
   void Cancel() {
@@ -73,10 +76,13 @@ class LeadSearch {
 absl::StatusOr<std::vector<replica::Timeline::Ancestor>> LineageOfStopped(const Config& config) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
+  // The replay would log a recovery that does not happen. A member that is starting logs on.
+  const spdlog::level::level_enum level = spdlog::get_level();
   QuietenLog();
-  PINTLE_ASSIGN_OR_RETURN(const replica::Member* recovered,
-                          data->Replay(offline::StoppedMember::Extent::kWholeLog));
-  return recovered->timelines().standing().timeline.ancestors;
+  const auto recovered = data->Replay(offline::StoppedMember::Extent::kWholeLog);
+  spdlog::set_level(level);
+  if (!recovered.ok()) return absl::DataLossError(recovered.status().message());
+  return (*recovered)->timelines().standing().timeline.ancestors;
 }
 
 // A second lookup of a path that hangs can keep even a killed process from exiting.
@@ -129,43 +135,56 @@ std::string MissingFileAdvice(const archive::Lead& lead) {
 
 }  // namespace
 
-std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installation,
-                                                   const health::Survey& survey,
-                                                   const health::MemberReport* survivor) {
+std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
+                                               const health::Survey& survey,
+                                               const health::MemberReport* survivor) {
   if (!installation.config.archive.is_enabled()) return std::nullopt;
   if (survivor != nullptr && !survivor->responds) survivor = nullptr;
   // The operator has chosen that state.
   if (survivor != nullptr && survivor->awaits_restore()) return std::nullopt;
   const std::string name = survivor == nullptr ? installation.config.name : survivor->label();
   const absl::StatusOr<archive::Lead> lead = LeadOver(installation, survey, survivor);
+  if (absl::IsNotFound(lead.status())) {
+    return ArchiveLead{
+        ArchiveLead::Kind::kAbsent,
+        health::Warning("archive",
+                        absl::StrCat("the archive was not checked (", lead.status().message(), ")"),
+                        "If its location is not mounted, mount it before a recovery.")};
+  }
   if (!lead.ok()) {
-    return health::Warning(
-        "archive",
-        absl::StrCat("the archive was not checked (", lead.status().message(),
-                     "), so it may have writes that ", name, " lacks"),
-        "A recovery leaves those in the archive. `pintle archive list` shows where it ends.");
+    return ArchiveLead{
+        ArchiveLead::Kind::kUnread,
+        health::Warning("archive",
+                        absl::StrCat("the archive was not checked (", lead.status().message(),
+                                     "), so it may have writes that ", name, " lacks"),
+                        "Make it readable from this machine. `pintle archive list` shows where it "
+                        "ends.")};
   }
   const std::string missing = MissingFileAdvice(*lead);
   if (lead->count.writes == 0) {
     if (missing.empty()) return std::nullopt;
-    return health::Warning("archive",
-                           absl::StrCat("the archive is ahead of ", name, ", which has revision ",
-                                        lead->survivors_revision, ", but a file is missing"),
-                           missing);
+    return ArchiveLead{
+        ArchiveLead::Kind::kAhead,
+        health::Warning("archive",
+                        absl::StrCat("the archive is ahead of ", name, ", which has revision ",
+                                     lead->survivors_revision, ", but a file is missing"),
+                        missing)};
   }
-  return health::Problem(
-      "archive",
-      absl::StrCat("the archive is ahead of ", name, " by ", lead->count.Text(),
-                   ", which a recovery would lose: it reaches revision ", lead->end.revision, " (",
-                   replica::UtcText(lead->end.time), "), and ", name, " has revision ",
-                   lead->survivors_revision),
-      absl::StrCat(
-          "To keep them without the lost members, stop all members, and run `pintle snapshot "
-          "restore --series ",
-          lead->series, " --at ", lead->end.revision, "` on this machine",
-          installation.supervisor == nullptr ? ", followed by -- and the member's flags" : "",
-          ". Then start this member, and run `pintle member recover`.", missing.empty() ? "" : " ",
-          missing));
+  return ArchiveLead{
+      ArchiveLead::Kind::kAhead,
+      health::Problem(
+          "archive",
+          absl::StrCat("the archive is ahead of ", name, " by ", lead->count.Text(),
+                       ", which a recovery would lose: it reaches revision ", lead->end.revision,
+                       " (", replica::UtcText(lead->end.time), "), and ", name, " has revision ",
+                       lead->survivors_revision),
+          absl::StrCat(
+              "To keep them without the lost members, stop all members, and run `pintle snapshot "
+              "restore --series ",
+              lead->series, " --at ", lead->end.revision, "` on this machine",
+              installation.supervisor == nullptr ? ", followed by -- and the member's flags" : "",
+              ". Then start this member, and run `pintle member recover`.",
+              missing.empty() ? "" : " ", missing))};
 }
 
 }  // namespace pintle::server::cli

@@ -2,6 +2,7 @@
 // archive itself: a member looks only once a minute, and chooses no series without a quorum.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "server/cli/host/installation.h"
@@ -10,11 +11,21 @@
 
 namespace pintle::server::cli {
 
-// `survivor`: if it is null or does not respond, this machine's stopped member. Returns a problem
-// if the archive is ahead, and a warning if none of that can be restored, or if it cannot be read
-// within ten seconds.
-std::optional<health::Finding> DiagnoseArchiveLead(const Installation& installation,
-                                                   const health::Survey& survey,
-                                                   const health::MemberReport* survivor);
+struct ArchiveLead {
+  enum class Kind : uint8_t {
+    kAhead,
+    kUnread,  // it could not be read within ten seconds, so it may be ahead
+    kAbsent,  // the location has nothing of this cluster
+  };
+
+  Kind kind = Kind::kAhead;
+  health::Finding finding;  // a problem if some of the writes can be restored
+};
+
+// `survivor`: if it is null or does not respond, this machine's stopped member. nullopt: the member
+// has no archive, or lacks nothing of it.
+std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
+                                               const health::Survey& survey,
+                                               const health::MemberReport* survivor);
 
 }  // namespace pintle::server::cli

@@ -61,7 +61,7 @@ absl::Status MemberRecoverCommand(CLI::App& app, Context& context) {
                "Continue this member's revisions, although clients may have seen later ones");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   return context.RunProcedure([&](const auto& member, const auto& connector) {
-    return PlanRecover(member, connector, keep_revisions);
+    return PlanRecover(member, connector, {keep_revisions, context.run.accepts_loss});
   });
 }
 
@@ -85,7 +85,7 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector));
   connector = {};  // the member must not keep root's key
   PINTLE_ASSIGN_OR_RETURN(const auto lock, LockFormatGuard(config));
-  context.exit_status = Serve(config, {.before_start = TakeRecoveryRequest});
+  context.exit_status = Serve(config, {.before_start = PrepareRecovery});
   return absl::OkStatus();
 }
 

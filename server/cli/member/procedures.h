@@ -35,16 +35,22 @@ absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connecto
 // Writes the cluster's member list into this machine's keyring.
 absl::StatusOr<Plan> PlanSync(const Installation& installation, const Connector& connector);
 
+struct RecoverRequest {
+  bool keeps_revisions = false;
+  bool accepts_loss = false;
+};
 // Makes this machine's member the only one, after the others are lost.
 absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
-                                 bool keeps_revisions);
+                                 RecoverRequest request);
 // Starts a member that has yielded to another timeline, which then yields in turn.
 absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& connector);
 
 // At a member's start: changes `config` if PlanRecover has asked for a recovery that is still
-// needed. Removes the request.
-absl::Status TakeRecoveryRequest(Config& config);
+// needed, and removes the request. Refuses a --force-new-cluster that would lose writes.
+absl::Status PrepareRecovery(Config& config);
 
+// Whether `client` has reached Pintle and, as far as its files tell, `member`, which may be null.
+absl::Status CheckIsIntendedMember(Client& client, const Installation* member);
 // A dry run checks the member and the directory, and describes the backup.
 absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run);
 

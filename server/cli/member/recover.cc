@@ -25,6 +25,7 @@ namespace {
 
 constexpr absl::Duration kRequestLifetime = absl::Minutes(10);
 constexpr char kKeepRevisions[] = "keep-revisions\n";
+constexpr char kAcceptLoss[] = "accept-data-loss\n";
 constexpr char kAfterRecovery[] =
     "The cluster has a quorum again. On each machine that `pintle status` no longer lists, run "
     "`pintle member add`.";
@@ -41,12 +42,14 @@ absl::Status WriteForMembersUser(const std::string& path, const std::string& tex
   return chmod(path.c_str(), 0644) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
 }
 
-absl::Status WriteRequest(const Config& config, bool keeps_revisions) {
+absl::Status WriteRequest(const Config& config, const RecoverRequest& request) {
   const replica::SteadyClock clock;
   PINTLE_RETURN_IF_ERROR(
       WriteForMembersUser(RequestTimePath(config),
                           absl::StrCat(clock.BootId(), " ", absl::ToUnixSeconds(clock.Now()))));
-  return WriteForMembersUser(RequestPath(config), keeps_revisions ? kKeepRevisions : "");
+  return WriteForMembersUser(RequestPath(config),
+                             absl::StrCat(request.keeps_revisions ? kKeepRevisions : "",
+                                          request.accepts_loss ? kAcceptLoss : ""));
 }
 
 // A reboot ends the request: no clock can be trusted to say how long it took.
@@ -67,25 +70,18 @@ bool HasFreshRequest(const Config& config) {
          absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
 }
 
-// Empty: the archive has nothing that this member lacks.
-std::string ArchiveWarning(const Installation& installation, const Survey& survey, uint64_t self) {
-  const std::optional<health::Finding> lead =
-      DiagnoseArchiveLead(installation, survey, survey.Find(self));
-  return lead ? absl::StrCat(lead->text, ". ", lead->advice) : "";
-}
-
 absl::Status CheckMayRecoverStopped(const Installation& installation, const Survey& survey,
                                     uint64_t self) {
   // An interrupted run has stopped the member after the checks.
   if (HasFreshRequest(installation.config)) return absl::OkStatus();
-  const std::string warning = ArchiveWarning(installation, survey, self);
+  const auto lead = DiagnoseArchiveLead(installation, survey, survey.Find(self));
   return Obstacle(
       "this member is not running, so the state of the cluster is unknown",
       absl::StrCat(
           "Start it",
           installation.supervisor == nullptr ? "" : " with " + installation.supervisor->name(),
           ", without waiting until it is ready, and run this command again.",
-          warning.empty() ? "" : "\nAlso, ", warning));
+          lead ? absl::StrCat("\nAlso, ", lead->finding.text, ". ", lead->finding.advice) : ""));
 }
 
 // The member that responds is not the process of this data directory. Another advertised URL alone
@@ -123,9 +119,11 @@ absl::Status CheckDamage(const MemberReport* own, Plan& plan) {
                     "`pintle salvage FILE`, and restore that backup.");
   }
   if (damage.any()) {
-    plan.warnings.emplace_back(
-        "this member's store is damaged, and the members that a recovery drops can no longer "
-        "repair it. `pintle status` lists the keys.");
+    plan.losses.push_back(
+        {"this member's store is damaged, and the members that a recovery drops can no longer "
+         "repair it",
+         "`pintle status` lists the keys. Start any other member, so that this one can repair "
+         "itself. Or stop it, run `pintle salvage FILE`, and restore that backup."});
   }
   return absl::OkStatus();
 }
@@ -151,10 +149,95 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
   }
 }
 
+void CheckArchive(const Installation& installation, const Survey& survey, uint64_t self,
+                  Plan& plan) {
+  const auto lead = DiagnoseArchiveLead(installation, survey, survey.Find(self));
+  if (!lead) return;
+  const health::Finding& found = lead->finding;
+  if (lead->kind == ArchiveLead::Kind::kAbsent) {
+    plan.warnings.push_back(absl::StrCat(found.text, ". ", found.advice));
+  } else {
+    plan.losses.push_back({found.text, found.advice});
+  }
+}
+
+absl::StatusOr<Installation> StartingInstallation(const Config& config) {
+  Installation installation{.config = config};
+  if (!config.keyring.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(config.keyring));
+  }
+  return installation;
+}
+
+// Empty: the request still holds. The other members may have run again since it was made.
+absl::StatusOr<std::string> WhyRequestIsOutdated(const Config& config, uint64_t self,
+                                                 bool accepts_loss) {
+  PINTLE_ASSIGN_OR_RETURN(const Installation installation, StartingInstallation(config));
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(installation, {}));
+  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
+  if (survey.ok() && (survey->HasQuorum() || MajorityRuns(*survey, self)))
+    return "a majority of the members is running";
+  if (accepts_loss) return "";
+  const auto lead = DiagnoseArchiveLead(installation, survey.value_or(Survey()), nullptr);
+  return lead && lead->kind == ArchiveLead::Kind::kAhead ? lead->finding.text : "";
+}
+
+// Changes `config` if PlanRecover has asked for a recovery that is still needed.
+absl::Status TakeRecoveryRequest(Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity || !files->Exists(RequestPath(config))) return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  const bool fresh = HasFreshRequest(config);
+  const std::string request = files->ReadWhole(RequestPath(config)).value_or("");
+  PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
+  PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
+  files->Remove(RequestTimePath(config)).IgnoreError();
+
+  std::string outdated = "it has expired";
+  if (fresh) {
+    PINTLE_ASSIGN_OR_RETURN(outdated, WhyRequestIsOutdated(config, identity->member_id,
+                                                           request.ends_with(kAcceptLoss)));
+  }
+  if (!outdated.empty()) {
+    base::LogWarning("ignoring the request of `pintle member recover`: {}", outdated);
+    return absl::OkStatus();
+  }
+  // --force-new-cluster applies once, and this file records an earlier recovery.
+  const std::string applied = OwnDataDir(config) + storage::kForcedPath;
+  if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
+  config.is_recovering = !config.force_new_cluster;
+  config.force_new_cluster = true;
+  config.raise_revision = !request.starts_with(kKeepRevisions);
+  config.accept_data_loss = config.accept_data_loss || request.ends_with(kAcceptLoss);
+  return absl::OkStatus();
+}
+
+// For the flag itself, which no command has checked.
+absl::Status CheckForcedStart(const Config& config) {
+  if (!config.force_new_cluster || config.is_recovering || config.accept_data_loss)
+    return absl::OkStatus();
+  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
+  if (!identity && !LayoutOf(config).has_etcd_files() && config.initial_cluster.size() > 1) {
+    return RefuseLosses(
+        {{absl::StrCat("--force-new-cluster would replace the cluster with an empty one: ",
+                       config.data_dir, " has no readable data"),
+          "Use it on a member that has the data, and remove it here."}});
+  }
+  if (!identity || !config.archive.is_enabled() ||
+      storage::MakePosixFileSystem()->Exists(OwnDataDir(config) + storage::kForcedPath))
+    return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
+  PINTLE_ASSIGN_OR_RETURN(const Installation installation, StartingInstallation(config));
+  Plan plan;
+  CheckArchive(installation, Survey(), identity->member_id, plan);
+  return RefuseLosses(plan.losses);
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connector& connector,
-                                 bool keeps_revisions) {
+                                 RecoverRequest request) {
   const Config& config = installation.config;
   if (const std::optional<replica::Meeting> meeting = YieldedIn(config))
     return Obstacle(meeting->Text(), meeting->Advice());
@@ -180,11 +263,9 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
                    ") starts a new timeline, without the writes that only "
                    "the other members have. If those are merely cut off and keep serving, ",
                    config.name, " stops when it meets them again."));
-  const std::string of_archive = ArchiveWarning(installation, survey.value_or(Survey()), self);
-  if (!of_archive.empty()) plan.warnings.push_back(of_archive);
-  plan.steps.push_back(
-      {"ask the member to drop all others at its next start",
-       [&config, keeps_revisions] { return WriteRequest(config, keeps_revisions); }});
+  CheckArchive(installation, survey.value_or(Survey()), self, plan);
+  plan.steps.push_back({"ask the member to drop all others at its next start",
+                        [&config, request] { return WriteRequest(config, request); }});
   if (installation.supervisor == nullptr) {
     plan.notes.emplace_back(
         "Restart the member within ten minutes, without a reboot. Then run `pintle member add` on "
@@ -204,36 +285,9 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
   return plan;
 }
 
-absl::Status TakeRecoveryRequest(Config& config) {
-  const auto files = storage::MakePosixFileSystem();
-  const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);
-  if (!identity || !files->Exists(RequestPath(config))) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(CheckStopped(config));
-  const bool fresh = HasFreshRequest(config);
-  const bool keeps_revisions = files->ReadWhole(RequestPath(config)).value_or("") == kKeepRevisions;
-  PINTLE_RETURN_IF_ERROR(files->Remove(RequestPath(config)));
-  PINTLE_RETURN_IF_ERROR(files->SyncFolder(storage::ParentOf(RequestPath(config))));
-  files->Remove(RequestTimePath(config)).IgnoreError();
-
-  Installation installation{.config = config};
-  if (!config.keyring.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(config.keyring));
-  }
-  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(installation, {}));
-  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
-  if (!fresh ||
-      (survey.ok() && (survey->HasQuorum() || MajorityRuns(*survey, identity->member_id)))) {
-    base::LogWarning("ignoring the request of `pintle member recover`: {}",
-                     fresh ? "a majority of the members is running" : "it has expired");
-    return absl::OkStatus();
-  }
-  // --force-new-cluster applies once, and this file records an earlier recovery.
-  const std::string applied = OwnDataDir(config) + storage::kForcedPath;
-  if (files->Exists(applied)) PINTLE_RETURN_IF_ERROR(files->Remove(applied));
-  config.is_recovering = !config.force_new_cluster;
-  config.force_new_cluster = true;
-  config.raise_revision = !keeps_revisions;
-  return absl::OkStatus();
+absl::Status PrepareRecovery(Config& config) {
+  PINTLE_RETURN_IF_ERROR(TakeRecoveryRequest(config));
+  return CheckForcedStart(config);
 }
 
 }  // namespace pintle::server::cli

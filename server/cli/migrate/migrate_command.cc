@@ -95,6 +95,7 @@ absl::Status MigrateCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   for (const CLI::App* verb : app.get_subcommands()) context.name += " " + verb->get_name();
   request.options.endpoint = context.endpoint;
+  request.options.drops_v2_keys = context.run.accepts_loss;
   if (context.name == "migrate check") {
     context.exit_status = PrintReport(ExamineMigration(context, arguments), arguments);
     return absl::OkStatus();

@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/fold.h"
+#include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/past.h"
 
@@ -23,13 +24,16 @@ namespace {
 
 class ArchivePast final : public Past {
  public:
-  ArchivePast(std::unique_ptr<archive::ArchiveFiles> files, archive::Catalog catalog)
-      : files_(std::move(files)), catalog_(std::move(catalog)) {}
+  ArchivePast(std::unique_ptr<archive::ArchiveFiles> files, archive::Catalog catalog,
+              bool accepts_loss)
+      : files_(std::move(files)), catalog_(std::move(catalog)), accepts_loss_(accepts_loss) {}
 
   bool is_backup() const override { return false; }
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
-    absl::StatusOr<archive::Moment> moment = catalog_.Find(when);
+    archive::When wanted = when;
+    wanted.accepts_loss = accepts_loss_;
+    absl::StatusOr<archive::Moment> moment = catalog_.Find(wanted);
     if (moment.ok() && !moment->warning.empty()) files_->Warn(moment->warning);
     return moment;
   }
@@ -82,6 +86,11 @@ class ArchivePast final : public Past {
     PINTLE_ASSIGN_OR_RETURN(archive::Replayed replayed,
                             Replay(moment, /*skips_base=*/false,
                                    [&fold](const auto& change) { return fold.Add(change); }));
+    if (replayed.auth_may_be_outdated && !accepts_loss_) {
+      return RefuseLosses(
+          {{"an unreadable file of the archive may have changed etcd's users or roles",
+            "Put back the file that `pintle archive verify` names."}});
+    }
     PINTLE_RETURN_IF_ERROR(fold.Finish(moment.revision, replayed));
     return replayed;
   }
@@ -110,14 +119,15 @@ class ArchivePast final : public Past {
  private:
   const std::unique_ptr<archive::ArchiveFiles> files_;
   archive::Catalog catalog_;
+  const bool accepts_loss_;
   const archive::ArchivedChanges changes_{*files_, catalog_};
 };
 
 }  // namespace
 
 std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files,
-                                    archive::Catalog catalog) {
-  return std::make_unique<ArchivePast>(std::move(files), std::move(catalog));
+                                    archive::Catalog catalog, bool accepts_loss) {
+  return std::make_unique<ArchivePast>(std::move(files), std::move(catalog), accepts_loss);
 }
 
 }  // namespace pintle::server::cli

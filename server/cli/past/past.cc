@@ -99,7 +99,7 @@ absl::StatusOr<std::unique_ptr<Past>> Past::Open(const PastSource& source) {
   if (absl::IsNotFound(catalog.status()))
     return absl::NotFoundError("there is no archive in " + source.from);
   PINTLE_RETURN_IF_ERROR(catalog.status());
-  return PastOfArchive(std::move(files), *std::move(catalog));
+  return PastOfArchive(std::move(files), *std::move(catalog), source.accepts_loss);
 }
 
 std::string DescribeState(int64_t revision, absl::Time time) {

@@ -23,6 +23,7 @@ struct PastSource {
   bool allows_unencrypted = false;
   std::vector<std::string> environment{};
   uint32_t settings_owner = 0;  // as in archive::Location
+  bool accepts_loss = false;    // a state may lack writes from before its time
 };
 
 // A URL or a directory.
@@ -73,7 +74,7 @@ class Past {
 };
 
 std::unique_ptr<Past> PastOfArchive(std::unique_ptr<archive::ArchiveFiles> files,
-                                    archive::Catalog catalog);
+                                    archive::Catalog catalog, bool accepts_loss);
 
 // "revision 12 (2026-05-01T10:00:00.000Z)"
 std::string DescribeState(int64_t revision, absl::Time time);

@@ -101,6 +101,7 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
   PastSource& source = past.source;
   QuietenLog();  // what a member would say about its files
   source.environment = base::ProcessEnvironment();
+  source.accepts_loss = past.context.run.accepts_loss;
   const bool is_named = past.context.member.names_one();
   if (source.from.empty() && !is_named) source.from = VariableOrEmpty("PINTLE_ARCHIVE");
   absl::StatusOr<Installation> member = FindInstallation(past.context.member);

@@ -232,7 +232,8 @@ absl::Status VerifyArchive(const PastSource& source, Client* live) {
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::ArchiveFiles> opened, OpenArchiveFiles(source));
   const archive::ArchiveFiles& files = *opened;
   PINTLE_ASSIGN_OR_RETURN(archive::Catalog catalog, archive::Catalog::Open(files, source.series));
-  const std::unique_ptr<Past> past = PastOfArchive(std::move(opened), catalog);
+  const std::unique_ptr<Past> past =
+      PastOfArchive(std::move(opened), catalog, /*accepts_loss=*/false);
   // First: by the time the archive has been read, this revision may be compacted.
   std::optional<StateDigest> expected;
   if (live != nullptr) {

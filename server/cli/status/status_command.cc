@@ -37,10 +37,11 @@ void AddArchiveLead(const Installation& installation, StatusReport& report) {
   const auto recovery = std::ranges::find_if(report.findings, advises_recovery);
   const MemberReport* survivor = report.survey.BestSurvivor();
   if (recovery == report.findings.end() || survivor == nullptr || report.survey.HasQuorum()) return;
-  const std::optional<Finding> lead = DiagnoseArchiveLead(installation, report.survey, survivor);
+  const auto lead = DiagnoseArchiveLead(installation, report.survey, survivor);
   if (!lead) return;
-  if (lead->is_problem()) recovery->advice += " Before that, restore the archive, which is ahead.";
-  report.findings.insert(lead->is_problem() ? recovery + 1 : report.findings.end(), *lead);
+  const Finding& found = lead->finding;
+  if (found.is_problem()) recovery->advice += " Before that, restore the archive, which is ahead.";
+  report.findings.insert(found.is_problem() ? recovery + 1 : report.findings.end(), found);
 }
 
 // It fails for a user who is not root, and with older releases. The findings then stay as they are.

@@ -94,6 +94,21 @@ Trial TryWrite(const std::vector<TrialRoute>& routes) {
   return TrialOf(chosen->trial.url, status);
 }
 
+// Without a login or a certificate for the client ports, a member makes the write: the leader, if
+// its release can. `untried` remains if none can.
+Trial AskMembersToWrite(const Connector& connector, const Survey& survey, Trial untried) {
+  std::vector<const MemberReport*> voters;
+  for (const MemberReport& report : survey.members) {
+    if (!ClaimsToServe(report) || !report.votes() || report.url.empty()) continue;
+    voters.insert(report.facts && report.facts->is_leader ? voters.begin() : voters.end(), &report);
+  }
+  for (const MemberReport* voter : voters) {
+    const absl::Status status = AskForTrialWrite(connector, voter->url);
+    if (status.ok() || absl::IsDeadlineExceeded(status)) return TrialOf(voter->url, status);
+  }
+  return untried;
+}
+
 // A linearizable read also shows that the member has applied the write.
 void TryRead(TrialRoute& route) {
   if (!route.trial.passed()) return;
@@ -131,7 +146,8 @@ std::shared_ptr<Client> TryCluster(const Connector& connector, Survey& survey) {
   ForEachInParallel(routes, [&](TrialRoute& route) {
     if (route.report->votes()) route.trial = OpenRoute(connector, survey.cluster_id, "", route);
   });
-  const Trial write = TryWrite(routes);
+  Trial write = TryWrite(routes);
+  if (!write.passed() && !write.failed()) write = AskMembersToWrite(connector, survey, write);
   std::string token;  // a learner takes no login
   for (const TrialRoute& route : routes) {
     if (route.report->votes() && route.trial.passed()) token = route.client->token();

@@ -1,5 +1,6 @@
 // Tries the cluster as a client: commits one entry that changes nothing, and then reads through
-// every client URL. Blocks, for about half a minute if everything times out.
+// every client URL. Without credentials, it asks a member to make the write. Blocks, for about half
+// a minute if everything times out.
 #pragma once
 
 #include <memory>

@@ -111,7 +111,7 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
                                  : api->ok() ? CheckAllWorkloads(**api)
                                              : api->status();
   if (settings.ok()) return workloads;
-  if (!workloads.ok()) Warn(absl::StrCat("pintle: ", workloads.message()));
+  if (!workloads.ok()) Note(absl::StrCat("pintle: ", workloads.message()));
   return settings;
 }
 

@@ -1,5 +1,7 @@
 #include "server/etcd/cluster/snapshot_stream.h"
 
+#include <google/protobuf/wrappers.pb.h>
+
 #include <algorithm>
 #include <atomic>
 #include <utility>
@@ -9,6 +11,7 @@
 #include "server/backup/etcd_export.h"
 #include "server/backup/sha256.h"
 #include "server/etcd/auth/auth_rules.h"
+#include "server/etcd/cluster/backup_receipt.h"
 #include "server/etcd/cluster/downgrade.h"
 
 namespace pintle::server::etcd {
@@ -112,6 +115,7 @@ void SnapshotStream::Receive(const std::string& message) {
   const std::shared_ptr<net::GrpcCall> call = call_;
   etcdserverpb::SnapshotRequest request;
   if (!ParseMessage(message, request)) return call->Finish(ErrNotAMessage());
+  awaits_receipt_ = message == kSnapshotWithReceipt;
   const AuthRule rule = AuthRuleOf(kPath);
   if (!MustAsk(*service_, rule)) return Freeze();
   AdmitThen(*service_, rule, call, [self = shared_from_this()] { self->Freeze(); });
@@ -171,7 +175,8 @@ void SnapshotStream::Deliver(Slice slice) {
   if (call_ == nullptr) return;
   const std::shared_ptr<net::GrpcCall> call = call_;  // OnClose forgets it
   if (!slice.status.ok()) return call->Finish(slice.status);
-  if (slice.last && work_->origin.had_leader) service_->options.on_backup(work_->origin.time);
+  if (slice.last && work_->origin.had_leader && !awaits_receipt_)
+    service_->options.on_backup(work_->origin.time);
   for (std::string& message : slice.messages) call->Send(std::move(message));
   if (slice.last) return call->Finish(absl::OkStatus());
   GoOn();
@@ -194,9 +199,16 @@ class SnapshotHandler final : public net::GrpcStreamHandler {
   const std::shared_ptr<SnapshotStream> stream_;
 };
 
+void TakeBackupReceipt(const ServicePtr& service, const google::protobuf::Int64Value& seconds,
+                       const std::string& /*bytes*/, const std::shared_ptr<net::GrpcCall>& call) {
+  service->options.on_backup(std::min(absl::FromUnixSeconds(seconds.value()), absl::Now()));
+  call->Reply("");
+}
+
 }  // namespace
 
 void RegisterSnapshot(net::GrpcRouter& router, ServicePtr service) {
+  AddUnary<google::protobuf::Int64Value>(router, kBackupReceiptMethod, service, TakeBackupReceipt);
   router.Stream(kPath, [service = std::move(service)](std::shared_ptr<net::GrpcCall> call) {
     auto stream = std::make_shared<SnapshotStream>(service, std::move(call));
     stream->Open();

@@ -48,6 +48,7 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
   std::shared_ptr<Work> work_;           // shared with the background thread
   std::unique_ptr<LeaderWatch> leader_watch_;
   bool begun_ = false;
+  bool awaits_receipt_ = false;  // backup_receipt.h
   bool reading_ = false;
 };
 

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import sys
 import threading
 from pathlib import Path
@@ -86,6 +87,52 @@ class MigrationProofsTest(ServerTest):
         self.assertIn("kill etcd", run(*machine.arguments("--dry-run")).stdout)
         self.assertEqual(os.listdir(machine.data_dir), ["member"])
         self.assertTrue(is_ready(machine.etcd.url))
+
+    def put_v2_key(self, machine):
+        url = machine.etcd.url + "/v2/keys/service/leader"
+        self.assertEqual(http1.request("PUT", url, "value=a", {"Content-Type": "application/x-www-form-urlencoded"}).status, 201)
+
+    def assert_start_refuses_v2_keys(self, machine):
+        done = run(*machine.pintle.process.arguments, check=False)
+        self.assertRegex(done.stderr, "v2 keys .*/service/leader.*--accept-data-loss")
+        self.assertFalse(Path(machine.data_dir, "pintle").exists())
+
+    def test_a_stopped_etcds_v2_keys_are_dropped_only_on_request(self):
+        machine = self.one("--enable-v2", "--snapshot-count=10")
+        machine.etcd.start()
+        self.put_v2_key(machine)
+        machine.etcd.process.stop(signal.SIGKILL)
+        self.assert_start_refuses_v2_keys(machine)
+        machine.etcd.start()
+        for i in range(30):  # now it is in a Raft snapshot
+            machine.etcd.put(f"key{i}", "v")
+        machine.etcd.process.stop()
+        self.assert_start_refuses_v2_keys(machine)
+        machine.pintle.process.arguments.append("--accept-data-loss")
+        self.assertEqual(machine.pintle.start().gateway.get("key29"), b"v")
+
+    def test_a_running_etcds_v2_keys_are_dropped_only_on_request(self):
+        for flags in ([], ["--now"]):
+            with self.subTest(flags):
+                machine = Machine(self, tools_of("3.5"), f"m{len(flags)}", ports=free_ports(2), extra=["--enable-v2"])
+                machine.etcd.start()
+                self.put_v2_key(machine)
+                self.assertRegex(run(*machine.arguments("--yes", *flags), check=False).stderr, "v2 keys.*--accept-data-loss")
+                self.assertEqual(os.listdir(machine.data_dir), ["member"])
+                machine.migrate("--yes", "--accept-data-loss", *flags).finish()
+
+    def test_a_v2_key_that_is_written_after_the_last_comparison_stops_the_switch(self):
+        machine, *_ = machines = self.three("--enable-v2")
+        machine.migrate().until("waiting for")
+        machine.command.kill()
+        self.put_v2_key(machine)
+        for each in machines:
+            each.etcd.process.stop(signal.SIGKILL)
+        Path(machine.data_dir, "proxy").touch()  # the fence, as the command writes it
+        machine.pintle.process.wait_for_log("v2 keys")
+        wait_for("the standby to exit", lambda: machine.pintle.process.pid() is None)
+        self.assert_start_refuses_v2_keys(machine)
+        self.assertFalse(Path(machine.data_dir, "proxy").exists())
 
     def test_a_standby_on_another_port_does_not_replace_etcd(self):
         machine = self.one()

@@ -93,9 +93,24 @@ class OneVoter(unittest.TestCase):
             self.member.etcdctl(*command.split())
         for flags in ([], ["--user=ann:secret"], ["--user=root:wrong"], ["--user=root"]):
             status = self.status(*flags)
-            self.assertEqual((status["healthy"], status["write"]["result"]), (False, "not tried"))
+            self.assertEqual((status["healthy"], status["write"]["result"]), (False, "passed"))
             self.assertEqual({each["severity"] for each in status["findings"]}, {"warning"}, status["findings"])
         self.assertIn(HEALTHY, status_text(self.member.process.arguments, ROOT_USER))
+
+    def test_without_a_login_the_member_tries_the_write(self) -> None:
+        hangs = Path(self.directory, "hangs")
+        self.member.start("--bcrypt-cost=4", env=with_hanging_disk(str(hangs)))
+        for command in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.member.etcdctl(*command.split())
+        status = ["status", "--", *self.member.process.arguments[1:]]
+        revision = self.status()["members"][0]["revision"]
+        pintle(*status)
+        self.assertEqual(self.status()["members"][0]["revision"], revision)
+        hangs.touch()
+        self.addCleanup(hangs.unlink)
+        done = pintle(*status, check=False)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("writes do not commit", done.stdout)
 
     def test_a_join_changes_nothing_if_the_idle_cluster_cannot_commit(self) -> None:
         hangs, new = Path(self.directory, "hangs"), Member(self.directory, "new")
@@ -150,7 +165,8 @@ class OneVoter(unittest.TestCase):
         self.member.start(f"--advertise-client-urls={other.client_url}")
         self.assertRegex(status_text(self.member.process.arguments), "PROBLEM: a read through m .*refused")
         other.start()
-        self.assertRegex(status_text(self.member.process.arguments), "(?s)PROBLEM: .*another cluster.*write was not tried")
+        self.assertEqual(self.status()["write"]["url"], self.member.peer_url)
+        self.assertRegex(status_text(self.member.process.arguments), "PROBLEM: .*another cluster")
 
 
 class HangingDisks(ClusterTest):

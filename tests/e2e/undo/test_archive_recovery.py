@@ -41,10 +41,12 @@ class Recovery(ArchiveTest):
         self.start_survivor()
         found = self.finding("the archive is ahead of m1")
         self.assertIn("the archive", self.finding("no quorum")["advice"])
-        self.assertIn(found["advice"], self.pintle("member", "recover", "--dry-run"))
-        self.assertIn(found["advice"], self.pintle("member", "recover", "--yes"))
+        for flag in ("--dry-run", "--yes"):
+            self.assertRegex(self.pintle("member", "recover", flag, status=1), f"(?s){lead}.*--accept-data-loss")
+        self.assertFalse(Path(self.cluster.data_dir(0), "member/recover").exists())
+        self.assertRegex(self.pintle("member", "recover", "--accept-data-loss"), lead)
         self.cluster.stop()
-        self.assertRegex(self.pintle("member", "recover", "--dry-run"), lead)
+        self.assertRegex(self.pintle("member", "recover", "--dry-run", status=1), lead)
 
         # Even after the recovery that has lost them.
         self.cluster.restart(0)
@@ -55,6 +57,31 @@ class Recovery(ArchiveTest):
         self.assertNotIn("the archive", self.pintle(*advised(found["advice"], "member recover"), "--yes"))
         self.cluster.restart(0)
         self.assertEqual(len(pairs(self.cluster)), 8)
+
+    def test_a_start_checks_the_archive_too(self) -> None:
+        self.stop_all_in_step()
+        self.start_survivor()
+        self.pintle("member", "recover")
+        survivor = self.cluster.members[0]
+        survivor.stop()
+        for i in (1, 2):
+            self.cluster.start_member(i)
+        self.cluster.wait_ready(1)
+        self.cluster.gateway(1).put("order", "paid")
+        self.wait_archived(3)
+        self.cluster.stop()
+        self.start_survivor()
+        survivor.wait_for_log("ignoring the request of `pintle member recover`: the archive is ahead")
+        survivor.stop()
+        for command in ([], ["member", "run"]):
+            said = run_pintle(*command, *survivor.arguments[1:], "--force-new-cluster", status=1)
+            self.assertRegex(said, "the archive is ahead of m1 by 1 write.*--accept-data-loss")
+        empty = self.cluster.members[1]
+        shutil.rmtree(self.cluster.data_dir(1))
+        self.assertIn("with an empty one", run_pintle(*empty.arguments[1:], "--force-new-cluster", status=1))
+        survivor.arguments += ["--force-new-cluster", "--accept-data-loss"]
+        self.cluster.restart(0)
+        self.assertEqual(len(pairs(self.cluster)), 1)
 
     def test_a_missing_file_does_not_hide_the_writes_after_it(self) -> None:
         self.stop_all_in_step()
@@ -86,18 +113,21 @@ class Recovery(ArchiveTest):
         self.cluster.stop()
         self.assertNotIn("the archive", self.pintle("member", "recover", status=1))
 
-    def test_an_archive_that_is_missing_or_hangs_holds_up_no_recovery(self) -> None:
+    def test_an_archive_that_hangs_holds_up_a_recovery_unless_that_is_accepted(self) -> None:
         self.stop_all_in_step()
         shutil.rmtree(self.archive)
         self.start_survivor()
         self.finding("the archive was not checked")
+        self.assertIn("the archive was not checked", self.pintle("member", "recover", "--dry-run"))
         with socket.create_server(("127.0.0.1", 0)) as silent:
             flags = [each for each in self.cluster.members[0].arguments[1:] if not each.startswith("--archive=")]
             credentials = Path(self.folder, "credentials")
             credentials.write_text("aws_access_key_id = id\naws_secret_access_key = secret\n")
-            said = run_pintle("member", "recover", "--yes", "--", *flags, f"--archive-credentials-file={credentials}",
-                              f"--archive=s3://bucket/prefix?endpoint=http://127.0.0.1:{silent.getsockname()[1]}")
-        self.assertIn("the archive was not checked (it could not be read within", said)
+            flags += [f"--archive-credentials-file={credentials}",
+                      f"--archive=s3://bucket/prefix?endpoint=http://127.0.0.1:{silent.getsockname()[1]}"]
+            said = run_pintle("member", "recover", "--yes", "--", *flags, status=1)
+        self.assertRegex(said, r"(?s)the archive was not checked \(it could not be read within.*--accept-data-loss")
+        self.pintle("member", "recover", "--accept-data-loss")
         self.cluster.restart(0)
         self.assertEqual(len(pairs(self.cluster)), 1)
 

@@ -14,7 +14,6 @@
 #include "server/cli/migrate/etcd/own_endpoint.h"
 #include "server/storage/layout.h"
 #include "server/takeover/control_socket.h"
-#include "server/takeover/etcd_snap.h"
 #include "server/takeover/live_files.h"
 
 namespace pintle::server::cli {
@@ -157,15 +156,9 @@ absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, bool with_
 
 absl::Status V2Watch::Open() {
   PINTLE_ASSIGN_OR_RETURN(tail_, takeover::EtcdTail::Open(files_, etcd_));
-  std::vector<raft::EntryId> snapshots = tail_->wal().snapshots();
-  std::ranges::reverse(snapshots);
-  for (const raft::EntryId id : snapshots) {
-    const auto snap = takeover::ReadEtcdSnap(files_, etcd_.data_dir + storage::kEtcdSnapPath, id);
-    if (!snap) continue;
-    keys_ = takeover::V2Keys(snap->v2_store);
-    tail_->SkipTo(id.index);
-    break;
-  }
+  takeover::V2Snapshot snapshot = takeover::NewestV2Snapshot(files_, etcd_.data_dir, tail_->wal());
+  keys_ = std::move(snapshot.keys);
+  tail_->SkipTo(snapshot.index);
   return absl::OkStatus();
 }
 
@@ -173,11 +166,7 @@ absl::Status V2Watch::CheckNone() {
   if (!tail_) PINTLE_RETURN_IF_ERROR(Open());
   PINTLE_RETURN_IF_ERROR(
       tail_->Read([this](raft::Index, std::string_view data) { keys_.Apply(data); }));
-  const std::vector<std::string> keys = keys_.At(absl::Now());
-  if (keys.empty()) return absl::OkStatus();
-  return absl::DataLossError(
-      absl::StrCat("etcd has v2 keys, which would be lost: move them to v3 and delete them (",
-                   keys.size(), ", such as ", keys.front(), ")"));
+  return keys_.CheckNone(absl::Now());
 }
 
 bool CanCompareAuth(StandbyLink& standby) {

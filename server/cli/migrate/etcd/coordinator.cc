@@ -67,6 +67,10 @@ bool Coordinator::has_begun() const {
 
 bool Coordinator::is_fenced() const { return takeover::IsFenced(*files_, place_.data_dir); }
 
+absl::Status Coordinator::CheckV2Keys() {
+  return options_.drops_v2_keys ? absl::OkStatus() : v2_keys_.CheckNone();
+}
+
 // In a run that is resumed, etcd may have lost its quorum to Pintle.
 absl::Status Coordinator::Connect() {
   if (client_ != nullptr) return absl::OkStatus();
@@ -87,6 +91,12 @@ absl::Status Coordinator::StartStandby() {
   Interrupted();
   PINTLE_RETURN_IF_ERROR(files_->RemoveFolder(place_.data_dir + takeover::kScratchDirectory));
   PINTLE_RETURN_IF_ERROR(standby_.MakeDirectory());
+  const std::string drops_v2 = place_.data_dir + takeover::kDropsV2File;
+  if (options_.drops_v2_keys) {
+    PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*files_, drops_v2, ""));
+  } else if (files_->Exists(drops_v2)) {
+    PINTLE_RETURN_IF_ERROR(files_->Remove(drops_v2));
+  }
   // With --now, which needs no connection.
   if (client_ == nullptr && Connect().ok()) standby_.NoteVersion(*client_).IgnoreError();
   if (supervisor_ == nullptr) {
@@ -121,7 +131,7 @@ absl::Status Coordinator::Prove() {
 // A comparison reads all of etcd's database, so they take a tenth of the time at most.
 absl::Status Coordinator::Compare() {
   const absl::Time start = base::MonotonicNow();
-  PINTLE_RETURN_IF_ERROR(v2_keys_.CheckNone());
+  PINTLE_RETURN_IF_ERROR(CheckV2Keys());
   PINTLE_RETURN_IF_ERROR(CompareWithEtcd(standby_, *client_, compares_auth_,
                                          [this] { return agreement_->SwitchHasBegun(); }));
   next_comparison_ =

@@ -24,6 +24,7 @@ struct MigrationOptions {
   std::string image;     // Pintle's, for a static pod
   std::string supervisor;
   bool no_supervisor = false;  // the operator starts Pintle
+  bool drops_v2_keys = false;
 };
 
 class Coordinator {
@@ -40,6 +41,8 @@ class Coordinator {
   // An earlier run has begun; it has decided to switch.
   bool has_begun() const;
   bool is_fenced() const;
+  // DATA_LOSS: etcd has v2 keys, and their loss is not accepted.
+  absl::Status CheckV2Keys();
 
   // Before the steps that need etcd.
   absl::Status Connect();

@@ -50,7 +50,7 @@ class Checks {
     Space(*status);
     if (auto login = CheckCallsWithoutLogin(coordinator_.client()))
       findings_.push_back(*std::move(login));
-    Require("v2", V2Watch(*files_, coordinator_.place()).CheckNone());
+    Require("v2", coordinator_.CheckV2Keys());
     Require("members", coordinator_.OpenAgreement());
     Service(image);
     return std::move(findings_);
