@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/address.h"
-#include "base/line_ends.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "client/config_file.h"
 #include "client/exec_plugin.h"
 #include "object/kubeconfig.h"
@@ -53,13 +53,12 @@ absl::StatusOr<Kubeconfig> ReadKubeconfigs(const std::vector<std::string>& files
                                            const std::string& context) {
   std::vector<KubeconfigFile> texts;
   for (const std::string& file : files) {
-    PINTLE_ASSIGN_OR_RETURN(std::string text, ReadConfigFile(file));
-    const bool is_utf8 = text.find('\0') == std::string::npos;  // PowerShell writes UTF-16
-    if (is_utf8) text = base::NormalizeLineEnds(text);
+    absl::StatusOr<std::string> text = base::ReadTextFile(file, kMaxConfigFileBytes);
+    if (!text.ok()) return absl::FailedPreconditionError(text.status().message());
     std::error_code ignored;
     const auto directory = std::filesystem::absolute(file, ignored).parent_path();
     texts.push_back(
-        {file, std::move(text), [directory](const auto& name) { return directory / name; }});
+        {file, *std::move(text), [directory](const auto& name) { return directory / name; }});
   }
   return ParseKubeconfig(texts, context);
 }

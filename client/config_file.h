@@ -1,4 +1,4 @@
-// Reads kubeconfigs, tokens and the like, up to kMaxConfigFileBytes. Any thread. Errors name the
+// Reads tokens, certificates and the like, up to kMaxConfigFileBytes. Any thread. Errors name the
 // file.
 #pragma once
 
@@ -6,14 +6,14 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
-#include "base/small_file.h"
+#include "base/text_file.h"
 #include "client/cluster_config.h"
 
 namespace pintle::client {
 
 // Without outer whitespace.
 inline absl::StatusOr<std::string> ReadConfigFile(const std::string& path) {
-  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMaxConfigFileBytes);
+  const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMaxConfigFileBytes);
   if (!text.ok()) return absl::FailedPreconditionError(text.status().message());
   return std::string(absl::StripAsciiWhitespace(*text));
 }

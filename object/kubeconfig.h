@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,9 +13,9 @@
 namespace pintle::inline object {
 
 struct KubeconfigFile {
-  std::string name, text;
+  std::string name, text;                                 // the text as base/text_file.h gives it
   std::function<std::string(const std::string&)> locate;  // the path of a file that it names
-  // The text is JSON, in which a value's type counts, and a list's only entry needs no name.
+  // As in kube-apiserver, it needs no context if its cluster has no name, and may lack its user.
   bool is_for_webhook = false;
 };
 
@@ -24,7 +25,7 @@ struct Kubeconfig {
   };
   struct Problem {
     absl::Status status;
-    std::string field;  // if it is not supported (UNIMPLEMENTED), or not base64
+    std::string field;  // if it is not supported (UNIMPLEMENTED)
   };
   // A credential plugin, as written: client/exec_plugin.h checks it.
   struct Exec {
@@ -43,9 +44,17 @@ struct Kubeconfig {
 };
 
 // The first file that defines a name wins. An empty `context` means current-context. Fails only for
-// bad YAML, or if no context is selected.
+// a file that is no kubeconfig, or if no context is selected.
 absl::StatusOr<Kubeconfig> ParseKubeconfig(const std::vector<KubeconfigFile>& files,
                                            std::string context = {});
+
+// For admission webhooks, whose file has a user for each host.
+struct KubeconfigUsers {
+  std::map<std::string, Kubeconfig> by_name;
+  std::optional<std::string> current;  // the user of current-context
+};
+// Every problem is an error.
+absl::StatusOr<KubeconfigUsers> ParseKubeconfigUsers(const KubeconfigFile& file);
 
 // A plugin may print YAML. Empty: it is invalid or too large.
 std::string PluginOutputAsJson(const std::string& yaml);

@@ -33,7 +33,7 @@ pintle_library(pintle_health DEPS pintle_archive)
 add_subdirectory(kube)
 pintle_library(pintle_kube
   DEPS pintle_etcd pintle_object absl::btree absl::random_random PkgConfig::RE2 simdjson::simdjson
-  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::ISAL PkgConfig::LIBYAML yaml-cpp)
+  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::ISAL)
 
 # The process: web UI, configuration, startup and commands.
 add_subdirectory(page)
@@ -45,4 +45,4 @@ add_subdirectory(cli)
 pintle_library(pintle_server
   COLD certificate_metrics.cc own_facts.cc planned_stop.cc process_host.cc serve.cc server.cc
   DEPS pintle_kube pintle_health pintle_controllers spdlog::spdlog
-  PRIVATE_DEPS pintle_asio CLI11::CLI11 yaml-cpp)
+  PRIVATE_DEPS pintle_asio CLI11::CLI11)

@@ -7,6 +7,7 @@ pintle_sources(pintle_server
     apiserver_store.cc
     config.cc
     config_file.cc
+    config_keys.cc
     default_host.cc
     feature_gates.cc
     flag_setters.cc

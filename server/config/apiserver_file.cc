@@ -7,16 +7,14 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "base/line_ends.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "object/text.h"
+#include "object/yaml.h"
 #include "server/config/default_host.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/request/media.h"
-#include "server/kube/request/yaml_text.h"
 
 namespace pintle::server {
 namespace {
@@ -128,14 +126,13 @@ absl::StatusOr<ApiServerCommand> CommandOfPod(const Json& pod,
 
 absl::StatusOr<ApiServerCommand> ReadApiServerCommand(
     const std::string& path, const std::map<std::string, std::string>& variables) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string bytes, base::ReadSmallFile(path));
-  const kube::Result<std::string> text = kube::YamlAsUtf8(bytes);
-  if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
-  const kube::Result<Json> document = kube::ParseYaml(*text, nullptr);
-  if (document.ok() && At(*document, {"kind"}) == "Pod") return CommandOfPod(*document, variables);
-  if (!document.ok() && Contains(*text, "containers:"))
-    return absl::InvalidArgumentError(document.error().message);
-  PINTLE_ASSIGN_OR_RETURN(Arguments words, SplitCommandLine(base::NormalizeLineEnds(*text)));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadTextFile(path));
+  const absl::StatusOr<YamlStream> yaml = ReadYaml(text);
+  if (yaml.ok() && yaml->FirstDocument()["kind"].text() == "Pod")
+    return CommandOfPod(YamlToJson<Json>(yaml->FirstDocument()), variables);
+  if (!yaml.ok() && (Contains(text, "containers:") || Contains(text, "\"containers\"")))
+    return yaml.status();
+  PINTLE_ASSIGN_OR_RETURN(Arguments words, SplitCommandLine(text));
   return ApiServerCommand{AfterProgram(std::move(words))};
 }
 

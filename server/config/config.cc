@@ -24,6 +24,7 @@
 #include "server/config/apiserver_flags.h"
 #include "server/config/apiserver_store.h"
 #include "server/config/config_file.h"
+#include "server/config/config_keys.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
 #include "server/config/keyring_config.h"
@@ -127,17 +128,12 @@ bool IsGiven(const Flag& flag, const CommandLine& line) {
   });
 }
 
-// etcd lacks these, so no installer of etcd passes one by habit.
-bool IsOnlyPintles(const Flag& flag) {
-  return flag.section == "Kubernetes API" || flag.section == "Pintle-specific";
-}
-
 // Pintle's own flags and variables that are set, as they are spelled.
 std::vector<std::string> OwnSettingsIn(const CommandLine& line,
                                        const std::map<std::string, std::string>& variables) {
   std::vector<std::string> own;
   for (const Flag& flag : Flags()) {
-    if (!IsOnlyPintles(flag)) continue;
+    if (!IsOwnFlag(flag)) continue;
     if (IsGiven(flag, line)) own.push_back("--" + std::string(flag.name));
     const auto variable = variables.find(EnvironmentName(flag.name));
     if (variable != variables.end() && !variable->second.empty()) own.push_back(variable->first);
@@ -151,7 +147,7 @@ absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings
   const std::string message = absl::StrCat("unrecognized environment variable ", name);
   const Flag* meant = NearestFlag(
       absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}}));
-  if (meant != nullptr && (has_own_settings || IsOnlyPintles(*meant))) {
+  if (meant != nullptr && (has_own_settings || IsOwnFlag(*meant))) {
     return base::WithAdvice(Contradiction(message),
                             absl::StrCat("did you mean ", EnvironmentName(meant->name), "?"));
   }

@@ -1,21 +1,22 @@
 #include "server/config/config_file.h"
 
+#include <algorithm>
 #include <cmath>
+#include <map>
 #include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/advice.h"
-#include "base/line_ends.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
+#include "object/text.h"
+#include "object/yaml.h"
+#include "server/config/apiserver_flag_table.h"
+#include "server/config/config_keys.h"
 #include "server/config/flags.h"
-#include "yaml-cpp/yaml.h"
 
 namespace pintle::server {
 namespace {
@@ -43,181 +44,188 @@ constexpr TlsKey kTlsKeys[] = {
     {"skip-client-san-verification", "", "peer-skip-client-san-verification"},
 };
 
-absl::Status Bad(const std::string& path, std::string_view what) {
-  return absl::InvalidArgumentError(absl::StrCat(path, ": ", std::string(what)));
-}
+// Each comparison with all known names takes time, and no real file comes near this.
+constexpr size_t kMaxConfigKeys = 1000;
+
+// A key of the file that holds a value, not further keys.
+struct FileSetting {
+  std::string map;  // that it is in: "", "socket-options", "discovery-config: client"
+  const YamlEntry* entry;
+  const Flag* flag;  // null: it is unknown
+
+  std::string spelled() const { return StrCat(map, map.empty() ? "" : ": ", entry->key); }
+};
 
 absl::Status WithPrefix(const std::string& prefix, const absl::Status& status) {
   if (status.ok()) return status;
-  return base::WithAdvice(absl::Status(status.code(), absl::StrCat(prefix, status.message())),
+  return base::WithAdvice(absl::Status(status.code(), prefix + std::string(status.message())),
                           base::AdviceOf(status));
 }
 
-// "line 3: "
-std::string LinePrefix(const YAML::Mark& mark) {
-  return mark.is_null() ? std::string() : absl::StrCat("line ", mark.line + 1, ": ");
+absl::Status ErrorInLine(int line, std::string_view what) {
+  return absl::InvalidArgumentError(StrCat("line ", line, ": ", what));
 }
 
-// A key with its value. Errors name the key's line: an empty value has none of its own.
-using YamlEntry = std::pair<YAML::Node, YAML::Node>;
+std::vector<std::string_view> MapsIn(std::string_view map) {
+  if (map == "discovery-config") return {"client"};
+  if (!map.empty()) return {};
+  return {"client-transport-security", "peer-transport-security", "socket-options",
+          "discovery-config"};
+}
 
-std::string Flatten(const YAML::Node& node) {
-  if (!node.IsSequence()) return node.as<std::string>();
+// The keys that a map may have, each with its flag.
+std::map<std::string_view, const Flag*> KeysIn(std::string_view map) {
+  std::map<std::string_view, const Flag*> keys;
+  if (map.ends_with("-transport-security")) {
+    for (const TlsKey& known : kTlsKeys) {
+      const Flag* flag = FindFlag(map.starts_with("peer") ? known.peer_flag : known.client_flag);
+      if (flag != nullptr) keys[known.key] = flag;
+    }
+    return keys;
+  }
+  const std::string_view prefix = map.substr(0, map.find('-') + 1);  // "", "socket-", "discovery-"
+  for (const Flag& flag : Flags()) {
+    std::vector<std::string_view> spellings = flag.older;
+    spellings.push_back(flag.name);
+    for (const std::string_view name : spellings) {
+      if (name.starts_with(prefix)) keys[name.substr(prefix.size())] = FindFlag(name);
+    }
+  }
+  return keys;
+}
+
+// As etcd, it takes keys in any case.
+absl::Status CollectSettings(const YamlNode& node, const std::string& map,
+                             std::vector<FileSetting>& settings) {
+  const std::map<std::string_view, const Flag*> keys = KeysIn(map);
+  for (const YamlEntry& entry : node.entries()) {
+    const std::string key = Lower(entry.key);
+    const auto known = keys.find(key);
+    settings.push_back({map, &entry, known == keys.end() ? nullptr : known->second});
+    if (settings.size() > kMaxConfigKeys) return ErrorInLine(entry.line, "too many keys");
+    if (std::ranges::count(MapsIn(map), key) == 0) continue;
+    const std::string inner = Lower(settings.back().spelled());
+    settings.pop_back();
+    if (!entry.value.is_map() && !entry.value.is_null())
+      return ErrorInLine(entry.line, inner + ": expected a map");
+    if (!entry.value.entries().empty())
+      PINTLE_RETURN_IF_ERROR(CollectSettings(entry.value, inner, settings));
+  }
+  return absl::OkStatus();
+}
+
+// The settings of a map that is itself unknown are lost with it.
+bool HoldsOwnKey(const YamlNode& node) {
+  return std::ranges::any_of(node.entries(), [](const YamlEntry& entry) {
+    const Flag* flag = FindFlag(Lower(entry.key));
+    return (flag != nullptr && IsOwnFlag(*flag)) || HoldsOwnKey(entry.value);
+  });
+}
+
+bool IsMeantForPintle(const FileSetting& setting) {
+  if (setting.flag != nullptr) return IsOwnFlag(*setting.flag);
+  return IsNearOwnFlag(setting.entry->key) || HoldsOwnKey(setting.entry->value);
+}
+
+std::string NearestKnownKey(const FileSetting& setting) {
+  const std::string key = Lower(setting.entry->key);
+  if (!setting.map.empty() && FindFlag(key) != nullptr) return key + ", at the top level";
+  std::vector<std::string_view> names = MapsIn(setting.map);
+  for (const auto& known : KeysIn(setting.map)) names.push_back(known.first);
+  return std::string(NearestKey(setting.entry->key, names));
+}
+
+absl::Status ReportUnknown(const FileSetting& setting, bool is_strict, Config& config) {
+  const std::string unknown = StrCat("unknown key '", setting.spelled(), "'");
+  const std::string nearest = "; the nearest known key is " + NearestKnownKey(setting);
+  if (is_strict) return ErrorInLine(setting.entry->line, unknown + nearest);
+  config.warnings.push_back(
+      StrCat("--config-file: line ", setting.entry->line, ": ", unknown, " is ignored", nearest));
+  config.ignored_keys.push_back(setting.spelled());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Flatten(const FileSetting& setting) {
+  const YamlNode& node = setting.entry->value;
+  if (node.is_map())
+    return ErrorInLine(setting.entry->line, setting.spelled() + ": expected a value, not a map");
+  if (!node.is_list()) return std::string(node.text());
   std::vector<std::string> pieces;
-  for (const auto& piece : node) pieces.push_back(piece.as<std::string>());
-  return absl::StrJoin(pieces, ",");
+  for (const YamlNode& item : node.items()) {
+    if (item.is_list() || item.is_map() || item.is_null())
+      return ErrorInLine(item.line, setting.spelled() + ": expected a list of values");
+    pieces.emplace_back(item.text());
+  }
+  return Join(pieces, ",");
 }
 
 // As a flag would have it: the config file gives durations as whole nanoseconds.
-std::string FileValue(const Flag& flag, const YAML::Node& node) {
-  bool on = false;  // YAML has more words for it than flags: yes, off, …
-  if (flag.boolean && node.IsScalar() && YAML::convert<bool>::decode(node, on)) {
-    return on ? "true" : "false";
-  }
-  std::string value = Flatten(node);
+std::string FileValue(const Flag& flag, std::string value) {
+  // YAML has more words for it than flags: yes, off, …
+  if (const YamlScalar word = PlainYamlScalar(value);
+      flag.boolean && std::holds_alternative<bool>(word))
+    return std::get<bool>(word) ? "true" : "false";
   // Templates write large numbers as 8e9.
   double number = 0;
   if (ParseGoNumber(flag.fallback).ok() && !ParseGoNumber(value).ok() &&
       absl::SimpleAtod(value, &number) && std::abs(number) < 9e18 && number == std::trunc(number))
-    value = absl::StrCat(static_cast<int64_t>(number));
+    value = StrCat(static_cast<int64_t>(number));
   const bool digits = !value.empty() && value.find_first_not_of("-0123456789") == std::string::npos;
   return flag.duration && digits ? value + "ns" : value;
 }
 
-// The correction of an unknown "key" or "map: key"; empty if there is none.
-std::string_view SuggestedKey(std::string_view spelled) {
-  constexpr std::string_view kInTlsMap = "-transport-security: ";
-  if (const size_t at = spelled.find(kInTlsMap); at != std::string_view::npos) {
-    const std::string_view key = spelled.substr(at + kInTlsMap.size());
-    std::vector<std::string_view> keys;
-    for (const TlsKey& known : kTlsKeys) keys.push_back(known.key);
-    const std::string_view nearest = NearestName(key, keys);
-    return nearest == key ? std::string_view() : nearest;  // a key of the other TLS map
-  }
-  if (const Flag* flag = NearestFlag(spelled)) return flag->name;
-  return NearestName(spelled,
-                     {"client-transport-security", "peer-transport-security", "socket-options"});
+bool AddsUp(const Flag& flag) {
+  return flag.name == "api-audiences" ||
+         (flag.name.starts_with("api-") && IsApiServerListFlag(flag.name.substr(4)));
 }
 
-// As etcd, which takes keys in any case, and passes over those that it does not know or that have
-// no value.
-absl::Status ApplyKey(Config& config, std::string_view name, const YamlEntry& entry,
-                      const std::string& spelled) {
-  const auto& [key, node] = entry;
-  const std::string line = LinePrefix(key.Mark());
-  const Flag* flag = FindFlag(name);
-  if (flag == nullptr) {
-    std::string warning =
-        absl::StrCat("--config-file: ", line, "unknown key '", spelled, "' is ignored");
-    if (const std::string_view meant = SuggestedKey(spelled); !meant.empty())
-      absl::StrAppend(&warning, "; did you mean ", std::string(meant), "?");
-    config.warnings.push_back(std::move(warning));
-    config.ignored_keys.push_back(spelled);
-    return absl::OkStatus();
-  }
-  const bool has_default = name == "initial-cluster-state" && node.Scalar().empty();
-  if (node.IsNull() || (node.IsScalar() && has_default)) return absl::OkStatus();
-  if (node.IsMap())
-    return absl::InvalidArgumentError(absl::StrCat(line, spelled, ": expected a value, not a map"));
-  return WithPrefix(line, SetFlag(config, *flag, FileValue(*flag, node), spelled));
-}
-
-// A key that holds a map of keys. `flag_of`: which flag a key inside is; empty: none.
-template <typename FlagOf>
-absl::Status ApplyMap(Config& config, const std::string& name, const YAML::Node& map,
-                      FlagOf flag_of) {
-  if (map.IsNull()) return absl::OkStatus();
-  if (!map.IsMap())
-    return absl::InvalidArgumentError(LinePrefix(map.Mark()) + name + ": expected a map");
-  for (const auto& item : map) {
-    const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
-    PINTLE_RETURN_IF_ERROR(ApplyKey(config, flag_of(key), item, absl::StrCat(name, ": ", key)));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ApplyTls(Config& config, const std::string& name, const YAML::Node& map) {
-  return ApplyMap(config, name, map, [peer = name[0] == 'p'](const std::string& key) {
-    std::string_view flag;
-    for (const TlsKey& known : kTlsKeys) {
-      if (known.key == key) flag = peer ? known.peer_flag : known.client_flag;
-    }
-    return flag;
-  });
-}
-
-// Where whom to ask stands in a map of its own, "client".
-absl::Status ApplyDiscovery(Config& config, const std::string& name, const YAML::Node& map) {
-  const auto flag_of = [](const std::string& key) { return "discovery-" + key; };
-  if (!map.IsMap()) return ApplyMap(config, name, map, flag_of);
-  for (const auto& item : map) {
-    const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
-    PINTLE_RETURN_IF_ERROR(key == "client"
-                               ? ApplyMap(config, name + ": client", item.second, flag_of)
-                               : ApplyKey(config, flag_of(key), item, name + ": " + key));
-  }
-  return absl::OkStatus();
-}
-
-// Release d854916 ignored these keys whatever their value, and its files must keep working.
-bool IsLenient(std::string_view key) {
-  return key == "socket-options" || key == "discovery-config";
-}
-
-absl::Status ApplyTopLevelKey(Config& config, const std::string& key, const YamlEntry& entry) {
-  const YAML::Node& node = entry.second;
-  try {
-    if (key == "client-transport-security" || key == "peer-transport-security")
-      return ApplyTls(config, key, node);
-    if (key == "socket-options")
-      return ApplyMap(config, key, node, [](const auto& option) { return "socket-" + option; });
-    if (key == "discovery-config") {
-      const bool by_flags = config.discovery;
-      absl::Status applied = ApplyDiscovery(config, key, node);
-      config.discovery = by_flags;  // see IsLenient
-      return applied;
-    }
-    return ApplyKey(config, key, entry, key);
-  } catch (const YAML::Exception& error) {
-    return absl::InvalidArgumentError(absl::StrCat(LinePrefix(error.mark), key, ": ", error.msg));
-  }
-}
-
-absl::Status ApplyRoot(Config& config, const YAML::Node& root) {
-  if (root.IsNull()) return absl::OkStatus();
-  if (!root.IsMap()) {
-    return absl::InvalidArgumentError(LinePrefix(root.Mark()) +
-                                      "expected a YAML map of flag names to values");
-  }
-  for (const auto& item : root) {
-    const std::string key = absl::AsciiStrToLower(item.first.as<std::string>());
-    if (!IsLenient(key)) {
-      PINTLE_RETURN_IF_ERROR(ApplyTopLevelKey(config, key, item));
+absl::Status ApplySettings(Config& config, const std::vector<FileSetting>& settings) {
+  const bool is_strict = std::ranges::any_of(settings, IsMeantForPintle);
+  std::map<const Flag*, std::pair<std::string, int>> given;  // the value and its line
+  for (const FileSetting& setting : settings) {
+    const YamlEntry& entry = *setting.entry;
+    if (setting.flag == nullptr) {
+      PINTLE_RETURN_IF_ERROR(ReportUnknown(setting, is_strict, config));
       continue;
     }
-    Config before = config;
-    if (const absl::Status status = ApplyTopLevelKey(config, key, item); !status.ok()) {
-      config = std::move(before);
-      config.warnings.push_back(
-          absl::StrCat("--config-file: key '", key, "' is ignored: ", status.message()));
-      config.ignored_keys.emplace_back(key);
-    }
+    const Flag& flag = *setting.flag;
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, Flatten(setting));
+    if (entry.value.is_null() || (flag.name == "initial-cluster-state" && text.empty())) continue;
+    const std::string value = FileValue(flag, text);
+    const auto& [first_value, first_line] =
+        given.try_emplace(&flag, value, entry.line).first->second;
+    // etcd lets a later merge key override a written key, and the YAML specification does not.
+    if (value != first_value && !AddsUp(flag) && (is_strict || entry.is_merged))
+      return ErrorInLine(entry.line,
+                         StrCat(setting.spelled(), " has another value in line ", first_line));
+    PINTLE_RETURN_IF_ERROR(WithPrefix(StrCat("line ", entry.line, ": "),
+                                      SetFlag(config, flag, value, Lower(setting.spelled()))));
   }
   return absl::OkStatus();
+}
+
+absl::Status ApplyBytes(Config& config, const std::string& bytes) {
+  if (bytes.size() > kMostConfigFileBytes) return absl::InvalidArgumentError("larger than 1 MiB");
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, base::DecodeText(bytes));
+  const absl::StatusOr<YamlStream> stream = ReadYaml(text, {.max_bytes = 2 * kMostConfigFileBytes});
+  if (!stream.ok()) return absl::InvalidArgumentError(stream.status().message());
+  for (size_t i = 1; i < stream->documents.size(); ++i) {
+    if (!stream->documents[i].is_null())
+      return ErrorInLine(stream->documents[i].line,
+                         "a second YAML document would be ignored: remove the --- before it");
+  }
+  const YamlNode root = stream->FirstDocument();
+  if (!root.is_map() && !root.is_null())
+    return ErrorInLine(root.line, "expected a YAML map of flag names to values");
+  std::vector<FileSetting> settings;
+  PINTLE_RETURN_IF_ERROR(CollectSettings(root, "", settings));
+  return ApplySettings(config, settings);
 }
 
 }  // namespace
 
 absl::Status ApplyConfigText(Config& config, const std::string& text, const std::string& path) {
-  if (text.size() > kMostConfigFileBytes) return Bad(path, "larger than 1 MiB");
-  try {
-    // yaml-cpp does not end a line at a lone CR. Text with NULs is UTF-16, which it decodes itself.
-    const bool is_utf8 = text.find('\0') == std::string::npos;
-    const YAML::Node root = YAML::Load(is_utf8 ? base::NormalizeLineEnds(text) : text);
-    return WithPrefix(path + ": ", ApplyRoot(config, root));
-  } catch (const YAML::Exception& error) {
-    return Bad(path, LinePrefix(error.mark) + error.msg);
-  }
+  return WithPrefix(path + ": ", ApplyBytes(config, text));
 }
 
 absl::Status ApplyConfigFile(Config& config, const std::string& path) {

@@ -49,22 +49,6 @@ bool IsDefault(const Flag& flag, std::string_view value) {
   return on.ok() && *on == (flag.fallback == "true");
 }
 
-// How many letters have to be added, left out or changed; `most` or more counts as that.
-size_t Distance(std::string_view from, std::string_view to, size_t most) {
-  if (from.size() >= to.size() + most || to.size() >= from.size() + most) return most;
-  std::vector<size_t> row(to.size() + 1);
-  std::iota(row.begin(), row.end(), size_t{0});
-  for (size_t i = 1; i <= from.size(); ++i) {
-    size_t above_left = std::exchange(row[0], i);
-    for (size_t j = 1; j <= to.size(); ++j) {
-      const size_t changed = above_left + (from[i - 1] == to[j - 1] ? 0 : 1);
-      above_left = row[j];
-      row[j] = std::min({changed, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row.back();
-}
-
 }  // namespace
 
 const std::vector<Flag>& Flags() {
@@ -78,13 +62,31 @@ const Flag* FindFlag(std::string_view name) {
   return found == index.end() ? nullptr : found->second;
 }
 
+size_t EditDistance(std::string_view from, std::string_view to, size_t most) {
+  if (from.size() >= to.size() + most || to.size() >= from.size() + most) return most;
+  std::vector<size_t> row(to.size() + 1), above(row), two_above(row);
+  std::iota(row.begin(), row.end(), size_t{0});
+  for (size_t i = 1; i <= from.size(); ++i) {
+    two_above.swap(above);
+    above.swap(row);
+    row[0] = i;
+    for (size_t j = 1; j <= to.size(); ++j) {
+      const size_t changed = above[j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1);
+      row[j] = std::min({changed, above[j] + 1, row[j - 1] + 1});
+      if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
+        row[j] = std::min(row[j], two_above[j - 2] + 1);
+    }
+  }
+  return std::min(row.back(), most);
+}
+
 std::string_view NearestName(std::string_view name, const std::vector<std::string_view>& names) {
   // A letter that is missing, too many or wrong, or two.
   const size_t most = name.size() < 8 ? 1 : 2;
   std::string_view nearest;
   size_t least = most + 1;
   for (const std::string_view candidate : names) {
-    const size_t steps = Distance(name, candidate, least);
+    const size_t steps = EditDistance(name, candidate, least);
     if (steps >= least) continue;
     least = steps;
     nearest = candidate;

@@ -8,8 +8,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "server/crypto/sealed.h"
 
 namespace pintle::server::keyring {
@@ -179,7 +179,7 @@ absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
   const auto bad = [&path](const std::string& why) {
     return absl::FailedPreconditionError(absl::StrCat(path, ": ", why));
   };
-  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMostBytes);
+  const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMostBytes);
   if (!text.ok())
     return absl::FailedPreconditionError(
         absl::StrCat("cannot read the keyring: ", text.status().message()));

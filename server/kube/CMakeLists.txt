@@ -267,9 +267,6 @@ pintle_sources(pintle_kube
     request/runtime_config.cc
     request/websocket.cc
     request/yaml.cc
-    request/yaml_builder.cc
-    request/yaml_file.cc
-    request/yaml_text.cc
     request/yaml_writer.cc
     status_pages.cc
     storage/encryption/encryption_config.cc

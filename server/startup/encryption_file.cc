@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server {
@@ -23,7 +23,7 @@ absl::Status About(const std::string& path, absl::StatusCode code, std::string_v
 absl::StatusOr<kube::EncryptionRules> ParseConfig(const std::string& path,
                                                   std::shared_ptr<kube::KmsPlugins> kms,
                                                   const kube::HostPaths& host_paths) {
-  const absl::StatusOr<std::string> text = base::ReadSmallFile(path, kMostConfigBytes);
+  const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMostConfigBytes);
   if (!text.ok())
     return About(path, absl::StatusCode::kFailedPrecondition, std::string(text.status().message()));
   absl::StatusOr<kube::EncryptionRules> rules =

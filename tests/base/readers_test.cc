@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "base/go_duration.h"
 #include "base/small_file.h"
+#include "base/text_file.h"
 
 namespace pintle::base {
 namespace {
@@ -27,6 +28,24 @@ TEST(SmallFile, NamesTheFileAndTheCause) {
   EXPECT_EQ(CheckReadable("/nowhere").message(), "open /nowhere: no such file or directory");
   EXPECT_EQ(ReadSmallFile("/dev/zero", 5).status().message(), "/dev/zero: larger than 5 bytes");
   EXPECT_EQ(ReadOrEmpty("/"), "");
+}
+
+TEST(TextFile, DecodesWhatEditorsSave) {
+  using std::string_view_literals::operator""sv;
+  for (const std::string_view bytes :
+       {"é\n😀\n"sv, "\xEF\xBB\xBFé\r\n😀\r"sv, "\xFF\xFE\xE9\0\r\0\n\0\x3D\xD8\0\xDE\n\0"sv,
+        "\xFE\xFF\0\xE9\0\r\xD8\x3D\xDE\0\0\n"sv})
+    EXPECT_EQ(DecodeText(bytes).value_or("an error"), "é\n😀\n");
+  EXPECT_EQ(DecodeText("").value_or("an error"), "");
+}
+
+TEST(TextFile, RejectsOtherEncodingsAndBrokenUtf16) {
+  using std::string_view_literals::operator""sv;
+  for (const std::string_view bytes : {"x\0y\0"sv, "\xFF\xFE\0\0x\0\0\0"sv, "\xFF\xFEx"sv,
+                                       "\xFF\xFE\x3D\xD8"sv, "\xFF\xFE\x3D\xD8x\0"sv})
+    EXPECT_FALSE(DecodeText(bytes).ok()) << bytes.size();
+  EXPECT_TRUE(ReadTextFile("/proc/self/cmdline").status().message().find("cmdline: not text") !=
+              std::string::npos);
 }
 
 TEST(GoDuration, TakesOnlyWhatGoTakes) {

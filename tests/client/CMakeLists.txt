@@ -6,7 +6,7 @@ pintle_test(client_test
           sick_cluster_test.cc
   THREADED loopback_test.cc
   SUPPORT fake_api_server.cc
-  DEPS pintle_controllers yaml-cpp)
+  DEPS pintle_controllers)
 
 # Real processes, so not in the sanitizer presets.
 if(PINTLE_BENCH AND TARGET pintle)

@@ -60,16 +60,23 @@ class AuthorizationRecorder final : public Transport {
 };
 
 TEST_F(ClusterConfigTest, ReadsInlineDataAndPathsRelativeToTheFile) {
-  const auto config = Load("server: 'https://a:1/', certificate-authority: ca, tls-server-name: n",
+  const auto config = Load("server: 'https://a:1/', certificate-authority: ca, tls-server-name: m",
                            "client-certificate-data: YQ==, client-key: /key, token: t, as: ''");
   ASSERT_TRUE(config.ok()) << config.status();
   EXPECT_THAT(config->servers, ::testing::ElementsAre("https://a:1"));
   EXPECT_EQ(config->certificate_authority.file, directory + "/ca");
-  EXPECT_EQ(config->tls_server_name, "n");
+  EXPECT_EQ(config->tls_server_name, "m");
   EXPECT_EQ(config->client_certificate.data, "a");
   EXPECT_EQ(config->client_key.file, "/key");
   EXPECT_EQ(config->token, "t");
   EXPECT_EQ(config->name_space, "default");
+}
+
+TEST_F(ClusterConfigTest, ExpandsMergeKeysAndTakesTheLastOfARepeatedKey) {
+  const auto config = Load("<<: {server: 'https://a:1'}", "token: old, token: new");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->servers[0], "https://a:1");
+  EXPECT_EQ(config->token, "new");
 }
 
 TEST_F(ClusterConfigTest, AddsTheSchemesPort) {
@@ -99,14 +106,22 @@ TEST_F(ClusterConfigTest, RejectsWhatItCannotHonor) {
       {Load(server, "auth-provider: {name: oidc}"), "auth-provider is not supported"},
       {Load(server, "as: jane"), "as is not supported"},
       {Load(server, "client-key-data: '!'"), "client-key-data is not base64"},
-      {Load(server, "token: [a]"), "config:4: "},
+      {Load(server, "token: [a]"), "config: line 4: token has the wrong type"},
       {Load(server + ", proxy-url: 'http://p'", ""), "proxy-url is not supported"},
-      {Load(server + ", insecure-skip-tls-verify: maybe", ""), "config:3: "},
+      {Load(server + ", insecure-skip-tls-verify: maybe", ""), "config: line 3: "},
+      {Load(server, "token: 123"), "token has the wrong type"},
+      {Load(server, "token: 'a"), "config: line 4: while scanning a quoted scalar"},
+      {Load(server, "client-key: a, client-key-data: YQ=="), "are both specified"},
+      {Load(server + ", certificate-authority: a, insecure-skip-tls-verify: true", ""),
+       "cannot be used with a certificate-authority"},
+      {LoadKubeconfig({Write("twice", "users:\n- name: a\n- name: a")}),
+       "line 3: name is repeated"},
+      {LoadKubeconfig({Write("pod", "kind: Pod")}), "line 1: kind must be Config"},
       {Load("server: 'https://a/prefix'", ""), "with a path is not supported"},
       {Load("", ""), "must begin with https://"},
       {LoadKubeconfig({Write("empty", "")}), "no current-context"},
-      {LoadKubeconfig({Write("scalars", "contexts: [1, [2]]")}, "a"), "no context 'a'"},
-      {LoadKubeconfig({Write("map", "contexts: {a: b}")}, "a"), "map:1: "},
+      {LoadKubeconfig({Write("scalars", "contexts: [1, [2]]")}, "a"), "item of the wrong type"},
+      {LoadKubeconfig({Write("map", "contexts: {a: b}")}, "a"), "map: line 1: "},
       {LoadKubeconfig({Write("deep", std::string(100000, '['))}), "deep:"},
       {LoadKubeconfig({Write("large", std::string(kMaxConfigFileBytes + 1, ' '))}), "larger than"},
       {LoadKubeconfig({directory}), "is a directory"}};

@@ -6,30 +6,14 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/text_file.h"
 #include "client/controllers/framework/pod_util.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "yaml-cpp/yaml.h"
+#include "object/yaml.h"
 
 namespace pintle::client::controllers {
 namespace {
-
-Json JsonOfYaml(const YAML::Node& node) {
-  if (node.IsScalar()) {
-    const bool quoted = node.Tag() == "!";
-    const Json literal = Json::parse(node.Scalar(), nullptr, false);
-    return quoted || literal.is_discarded() ? Json(node.Scalar()) : literal;
-  }
-  Json out = node.IsMap() ? Json::object() : Json::array();
-  for (const auto& entry : node) {
-    if (node.IsMap()) {
-      out[entry.first.Scalar()] = JsonOfYaml(entry.second);
-    } else {
-      out.push_back(JsonOfYaml(entry));
-    }
-  }
-  return out;
-}
 
 ObjectPtr CaseNode(const std::string& name, const Json& patch = Json::object()) {
   Json node = Json::parse(R"({"status":{"allocatable":{"cpu":"2","memory":"1Gi","pods":"10"},
@@ -54,8 +38,10 @@ ObjectPtr CasePod(const std::string& name, const Json& given) {
 }
 
 TEST(Scheduling, DecidesEveryCase) {
-  const Json cases =
-      JsonOfYaml(YAML::LoadFile(PINTLE_SOURCE_DIR "/tests/client/scheduling_cases.yaml"));
+  const absl::StatusOr<YamlStream> yaml =
+      ReadYaml(base::ReadTextFile(PINTLE_SOURCE_DIR "/tests/client/scheduling_cases.yaml").value());
+  ASSERT_TRUE(yaml.ok()) << yaml.status();
+  const Json cases = YamlToJson<Json>(yaml->FirstDocument());
   ASSERT_GT(cases.size(), 80U);
   for (const Json& row : cases) {
     SCOPED_TRACE(std::string(Str(row, "name")));

@@ -13,7 +13,7 @@
 #include "server/cli/host/proc.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/yaml_writer.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
 #include "server/takeover/layout.h"

@@ -7,9 +7,12 @@
 #include "absl/strings/str_split.h"
 #include "base/error_list.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
+#include "object/yaml.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/upgrade/store_probe.h"
 #include "server/config/api_urls.h"
+#include "server/kube/authentication/claim_expressions.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -54,6 +57,40 @@ absl::Status FindKubeApiServer(const Installation& member) {
       "both servers are meant to serve the cluster");
 }
 
+// A file that cannot be read stops the start, which is reported as such.
+YamlStream YamlOrNothing(const std::string& path) {
+  return ReadYaml(base::ReadTextFile(path).value_or("")).value_or(YamlStream());
+}
+
+absl::Status FindMergeKey(const Installation& member) {
+  const int line = YamlOrNothing(member.config_file).merge_key_line;
+  if (line == 0) return absl::OkStatus();
+  return Obstacle(absl::StrCat(member.config_file, ": line ", line,
+                               ": the merge key << was ignored, and now applies"),
+                  "write out the settings that you want, and remove it");
+}
+
+absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) {
+  absl::Status found;
+  for (const YamlNode& item : node.items()) base::AddErrors(found, FindIntegerClaimsIn(path, item));
+  for (const YamlEntry& entry : node.entries()) {
+    base::AddErrors(found, FindIntegerClaimsIn(path, entry.value));
+    if ((entry.key != "expression" && entry.key != "valueExpression") ||
+        !kube::TakesClaimForInteger(entry.value.text()))
+      continue;
+    base::AddErrors(found, Obstacle(absl::StrCat(path, ": line ", entry.line,
+                                                 ": numbers in claims are now doubles, so this "
+                                                 "expression would reject every token"),
+                                    "put int() around the claim"));
+  }
+  return found;
+}
+
+absl::Status FindIntegerClaims(const Installation& member) {
+  const std::string& path = member.config.api.authentication_config;
+  return FindIntegerClaimsIn(path, YamlOrNothing(path).FirstDocument());
+}
+
 struct ReadingRule {
   ReleaseNumber since;
   absl::Status (*find)(const Installation&);  // may return several (base/error_list.h)
@@ -65,6 +102,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindOpenApiPort},
     {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
     {{1, 3, 0}, FindKubeApiServer},
+    {{1, 3, 0}, FindMergeKey},
+    {{1, 3, 0}, FindIntegerClaims},
 };
 
 }  // namespace

@@ -6,11 +6,13 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "object/names.h"
 #include "object/text.h"
 #include "server/kube/admission/static_manifests.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
+#include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/webhook/kubeconfig.h"
 
 namespace pintle::server::kube {
@@ -89,8 +91,6 @@ type ImagePolicy
 
 constexpr ConfigType kQuotaConfig = {"File", "", R"(
 type File
-  apiVersion string
-  kind string
   limitedResources []LimitedResource
 type LimitedResource
   apiGroup string
@@ -103,8 +103,34 @@ type Scope
   values []string
 )"};
 
-// Upstream has had two names for its kind.
+constexpr ConfigType kWebhookPluginConfig = {"File", "", R"(
+type File
+  kubeConfigFile string
+  staticManifestsDir string
+)"};
+
+constexpr ConfigType kPolicyPluginConfig = {"File", "", R"(
+type File
+  staticManifestsDir string
+)"};
+
+// For the configurations whose kind upstream has renamed. `older`: "APIVERSION KIND".
+absl::Status CheckPluginKind(const Json& document, std::string_view kind,
+                             std::initializer_list<std::string_view> older) {
+  constexpr std::string_view kVersion = "apiserver.config.k8s.io/v1";
+  const std::string type =
+      StrCat(StringAt(document, {"apiVersion"}), " ", StringAt(document, {"kind"}));
+  if (type == StrCat(kVersion, " ", kind) || std::ranges::count(older, type) > 0)
+    return absl::OkStatus();
+  return AtField("kind", absl::InvalidArgumentError(
+                             StrCat("expected kind ", kind, " and apiVersion ", kVersion)));
+}
+
 absl::Status ReadLimitedResources(Json document, AdmissionConfig& config) {
+  PINTLE_RETURN_IF_ERROR(
+      CheckPluginKind(document, "ResourceQuotaConfiguration",
+                      {"resourcequota.admission.k8s.io/v1beta1 Configuration",
+                       "resourcequota.admission.k8s.io/v1alpha1 Configuration"}));
   PINTLE_ASSIGN_OR_RETURN(const Json file, DecodeConfigObject(std::move(document), kQuotaConfig));
   for (const Json& each : At(file, {"limitedResources"})) {
     if (StringAt(each, {"resource"}).empty())
@@ -139,6 +165,17 @@ absl::Status ReadPodSecurity(Json document, AdmissionConfig& config) {
        {&own.exempt_users, &own.exempt_namespaces, &own.exempt_runtime_classes}) {
     if (std::ranges::count(*names, "") > 0)
       return absl::InvalidArgumentError("an exemption must not be empty");
+    if (std::set<std::string>(names->begin(), names->end()).size() != names->size())
+      return absl::InvalidArgumentError("an exemption is listed twice");
+  }
+  for (const auto& [names, rule] :
+       {std::pair(&own.exempt_namespaces, NameRule::kDns1123Label),
+        std::pair(&own.exempt_runtime_classes, NameRule::kDns1123Subdomain)}) {
+    for (const std::string& name : *names) {
+      if (!CheckName(rule, name).empty())
+        return absl::InvalidArgumentError(
+            StrCat("exemptions: ", Quoted(name), " is not a valid name"));
+    }
   }
   return absl::OkStatus();
 }
@@ -147,6 +184,7 @@ absl::Status ReadEventLimits(Json document, AdmissionConfig& config) {
   constexpr int64_t kDefaultCacheSize = 4096;
   PINTLE_ASSIGN_OR_RETURN(const Json file,
                           DecodeConfigObject(std::move(document), kEventRateConfig));
+  if (!file.contains("limits")) return absl::InvalidArgumentError("limits must not be empty");
   for (const Json& each : At(file, {"limits"})) {
     EventRateLimit limit{StringAt(each, {"type"}), IntAt(each, {"qps"}), IntAt(each, {"burst"}),
                          IntAt(each, {"cacheSize"})};
@@ -165,6 +203,13 @@ absl::Status ReadEventLimits(Json document, AdmissionConfig& config) {
 absl::Status ReadTolerations(Json document, AdmissionConfig& config) {
   PINTLE_ASSIGN_OR_RETURN(const Json file,
                           DecodeConfigObject(std::move(document), kTolerationConfig));
+  for (const char* list : {"default", "whitelist"}) {
+    FieldErrors errors;
+    ValidateTolerations(At(file, {list}), list, errors);
+    if (!errors.empty())
+      return AtField(errors.begin()->field,
+                     absl::InvalidArgumentError(errors.begin()->field + " is not valid"));
+  }
   config.default_tolerations = At(file, {"default"});
   config.allowed_tolerations = At(file, {"whitelist"});
   return absl::OkStatus();
@@ -200,38 +245,91 @@ absl::Status ReadImagePolicy(const ConfigFile& origin, Json document, AdmissionC
   return absl::OkStatus();
 }
 
-absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
-                              AdmissionConfig& config) {
-  const std::string name = StringAt(plugin, {"name"});
-  Json document = At(plugin, {"configuration"});
-  if (const std::string path = StringAt(plugin, {"path"}); document.is_null() && !path.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(document, ReadConfigDocument(origin.Named(path).path));
+// Of the four plugins that run webhooks and policies.
+absl::Status ReadExtensionConfig(const ConfigFile& origin, const std::string& name, Json document,
+                                 AdmissionConfig& config) {
+  const bool is_webhook = name.ends_with("AdmissionWebhook");
+  PINTLE_RETURN_IF_ERROR(
+      is_webhook ? CheckPluginKind(document, "WebhookAdmissionConfiguration",
+                                   {"apiserver.config.k8s.io/v1alpha1 WebhookAdmission"})
+                 : CheckPluginKind(document, name + "Configuration", {}));
+  PINTLE_ASSIGN_OR_RETURN(
+      const Json file, DecodeConfigObject(std::move(document),
+                                          is_webhook ? kWebhookPluginConfig : kPolicyPluginConfig));
+  for (const char* field : {"staticManifestsDir", "kubeConfigFile"}) {
+    const std::string path = StringAt(file, {field});
+    if (!path.empty() && !path.starts_with('/'))
+      return AtField(field,
+                     absl::InvalidArgumentError(StrCat(field, " must be an absolute file path")));
   }
-  if (name == "PodSecurity" && !document.is_null())
-    return ReadPodSecurity(std::move(document), config);
-  if (name == "ResourceQuota" && !At(document, {"limitedResources"}).empty())
-    return ReadLimitedResources(std::move(document), config);
-  if (name == "EventRateLimit") return ReadEventLimits(std::move(document), config);
-  if (name == "PodTolerationRestriction") return ReadTolerations(std::move(document), config);
-  if (name == "PodNodeSelector") return ReadNodeSelectors(std::move(document), config);
-  if (name == "ImagePolicyWebhook") return ReadImagePolicy(origin, std::move(document), config);
-  if (const std::string directory = StringAt(document, {"staticManifestsDir"});
-      !directory.empty() && !StaticKindOf(name).empty()) {
-    if (!directory.starts_with('/'))
-      return absl::InvalidArgumentError("staticManifestsDir must be an absolute file path");
-    config.manifest_directories[name] = origin.Named(directory).path;
-    document.erase("staticManifestsDir");
-  }
-  if (const std::string path = StringAt(document, {"kubeConfigFile"});
-      !path.empty() && name.ends_with("AdmissionWebhook")) {
+  if (const std::string path = StringAt(file, {"staticManifestsDir"}); !path.empty())
+    config.manifest_directories[name] = origin.Named(path).path;
+  if (const std::string path = StringAt(file, {"kubeConfigFile"}); !path.empty()) {
     WebhookUsers& users =
         name.starts_with("Mutating") ? config.mutating_users : config.validating_users;
     PINTLE_ASSIGN_OR_RETURN(users, ReadWebhookUsers(origin.Named(path)));
-    document.erase("kubeConfigFile");
   }
+  return absl::OkStatus();
+}
+
+absl::Status ReadPluginDocument(const ConfigFile& origin, const std::string& name, Json document,
+                                AdmissionConfig& config) {
+  if (name == "EventRateLimit") return ReadEventLimits(std::move(document), config);
+  if (name == "ImagePolicyWebhook") return ReadImagePolicy(origin, std::move(document), config);
+  if (document.is_null()) return absl::OkStatus();
+  if (name == "PodSecurity") return ReadPodSecurity(std::move(document), config);
+  if (name == "ResourceQuota") return ReadLimitedResources(std::move(document), config);
+  if (name == "PodTolerationRestriction") return ReadTolerations(std::move(document), config);
+  if (name == "PodNodeSelector") return ReadNodeSelectors(std::move(document), config);
+  if (!StaticKindOf(name).empty())
+    return ReadExtensionConfig(origin, name, std::move(document), config);
   for (const auto& [field, value] : document.items()) {
     if (field != "apiVersion" && field != "kind" && !value.empty() && value != "")
-      return absl::InvalidArgumentError(field + " is not supported");
+      return AtField(field, absl::InvalidArgumentError(field + " is not supported"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AboutPlugin(const std::string& prefix, const absl::Status& status) {
+  if (status.ok()) return status;
+  return {status.code(), StrCat(prefix, ": ", std::string(status.message()))};
+}
+
+// From a file of its own.
+absl::Status ReadPluginFile(const ConfigFile& origin, const std::string& name,
+                            const std::string& path, AdmissionConfig& config) {
+  PINTLE_ASSIGN_OR_RETURN(ConfigDocument file, ConfigDocument::Read(path));
+  return WithLineOfField(file.text,
+                         ReadPluginDocument(origin, name, std::move(file.value), config));
+}
+
+absl::Status ReadPlugins(const ConfigFile& origin, const ConfigDocument& document,
+                         const std::function<bool(const std::string&)>& is_on,
+                         AdmissionConfig& config) {
+  // These two plugins are older than the file's format, and also read it directly.
+  if (document.value.contains("imagePolicy"))
+    return ReadImagePolicy(origin, document.value, config);
+  if (document.value.contains("podNodeSelectorPluginConfig"))
+    return ReadNodeSelectors(document.value, config);
+  PINTLE_ASSIGN_OR_RETURN(const Json file, DecodeConfigObject(document.value, kAdmissionConfig));
+  std::set<std::string> seen;
+  const Json& plugins = At(file, {"plugins"});
+  for (size_t i = 0; i < plugins.size(); ++i) {
+    const std::string name = StringAt(plugins[i], {"name"});
+    const std::string path = origin.Named(StringAt(plugins[i], {"path"})).path;
+    const Json& inline_document = At(plugins[i], {"configuration"});
+    if (!is_on(name) || !seen.insert(name).second) {
+      base::LogWarning("{}: the entry {} is ignored: {}", origin.path, name,
+                       is_on(name) ? "an earlier one has that name" : "no such plugin is enabled");
+    } else if (inline_document.is_null() && !path.empty()) {
+      PINTLE_RETURN_IF_ERROR(AboutPlugin(StrCat("plugin ", name, ": ", path),
+                                         ReadPluginFile(origin, name, path, config)));
+    } else {
+      const absl::Status status =
+          AtField(StrCat("plugins[", i, "].configuration"),
+                  ReadPluginDocument(origin, name, inline_document, config));
+      PINTLE_RETURN_IF_ERROR(AboutPlugin("plugin " + name, WithLineOfField(document.text, status)));
+    }
   }
   return absl::OkStatus();
 }
@@ -241,25 +339,8 @@ absl::Status ReadPluginConfig(const ConfigFile& origin, const Json& plugin,
 absl::Status ReadAdmissionConfig(const ConfigFile& origin,
                                  const std::function<bool(const std::string&)>& is_on,
                                  AdmissionConfig& config) {
-  PINTLE_ASSIGN_OR_RETURN(Json document, ReadConfigDocument(origin.path));
-  // These two plugins are older than the file's format, and also read it directly.
-  if (document.contains("imagePolicy")) return ReadImagePolicy(origin, std::move(document), config);
-  if (document.contains("podNodeSelectorPluginConfig"))
-    return ReadNodeSelectors(std::move(document), config);
-  PINTLE_ASSIGN_OR_RETURN(const Json file,
-                          DecodeConfigObject(std::move(document), kAdmissionConfig));
-  std::set<std::string> seen;
-  for (const Json& plugin : At(file, {"plugins"})) {
-    const std::string name = StringAt(plugin, {"name"});
-    if (!is_on(name) || !seen.insert(name).second) {
-      base::LogWarning("{}: the entry {} is ignored: {}", origin.path, name,
-                       is_on(name) ? "an earlier one has that name" : "no such plugin is enabled");
-    } else if (const absl::Status status = ReadPluginConfig(origin, plugin, config); !status.ok()) {
-      return absl::InvalidArgumentError(
-          StrCat("plugin ", name, ": ", std::string(status.message())));
-    }
-  }
-  return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const ConfigDocument document, ConfigDocument::Read(origin.path));
+  return WithLineOfField(document.text, ReadPlugins(origin, document, is_on, config));
 }
 
 }  // namespace pintle::server::kube

@@ -1,6 +1,5 @@
 #include "server/kube/admission/static_manifests.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -8,18 +7,14 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "base/line_ends.h"
-#include "base/log.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "object/text.h"
-#include "re2/re2.h"
 #include "server/kube/admission/admission_request.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/openapi/decode.h"
-#include "server/kube/request/media.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/config_object.h"
 #include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
@@ -40,22 +35,6 @@ absl::StatusOr<std::set<std::string>> ManifestFilesIn(const std::string& directo
   return paths;
 }
 
-// Without those that have only comments.
-std::vector<std::string> SplitYamlDocuments(std::string_view text) {
-  std::vector<std::string> documents(1);
-  for (const std::string_view line : Split(text, '\n')) {
-    const std::string_view content = Trim(line.starts_with("---") ? line.substr(3) : line);
-    const bool is_blank = content.empty() || content.starts_with('#');
-    if (line.starts_with("---") && is_blank) {
-      documents.emplace_back();
-    } else if (!is_blank || !documents.back().empty()) {
-      StrAppend(&documents.back(), line, "\n");
-    }
-  }
-  std::erase(documents, "");
-  return documents;
-}
-
 // What needs the API cannot guard it from the start.
 absl::Status CheckSelfContained(const Json& object) {
   for (const char* field : {"paramKind", "paramRef"}) {
@@ -72,24 +51,6 @@ absl::Status CheckSelfContained(const Json& object) {
   return absl::OkStatus();
 }
 
-// Release 1.1 lacked these rules, and a file that it loaded must not stop the start.
-bool IsOfNewerRule(const FieldError& error) {
-  static const re2::RE2 kFields(R"(.*Selector\.matchExpressions\[\d+\]\.values\[\d+\]|)"
-                                R"(metadata\.(generation|finalizers|ownerReferences\.apiVersion))");
-  return re2::RE2::FullMatch(error.field, kFields);
-}
-
-void LogExcusedErrors(const Resource& row, Json object) {
-  const std::string name = Name(object);
-  object["metadata"]["name"] = "a";  // a static name is exempt from further rules (HasStaticName)
-  FieldErrors errors;
-  ValidateObjectMeta(object, row, errors);
-  row.validate(object, nullptr, errors);
-  if (!errors.empty())
-    base::LogWarning("a static manifest is loaded, but should be corrected: {}",
-                     Invalid(row, name, errors).message);
-}
-
 absl::Status PrepareManifest(const Resource& row, Json& object) {
   StrictProblems problems;
   PINTLE_RETURN_IF_ERROR(DecodeObject(*BuiltInSchema().Find(row.definition), object, &problems));
@@ -98,12 +59,11 @@ absl::Status PrepareManifest(const Resource& row, Json& object) {
   FieldErrors errors;
   ValidateObjectMeta(object, row, errors);
   row.validate(object, nullptr, errors);
-  if (errors.omitted() > 0 || !std::ranges::all_of(errors, IsOfNewerRule))
+  if (!errors.empty())
     return absl::InvalidArgumentError(Invalid(row, Name(object), errors).message);
   if (!Name(object).ends_with(kStaticSuffix))
     return absl::InvalidArgumentError(
         StrCat(Quoted(Name(object)), " must have a name ending with ", Quoted(kStaticSuffix)));
-  LogExcusedErrors(row, object);
   return CheckSelfContained(object);
 }
 
@@ -112,16 +72,9 @@ class ManifestReader {
   explicit ManifestReader(std::string_view kind) : kind_(kind) {}
 
   absl::Status AddFile(const std::string& path) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string content, base::ReadSmallFile(path));
-    const Result<std::string> text = YamlAsUtf8(content);
-    if (!text.ok()) return absl::InvalidArgumentError(text.error().message);
-    for (const std::string& each : SplitYamlDocuments(base::NormalizeLineEnds(*text))) {
-      StrictProblems problems;
-      Result<Json> document = ParseYaml(each, &problems);
-      if (!document.ok()) return absl::InvalidArgumentError(document.error().message);
-      if (!problems.empty()) return absl::InvalidArgumentError(problems.StrictError());
-      PINTLE_RETURN_IF_ERROR(Add(*std::move(document)));
-    }
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadTextFile(path));
+    PINTLE_ASSIGN_OR_RETURN(std::vector<Json> documents, ParseConfigDocuments(text));
+    for (Json& document : documents) PINTLE_RETURN_IF_ERROR(Add(std::move(document)));
     return absl::OkStatus();
   }
 

@@ -18,7 +18,7 @@ inline constexpr std::string_view kStaticSuffix = ".static.k8s.io";
 std::string_view StaticKindOf(std::string_view plugin);
 
 struct StaticManifests {
-  // Any invalid document is an error, unless it only breaks rules that release 1.1 lacked.
+  // Any invalid document is an error.
   static absl::StatusOr<StaticManifests> Read(std::string_view plugin,
                                               const std::string& directory);
 

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/status_macros.h"
+#include "object/names.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr ConfigType kAuditPolicy = {"Policy", "audit.k8s.io/v1", R"(
 type Policy
+  metadata raw
   omitManagedFields bool
   omitStages []string
   rules []Rule
@@ -97,6 +99,13 @@ absl::StatusOr<AuditRule> ReadAuditRule(const Json& rule, const Json& policy) {
         return url != "*" && (!url.starts_with('/') || url.find('*') < url.size() - 1);
       }))
     return absl::InvalidArgumentError("a non-resource URL begins with / and may only end in *");
+  for (const Json& each : At(rule, {"resources"})) {
+    const std::string group = StringAt(each, {"group"});
+    if (!group.empty() && group != "*" && !CheckDns1123Subdomain(group).empty())
+      return absl::InvalidArgumentError(Quoted(group) + " is not the name of an API group");
+    if (each.contains("resourceNames") && !each.contains("resources"))
+      return absl::InvalidArgumentError("using resourceNames requires at least one resource");
+  }
   AuditRule read{static_cast<AuditLevel>(level - kAuditLevels)};
   for (const Json* scope : {&policy, &rule}) {
     for (const std::string& stage : StringsOf(At(*scope, {"omitStages"}))) {

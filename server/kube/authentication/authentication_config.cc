@@ -1,20 +1,22 @@
 #include "server/kube/authentication/authentication_config.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/names.h"
 #include "object/text.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/document/path.h"
-#include "server/kube/openapi/json_write.h"
+#include "server/kube/formats/https_url.h"
 #include "server/kube/request/config_object.h"
 
 namespace pintle::server::kube {
 namespace {
+
+constexpr size_t kMaxJwtIssuers = 64;
 
 constexpr ConfigType kAuthenticationConfig = {
     "AuthenticationConfiguration",
@@ -73,6 +75,28 @@ bool HasText(const Json& object, std::string_view name) {
   return !StringAt(object, {name}).empty();
 }
 
+absl::Status RequireDistinct(const Json& list, std::string_view list_name, std::string_view field) {
+  std::set<std::string> seen;
+  for (const Json& entry : list) {
+    const std::string value = StringAt(entry, {field});
+    PINTLE_RETURN_IF_ERROR(Require(value.empty() || seen.insert(value).second,
+                                   StrCat(list_name, ": duplicate ", field, " ", Quoted(value))));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckIssuerUrls(const Json& issuer) {
+  const std::string url = StringAt(issuer, {"url"}), discovery = StringAt(issuer, {"discoveryURL"});
+  const auto is_plain = [](const std::string& text) {
+    return HttpsUrl::Parse(text) && text.find_first_of("?#") == std::string::npos;
+  };
+  PINTLE_RETURN_IF_ERROR(
+      Require(is_plain(url) && (discovery.empty() || is_plain(discovery)),
+              "issuer.url or discoveryURL is not an https URL, or has a user, query or fragment"));
+  return Require(url != discovery && url + "/" != discovery && url != discovery + "/",
+                 "issuer.discoveryURL must be different from url");
+}
+
 absl::Status CheckExtraMapping(const Json& extra) {
   const std::string key = StringAt(extra, {"key"});
   const std::string domain = "." + key.substr(0, key.find('/'));
@@ -106,12 +130,17 @@ absl::Status CheckMappings(const Json& jwt) {
     PINTLE_RETURN_IF_ERROR(
         Require(HasText(rule, "claim") != HasText(rule, "expression"),
                 "claimValidationRules: a rule takes one of claim and expression"));
+    PINTLE_RETURN_IF_ERROR(
+        Require(!HasText(rule, HasText(rule, "claim") ? "message" : "requiredValue"),
+                "claimValidationRules: requiredValue needs a claim, and message an expression"));
   }
   for (const Json& rule : At(jwt, {"userValidationRules"})) {
     PINTLE_RETURN_IF_ERROR(
         Require(HasText(rule, "expression"), "userValidationRules: expression is required"));
   }
-  return absl::OkStatus();
+  for (const std::string_view list : {"claimValidationRules", "userValidationRules"})
+    PINTLE_RETURN_IF_ERROR(RequireDistinct(At(jwt, {list}), list, "expression"));
+  return RequireDistinct(At(mappings, {"extra"}), "claimMappings.extra", "key");
 }
 
 // Whether the username is an email address whose verification no expression checks.
@@ -128,20 +157,6 @@ bool TrustsAnyEmail(const Json& jwt) {
          std::none_of(extra.begin(), extra.end(), checks);
 }
 
-// kube-apiserver rejects all such files. Those that release 1.0 took still start.
-absl::Status RequireVerifiedEmail(const Json& jwt, OidcOptions& options) {
-  constexpr char kRule[] =
-      "an expression must check claims.email_verified if the username is claims.email";
-  PINTLE_RETURN_IF_ERROR(Require(
-      !Contains(StringAt(jwt, {"claimMappings", "username", "expression"}), "claims.email") ||
-          Contains(Dump(jwt), "email_verified"),
-      kRule));
-  base::LogWarning("issuer {}: {}; tokens in which it is present and not true are rejected",
-                   options.issuer_url, kRule);
-  options.requires_verified_email = true;
-  return absl::OkStatus();
-}
-
 absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
   const Json& issuer = At(jwt, {"issuer"});
   std::vector<std::string> audiences = StringsOf(At(issuer, {"audiences"}));
@@ -149,6 +164,10 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
   PINTLE_RETURN_IF_ERROR(
       Require(!audiences.empty() && std::ranges::count(audiences, "") == 0,
               "issuer.audiences: at least one is required, and none may be empty"));
+  PINTLE_RETURN_IF_ERROR(
+      Require(std::set<std::string>(audiences.begin(), audiences.end()).size() == audiences.size(),
+              "issuer.audiences has a duplicate"));
+  PINTLE_RETURN_IF_ERROR(CheckIssuerUrls(issuer));
   PINTLE_RETURN_IF_ERROR(Require(policy == "MatchAny" || (policy.empty() && audiences.size() == 1),
                                  "issuer.audienceMatchPolicy must be MatchAny"));
   const std::string egress = StringAt(issuer, {"egressSelectorType"});
@@ -180,7 +199,9 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
                     .second,
                 "claimValidationRules: a claim is named twice"));
   }
-  if (TrustsAnyEmail(jwt)) PINTLE_RETURN_IF_ERROR(RequireVerifiedEmail(jwt, options));
+  PINTLE_RETURN_IF_ERROR(
+      Require(!TrustsAnyEmail(jwt),
+              "an expression must check claims.email_verified if the username is claims.email"));
   PINTLE_ASSIGN_OR_RETURN(options.expressions, ClaimExpressions::Compile(jwt));
   return options;
 }
@@ -190,11 +211,17 @@ absl::StatusOr<OidcOptions> OptionsOfIssuer(const Json& jwt) {
 absl::Status ReadAuthenticationConfig(const std::string& path, AuthenticationOptions& options) {
   PINTLE_ASSIGN_OR_RETURN(const Json config, ReadConfigObject(path, kAuthenticationConfig));
   std::vector<std::string> taken = options.service_accounts.issuers;
+  PINTLE_RETURN_IF_ERROR(Require(At(config, {"jwt"}).size() <= kMaxJwtIssuers,
+                                 StrCat("jwt must have at most ", kMaxJwtIssuers, " items")));
+  std::set<std::string> discovery_urls;
   for (const Json& jwt : At(config, {"jwt"})) {
     const std::string url = StringAt(jwt, {"issuer", "url"});
     absl::StatusOr<OidcOptions> issuer = OptionsOfIssuer(jwt);
     if (std::ranges::count(taken, url) > 0)
       issuer = absl::InvalidArgumentError("it is named twice, or issues service account tokens");
+    if (issuer.ok() && !issuer->discovery_url.empty() &&
+        !discovery_urls.insert(issuer->discovery_url).second)
+      issuer = absl::InvalidArgumentError("another issuer has its discoveryURL");
     if (!issuer.ok())
       return absl::InvalidArgumentError(
           StrCat("issuer ", Quoted(url), ": ", std::string(issuer.status().message())));

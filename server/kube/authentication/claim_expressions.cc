@@ -1,11 +1,9 @@
 #include "server/kube/authentication/claim_expressions.h"
 
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <tuple>
 
-#include "base/log.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/kube/cel/json_values.h"
@@ -51,30 +49,11 @@ void MakeNumbersDoubles(Json& value) {
 // The variable of some expressions. Its numbers are doubles, as upstream has them.
 class ClaimVariable {
  public:
-  explicit ClaimVariable(const Json& value) : as_sent_(value), with_doubles_(value) {
-    MakeNumbersDoubles(with_doubles_);
-  }
+  explicit ClaimVariable(Json value) : value_(std::move(value)) { MakeNumbersDoubles(value_); }
 
-  // Configurations that were written for release 1.0 may compute with integers.
   absl::StatusOr<Json> Evaluate(const ClaimExpression& expression) const {
-    absl::StatusOr<Json> value = EvaluateOn(expression, with_doubles_);
-    if (value.ok()) return value;
-    absl::StatusOr<Json> with_integers = EvaluateOn(expression, as_sent_);
-    if (!with_integers.ok()) return value;
-    static std::once_flag warned;
-    std::call_once(warned, [&] {
-      base::LogWarning(
-          "the expression {} takes a claim for an integer, which kube-apiserver would "
-          "reject; use int() or a double",
-          Quoted(expression.text));
-    });
-    return with_integers;
-  }
-
- private:
-  static absl::StatusOr<Json> EvaluateOn(const ClaimExpression& expression, const Json& variable) {
     cel::Budget budget(cel::kObjectCostLimit);
-    const cel::Value values[] = {cel::Value::OfJson(variable, &cel::DynWithEscapedKeys())};
+    const cel::Value values[] = {cel::Value::OfJson(value_, &cel::DynWithEscapedKeys())};
     const cel::Value value = expression.program->Evaluate(values, budget);
     std::optional<Json> json = value.is_error() ? std::nullopt : cel::ToJson(value, budget);
     if (json) return *std::move(json);
@@ -83,8 +62,8 @@ class ClaimVariable {
                "' resulted in error: ", value.is_error() ? value.text() : "no JSON value"));
   }
 
-  const Json& as_sent_;
-  Json with_doubles_;
+ private:
+  Json value_;
 };
 
 absl::Status WrongResultType(const ClaimExpression& expression, std::string_view wanted) {
@@ -135,7 +114,37 @@ bool NodeSelectsClaim(const cel::Node& node, std::string_view name) {
       node.children, [name](const cel::Node& child) { return NodeSelectsClaim(child, name); });
 }
 
+// A claim, a part of one, or the result of arithmetic on such.
+bool IsOfClaims(const cel::Node& node) {
+  if (node.op == cel::Op::kIdentifier) return node.name == "claims";
+  if (node.op == cel::Op::kCall && !node.name.starts_with('_') && node.name != "orValue")
+    return false;
+  return !node.children.empty() && IsOfClaims(node.children[0]);
+}
+
+bool NodeTakesClaimForInteger(const cel::Node& node) {
+  const auto is_integer = [](const cel::Node& each) {
+    if (each.op == cel::Op::kCall) return each.name == "int" || each.name == "size";
+    return each.constant && each.constant->kind() == cel::Kind::kInt;
+  };
+  const bool is_arithmetic =
+      node.op == cel::Op::kCall && (node.name == "_+_" || node.name == "_-_" ||
+                                    node.name == "_*_" || node.name == "_/_" || node.name == "_%_");
+  const bool needs_integer = node.op == cel::Op::kCall && node.name == "_%_";
+  if (is_arithmetic && std::ranges::any_of(node.children, IsOfClaims) &&
+      (needs_integer || std::ranges::any_of(node.children, is_integer)))
+    return true;
+  return std::ranges::any_of(node.children, NodeTakesClaimForInteger);
+}
+
 }  // namespace
+
+bool TakesClaimForInteger(std::string_view expression) {
+  std::vector<cel::Token> tokens;
+  cel::Node root;
+  return !cel::Tokenize(expression, tokens) && !cel::Parse(tokens, root) &&
+         NodeTakesClaimForInteger(root);
+}
 
 bool SelectsClaim(std::string_view expression, std::string_view name) {
   std::vector<cel::Token> tokens;
@@ -154,7 +163,10 @@ absl::StatusOr<std::shared_ptr<const ClaimExpressions>> ClaimExpressions::Compil
     for (const Json& entry : At(issuer, {list})) {
       PINTLE_ASSIGN_OR_RETURN(Expression rule,
                               CompileClaimExpression(entry, "expression", environment));
-      if (rule.program != nullptr) rules->push_back(std::move(rule));
+      if (rule.program == nullptr) continue;
+      if (!rule.program->Yields({cel::Kind::kBool}))
+        return absl::InvalidArgumentError(Quoted(rule.text) + " must evaluate to bool");
+      rules->push_back(std::move(rule));
     }
   }
   const Json& mappings = At(issuer, {"claimMappings"});

@@ -46,8 +46,7 @@ Result<double> TimeOfClaim(const Json& claims, const char* name) {
 
 Result<std::string> UsernameOfClaims(const OidcOptions& options, const Json& claims) {
   const bool is_email = options.username_claim == "email";
-  if ((is_email || options.requires_verified_email) && claims.contains("email_verified") &&
-      claims["email_verified"] != true)
+  if (is_email && claims.contains("email_verified") && claims["email_verified"] != true)
     return InvalidToken("oidc: email not verified");
   if (options.username_claim.empty()) return std::string();
   const std::string name = StringAt(claims, {options.username_claim});

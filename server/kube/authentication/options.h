@@ -54,7 +54,6 @@ struct OidcOptions {
   std::string uid_claim{};
   std::string egress_selector_type{};                     // "controlplane", "cluster" or empty
   net::HttpProxy proxy{};                                 // that it selects
-  bool requires_verified_email = false;                   // as with the username claim "email"
   std::shared_ptr<const ClaimExpressions> expressions{};  // null: none
 };
 

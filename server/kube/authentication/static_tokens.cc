@@ -4,12 +4,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "base/line_ends.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
-#include "server/kube/request/yaml_text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -49,23 +48,12 @@ absl::StatusOr<User> StaticTokenUser(const std::vector<std::string>& fields) {
   return user;
 }
 
-// Windows tools write a byte order mark, and PowerShell writes UTF-16.
-absl::StatusOr<std::string> DecodeTokenFile(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
-    const Result<std::string> text = YamlAsUtf8(bytes);
-    if (!text.ok()) return absl::InvalidArgumentError("the file is not valid UTF-8 or UTF-16");
-    return base::NormalizeLineEnds(*text);
-  }
-  if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
-  return base::NormalizeLineEnds(bytes);
-}
-
 }  // namespace
 
 absl::StatusOr<StaticTokens> StaticTokens::Parse(std::string_view text) {
   StaticTokens tokens;
   int number = 0;
-  PINTLE_ASSIGN_OR_RETURN(const std::string lines, DecodeTokenFile(text));
+  PINTLE_ASSIGN_OR_RETURN(const std::string lines, base::DecodeText(text));
   for (std::string_view line : Split(lines, '\n')) {
     ++number;
     line = Trim(line);

@@ -1,8 +1,10 @@
 #include "server/kube/authorization/authorization_config.h"
 
+#include <set>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/names.h"
 #include "object/text.h"
 #include "server/kube/cel/program/program.h"
 #include "server/kube/document/path.h"
@@ -63,9 +65,18 @@ cel::TypePtr AccessReviewSpecType() {
 }
 
 absl::Status CompileMatchConditions(const Json& webhook, AuthorizerOptions& options) {
+  constexpr size_t kMaxMatchConditions = 64;
+  const Json& conditions = At(webhook, {"matchConditions"});
+  const std::string version = StringAt(webhook, {"matchConditionSubjectAccessReviewVersion"});
+  if (version != "v1" && (!version.empty() || !conditions.empty()))
+    return absl::InvalidArgumentError("matchConditionSubjectAccessReviewVersion must be v1");
+  if (conditions.size() > kMaxMatchConditions ||
+      std::set<Json>(conditions.begin(), conditions.end()).size() != conditions.size())
+    return absl::InvalidArgumentError(
+        StrCat("matchConditions must be distinct, and at most ", kMaxMatchConditions));
   const cel::Environment environment{.variables = {{"request", AccessReviewSpecType()}}};
   cel::CompileBudget budget;
-  for (const Json& condition : At(webhook, {"matchConditions"})) {
+  for (const Json& condition : conditions) {
     const std::string text = StringAt(condition, {"expression"});
     PINTLE_ASSIGN_OR_RETURN(cel::ProgramPtr program,
                             cel::Program::Compile(text, environment, budget));
@@ -78,8 +89,8 @@ absl::Status CompileMatchConditions(const Json& webhook, AuthorizerOptions& opti
 
 absl::StatusOr<absl::Duration> CacheTtl(const Json& webhook, std::string_view name,
                                         std::string_view enabled, absl::Duration otherwise) {
-  if (At(webhook, {enabled}) == false) return absl::ZeroDuration();
   PINTLE_ASSIGN_OR_RETURN(const absl::Duration ttl, ConfigDuration(webhook, name, otherwise));
+  if (At(webhook, {enabled}) == false) return absl::ZeroDuration();
   return ttl == absl::ZeroDuration() ? otherwise : ttl;
 }
 
@@ -103,15 +114,18 @@ absl::Status ReadWebhookAuthorizer(const ConfigFile& origin, const Json& webhook
       CacheTtl(webhook, "unauthorizedTTL", "cacheUnauthorizedRequests", absl::Seconds(30)));
   if (StringAt(webhook, {"connectionInfo", "type"}) != "KubeConfigFile")
     return absl::InvalidArgumentError("connectionInfo.type must be KubeConfigFile");
-  PINTLE_ASSIGN_OR_RETURN(
-      own.callee,
-      ReadWebhookKubeconfig(origin.Named(StringAt(webhook, {"connectionInfo", "kubeConfigFile"}))));
+  const std::string kubeconfig = StringAt(webhook, {"connectionInfo", "kubeConfigFile"});
+  if (!kubeconfig.starts_with('/'))
+    return absl::InvalidArgumentError("connectionInfo.kubeConfigFile must be an absolute path");
+  PINTLE_ASSIGN_OR_RETURN(own.callee, ReadWebhookKubeconfig(origin.Named(kubeconfig)));
   return CompileMatchConditions(webhook, options);
 }
 
 absl::StatusOr<AuthorizerOptions> ReadAuthorizer(const ConfigFile& origin, const Json& entry) {
   PINTLE_ASSIGN_OR_RETURN(const AuthorizerOptions::Type type,
                           ParseAuthorizerType(StringAt(entry, {"type"})));
+  if (!CheckDns1123Subdomain(StringAt(entry, {"name"})).empty())
+    return absl::InvalidArgumentError("name is required, and must be a lowercase DNS name");
   AuthorizerOptions options{type};
   if ((type == AuthorizerOptions::Type::kWebhook) != entry.contains("webhook"))
     return absl::InvalidArgumentError("webhook is required with the type Webhook, and only then");
@@ -137,8 +151,13 @@ absl::StatusOr<AuthorizerOptions::Type> ParseAuthorizerType(const std::string& n
 absl::StatusOr<std::vector<AuthorizerOptions>> ReadAuthorizationConfig(const ConfigFile& origin) {
   PINTLE_ASSIGN_OR_RETURN(const Json config, ReadConfigObject(origin.path, kAuthorizationConfig));
   std::vector<AuthorizerOptions> chain;
+  std::set<std::string> names, types;
   for (const Json& entry : At(config, {"authorizers"})) {
     absl::StatusOr<AuthorizerOptions> options = ReadAuthorizer(origin, entry);
+    const std::string type = StringAt(entry, {"type"});
+    if (!names.insert(StringAt(entry, {"name"})).second ||
+        (!types.insert(type).second && type != "Webhook"))
+      options = absl::InvalidArgumentError("an earlier authorizer has its name or its type");
     if (!options.ok())
       return absl::InvalidArgumentError(StrCat("authorizer ", Quoted(StringAt(entry, {"name"})),
                                                ": ", std::string(options.status().message())));

@@ -124,11 +124,13 @@ std::string Decoder::PathOf(const Step* step, bool only_fields) {
 void Decoder::Unknown(const std::string& name) {
   if (problems_ == nullptr || problems_->messages.size() >= kMaxStrictProblems) return;
   const Step step(step_, Step::Kind::kField, name);
+  if (problems_->path.empty()) problems_->path = PathOf(step_, false);
   problems_->messages.push_back("unknown field \"" + PathOf(step_, false) + "\"");
 }
 
 absl::Status Decoder::Mismatch(const Definition& owner, const Field&, const Json& value,
                                const std::string& wanted, bool with_digits) const {
+  if (problems_ != nullptr) problems_->path = PathOf(step_, false);
   return absl::InvalidArgumentError("json: cannot unmarshal " + GoValue(value, with_digits) +
                                     " into Go struct field " + owner.short_name + "." +
                                     PathOf(step_, true) + " of type " + wanted);

@@ -28,6 +28,8 @@ inline constexpr size_t kMaxStrictProblems = 100;
 struct StrictProblems {
   std::vector<std::string> yaml;  // `line 5: key "name" already set in map`: YAML's own, told first
   std::vector<std::string> messages;
+  // "spec.ports[1].name": the value of the wrong type, or else the first unknown field.
+  std::string path{};
   bool empty() const { return yaml.empty() && messages.empty(); }
   // `strict decoding error: unknown field "a", unknown field "b"`: the detail of the 400 under
   // Strict.

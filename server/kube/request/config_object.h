@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -32,11 +33,29 @@ struct ConfigFile {
   ConfigFile Named(const std::string& name) const;
 };
 
-// YAML or JSON; of several documents the first, as upstream. Null: the file is empty. A repeated
-// key is an error, or with `is_lenient` a warning.
-absl::StatusOr<Json> ReadConfigDocument(const std::string& path, bool is_lenient = false);
+// The documents of a text in YAML or JSON, without the empty ones. A repeated key is an error, or
+// with `is_lenient` a warning.
+absl::StatusOr<std::vector<Json>> ParseConfigDocuments(std::string_view text,
+                                                       bool is_lenient = false);
+
+// A file's first document, which is the only one that upstream uses.
+struct ConfigDocument {
+  static absl::StatusOr<ConfigDocument> Read(const std::string& path, bool is_lenient = false);
+
+  std::string text;
+  Json value;  // a map, or null if the file is empty
+};
+absl::StatusOr<Json> ReadConfigDocument(const std::string& path);
+
+// Its errors are AtField.
 absl::StatusOr<Json> DecodeConfigObject(Json document, const ConfigType& type);
 absl::StatusOr<Json> ReadConfigObject(const std::string& path, const ConfigType& type);
+
+// Notes the field that an error is about: "resources[0].providers". One that is noted already is
+// taken to be inside it.
+absl::Status AtField(const std::string& path, absl::Status status);
+// Begins the message with the line of that field, or of its nearest ancestor if it is missing.
+absl::Status WithLineOfField(std::string_view text, const absl::Status& status);
 
 // "5m0s"; `otherwise` if the object has no such field.
 absl::StatusOr<absl::Duration> ConfigDuration(const Json& object, std::string_view name,

@@ -62,7 +62,5 @@ Result<Json> ParseBody(const net::HttpRequest& request, const Definition* expect
 // YAML text (one document) to JSON, by the rules of kubectl's own reader. What aliases copy counts
 // as if it were written out: 413 when that makes it larger than a body may be.
 Result<Json> ParseYaml(std::string_view body, StrictProblems* problems);
-// The same for a configuration file, which may also have what only earlier releases accepted.
-Result<Json> ParseYamlFile(std::string_view content, StrictProblems& problems);
 
 }  // namespace pintle::server::kube

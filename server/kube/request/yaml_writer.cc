@@ -1,11 +1,12 @@
-// JSON as YAML, for who asks for that: what PlainYamlScalar would take for something else is
-// quoted, texts of several lines are blocks.
+// What PlainYamlScalar would take for something else is quoted; texts of several lines are blocks.
+#include "server/kube/request/yaml_writer.h"
+
 #include <algorithm>
 #include <string>
 
 #include "object/text.h"
+#include "object/yaml_scalar.h"
 #include "server/kube/openapi/json_write.h"
-#include "server/kube/request/yaml_text.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -72,7 +73,7 @@ bool IsPlainScalar(const std::string& text) {
     return false;
   // Dates are texts here and times elsewhere.
   const bool like_date = text.size() >= 8 && text[4] == '-' && text[0] >= '0' && text[0] <= '9';
-  return !like_date && PlainYamlScalar(text).is_string();
+  return !like_date && std::holds_alternative<std::string_view>(PlainYamlScalar(text));
 }
 
 class YamlWriter {

@@ -11,7 +11,7 @@
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/openapi/transcoder.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/yaml_writer.h"
 #include "server/kube/response/object_messages.h"
 #include "server/kube/response/object_text.h"
 #include "server/kube/response/table.h"

@@ -4,7 +4,7 @@
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_scan.h"
 #include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/yaml_writer.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -2,28 +2,18 @@
 
 #include <utility>
 
-#include "base/log.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "net/tls/memory_file.h"
 #include "net/tls/tls_policy.h"
 #include "object/kubeconfig.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/formats/https_url.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/webhook_token.h"
 
 namespace pintle::server::kube {
 namespace {
-
-// Earlier releases start in spite of the other problems.
-bool PreventsCalls(const std::string& field, bool is_secure) {
-  const bool is_credential = field.ends_with("-data") || field == "exec" ||
-                             field == "auth-provider" || field == "username" || field == "as";
-  return field == "proxy-url" || (is_secure && is_credential);
-}
 
 // A path for both forms, so that a file is read again when it is renewed.
 absl::StatusOr<std::string> CredentialFile(const Kubeconfig::Pem& pem, Callee& callee) {
@@ -45,12 +35,13 @@ absl::Status ReadKubeconfigUser(const Kubeconfig& config, Callee& callee) {
   return net::TlsPolicy::Create(std::move(pair), [](auto, auto) {}).status();
 }
 
-absl::StatusOr<Kubeconfig> ParseForWebhook(const ConfigFile& origin, const Json& kubeconfig) {
-  const KubeconfigFile file{.name = origin.path,
-                            .text = Dump(kubeconfig),
-                            .locate = [&](const auto& name) { return origin.Named(name).path; },
-                            .is_for_webhook = true};
-  return ParseKubeconfig({file});
+// It refers to `origin`.
+absl::StatusOr<KubeconfigFile> ReadForWebhook(const ConfigFile& origin) {
+  PINTLE_ASSIGN_OR_RETURN(std::string text, base::ReadTextFile(origin.path));
+  return KubeconfigFile{.name = origin.path,
+                        .text = std::move(text),
+                        .locate = [&origin](const auto& name) { return origin.Named(name).path; },
+                        .is_for_webhook = true};
 }
 
 WebhookUsers::const_iterator FindWebhookUser(const WebhookUsers& users, const std::string& target) {
@@ -66,46 +57,38 @@ WebhookUsers::const_iterator FindWebhookUser(const WebhookUsers& users, const st
 }  // namespace
 
 absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin) {
-  const std::string& path = origin.path;
-  PINTLE_ASSIGN_OR_RETURN(const Json kubeconfig, ReadConfigDocument(path, /*is_lenient=*/true));
-  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config, ParseForWebhook(origin, kubeconfig));
+  PINTLE_ASSIGN_OR_RETURN(const KubeconfigFile file, ReadForWebhook(origin));
+  PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config, ParseKubeconfig({file}));
   Callee callee;
   callee.url = config.server;
   callee.allows_http = true;
   const std::optional<HttpsUrl> url = HttpsUrl::Parse(callee.url, callee.allows_http);
-  if (!url) return absl::InvalidArgumentError(path + " names no http or https server");
+  // As in client-go, no credentials are sent without TLS, so their kind does not matter then.
   for (const auto& [status, field] : config.problems) {
-    if (PreventsCalls(field, url->is_secure)) return absl::InvalidArgumentError(status.message());
-    base::LogWarning("ignored in a webhook's kubeconfig: {}", std::string(status.message()));
+    if (field.empty() || field == "proxy-url" || (url && url->is_secure))
+      return absl::InvalidArgumentError(status.message());
   }
-  if (!url->is_secure) return callee;  // as client-go, which sends no credentials without TLS
+  if (!url)
+    return absl::InvalidArgumentError(origin.path +
+                                      ": its current-context names no http or https server");
+  if (!url->is_secure) return callee;
   callee.server_name = config.tls_server_name;
   callee.takes_any_certificate = config.insecure_skip_tls_verify;
   callee.authorities = config.certificate_authority.data;
   if (const std::string& ca_file = config.certificate_authority.file; !ca_file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(callee.authorities, base::ReadSmallFile(ca_file));
+    PINTLE_ASSIGN_OR_RETURN(callee.authorities, base::ReadTextFile(ca_file));
   }
   PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(config, callee));
   return callee;
 }
 
 absl::StatusOr<WebhookUsers> ReadWebhookUsers(const ConfigFile& origin) {
-  PINTLE_ASSIGN_OR_RETURN(const Json file, ReadConfigDocument(origin.path, /*is_lenient=*/true));
+  PINTLE_ASSIGN_OR_RETURN(const KubeconfigFile file, ReadForWebhook(origin));
+  PINTLE_ASSIGN_OR_RETURN(const KubeconfigUsers read, ParseKubeconfigUsers(file));
   WebhookUsers users;
-  for (const Json& entry : At(file, {"users"})) {
-    PINTLE_ASSIGN_OR_RETURN(const Kubeconfig config,
-                            ParseForWebhook(origin, {{"users", Json::array({entry})}}));
-    for (const auto& [status, field] : config.problems) {
-      if (PreventsCalls(field, /*is_secure=*/true))
-        return absl::InvalidArgumentError(status.message());
-    }
-    PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(config, users[StringAt(entry, {"name"})]));
-  }
-  for (const Json& context : At(file, {"contexts"})) {
-    const auto user = users.find(StringAt(context, {"context", "user"}));
-    if (user != users.end() && At(file, {"current-context"}) == StringAt(context, {"name"}))
-      users.try_emplace("*", user->second);
-  }
+  for (const auto& [name, user] : read.by_name)
+    PINTLE_RETURN_IF_ERROR(ReadKubeconfigUser(user, users[name]));
+  if (read.current && users.contains(*read.current)) users.try_emplace("*", users[*read.current]);
   return users;
 }
 

@@ -10,7 +10,7 @@
 
 namespace pintle::server::kube {
 
-// The cluster and user of its current context, or without one, the only ones.
+// The cluster and user of its current context, or without one, those that have no name.
 absl::StatusOr<Callee> ReadWebhookKubeconfig(const ConfigFile& origin);
 
 // The credentials for admission webhooks, by "host:port", "*.domain:port" or "*". Port 443 may be

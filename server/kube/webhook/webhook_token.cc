@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "base/monotonic_clock.h"
-#include "base/small_file.h"
 #include "base/status_macros.h"
+#include "base/text_file.h"
 #include "object/text.h"
 
 namespace pintle::server::kube {
@@ -13,7 +13,7 @@ namespace {
 
 absl::StatusOr<std::string> CheckedWebhookToken(std::string token, const std::string& file) {
   if (!file.empty()) {
-    PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadSmallFile(file));
+    PINTLE_ASSIGN_OR_RETURN(const std::string text, base::ReadTextFile(file));
     token = Trim(text);
   }
   if (token.find_first_of("\r\n") != std::string::npos)

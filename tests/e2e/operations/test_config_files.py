@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 from tests.lib.api import CORE, Api
+from tests.lib.api_server import ApiServer
 from tests.lib.cluster import Cluster
 from tests.lib.member import Member, wait_ready
 from tests.lib.pki import Authority, client_tls
@@ -74,6 +75,17 @@ class ConfigFiles(unittest.TestCase):
             with self.subTest(line_end=line_end, encoding=encoding):
                 self.check_member(line_end, encoding)
 
+    def test_an_invalid_edit_of_the_encryption_file_keeps_its_rules(self):
+        api = self.enterContext(ApiServer())
+        api.start("--encryption-provider-config=" + api.write("encryption", ENCRYPTION),
+                  "--encryption-provider-config-automatic-reload")
+        head, providers = ENCRYPTION.split("- resources:\n  - secrets\n ")
+        for number, text in enumerate((f'{head}-{providers}  resources:\n  - "configmaps\n  - secrets\n', ""), 1):
+            api.write("encryption", text)
+            api.wait_for_log("keeping the previous one", number)
+            api.create(CORE + "/secrets", {"metadata": {"name": f"s{number}"}})
+            self.assertTrue(api.gateway.get(f"/registry/secrets/default/s{number}").startswith(b"k8s:enc:aescbc:"))
+
     def test_errors_name_the_file_and_the_line(self):
         encryption = "api-encryption-provider-config"
         cases = (("api-token-auth-file", TOKENS + "third,eve\n", "line 5: expected token,user,uid"),
@@ -82,11 +94,15 @@ class ConfigFiles(unittest.TestCase):
                  (encryption, ENCRYPTION.replace("- secrets", "- Secrets"), "line 6: resources[0].resources[0]"),
                  (encryption, ENCRYPTION.replace("identity", "rot13"), "line 12: resources[0].providers[1]: unknown field"),
                  (encryption, ENCRYPTION.replace("/v1", "/v2"), "line 3: expected kind"),
-                 (encryption, ENCRYPTION + "a: b: c\n", "error converting YAML to JSON: yaml: line 13"),
+                 (encryption, ENCRYPTION + "a: b: c\n", "line 13: mapping values"),
                  ("config-file", "# member\nname: a\nmax-txn-ops: many\n", "line 3: "),
                  ("config-file", "peer-transport-security:\n  cert-file: a\n  auto-tls: perhaps\n", "line 3: "),
                  ("config-file", "name: a\ndata-dir:\n  a: b\n", "line 2: data-dir: expected a value"),
-                 ("config-file", "name: a\na: b: c\n", "line 2: "))
+                 ("config-file", "name: a\na: b: c\n", "line 2: "),
+                 ("config-file", "name: 'a\nclient-cert-auth: true\n", "line 1: while scanning a quoted scalar"),
+                 ("config-file", "name: a\n---\nclient-cert-auth: true\n", "line 3: a second YAML document"),
+                 ("config-file", "archive: none\narchive-keyfile: a\n",
+                  "line 2: unknown key 'archive-keyfile'; the nearest known key is archive-key-file"))
         cluster = Cluster(self.folder, 1, secure=True)
         for flag, text, says in cases:
             for line_end in LINE_ENDS:

@@ -6,7 +6,7 @@ import unittest
 
 from tests.e2e.security.review_webhooks import RBAC, ReviewWebhooks, jwt_issuer, start_provider
 from tests.lib.api import CORE
-from tests.lib.api_server import ApiServer
+from tests.lib.api_server import CONFIG, ApiServer
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main
 
@@ -59,6 +59,8 @@ class ConfigReload(unittest.TestCase):
                                                       [bob, self.hooks.authorizer("jane", "request."), RBAC]),
             "what needs a restart": lambda: self.configure([self.new], [bob, RBAC, {"type": "AlwaysAllow", "name": "all"}],
                                                            anonymous={"enabled": True}),
+            "an unclosed quote": lambda: [self.api.write(name, f"kind: {name.title()}Configuration\napiVersion: '{CONFIG}")
+                                          for name in ("authentication", "authorization")],
             "an empty and a missing file": lambda: (self.api.write("authentication", ""), os.remove(self.paths[1]))}
         for number, (name, change) in enumerate(changes.items(), 1):
             change()

@@ -6,7 +6,7 @@ import unittest
 
 from tests.e2e.security.oidc_provider import encode
 from tests.e2e.security.review_webhooks import ReviewWebhooks, jwt_issuer, respond, start_provider
-from tests.lib.api_server import UPSTREAM, ApiServer, pintle_only
+from tests.lib.api_server import UPSTREAM, ApiServer
 from tests.lib.deadline import wait_for
 from tests.lib.pki import openssl
 from tests.lib.processes import main
@@ -123,22 +123,6 @@ class OidcClaims(unittest.TestCase):
         self.assertEqual(self.username(key="unpublished"), 401)
         self.provider.keys.append("new")
         self.assertEqual(self.username(key="new"), "ann")
-
-
-@pintle_only
-class UnverifiedEmail(unittest.TestCase):
-    def test_a_file_that_only_release_1_0_took_starts_with_a_warning_and_checks_the_claim(self):
-        api = self.enterContext(ApiServer())
-        provider = start_provider(api)
-        in_message = jwt_issuer(provider, "/message", username={"expression": "claims.email"})
-        in_message["claimValidationRules"] = [{"expression": "true", "message": "email_verified"}]
-        api.start("--authentication-config=" + api.authentication_config(
-            in_message, jwt_issuer(provider, "/optional", username={"expression": "claims.?email.orValue('')"})))
-        for issuer in (provider.url + "/message", provider.url + "/optional"):
-            with self.subTest(issuer):
-                self.assertIn(f"{issuer}: an expression must check claims.email_verified", api.log())
-                self.assertEqual([api.username(provider.token("k", iss=issuer, email="a@b.example", email_verified=verified))
-                                  for verified in (True, False, None)], ["a@b.example", 401, 401])
 
 
 if __name__ == "__main__":

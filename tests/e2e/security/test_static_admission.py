@@ -66,29 +66,25 @@ class StaticAdmission(unittest.TestCase):
         self.start("ValidatingAdmissionWebhook", "WebhookAdmissionConfiguration")
         self.assertEqual([self.status("a"), self.status("b")], [400, 201])
 
-    def test_a_mutation_that_an_earlier_release_loaded_still_runs(self):
-        self.write(manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}),
-                   manifest("MutatingAdmissionPolicy", spec={
-            "matchConstraints": {"resourceRules": RULES}, "reinvocationPolicy": "Never",
-            "variables": [{"name": "lock", "expression": "JSONPatch{op: 'add', path: '/immutable', value: true}"}],
-            "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[variables.lock]"}}]}))
+    def test_a_mutating_policy_runs_and_is_validated_as_in_the_api(self):
+        def write(rule=None, selector=None, patch="[JSONPatch{op: 'add', path: '/immutable', value: true}]"):
+            self.write(manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}),
+                       manifest("MutatingAdmissionPolicy", spec={
+                "matchConstraints": {"resourceRules": [RULES[0] | (rule or {})], "objectSelector": selector or {}},
+                "reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": patch}}]}))
+        write()
         self.start("MutatingAdmissionPolicy", "MutatingAdmissionPolicyConfiguration")
+        for number, invalid in enumerate((
+                {"rule": {"operations": ["CREATE", "DELETE"]}}, {"patch": "[dyn(JSONPatch{op: 'remove', path: '/data'})]"},
+                {"selector": {"matchExpressions": [{"key": "team", "operator": "NotIn", "values": ["dev-*"]}]}}), 1):
+            write(**invalid)
+            self.api.wait_for_log("error loading", number)
         self.assertTrue(self.api.create(MAPS, {"metadata": {"name": "a"}})["immutable"])
-        self.api.wait_for_log("should be corrected")
 
-    def test_a_manifest_that_breaks_only_newer_rules_loads_with_a_warning(self) -> None:
-        mutation = {"expression": "[dyn(JSONPatch{op: 'add', path: '/data', value: {'a': 'b'}})]"}
-        old = manifest("MutatingAdmissionPolicy", spec={
-            "reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": mutation}],
-            "matchConstraints": {"resourceRules": [RULES[0] | {"operations": ["CREATE", "DELETE"]}], "objectSelector": {
-                "matchExpressions": [{"key": "team", "operator": "NotIn", "values": ["dev-*"]}]}}})
-        self.write(old, manifest("MutatingAdmissionPolicyBinding", spec={"policyName": NAME}))
-        self.start("MutatingAdmissionPolicy", "MutatingAdmissionPolicyConfiguration")
-        self.assertEqual(self.api.request("POST", MAPS, {"metadata": {"name": "a"}})[1]["data"], {"a": "b"})
-        self.api.wait_for_log("should be corrected")
-        mutation["expression"] = "true"
-        self.write(old)
-        self.api.wait_for_log("error loading")
+    def test_a_syntax_error_has_its_line_in_the_file(self):
+        self.api.write("manifests/guard.yaml", json.dumps(BINDING) + "\n---\n# a policy\nkind: 'a\n")
+        with self.assertRaisesRegex(AssertionError, "guard.yaml: line 4: "):
+            self.start()
 
     def test_a_bad_manifest_stops_the_start(self):
         self.write(policy("a", "guard"))

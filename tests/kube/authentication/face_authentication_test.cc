@@ -436,7 +436,13 @@ TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
   EXPECT_TRUE(holds("claims.a__dash__b.c__dot__d[0].e__slash__f"));
   EXPECT_TRUE(holds("claims['a-b']['c.d'][0]['e/f']"));
   EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600.0"));
-  EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600")) << "as in release 1.0";
+  EXPECT_FALSE(holds("claims.exp <= claims.iat + 3600")) << "a claim is a double";
+  for (const char* text : {"claims.exp <= claims.iat + 3600", "claims.exp - claims.iat - 1 > 0",
+                           "2 * claims.?a.orValue(0) > 1", "claims.a % claims.b == 0"})
+    EXPECT_TRUE(TakesClaimForInteger(text)) << text;
+  for (const char* text : {"claims.iat + 3600.0 > 0", "claims.exp - claims.iat <= 3600",
+                           "int(claims.a) + 1 > 0", "claims.a.size() - 1 > 0", "claims.a + ':'"})
+    EXPECT_FALSE(TakesClaimForInteger(text)) << text;
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 10.0"));
   EXPECT_TRUE(SelectsClaim("claims.?email.orValue('')", "email"));
   EXPECT_FALSE(SelectsClaim("claims.emails[0] + 'claims.email'", "email"));

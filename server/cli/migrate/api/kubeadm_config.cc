@@ -14,7 +14,7 @@
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/request/media.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/yaml_writer.h"
 #include "server/kube/webhook/kubeconfig.h"
 
 namespace pintle::server::cli {

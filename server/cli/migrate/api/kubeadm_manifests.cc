@@ -11,7 +11,7 @@
 #include "server/cli/host/static_pod.h"
 #include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/yaml_writer.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {

@@ -8,8 +8,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/text_file.h"
+#include "object/text.h"
+#include "object/yaml.h"
+#include "server/config/config_keys.h"
 #include "server/config/flags.h"
-#include "yaml-cpp/yaml.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -76,8 +79,7 @@ bool IsReadLater(const FirstRead (&table)[kRows], const std::string& name, EtcdV
 bool IsIgnoredByEtcd(const std::string& name, EtcdVersion version) {
   const Flag* flag = FindFlag(name);
   if (flag != nullptr && flag->standing != FlagStanding::kBuilt) return false;
-  const bool is_pintles =
-      flag != nullptr && (flag->section == "Kubernetes API" || flag->section == "Pintle-specific");
+  const bool is_pintles = flag != nullptr && IsOwnFlag(*flag);
   const bool is_dropped =
       flag != nullptr && name.starts_with("experimental-") && version.minor >= 7;
   return is_pintles || is_dropped || IsReadLater(kLateSettings, name, version);
@@ -98,25 +100,21 @@ health::Finding IgnoredByEtcd(const std::string& spelled, const std::string& nam
                        is_risky ? ": remove it, which changes nothing for etcd" : "")};
 }
 
-bool IsUnset(const YAML::Node& value) {
-  return value.IsNull() ||
-         (value.IsScalar() && (value.Scalar().empty() || value.Scalar() == "false"));
+bool IsUnset(const YamlNode& value) {
+  return !value.is_list() && !value.is_map() && (value.text().empty() || value.text() == "false");
 }
 
-void ExamineConfigMap(const YAML::Node& map, const std::string& parent, EtcdVersion version,
+void ExamineConfigMap(const YamlNode& map, const std::string& parent, EtcdVersion version,
                       std::vector<health::Finding>& found) {
-  for (const auto& item : map) {
-    const std::string key = absl::AsciiStrToLower(item.first.Scalar());
-    if (key == "<<") {
-      found.push_back({health::Finding::Level::kProblem, "flags",
-                       "Pintle does not expand the YAML merge key <<: write its keys out"});
-    } else if (IsUnset(item.second)) {
+  for (const YamlEntry& entry : map.entries()) {
+    const std::string key = Lower(entry.key);
+    if (IsUnset(entry.value)) {
       continue;
     } else if (!parent.empty()) {
       if (IsReadLater(kLateTlsKeys, key, version))
         found.push_back(IgnoredByEtcd(absl::StrCat("the key ", parent, ": ", key), key));
-    } else if (key.ends_with("-transport-security") && item.second.IsMap()) {
-      ExamineConfigMap(item.second, key, version, found);
+    } else if (key.ends_with("-transport-security") && entry.value.is_map()) {
+      ExamineConfigMap(entry.value, key, version, found);
     } else {
       // etcd's file has these only inside the two maps, and in socket-options.
       const bool is_nested = (IsAboutTls(key) || key.starts_with("socket-reuse-")) &&
@@ -135,12 +133,9 @@ std::vector<health::Finding> SettingsReadDifferently(EtcdVersion version,
                                                      const std::vector<std::string>& environment) {
   std::vector<health::Finding> found;
   if (!config_text.empty()) {
-    try {
-      if (const YAML::Node root = YAML::Load(config_text); root.IsMap())
-        ExamineConfigMap(root, "", version, found);
-    } catch (const YAML::Exception& error) {
-      found.push_back({health::Finding::Level::kProblem, "flags", error.msg});
-    }
+    // The member's configuration was read from this text, so it is valid.
+    const absl::StatusOr<YamlStream> stream = ReadYaml(base::DecodeText(config_text).value_or(""));
+    if (stream.ok()) ExamineConfigMap(stream->FirstDocument(), "", version, found);
     return found;
   }
   for (const std::string& variable : environment) {

@@ -162,9 +162,7 @@ void ValidateMutation(const Json& mutation, AdmissionCompiler& compiler, const s
   }
 }
 
-// Static manifests are exempt: one that an earlier release loaded must not stop the start.
 void ValidateMutatedOperations(const Json& object, const char* match, FieldErrors& errors) {
-  if (HasStaticName(object)) return;
   for (const Json& rule : At(object, {"spec", match, "resourceRules"})) {
     for (const Json& operation : At(rule, {"operations"}))
       ValidateOneOf({{"operations", operation}}, "operations",
@@ -175,7 +173,7 @@ void ValidateMutatedOperations(const Json& object, const char* match, FieldError
 
 void ValidateMutatingPolicy(const Json& object, const Json*, FieldErrors& errors) {
   const Json& spec = At(object, {"spec"});
-  AdmissionCompiler compiler(spec, /*is_stored=*/HasStaticName(object));  // exempt as above
+  AdmissionCompiler compiler(spec, /*is_stored=*/false);
   ValidatePolicy(spec, compiler, errors);
   ValidateMutatedOperations(object, "matchConstraints", errors);
   const Json& mutations = At(spec, {"mutations"});

@@ -93,10 +93,6 @@ void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler
   }
 }
 
-bool HasStaticName(const Json& object) {
-  return StringAt(object, {"metadata", "name"}).ends_with(".static.k8s.io");
-}
-
 Resource AdmissionRow(const char* kind, const char* plural) {
   Resource row =
       PlainRow("admissionregistration.k8s.io", "io.k8s.api.admissionregistration.v1", kind, plural);
@@ -104,7 +100,7 @@ Resource AdmissionRow(const char* kind, const char* plural) {
   row.has_generation = true;
   row.unconditional_update = false;
   row.warn = [](const Json& object, const Json*, Warnings& warnings) {
-    if (HasStaticName(object))
+    if (StringAt(object, {"metadata", "name"}).ends_with(".static.k8s.io"))
       AddWarning(warnings, "metadata.name",
                  "names ending with \".static.k8s.io\" are reserved for static manifest-based "
                  "configurations and cannot be managed via the API");

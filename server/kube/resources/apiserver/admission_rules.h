@@ -12,7 +12,6 @@
 namespace pintle::server::kube {
 
 Resource AdmissionRow(const char* kind, const char* plural);
-bool HasStaticName(const Json& object);  // as the objects of static manifests have
 void ValidateAdmissionRule(const Json& rule, const std::string& field, FieldErrors& errors);
 bool IsBlank(const std::string& text);
 void ValidateMatchConditions(const Json& conditions, AdmissionCompiler& compiler,

@@ -1,71 +1,25 @@
 // EncryptionConfiguration, from its text to rules. Whatever is not understood is refused: a field
 // that is passed over may be the one that was to encrypt something.
-#include <yaml-cpp/yaml.h>
-
 #include <algorithm>
 #include <initializer_list>
 #include <utility>
 
-#include "absl/strings/cord.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_split.h"
 #include "base/go_duration.h"
-#include "base/line_ends.h"
 #include "base/status_macros.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/kube/document/path.h"
-#include "server/kube/request/media.h"
-#include "server/kube/request/yaml_text.h"
+#include "server/kube/request/config_object.h"
 #include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
 
-constexpr char kFieldPathPayload[] = "pintle/field-path";
 constexpr char kTopLevel[] = "the file";
-
-// Notes the field that an error is about, "resources[0].providers", for WithLineOfField.
-absl::Status AtField(const std::string& path, absl::Status status) {
-  status.SetPayload(kFieldPathPayload, absl::Cord(path));
-  return status;
-}
 
 absl::Status Wrong(const std::string& where, std::string_view why) {
   return AtField(where, absl::InvalidArgumentError(StrCat(where, ": ", why)));
-}
-
-// The line of the field, or of its nearest ancestor if it is missing. 0: not known.
-int LineOfField(const std::string& yaml, const std::string& path) {
-  int line = 0;
-  try {
-    YAML::Node node = YAML::Load(yaml);
-    for (const absl::string_view piece :
-         absl::StrSplit(path, absl::ByAnyChar(".[]"), absl::SkipEmpty())) {
-      const std::string step(piece);
-      if (step == kTopLevel) continue;
-      int index = 0;
-      const auto found = std::find_if(node.begin(), node.end(), [&](const auto& child) {
-        return (node.IsMap() ? child.first.Scalar() : std::to_string(index++)) == step;
-      });
-      if (found == node.end()) break;
-      const auto child = *found;
-      line = (node.IsMap() ? child.first.Mark() : child.Mark()).line + 1;
-      node.reset(node.IsMap() ? child.second : static_cast<const YAML::Node&>(child));
-    }
-  } catch (const YAML::Exception&) {
-    return 0;  // JSON that yaml-cpp does not read
-  }
-  return line;
-}
-
-absl::Status WithLineOfField(std::string_view text, const absl::Status& status) {
-  const auto path = status.GetPayload(kFieldPathPayload);
-  const Result<std::string> yaml = YamlAsUtf8(text);
-  if (!path || !yaml.ok()) return status;
-  const int line = LineOfField(base::NormalizeLineEnds(*yaml), std::string(*path));
-  if (line == 0) return status;
-  return {status.code(), StrCat("line ", line, ": ", std::string(status.message()))};
 }
 
 // `where` is an object with no other fields than these; a field without a value is as good as none.
@@ -74,8 +28,9 @@ absl::Status CheckFields(const std::string& where, Json& object,
   if (!object.is_object()) return Wrong(where, "must be an object");
   for (auto it = object.begin(); it != object.end();) {
     if (std::find(known.begin(), known.end(), it.key()) == known.end())
-      return AtField(StrCat(where, ".", it.key()),
-                     Wrong(where, StrCat("unknown field ", Quoted(it.key()))));
+      return AtField(
+          where == kTopLevel ? it.key() : StrCat(where, ".", it.key()),
+          absl::InvalidArgumentError(StrCat(where, ": unknown field ", Quoted(it.key()))));
     it = it->is_null() ? object.erase(it) : std::next(it);
   }
   return absl::OkStatus();
@@ -165,8 +120,7 @@ absl::StatusOr<ValueProvider> KmsProviderOf(const std::string& where, Json& sett
     return Wrong(where + ".endpoint", "must be unix:///PATH or unix:///@NAME");
   absl::Duration timeout = absl::Seconds(3);
   if (settings.contains("timeout"))
-    timeout = base::ParseLongDuration(StringAt(settings, {"timeout"}), where + ".timeout")
-                  .value_or(absl::ZeroDuration());
+    timeout = base::ParseGoDuration(StringAt(settings, {"timeout"})).value_or(absl::ZeroDuration());
   if (timeout <= absl::ZeroDuration())
     return Wrong(where + ".timeout", "must be a positive duration, such as 3s");
   if (std::ranges::any_of(kms.named,
@@ -263,20 +217,18 @@ bool IsEncryptionConfiguration(const Json& document) {
 }
 
 absl::StatusOr<Json> ReadDocument(std::string_view text) {
-  StrictProblems problems;
-  Result<Json> document = ParseYamlFile(text, problems);
-  if (!document.ok()) return absl::InvalidArgumentError(document.error().message);
-  if (document->is_null()) return absl::InvalidArgumentError("the file is empty");
-  if (!problems.empty())
-    return absl::InvalidArgumentError(problems.yaml.empty() ? problems.messages.front()
-                                                            : problems.yaml.front());
-  if (!document->is_object() || !IsEncryptionConfiguration(*document))
+  PINTLE_ASSIGN_OR_RETURN(std::vector<Json> documents, ParseConfigDocuments(text));
+  if (documents.empty()) return absl::InvalidArgumentError("the file is empty");
+  if (documents.size() > 1)
+    return absl::InvalidArgumentError("multiple YAML documents are not supported");
+  Json& document = documents.front();
+  if (!IsEncryptionConfiguration(document))
     return AtField(
-        StringAt(*document, {"kind"}) == "EncryptionConfiguration" ? "apiVersion" : "kind",
+        StringAt(document, {"kind"}) == "EncryptionConfiguration" ? "apiVersion" : "kind",
         absl::InvalidArgumentError(
             "expected kind: EncryptionConfiguration and apiVersion: apiserver.config.k8s.io/v1"));
-  PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, *document, {"kind", "apiVersion", "resources"}));
-  return *std::move(document);
+  PINTLE_RETURN_IF_ERROR(CheckFields(kTopLevel, document, {"kind", "apiVersion", "resources"}));
+  return std::move(document);
 }
 
 // Fills `by_kind`, which is EncryptionRules' own map.
