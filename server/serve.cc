@@ -111,7 +111,8 @@ int Serve(Config config, const ServeHooks& hooks) {
   End end;
   int number = 0;
   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(
-      config, [&end](replica::Refusal refusal, const std::string& why) { end.Note(refusal, why); },
+      config, hooks.is_unattended,
+      [&end](replica::Refusal refusal, const std::string& why) { end.Note(refusal, why); },
       [&signals, &number](absl::Duration limit) {
         const timespec time = absl::ToTimespec(limit);
         const int taken = sigtimedwait(&signals, nullptr, &time);

@@ -14,6 +14,8 @@ struct ServeHooks {
   std::function<absl::Status(Config&)> before_start;  // the log is open
   std::function<void()> on_ready;
   std::function<void()> on_stopping;
+  // The same settings start the member again after the loss of its disk (`pintle member run`).
+  bool is_unattended = false;
 };
 
 // Serves until SIGTERM or SIGINT, which then ends the process. Returns the exit status of a

@@ -42,6 +42,7 @@
 #include "server/startup/encryption_file.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/file_limits.h"
+#include "server/startup/founding.h"
 #include "server/startup/keyring_check.h"
 #include "server/startup/listeners.h"
 #include "server/startup/membership.h"
@@ -558,8 +559,8 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Server::~Server() { Stop(); }
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, MustStop must_stop,
-                                                      Wait wait) {
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool is_unattended,
+                                                      MustStop must_stop, Wait wait) {
   const FileLimits files = RaiseFileLimit();
   PINTLE_RETURN_IF_ERROR(CheckKeyringFitsData(config));
   const absl::Time checked = absl::Now();
@@ -571,6 +572,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
   if (encryption != nullptr && !config.api_listen_urls.empty()) encryption->PrepareWrites();
   PINTLE_ASSIGN_OR_RETURN(Archiving archiving,
                           PrepareArchiving(config, base::ProcessEnvironment()));
+  PINTLE_RETURN_IF_ERROR(GuardFounding(config, is_unattended, {tls.peers, wait, archiving.files}));
   PINTLE_ASSIGN_OR_RETURN(const OwnFiles own, WithOwnFiles(config, tls, wait));
   const auto facts = std::make_shared<OwnFacts>(
       own.config, encryption == nullptr ? nullptr : encryption->encryption(), archiving.thread);
@@ -582,6 +584,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Must
       DivideMemory(config.memory_limit_bytes > 0 ? static_cast<uint64_t>(config.memory_limit_bytes)
                                                  : AvailableMemory(),
                    files.connections, static_cast<uint64_t>(config.max_request_bytes));
+  options.member.founders = FoundersOf(config);
   options.member.store.value_cache_bytes = memory.value_cache;
   options.member.hub.window_bytes = memory.watch_window;
   options.member.retention.max_large_store_bytes = memory.catch_up_log;

@@ -22,8 +22,9 @@ class Server {
  public:
   // `must_stop`: the member has to end, for good; main calls Stop(). On any thread, once or more.
   using MustStop = std::function<void(replica::Refusal, const std::string& why)>;
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, MustStop must_stop,
-                                                       Wait wait);
+  // `is_unattended`: as in ServeHooks.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, bool is_unattended,
+                                                       MustStop must_stop, Wait wait);
   ~Server();  // Stop()
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

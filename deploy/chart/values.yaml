@@ -13,8 +13,8 @@ keyringSecret: ""        # default: RELEASE-keyrings
 insecure: false
 # Also serve the Kubernetes API on the Service's port 6443. Needs keyrings. Leave it off under a kube-apiserver.
 kubernetesApi: false
-# Members with empty volumes that reach no running cluster found one. Set it to false after the first start: two members
-# that lose their volumes while the third is down could otherwise start an empty cluster.
+# The pods found a cluster if all of their volumes are empty, and the archive does not hold this cluster.
+# With false, they only ever join a running one.
 bootstrap: true
 # After the loss of most volumes: a surviving pod's name. It then runs alone, as the only member, until this is empty again.
 recoverFrom: ""
@@ -29,7 +29,7 @@ archive:
   credentialsSecret: ""  # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; read when a pod starts
   keySecret: ""          # with the key "key", from `openssl rand -base64 32`; without it, the archive is not encrypted
 
-# While bootstrap is true, members with empty volumes start from this. It uses the archive's two Secrets.
+# If all volumes are empty and bootstrap is true, the members start from this. It uses the archive's two Secrets.
 restore:
   from: ""               # an archive's URL, or the path of a Pintle or etcd backup in one of extraVolumeMounts
   at: ""                 # required for an archive and several replicas: a revision or an RFC 3339 time, from `pintle archive list`

@@ -36,6 +36,7 @@ pintle_sources(pintle_archive
     reader/in_parallel.cc
     reader/index_reader.cc
     reader/lead.cc
+    reader/own_series.cc
     reader/read_ahead.cc
     reader/same_history.cc
     reader/series.cc

@@ -1,5 +1,6 @@
 pintle_sources(pintle_server
   COLD
+    backup/new_member.cc
     backup/restore.cc
     backup/save.cc
     backup/snapshot_command.cc
@@ -51,6 +52,7 @@ pintle_sources(pintle_server
     member/recover.cc
     member/remove.cc
     member/resume.cc
+    member/start_empty.cc
     migrate/api/api_check.cc
     migrate/api/api_server.cc
     migrate/api/api_switch.cc

@@ -40,6 +40,8 @@ constexpr Command kCommands[] = {
      "After quorum loss, continue with this machine's member alone", "--dry-run"},
     {"member resume", MemberResumeCommand, kMembership | kMayBeStopped,
      "After two timelines have met, choose that of this machine's member", "--dry-run"},
+    {"member start-empty", MemberStartEmptyCommand, kMembership | kMayBeStopped,
+     "Found an empty cluster without waiting for the other members or the archive", "--dry-run"},
     {"member run", MemberRunCommand, 0,
      "Run a member with etcd's flags, and replace it first if its data is lost",
      "--config-file /etc/pintle/pintle.yaml"},

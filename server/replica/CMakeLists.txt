@@ -37,6 +37,7 @@ pintle_sources(pintle_member
     member/replica_loop.cc
     member/replica_node.cc
     member_state.cc
+    membership/founding.cc
     membership/member_ids.cc
     membership/member_list.cc
     membership/member_rules.cc
@@ -52,6 +53,7 @@ pintle_sources(pintle_member
     peers/peer_greeting.cc
     peers/peer_host_check.cc
     peers/peer_http.cc
+    peers/founder_port.cc
     peers/peer_join.cc
     peers/peer_link.cc
     peers/peer_questions.cc
@@ -84,6 +86,7 @@ pintle_sources(pintle_member
     timelines/history.cc
     timelines/history_guard.cc
     timelines/meeting.cc
+    timelines/refounding.cc
     timelines/standing.cc
     timelines/standing_file.cc
     timelines/timeline_keeper.cc

@@ -6,6 +6,7 @@ pintle_sources(pintle_server
     encryption_file.cc
     etcd_files.cc
     file_limits.cc
+    founding.cc
     memory_limits.cc
     keyring_check.cc
     listeners.cc

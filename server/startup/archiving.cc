@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/bucket/s3_address.h"
+#include "server/startup/founding.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 
@@ -87,7 +88,11 @@ absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
   }
   if (!own.is_enabled()) return Archiving();
   ArchiveOpener open(config, std::move(environment));
-  if (layout.kind == storage::DataKind::kEmpty) PINTLE_RETURN_IF_ERROR(open().status());
+  Archiving archiving{.feed = std::make_shared<replica::ArchiveFeed>()};
+  if (layout.kind == storage::DataKind::kEmpty) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::ArchiverThread::Destination opened, open());
+    archiving.files = std::make_shared<archive::ArchiveFiles>(opened.bucket, opened.keys);
+  }
   const std::string location = PrintableLocation(own.url);
   if (own.key_file.empty()) {
     base::LogWarning(
@@ -95,11 +100,11 @@ absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
         "set --archive-key-file",
         location);
   }
-  const auto feed = std::make_shared<replica::ArchiveFeed>();
-  return Archiving{feed,
-                   std::make_shared<archive::ArchiverThread>(
-                       archive::ArchiverOptions{.location = location, .retention = own.retention},
-                       std::move(open), feed)};
+  archiving.thread = std::make_shared<archive::ArchiverThread>(
+      archive::ArchiverOptions{
+          .location = location, .retention = own.retention, .settings_ids = SettingsIdsOf(config)},
+      std::move(open), archiving.feed);
+  return archiving;
 }
 
 }  // namespace pintle::server

@@ -17,6 +17,7 @@ inline constexpr char kLockPath[] = "/member/lock";
 inline constexpr char kLogPath[] = "/member/log";
 inline constexpr char kLogPlacePath[] = "/member/log.place";
 inline constexpr char kPeersPath[] = "/member/peers";
+inline constexpr char kStorePointerPath[] = "/member/store";
 inline constexpr char kReservePath[] = "/member/reserve";
 inline constexpr char kForcedPath[] = "/member/forced";
 inline constexpr char kRecoverPath[] = "/member/recover";
@@ -37,6 +38,7 @@ inline constexpr char kMigratingPath[] = "/pintle.unfinished";
 inline constexpr char kFencePath[] = "/proxy";  // keeps etcd out, with or without member/
 inline constexpr char kRollingBackPath[] = "/rollback.unfinished";
 inline constexpr char kRollbackReadyPath[] = "/rollback.ready";
+inline constexpr char kStartEmptyPath[] = "/start-empty";
 inline constexpr char kRestoringPath[] = "/restoring";  // also below --wal-dir
 inline constexpr char kRestoringSuffix[] = ".restoring";
 

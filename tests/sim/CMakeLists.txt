@@ -8,7 +8,7 @@ pintle_library(pintle_sim_cluster
     manifest_on_disk.cc peer_book.cc raft_checks.cc settings.cc sim_member.cc simulation.cc simulation_end.cc store_checks.cc
     timeline_simulation.cc watchers.cc
   COLD advised_operator.cc archive_change_checks.cc archive_checks.cc archive_simulation.cc
-    commands.cc diagnosis_simulation.cc site.cc
+    commands.cc diagnosis_simulation.cc founding_simulation.cc site.cc
   DEPS pintle_sim_disk pintle_history pintle_health pintle_leveldb pintle_raft_invariants absl::strings absl::str_format absl::time)
 
 pintle_program(pintle-sim
@@ -108,6 +108,7 @@ pintle_process_test(sim_hanging_history LABELS e2e NEEDS pintle-sim COMMAND pint
 pintle_process_test(sim_archive_compares LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 4)
 set_tests_properties(sim_archive_compares PROPERTIES PASS_REGULAR_EXPRESSION
   "OK: .* archived-changes-compared=[1-9].* archived-states-compared=[1-9].* archived-times-compared=[1-9]")
+pintle_process_test(sim_founding LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --founding --seeds 300)
 pintle_process_test(sim_archive LABELS undo NEEDS pintle-sim TIMEOUT 3600 COMMAND pintle-sim --archive --seeds 1000)
 pintle_process_test(sim_diagnosis LABELS sim NEEDS pintle-sim TIMEOUT 1800 COMMAND pintle-sim --diagnosis --seeds 2000)
 

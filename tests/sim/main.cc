@@ -23,6 +23,7 @@
 #include "tests/sim/damage_simulation.h"
 #include "tests/sim/diagnosis_simulation.h"
 #include "tests/sim/fault_kinds.h"
+#include "tests/sim/founding_simulation.h"
 #include "tests/sim/random.h"
 #include "tests/sim/simulation.h"
 #include "tests/sim/timeline_simulation.h"
@@ -37,6 +38,7 @@ using pintle::sim::Simulation;
 
 constexpr uint64_t kTwiceOneIn = 20;
 constexpr uint64_t kTimelinesOneIn = 4;
+constexpr uint64_t kFoundingOneIn = 7;
 constexpr uint64_t kArchiveOneIn = 4;
 constexpr uint64_t kDamageOneIn = 4;
 constexpr uint64_t kDiagnosisOneIn = 4;
@@ -51,6 +53,7 @@ struct Arguments {
   bool first = false;
   bool crash_points = false;
   bool timelines = false;
+  bool founding = false;
   bool archive = false;
   bool damage = false;
   bool diagnosis = false;
@@ -180,6 +183,8 @@ void RunScenario(Outcome (*simulate)(uint64_t, const Plan&), const char* flag,
 void RunScenariosAfter(const Arguments& arguments, uint64_t seed, Totals& totals) {
   if (seed % kTimelinesOneIn == 0)
     RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
+  if (seed % kFoundingOneIn == 0)
+    RunScenario(pintle::sim::SimulateFounding, "--founding", arguments, seed, totals);
   if (seed % kDamageOneIn == 1)
     RunScenario(pintle::sim::SimulateDamage, "--damage", arguments, seed, totals);
   if (seed % kArchiveOneIn == 2)
@@ -305,6 +310,8 @@ void AddOptions(CLI::App& app, Arguments& arguments) {
       "for each seed: crash once at every named point; then list how often each was passed");
   app.add_flag("--timelines", arguments.timelines,
                "only the recovery or restore beside a partition that follows every fourth seed");
+  app.add_flag("--founding", arguments.founding,
+               "only the scenario with emptied disks, which follows every seventh seed");
   app.add_flag("--archive", arguments.archive,
                "only the archive's scenario, which follows another fourth");
   app.add_flag("--damage", arguments.damage,
@@ -364,6 +371,9 @@ int main(int argc, char** argv) {
       SweepOperations(arguments, seed, totals);
     } else if (arguments.timelines) {
       RunScenario(pintle::sim::SimulateTimelines, "--timelines", arguments, seed, totals);
+      ++totals.seeds;
+    } else if (arguments.founding) {
+      RunScenario(pintle::sim::SimulateFounding, "--founding", arguments, seed, totals);
       ++totals.seeds;
     } else if (arguments.archive) {
       RunScenario(pintle::sim::SimulateArchive, "--archive", arguments, seed, totals);

@@ -106,6 +106,7 @@ MemberOptions SimMember::Options() {
   for (size_t i = 0; i < settings_.members && !start_.joins; ++i) {
     options.members.push_back({.id = i + 1, .peer_urls = {UrlOf(i)}});
   }
+  for (size_t i = 0; i < settings_.members; ++i) options.founders.push_back(i + 1);
   options.peer_urls = {advertised_url_.empty() ? start_.url : advertised_url_};
   options.name = name_;
   // Some begin with an older version, and are updated when they start again.

@@ -17,6 +17,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Release.Name }}-members.{{ .Release.Namespace }}.svc
 {{- end }}
 
+{{/* Whether pods with empty volumes may found a cluster. The pod to recover from must have data. */}}
+{{- define "pintle.mayFound" -}}
+{{ and .Values.bootstrap (not .Values.recoverFrom) }}
+{{- end }}
+
 {{/* The members' flags, as YAML. They are passed as environment variables, which commands run with kubectl exec also read. */}}
 {{- define "pintle.settings" -}}
 {{- $scheme := ternary "http" "https" .Values.insecure }}
@@ -33,7 +38,7 @@ listen-metrics-urls: http://0.0.0.0:2381
 advertise-client-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2379
 initial-advertise-peer-urls: {{ $scheme }}://$(POD_NAME).{{ $domain }}:2380
 initial-cluster: {{ join "," $members }}
-initial-cluster-state: {{ ternary "new" "existing" .Values.bootstrap }}
+initial-cluster-state: {{ ternary "new" "existing" (include "pintle.mayFound" . | eq "true") }}
 {{- with .Values.archive }}
 {{- if .url }}
 archive: {{ quote .url }}
@@ -46,7 +51,6 @@ archive-key-file: /etc/pintle-archive/key
 {{- end }}
 {{- end }}
 {{- if .Values.recoverFrom }}
-{{- if .Values.bootstrap }}{{ fail "recoverFrom needs bootstrap=false" }}{{ end }}
 force-new-cluster: true
 raise-revision: true
 {{- end }}
@@ -78,6 +82,9 @@ envFrom:
 env:
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: TMPDIR, value: /tmp}
+{{- if .waitsForMembers }}
+- {name: PINTLE_WAIT_FOR_MEMBERS, value: "true"}
+{{- end }}
 {{- range $flag, $value := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
 - name: ETCD_{{ $flag | upper | replace "-" "_" }}
   {{- /* toJson, as Helm would print a large number with an exponent. */}}

@@ -1,7 +1,7 @@
 {{- $replicas := include "pintle.replicas" . | int }}
 {{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
 {{- if lt $replicas $running }}{{ fail "replicas cannot be lowered: the removed members would still count for the quorum" }}{{ end }}
-{{- $restores := and .Values.bootstrap (.Values.restore | default dict).from -}}
+{{- $restores := and (include "pintle.mayFound" . | eq "true") (.Values.restore | default dict).from -}}
 apiVersion: apps/v1
 kind: StatefulSet
 {{- include "pintle.rejectUnknownValues" . }}
@@ -57,7 +57,7 @@ spec:
       {{- if $restores }}
       - name: restore
         command: {{ include "pintle.restoreCommand" . }}
-        {{- include "pintle.container" . | nindent 8 }}
+        {{- include "pintle.container" (dict "waitsForMembers" true "Values" .Values "Release" .Release "Chart" .Chart) | nindent 8 }}
       {{- end }}
       {{- with .Values.image.downgradeFrom }}
       - name: downgrade

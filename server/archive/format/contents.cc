@@ -28,6 +28,7 @@ enum ContentsField : uint32_t {
   kPieces = 12,
   kFirstReadable = 13,
   kEntries = 14,
+  kSettingsId = 15,
 };
 
 // Differences from the previous mark, which wrap around if the clock has gone back.
@@ -96,6 +97,7 @@ bool DecodeField(const base::WireField& field, Contents& contents) {
   if (field.number == kAuthors) return DecodeAuthors(field.bytes, contents.authors);
   if (field.number == kClusterId) contents.origin.cluster_id = field.integer;
   if (field.number == kDataDir) contents.origin.data_dirs.push_back(field.integer);
+  if (field.number == kSettingsId) contents.origin.settings_ids.push_back(field.integer);
   if (field.number == kIndex) contents.index = field.integer;
   if (field.number == kAuth) contents.auth = field.bytes;
   if (field.number == kHasUsers) contents.has_users = field.integer != 0;
@@ -119,6 +121,8 @@ std::string EncodeContents(const Contents& contents) {
   base::AppendVarintField(out, kClusterId, contents.origin.cluster_id);
   base::AppendMessageField(out, kTimeline, EncodeTimeline(contents.origin.timeline));
   for (const uint64_t id : contents.origin.data_dirs) base::AppendVarintField(out, kDataDir, id);
+  for (const uint64_t id : contents.origin.settings_ids)
+    base::AppendVarintField(out, kSettingsId, id);
   base::AppendVarintField(out, kIndex, contents.index);
   base::AppendBytesField(out, kAuth, contents.auth);
   base::AppendVarintField(out, kHasUsers, contents.has_users ? 1 : 0);

@@ -18,6 +18,9 @@ struct Origin {
   replica::Timeline timeline{};
   // Clusters that were set up alike have the same IDs, except for these.
   std::vector<uint64_t> data_dirs{};
+  // By these, a member without data recognizes its cluster (reader/own_series.h). Release 1.2.0
+  // wrote none.
+  std::vector<uint64_t> settings_ids{};
 
   bool SharesDataWith(const Origin& other) const;
 };

@@ -41,6 +41,7 @@ struct ArchiverOptions {
   absl::Duration min_base_interval = absl::Minutes(10);
   size_t file_bytes = size_t{8} << 20;  // before compression
   IndexerOptions index{};
+  std::vector<uint64_t> settings_ids{};  // for Origin
 };
 
 class Archiver {

@@ -147,6 +147,7 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
                 });
     while (!slot->is_filled && member_ != nullptr && (!is_stopping_ || is_last))
       changed_.Wait(mutex_);
+    if (slot->capture) slot->capture->origin.settings_ids = options_.settings_ids;
     return std::move(slot->capture);
   }
 

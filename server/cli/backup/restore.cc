@@ -130,14 +130,6 @@ absl::Status BuildRestoredData(const Installation& installation, storage::FileSy
 
 }  // namespace
 
-bool IsNewMember(const Installation& installation, const Connector& connector) {
-  if (IdentityOf(installation.config)) return false;
-  const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
-  if (!survey.ok()) return true;
-  const MemberReport* own = survey->FindByUrls(installation.config.initial_advertise_peer_urls);
-  return own != nullptr && !own->has_started() && !own->member.promotes_itself;
-}
-
 backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request) {
   Membership membership = InitialMembership(config);
   std::ranges::sort(membership.members, {}, &replica::ClusterMember::id);

@@ -15,6 +15,7 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "server/backup/status_text.h"
+#include "server/cli/backup/new_member.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
@@ -45,6 +46,7 @@ struct RestoreArguments {
   bool keep_revisions = false;
   bool no_backup = false;
   bool if_new = false;
+  bool waits_for_members = false;
   uint64_t memory_map_size = 0;
 };
 
@@ -198,10 +200,12 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
                                                       RestoreOptionsFor(*target, request)));
     PINTLE_RETURN_IF_ERROR(CheckDirectories(*target));
   }
+  NewMemberCheck check;
   if (arguments.if_new) {
     PINTLE_ASSIGN_OR_RETURN(const Installation member, FindInstallation(context.member));
-    PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, {}));
-    if (!IsNewMember(member, connector)) {
+    PINTLE_ASSIGN_OR_RETURN(
+        check, CheckIsNewMember(member, arguments.waits_for_members && !context.run.dry_run));
+    if (!check.is_new) {
       Say("The member is not new, so nothing is restored.");
       return absl::OkStatus();
     }
@@ -251,6 +255,11 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
   verb.add_flag("--if-new", arguments.if_new,
                 "Do nothing if the member has data, or has run in a cluster that responds")
       ->excludes("--data-dir");
+  // The chart sets the variable, which images of earlier releases ignore.
+  verb.add_flag("--wait-for-members", arguments.waits_for_members,
+                "With --if-new: first wait until every initial member says that it has no data")
+      ->envname("PINTLE_WAIT_FOR_MEMBERS")
+      ->needs("--if-new");
   for (const char* flag : {"--name", "--initial-cluster", "--initial-cluster-token",
                            "--initial-advertise-peer-urls", "--wal-dir"})
     verb.get_option(flag)->needs("--data-dir");

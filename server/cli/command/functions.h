@@ -6,7 +6,8 @@
 namespace pintle::server::cli {
 
 CommandFunction StatusCommand, TopCommand, MemberJoinCommand, MemberRemoveCommand,
-    MemberSyncCommand, MemberRecoverCommand, MemberResumeCommand, MemberRunCommand;
+    MemberSyncCommand, MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand,
+    MemberRunCommand;
 CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;
 CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreCommand;
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;

@@ -70,6 +70,11 @@ absl::Status MemberResumeCommand(CLI::App& app, Context& context) {
   return context.RunProcedure(PlanResume);
 }
 
+absl::Status MemberStartEmptyCommand(CLI::App& app, Context& context) {
+  PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  return context.RunProcedure(PlanStartEmpty);
+}
+
 absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   const auto& flags = context.arguments;
   if (!flags.empty() && (flags[0] == "--help" || flags[0] == "-h")) return context.Parse(app);
@@ -85,7 +90,7 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector));
   connector = {};  // the member must not keep root's key
   PINTLE_ASSIGN_OR_RETURN(const auto lock, LockFormatGuard(config));
-  context.exit_status = Serve(config, {.before_start = PrepareRecovery});
+  context.exit_status = Serve(config, {.before_start = PrepareRecovery, .is_unattended = true});
   return absl::OkStatus();
 }
 

@@ -45,6 +45,9 @@ absl::StatusOr<Plan> PlanRecover(const Installation& installation, const Connect
 // Starts a member that has yielded to another timeline, which then yields in turn.
 absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& connector);
 
+// Lets a member without data found a cluster, whatever the others and the archive have.
+absl::StatusOr<Plan> PlanStartEmpty(const Installation& installation, const Connector& connector);
+
 // At a member's start: changes `config` if PlanRecover has asked for a recovery that is still
 // needed, and removes the request. Refuses a --force-new-cluster that would lose writes.
 absl::Status PrepareRecovery(Config& config);
@@ -70,8 +73,6 @@ struct RestoreRequest {
 absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connector& connector,
                                  const RestoreRequest& request);
 
-// It has no data, and no cluster that responds has seen it run.
-bool IsNewMember(const Installation& installation, const Connector& connector);
 // For a restore into the member that `config` describes.
 backup::RestoreOptions RestoreOptionsFor(const Config& config, const RestoreRequest& request);
 // Prints where and when the backup was taken, as far as it says, to standard error.

@@ -46,7 +46,9 @@ absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connecto
   }
   Plan plan{.is_dangerous = true};
   plan.warnings.push_back(absl::StrCat("once this member's timeline has a quorum, ",
-                                       Describe(meeting->other.timeline),
+                                       meeting->is_refounding()
+                                           ? "the cluster of " + meeting->other.member.name
+                                           : Describe(meeting->other.timeline),
                                        " stops. Its members keep their data, but clients no longer "
                                        "see the writes that only it has."));
   if (meeting->outcome == replica::Meeting::Outcome::kYielded) {

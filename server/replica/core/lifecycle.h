@@ -46,6 +46,8 @@ class Lifecycle {
   bool Serves(Access access) const;
   // The local copy lags by no more than replication takes, as far as the member can tell.
   bool InStep() const;
+  // It has started without data as an initial member, and has applied nothing since.
+  bool is_blank_founder() const { return state() == MemberState::kCatchingUp && status_is_public_; }
 
   // Calls `done` once the access is served, or with ErrNotServed after a few seconds.
   using Done = absl::AnyInvocable<void(absl::Status)>;

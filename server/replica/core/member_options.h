@@ -47,6 +47,9 @@ struct MemberOptions {
   // Who the cluster begins with, this member among them; with ids and peer URLs. Empty: this member
   // joins a cluster, whose leader tells it everything.
   std::vector<ClusterMember> members;
+  // The IDs of the initial members, if the cluster may have been founded on empty data directories
+  // (timelines/refounding.h).
+  std::vector<uint64_t> founders;
   std::vector<std::string> peer_urls;  // this member's, until it knows better
   // What this member tells the others about itself.
   std::string name;

@@ -353,6 +353,7 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
       peer_dispatcher_({.options = *options_,
                         .host = environment.host,
                         .member = *this,
+                        .lifecycle = lifecycle_,
                         .cluster = cluster_,
                         .apply_progress = apply_progress_,
                         .loop_mailbox = loop_mailbox_,

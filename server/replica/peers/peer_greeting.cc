@@ -17,13 +17,6 @@ bool IsOtherDataDir(raft::MemberId member, storage::DataDirId data_dir, const Pe
          known->data_dir != data_dir;
 }
 
-std::string OtherDataDirText(raft::MemberId member) {
-  return absl::StrFormat(
-      "member %x rejoined with a different data directory and has lost its data; remove it and add "
-      "it again, or replace it (pintle member replace)",
-      member.value());
-}
-
 std::string BeginningText(raft::MemberId member, const RestoreOrigin& restored) {
   if (!restored.is_file())
     return absl::StrFormat("member %x was not restored from a snapshot", member.value());
@@ -47,6 +40,13 @@ bool BeganOtherwise(const RestoreOrigin& theirs, const RestoreOrigin& ours) {
 }
 
 }  // namespace
+
+std::string OtherDataDirText(raft::MemberId member) {
+  return absl::StrFormat(
+      "member %x rejoined with a different data directory and has lost its data; remove it and add "
+      "it again, or replace it (pintle member replace)",
+      member.value());
+}
 
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known) {
   if (std::ranges::count(known.removed, hello.from) > 0) {

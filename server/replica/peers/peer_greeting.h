@@ -17,6 +17,7 @@
 
 namespace pintle::server::replica {
 
+std::string OtherDataDirText(raft::MemberId member);
 // Why whoever greets so is not talked to, by what we know of the cluster; nullopt: it is.
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known);
 // What is said against the one that answers so; empty: nothing.

@@ -108,8 +108,8 @@ bool SpeaksHttp(const PeerAddress& address, net::TlsPolicy* tls, const Join::Wai
 
 }  // namespace
 
-absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
-                                    const Join::Wait& wait) {
+absl::StatusOr<std::string> AskForMemberList(const PeerAddress& address, net::TlsPolicy* tls,
+                                             const Join::Wait& wait) {
   Conversation conversation(address, tls, MakeFrame(FrameKind::kMembersQuestion, ""));
   conversation.Run(wait);
   const bool http = conversation.answer.starts_with("HTTP/");
@@ -117,12 +117,18 @@ absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* 
   if (http || (silent && SpeaksHttp(address, tls, wait))) return EtcdAnswersThere(address);
   if (!conversation.problem.empty()) return absl::UnavailableError(conversation.problem);
   Frame frame;
-  JoinFacts facts;
   if (TakeFrame(conversation.answer, kMostAnswerBytes, frame) != FrameCheck::kWhole ||
       frame.kind != FrameKind::kMembersAnswer) {
     return absl::UnavailableError("it does not use Pintle's peer protocol");
   }
-  if (!DecodeJoinFacts(frame.body, facts)) {
+  return std::string(frame.body);
+}
+
+absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
+                                    const Join::Wait& wait) {
+  PINTLE_ASSIGN_OR_RETURN(const std::string body, AskForMemberList(address, tls, wait));
+  JoinFacts facts;
+  if (!DecodeJoinFacts(body, facts)) {
     return absl::NotFoundError("it does not have the member list yet");
   }
   return facts;

@@ -20,11 +20,42 @@ std::string SideText(const Standing& side) {
   return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
 }
 
+bool NewClusterHasStopped(const Standing& stopped, const Standing& serving) {
+  return WasFoundedWithout(stopped, serving) &&
+         stopped.RoundAgainst(serving) == serving.RoundAgainst(stopped);
+}
+
+std::string RefoundingText(const Standing& stopped, const Standing& serving) {
+  if (!NewClusterHasStopped(stopped, serving)) {
+    return absl::StrFormat(
+        "%1$s and %2$s belong to clusters that were founded separately, and `pintle member resume` "
+        "has chosen that of %2$s. %1$s has stopped and keeps its data",
+        stopped.member.name, serving.member.name);
+  }
+  return absl::StrFormat(
+      "%1$s belongs to a cluster that was founded on empty data directories, but %2$s has older "
+      "data. %1$s has stopped and keeps its data, at revision %3$d; %2$s keeps running, at "
+      "revision "
+      "%4$d",
+      stopped.member.name, serving.member.name, stopped.revision, serving.revision);
+}
+
+std::string RefoundingAdvice(const Standing& stopped, const Standing& serving) {
+  return absl::StrFormat(
+      "If the previous disks of the stopped members exist, start them with those. Otherwise, to "
+      "keep the data of %1$s, run `pintle member recover` on %1$s unless it has a quorum, and then "
+      "`pintle member add` on each stopped member; it saves that member's writes as a backup "
+      "first. To keep the data of %2$s instead, stop %1$s, run `pintle member resume` on each "
+      "stopped member, and then `pintle member add` on %1$s.",
+      serving.member.name, stopped.member.name);
+}
+
 }  // namespace
 
 std::string Meeting::Text() const {
   const Standing& stopped = outcome == Outcome::kYielded ? own : other;
   const Standing& serving = outcome == Outcome::kYielded ? other : own;
+  if (is_refounding()) return RefoundingText(stopped, serving);
   if (is_fork()) {
     return absl::StrFormat(
         "two histories met at %s: %s and %s have committed different writes, as happens after a "
@@ -46,6 +77,10 @@ std::string Meeting::Text() const {
 }
 
 std::string Meeting::Advice() const {
+  if (is_refounding()) {
+    return outcome == Outcome::kYielded ? RefoundingAdvice(own, other)
+                                        : RefoundingAdvice(other, own);
+  }
   if (is_fork()) {
     return "Run `pintle member add` on each stopped member; it saves that member's writes as a "
            "backup first. To continue with those writes instead, then run `pintle snapshot "
@@ -76,7 +111,7 @@ std::string Meeting::Advice() const {
 bool Meeting::CanResume() const {
   const Standing& stopped = outcome == Outcome::kKeptServing ? other : own;
   const Standing& serving = outcome == Outcome::kKeptServing ? own : other;
-  if (is_fork()) return false;
+  if (is_fork()) return is_refounding();
   if (IsNewer(stopped, serving)) return true;
   const auto left = std::ranges::count_if(stopped.voters, [&](uint64_t id) {
     return id == stopped.member.id || std::ranges::count(serving.voters, id) == 0;

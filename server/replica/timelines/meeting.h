@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "server/replica/timelines/refounding.h"
 #include "server/replica/timelines/standing.h"
 #include "server/storage/file_system.h"
 
@@ -22,8 +23,10 @@ struct Meeting {
 
   // Both sides keep serving.
   bool is_apart() const { return outcome == Outcome::kKeptServing && own.IsApartFrom(other); }
-  // Two histories of one timeline.
-  bool is_fork() const { return own.timeline.id == other.timeline.id; }
+  // One side was founded on empty data directories, without the other's member.
+  bool is_refounding() const { return IsRefounding(own, other); }
+  // The two sides have used the same revisions for different writes.
+  bool is_fork() const { return own.timeline.id == other.timeline.id || is_refounding(); }
 
   // For the operator: what happened, and the two ways out.
   std::string Text() const;

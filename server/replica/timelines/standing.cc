@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/byte_codec.h"
+#include "server/replica/timelines/refounding.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -33,6 +34,26 @@ uint64_t FlagsOf(const Standing& standing) {
 
 uint64_t MillisOf(absl::Duration duration) {
   return static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Milliseconds(duration), 0));
+}
+
+std::string EncodeListed(const Standing::Listed& listed) {
+  std::string out;
+  base::AppendVarintField(out, 1, listed.id);
+  base::AppendVarintField(out, 2, listed.address);
+  base::AppendVarintField(out, 3, listed.data_dir);
+  base::AppendVarintField(out, 4, listed.is_founder ? 1 : 0);
+  return out;
+}
+
+bool DecodeListed(std::string_view bytes, Standing::Listed& listed) {
+  base::ByteReader reader(bytes);
+  for (base::WireField field; base::NextField(reader, field);) {
+    if (field.number == 1) listed.id = field.integer;
+    if (field.number == 2) listed.address = static_cast<uint32_t>(field.integer);
+    if (field.number == 3) listed.data_dir = field.integer;
+    if (field.number == 4) listed.is_founder = field.integer != 0;
+  }
+  return reader.ok();
 }
 
 bool Follows(const Timeline& timeline, const Timeline& earlier) {
@@ -74,6 +95,12 @@ bool HistoryYields(const Standing& side, const Standing& to, absl::Duration grac
 }
 
 Verdict JudgeHistories(const Standing& own, const Standing& other, const Circumstances& known) {
+  // All machines may have started without their disks, which now return one by one. The side
+  // without a quorum is rejected for its data directory, which lasts only while the other side
+  // does.
+  if ((ListsOtherDataDir(own, other) || ListsOtherDataDir(other, own)) &&
+      !(own.in_step && other.in_step))
+    return Verdict::kUndecided;
   if (HistoryYields(other, own, known.grace)) return Verdict::kOtherYields;
   const bool yields = !known.other_is_elsewhere && HistoryYields(own, other, known.grace);
   return yields ? Verdict::kOwnYields : Verdict::kUndecided;
@@ -131,6 +158,8 @@ std::string EncodeStanding(const Standing& standing) {
   base::AppendVarintField(out, 15, MillisOf(standing.age));
   for (const uint64_t id : standing.apart) base::AppendVarintField(out, 16, id);
   base::AppendMessageField(out, 17, EncodeHistory(standing.history));
+  for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i)
+    base::AppendMessageField(out, 18, EncodeListed(standing.listed[i]));
   return out;
 }
 
@@ -159,6 +188,9 @@ bool DecodeStanding(std::string_view bytes, Standing& standing) {
     if (field.number == 16 && standing.apart.size() < Standing::kMaxApart)
       standing.apart.push_back(field.integer);
     if (field.number == 17 && !DecodeHistory(field.bytes, standing.history)) return false;
+    if (field.number == 18 && standing.listed.size() < kMaxStandingVoters &&
+        !DecodeListed(field.bytes, standing.listed.emplace_back()))
+      return false;
   }
   standing.checks_verdicts = (flags & kChecksVerdicts) != 0;
   if (!standing.checks_verdicts) standing.age = run.length;
@@ -186,7 +218,7 @@ bool AreRelated(const Standing& a, const Standing& b) {
     return restored.timeline.former_cluster == source.cluster_id &&
            std::ranges::count(source.voters, restored.member.id) > 0;
   };
-  return a.cluster_id == b.cluster_id || replaces(a, b) || replaces(b, a);
+  return a.cluster_id == b.cluster_id || replaces(a, b) || replaces(b, a) || IsRefounding(a, b);
 }
 
 bool IsNewer(const Standing& a, const Standing& b) {
@@ -201,6 +233,7 @@ bool DefersTo(const Standing& own, const Standing& other) {
 
 Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known) {
   if (own.timeline.id == 0) return Verdict::kUndecided;
+  if (IsRefounding(own, other)) return JudgeRefounding(own, other);
   if (own.timeline.id == other.timeline.id) return JudgeHistories(own, other, known);
   if (!own.is_complete || !other.is_complete) return Verdict::kUndecided;
   // The operator's choice counts once that side can serve.

@@ -26,6 +26,14 @@ struct ServingRun {
 struct Standing {
   static constexpr size_t kMaxApart = 16;
 
+  // One entry of the member list.
+  struct Listed {
+    uint64_t id = 0;
+    uint32_t address = 0;   // a checksum of its peer URL
+    uint64_t data_dir = 0;  // the low half of that ID; 0: the member has never joined
+    bool is_founder = false;
+  };
+
   uint64_t cluster_id = 0;
   ClusterMember member{};    // its ID, name, peer URLs and data directory
   Timeline timeline{};       // without `dropped`; its ID is 0 if the member does not know it yet
@@ -43,7 +51,8 @@ struct Standing {
   absl::Duration age{};           // of the timeline: a lower bound, by monotonic clocks
   std::vector<uint64_t> apart{};  // the timelines that serve beside this one, oldest first
   History history{};
-  bool checks_verdicts = true;  // release 1.1.0 obeys any, and sends none of the three above
+  bool checks_verdicts = true;   // release 1.1.0 obeys any, and sends none of the three above
+  std::vector<Listed> listed{};  // release 1.2.0 sends none
 
   bool IsApartFrom(const Standing& other) const;
   uint64_t RoundAgainst(const Standing& other) const {
@@ -77,8 +86,8 @@ struct Circumstances {
 };
 
 enum class Verdict : uint8_t { kUndecided, kOwnYields, kOtherYields, kApart };
-// For different timelines, or conflicting histories of one. A member yields only by its own
-// verdict, and only to a side that has a quorum.
+// For different timelines, conflicting histories of one, or a refounding (refounding.h). A member
+// yields only by its own verdict. Except in a refounding, the other side must have a quorum.
 Verdict Judge(const Standing& own, const Standing& other, const Circumstances& known);
 
 }  // namespace pintle::server::replica

@@ -8,6 +8,8 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "server/replica/peers/peer_greeting.h"
+#include "server/replica/timelines/refounding.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -18,6 +20,7 @@ constexpr size_t kMaxStoppedMembers = 256;
 
 // The handshake has a better message for a member that was just restored.
 bool HistoriesConflict(const Standing& own, const Standing& other) {
+  if (IsRefounding(own, other)) return true;
   return own.cluster_id == other.cluster_id && !own.timeline.is_pending() &&
          !other.timeline.is_pending() && own.history.ConflictsWith(other.history);
 }
@@ -30,7 +33,11 @@ HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& ot
   if (verdict == Verdict::kApart)
     return {.text =
                 both + " are on different timelines, and both keep serving as separate clusters"};
+  if (IsRefounding(own, other))
+    return {.text = both + " belong to clusters that were founded separately"};
   if (own.timeline.id == other.timeline.id) {
+    if (ListsOtherDataDir(own, other))
+      return {Refusal::kOtherDataDir, OtherDataDirText(raft::MemberId(other.member.id))};
     return {.text = both +
                     " have committed different writes. Start all members; if there is still no "
                     "quorum, stop one of the two and run `pintle member recover` on the other"};
@@ -140,6 +147,7 @@ Standing TimelineKeeper::StandingLocked() const {
                .apart = apart_,
                .history = history_};
   for (const raft::MemberId voter : deps_.cluster.voters()) own.voters.push_back(voter.value());
+  if (own.is_complete) own.listed = SummaryOf(*deps_.cluster.list(), options.founders);
   const absl::Time now = Now();
   own.is_settled =
       (own.in_step && (own.is_alone || !heard_.empty())) || now - id_known_at_ >= grace();
@@ -274,6 +282,7 @@ void TimelineKeeper::LearnFromPeer(const Standing& peer) {
     if (apart_.size() < Standing::kMaxApart) NoteApart(timeline);
   }
   if (deps_.cluster.list()->Find(peer.member.id) != nullptr) heard_[peer.member.id] = now;
+  stopped_.erase(peer.member.id);  // its earlier disk has returned
   if (!peer.run) return;
   const bool has_run = now - last_served_ <= ServingRun::kMaxPause;
   run_began_ = std::min(has_run ? run_began_ : now, now - peer.run->length);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/replica/membership/founding.h"
 #include "server/replica/peers/peer_questions.h"
 
 namespace pintle::server::replica {
@@ -39,11 +40,11 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
   }
 }
 
-// Empty until the log has recorded the members.
 std::string PeerDispatcher::OnMembersQuestion() {
   const raft::Index applied = deps_.apply_progress.applied_index();
-  if (!deps_.cluster.recorded()) return "";
-  return EncodeJoinFacts({deps_.options.cluster_id, applied, *deps_.cluster.list()});
+  if (deps_.cluster.recorded())
+    return EncodeJoinFacts({deps_.options.cluster_id, applied, *deps_.cluster.list()});
+  return std::string(deps_.lifecycle.is_blank_founder() ? kNoDataResponse : "");
 }
 
 std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {

@@ -27,6 +27,7 @@ class PeerDispatcher final : public PeerHandler {
     const MemberOptions& options;
     MemberHost& host;
     const LocalMember& member;
+    const Lifecycle& lifecycle;
     const Cluster& cluster;
     const ApplyProgress& apply_progress;
     LoopMailbox& loop_mailbox;

@@ -47,7 +47,13 @@ class ChartValues(unittest.TestCase):
                          'secretRef: {name: "aws", optional: true}', 'secretName: "k", defaultMode: 0440, optional: true',
                          '"s3://b/old","--if-new","--at=315360000000"'):
             self.assertIn(expected, text)
+        self.assertEqual(text.count("PINTLE_WAIT_FOR_MEMBERS"), 1)
         self.assertNotIn("initContainers", self.text(**values, bootstrap=False))
+
+    def test_a_recovery_neither_founds_nor_restores(self):
+        text = self.text(recoverFrom="store-2", restore={"from": "/backup.db"})
+        self.assertIn('ETCD_INITIAL_CLUSTER_STATE\n          value: "existing"', text)
+        self.assertNotIn("initContainers", text)
 
     def test_the_downgrade_sees_a_separate_wal_dir(self):
         text = self.text(image={"downgradeFrom": "1.1.0"}, extraVolumeMounts=[{"name": "wal", "mountPath": "/wal"}])

@@ -62,7 +62,7 @@ WITHOUT_ROW = {
     "they change no files": "status, top, kubeconfig, join-command, web-ui, snapshot status, archive list, archive verify, "
                             "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
                             "upgrade check",
-    "they replace only single files": "member remove, member sync, member resume, member recover, envtest",
+    "they replace only single files": "member remove, member sync, member resume, member recover, member start-empty, envtest",
     "it runs `member replace`": "member run",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
 # The old state, a command, and its error.

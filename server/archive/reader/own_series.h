@@ -1,0 +1,23 @@
+// Whether a location holds an archive of the cluster that a member without data would found.
+//
+// The cluster ID alone does not tell: it differs from what the member's settings give if the
+// cluster was migrated, has grown or has moved to other addresses. So each file also names IDs that
+// follow from its writer's settings. Blocks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "server/archive/format/archive_files.h"
+
+namespace pintle::server::archive {
+
+// The name of a series that is not known to be another cluster's; nullopt: there is none. An error:
+// the location cannot be listed, or a series cannot be read.
+absl::StatusOr<std::optional<std::string>> FindOwnSeries(const ArchiveFiles& files,
+                                                         const std::vector<uint64_t>& settings_ids);
+
+}  // namespace pintle::server::archive

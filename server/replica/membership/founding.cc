@@ -1,0 +1,76 @@
+#include "server/replica/membership/founding.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "server/replica/membership/member_list.h"
+
+namespace pintle::server::replica {
+namespace {
+
+bool AwaitsFirstStart(const MemberList& list, uint64_t id) {
+  const ClusterMember* member = list.Find(id);
+  return member != nullptr && member->data_dir == storage::DataDirId{};
+}
+
+absl::Status CheckFounderIsExpected(const Founder& self, const std::string& peer,
+                                    const JoinFacts& facts) {
+  const bool is_own_cluster = facts.cluster_id == self.cluster_id;
+  if (is_own_cluster && AwaitsFirstStart(facts.list, self.id)) return absl::OkStatus();
+  const std::string text =
+      is_own_cluster && facts.list.Find(self.id) != nullptr
+          ? absl::StrFormat(
+                "member %x has already been started, but its data directory is "
+                "missing; %s still has the cluster's data",
+                self.id, peer)
+          : absl::StrFormat(
+                "the data directory is empty, but %s has the data of cluster %x, which "
+                "has no member %x",
+                peer, facts.cluster_id, self.id);
+  return base::WithAdvice(
+      absl::FailedPreconditionError(text),
+      "If this member's disk exists, mount it. Otherwise run `pintle member replace NAME` here, or "
+      "`pintle member add` if the cluster no longer lists it. If the cluster has lost its quorum, "
+      "first run `pintle member recover` on a member that has the data.");
+}
+
+// Then the members that may still start without data cannot form a quorum among themselves.
+bool MajorityHasStarted(const MemberList& list, const std::vector<FounderResponse>& others) {
+  const auto awaited = 1 + std::ranges::count_if(others, [&](const FounderResponse& other) {
+                         return AwaitsFirstStart(list, other.id);
+                       });
+  return 2 * static_cast<size_t>(awaited) < others.size() + 1;
+}
+
+}  // namespace
+
+absl::StatusOr<Founding> DecideFounding(const Founder& self,
+                                        const std::vector<FounderResponse>& others) {
+  bool is_late = false;
+  std::vector<std::string> undecided;
+  for (const FounderResponse& other : others) {
+    JoinFacts facts;
+    if (!other.body.ok()) {
+      undecided.push_back(absl::StrCat(other.name, " does not respond (",
+                                       std::string(other.body.status().message()), ")"));
+    } else if (DecodeJoinFacts(*other.body, facts)) {
+      PINTLE_RETURN_IF_ERROR(CheckFounderIsExpected(self, other.name, facts));
+      is_late = is_late || MajorityHasStarted(facts.list, others);
+      if (!self.restores)
+        undecided.push_back(other.name + " has data, of a cluster that has not started yet");
+    } else if (*other.body != kNoDataResponse) {
+      undecided.push_back(other.name + " may have data or an archive; see its log");
+    }
+  }
+  if (is_late) return Founding::kLateFounder;
+  if (undecided.empty()) return Founding::kNewCluster;
+  return absl::UnavailableError(absl::StrJoin(undecided, "; "));
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,43 @@
+// Whether an initial member with an empty data directory may start, by what the other initial
+// members say. An empty directory is no evidence that the cluster is new: the disk may be lost, or
+// not mounted. Pure; docs/decisions/0039-founding.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace pintle::server::replica {
+
+// In place of a member list (FrameKind::kMembersAnswer). An empty response says less: that member
+// may be rebuilding its store.
+inline constexpr std::string_view kNoDataResponse = "no data";
+
+struct Founder {
+  uint64_t cluster_id = 0;
+  uint64_t id = 0;
+  // It is about to be restored from a backup, like the others, which may have finished already.
+  bool restores = false;
+};
+
+// Of one other initial member.
+struct FounderResponse {
+  uint64_t id = 0;
+  std::string name;
+  absl::StatusOr<std::string> body;
+};
+
+enum class Founding : uint8_t {
+  kNewCluster,   // no initial member has data
+  kLateFounder,  // the others have founded the cluster, and still expect this member
+};
+
+// `others`: all other initial members, asked in one round. UNAVAILABLE: ask again.
+// FAILED_PRECONDITION: the cluster exists, and does not expect a member without data.
+absl::StatusOr<Founding> DecideFounding(const Founder& self,
+                                        const std::vector<FounderResponse>& others);
+
+}  // namespace pintle::server::replica

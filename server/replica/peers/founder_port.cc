@@ -1,0 +1,39 @@
+#include "server/replica/peers/founder_port.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "server/replica/membership/founding.h"
+#include "server/replica/peers/asio_peer_transport.h"
+
+namespace pintle::server::replica {
+
+FounderPort::FounderPort(PeerOptions options)
+    : transport_(std::make_unique<AsioPeerTransport>(loop_, std::move(options))) {}
+
+FounderPort::~FounderPort() {
+  transport_->Stop();
+  loop_.Stop();
+  loop_.DropWork();
+}
+
+absl::Status FounderPort::Listen() {
+  transport_->SetPeers({});
+  PINTLE_RETURN_IF_ERROR(transport_->Start({}, *this));
+  loop_.Start();
+  return absl::OkStatus();
+}
+
+std::string FounderPort::OnMembersQuestion() {
+  return std::string(has_no_data_ ? kNoDataResponse : "");
+}
+
+std::optional<HelloRefused> FounderPort::OnStanding(std::string_view /*standing*/) {
+  return HelloRefused{.text =
+                          "the member has no data, and is waiting for the other initial members"};
+}
+
+}  // namespace pintle::server::replica

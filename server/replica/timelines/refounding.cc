@@ -1,0 +1,120 @@
+#include "server/replica/timelines/refounding.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "base/check.h"
+#include "base/crc32c.h"
+
+namespace pintle::server::replica {
+namespace {
+
+using Listed = Standing::Listed;
+
+const Listed* ListedById(const Standing& side, uint64_t id) {
+  const auto found = std::ranges::find(side.listed, id, &Listed::id);
+  return found == side.listed.end() ? nullptr : &*found;
+}
+
+// A member that was replaced has another ID at the same address.
+const Listed* ListedInPlaceOf(const Standing& side, const Listed& member) {
+  if (const Listed* same = ListedById(side, member.id)) return same;
+  const auto found = std::ranges::find(side.listed, member.address, &Listed::address);
+  return member.address == 0 || found == side.listed.end() ? nullptr : &*found;
+}
+
+Listed OwnEntryOf(const Standing& side) {
+  const Listed* listed = ListedById(side, side.member.id);
+  return listed == nullptr ? Listed{.id = side.member.id} : *listed;
+}
+
+bool HasNeverJoined(const Listed& member) { return member.is_founder && member.data_dir == 0; }
+
+bool ListsShareDataDir(const Standing& a, const Standing& b) {
+  return std::ranges::any_of(a.listed, [&](const Listed& each) {
+    return each.data_dir != 0 && std::ranges::count(b.listed, each.data_dir, &Listed::data_dir) > 0;
+  });
+}
+
+// `side` is a cluster of its founding's own timeline, and waits for a member that has run in
+// `other`.
+bool AwaitsMemberOf(const Standing& side, const Standing& other) {
+  return side.timeline.kind == Timeline::Kind::kFirst &&
+         std::ranges::any_of(side.listed, [&](const Listed& each) {
+           const Listed* there = HasNeverJoined(each) ? ListedInPlaceOf(other, each) : nullptr;
+           return there != nullptr && (there->data_dir != 0 || there->id == other.member.id);
+         });
+}
+
+bool YieldsAsRefounded(const Standing& side, const Standing& other) {
+  if (!WasFoundedWithout(side, other) || side.RoundAgainst(other) > other.RoundAgainst(side))
+    return false;
+  if (!AwaitsMemberOf(other, side)) return true;
+  // Each was founded without a member of the other, so only their ages tell which data is older. An
+  // age is a lower bound, and must not stop a member that is merely waiting for its peers.
+  return side.in_step && std::tie(side.age, side.member.id) < std::tie(other.age, other.member.id);
+}
+
+bool YieldsToChoice(const Standing& side, const Standing& other) {
+  return other.in_step && other.RoundAgainst(side) > side.RoundAgainst(other);
+}
+
+}  // namespace
+
+std::vector<Standing::Listed> SummaryOf(const MemberList& list,
+                                        const std::vector<uint64_t>& founders) {
+  std::vector<Listed> summary;
+  summary.reserve(list.members.size());
+  for (const ClusterMember& member : list.members) {
+    const auto url = std::ranges::min_element(member.peer_urls);
+    summary.push_back({.id = member.id,
+                       .address = url == member.peer_urls.end() ? 0 : base::Crc32c(*url),
+                       .data_dir = member.data_dir.low,
+                       .is_founder = std::ranges::count(founders, member.id) > 0});
+  }
+  return summary;
+}
+
+bool ListsOtherDataDir(const Standing& side, const Standing& other) {
+  const Listed* listed = ListedById(side, other.member.id);
+  return listed != nullptr && listed->data_dir != 0 &&
+         listed->data_dir != other.member.data_dir.low;
+}
+
+bool WasFoundedWithout(const Standing& side, const Standing& other) {
+  const Listed self = OwnEntryOf(side);
+  if (!side.is_complete || side.timeline.kind != Timeline::Kind::kFirst || !self.is_founder ||
+      !other.is_complete || ListsShareDataDir(side, other))
+    return false;
+  const Listed* place = ListedInPlaceOf(side, OwnEntryOf(other));
+  if (place == nullptr) {
+    // The earlier cluster has grown from the same initial members, as kubeadm's do.
+    return side.timeline.id == other.timeline.id && ListsOtherDataDir(other, side) &&
+           std::ranges::all_of(side.listed, &Listed::is_founder);
+  }
+  if (!HasNeverJoined(*place)) return false;
+  const bool has_same_id = side.cluster_id == other.cluster_id;
+  if (ListsOtherDataDir(other, side) ||
+      (side.timeline.id == other.timeline.id && side.history.ConflictsWith(other.history)))
+    return true;
+  const Listed* predecessor = ListedInPlaceOf(other, self);
+  if (!has_same_id) return predecessor != nullptr;
+  // The earlier cluster has removed this member's ID. So has its own cluster if this member is only
+  // outdated, but no quorum follows it then. Release 1.2.0 sends no list.
+  return side.in_step && !other.listed.empty() && ListedById(other, self.id) == nullptr;
+}
+
+bool IsRefounding(const Standing& a, const Standing& b) {
+  return WasFoundedWithout(a, b) || WasFoundedWithout(b, a);
+}
+
+Verdict JudgeRefounding(const Standing& own, const Standing& other) {
+  PINTLE_CHECK(IsRefounding(own, other), "other rules decide between these two");
+  if (YieldsAsRefounded(own, other)) return Verdict::kOwnYields;
+  if (YieldsAsRefounded(other, own) || YieldsToChoice(other, own)) return Verdict::kOtherYields;
+  return YieldsToChoice(own, other) ? Verdict::kOwnYields : Verdict::kUndecided;
+}
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,35 @@
+// Recognizes a cluster that was founded on empty data directories although one of its initial
+// members had data. Pure; docs/decisions/0039-founding.md.
+//
+// Both clusters may have the same cluster, member and timeline IDs, and their histories may have no
+// term in common. But a member list records each member's random data directory ID only once:
+//
+//   the list of m2, which kept its disk    m0: a1   m1: b1   m2: c1
+//   the list of the new m0 and m1          m0: a2   m1: b2   m2: has never joined
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "server/replica/membership/member_list.h"
+#include "server/replica/timelines/standing.h"
+
+namespace pintle::server::replica {
+
+// For a standing. `founders`: the IDs of the initial members.
+std::vector<Standing::Listed> SummaryOf(const MemberList& list,
+                                        const std::vector<uint64_t>& founders);
+
+// `side` was founded without `other`'s member, which has the data of another founding.
+bool WasFoundedWithout(const Standing& side, const Standing& other);
+// In either direction.
+bool IsRefounding(const Standing& a, const Standing& b);
+// `side` lists `other`'s member with another data directory than the one that it runs on.
+bool ListsOtherDataDir(const Standing& side, const Standing& other);
+
+// For two standings of which IsRefounding holds. The side that was founded without the other
+// yields, unless `pintle member resume` has chosen it.
+Verdict JudgeRefounding(const Standing& own, const Standing& other);
+
+}  // namespace pintle::server::replica

@@ -1,0 +1,221 @@
+#include "server/startup/founding.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/hash64.h"
+#include "base/monotonic_clock.h"
+#include "base/status_macros.h"
+#include "server/archive/reader/own_series.h"
+#include "server/logging/logging.h"
+#include "server/replica/clock.h"
+#include "server/replica/membership/founding.h"
+#include "server/replica/membership/member_ids.h"
+#include "server/replica/peers/peer_join.h"
+#include "server/startup/listeners.h"
+#include "server/startup/notify.h"
+#include "server/storage/layout.h"
+#include "server/storage/log/checked_text.h"
+
+namespace pintle::server {
+namespace {
+
+constexpr char kFoundingAdvice[] =
+    "To bring back a lost cluster, run `pintle snapshot restore` on each member, with `--at "
+    "latest` or a backup. To start an empty cluster on purpose, run `pintle member start-empty` on "
+    "each.";
+
+std::string EmptyStartPath(const Config& config) {
+  return config.data_dir + storage::kStartEmptyPath;
+}
+
+bool IsEmptyStartRequested(const Config& config) {
+  const absl::StatusOr<std::string> boot =
+      storage::MakePosixFileSystem()->ReadWhole(EmptyStartPath(config));
+  return boot.ok() && *boot == replica::SteadyClock().BootId();
+}
+
+// A location can hang, and the member must still notice a signal, or that its cluster is running.
+// So the archive is listed on a thread that may be left behind.
+class ArchiveSearch {
+ public:
+  ArchiveSearch(std::shared_ptr<const archive::ArchiveFiles> files, std::vector<uint64_t> ids)
+      : files_(std::move(files)), ids_(std::move(ids)) {
+    if (files_ != nullptr) obstacle_ = "the archive has not been listed yet";
+  }
+
+  // Why no cluster may be founded; empty: the archive is no obstacle.
+  const std::string& Poll() {
+    constexpr std::chrono::milliseconds kUsualTime(50);
+    constexpr absl::Duration kPause = absl::Seconds(5);
+    if (obstacle_.empty()) return obstacle_;
+    if (!result_.valid() && base::MonotonicNow() >= next_attempt_) Start();
+    if (!result_.valid() || result_.wait_for(kUsualTime) != std::future_status::ready)
+      return obstacle_;
+    const Result series = result_.get();
+    next_attempt_ = base::MonotonicNow() + kPause;
+    if (!series.ok()) {
+      obstacle_ = absl::StrCat("the archive may hold this cluster's data, but cannot be read: ",
+                               std::string(series.status().message()));
+    } else {
+      obstacle_ = *series ? "the archive holds this cluster's data, in the series " + **series : "";
+    }
+    return obstacle_;
+  }
+
+ private:
+  using Result = absl::StatusOr<std::optional<std::string>>;
+
+  void Start() {
+    std::packaged_task<Result()> task(
+        [files = files_, ids = ids_] { return archive::FindOwnSeries(*files, ids); });
+    result_ = task.get_future();
+    std::thread(std::move(task)).detach();
+  }
+
+  const std::shared_ptr<const archive::ArchiveFiles> files_;
+  const std::vector<uint64_t> ids_;
+  std::future<Result> result_;
+  absl::Time next_attempt_ = absl::InfinitePast();
+  std::string obstacle_;
+};
+
+// An error: etcd listens there, and may have data.
+absl::StatusOr<std::vector<replica::FounderResponse>> AskOtherFounders(
+    const Config& config, const FoundingOptions& options) {
+  std::vector<replica::FounderResponse> responses;
+  for (const InitialMember& member : config.initial_cluster) {
+    if (member.name == config.name) continue;
+    absl::StatusOr<std::string> body = absl::UnavailableError("it has no valid peer URL");
+    for (const replica::PeerAddress& address : replica::PeerAddressesOf(member.peer_urls)) {
+      if (!body.ok())
+        body = replica::AskForMemberList(address, options.peer_tls.get(), options.wait);
+      if (absl::IsFailedPrecondition(body.status())) return body.status();
+    }
+    responses.push_back({.id = replica::MemberIdOf(member.peer_urls, config.initial_cluster_token),
+                         .name = member.name,
+                         .body = std::move(body)});
+  }
+  return responses;
+}
+
+// Members seldom start within the same second, so a short wait is no warning.
+class FoundingLog {
+ public:
+  void Waiting(const std::string& reason) {
+    const absl::Time now = base::MonotonicNow();
+    if (now - said_at_ < (reason == said_ ? absl::Minutes(1) : absl::Seconds(1))) return;
+    Log(now - began_ < absl::Seconds(10) ? spdlog::level::info : spdlog::level::warn,
+        "the data directory is empty; waiting to found a cluster",
+        {{"reason", reason}, {"advice", kFoundingAdvice}});
+    NotifyServiceManager("STATUS=waiting to found a cluster: " +
+                         reason.substr(0, reason.find('\n')));
+    said_ = reason;
+    said_at_ = now;
+  }
+  ~FoundingLog() {
+    if (!said_.empty()) NotifyServiceManager("STATUS=");
+  }
+  absl::Duration pause() const {
+    return std::clamp((base::MonotonicNow() - began_) / 20, absl::Milliseconds(20),
+                      absl::Milliseconds(500));
+  }
+
+ private:
+  const absl::Time began_ = base::MonotonicNow();
+  absl::Time said_at_ = absl::InfinitePast();
+  std::string said_;
+};
+
+}  // namespace
+
+bool WouldFoundCluster(const Config& config) {
+  const auto files = storage::MakePosixFileSystem();
+  // A store without an identity file stops the start with an error of its own.
+  return config.initial_cluster_state != "existing" &&
+         storage::Locate(*files, {config.data_dir, config.wal_dir}).kind ==
+             storage::DataKind::kEmpty &&
+         !files->Exists(config.data_dir + storage::kStorePointerPath);
+}
+
+absl::StatusOr<std::unique_ptr<replica::FounderPort>> AwaitFounding(
+    const Config& config, const FoundingOptions& options) {
+  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
+  const Membership membership = InitialMembership(config);
+  const replica::Founder self{membership.cluster_id, membership.self, options.restores};
+  std::unique_ptr<replica::FounderPort> port;
+  if (membership.members.size() > 1) {
+    port = std::make_unique<replica::FounderPort>(
+        replica::PeerOptions{.listen = PeerListenersOf(config), .tls = options.peer_tls});
+    PINTLE_RETURN_IF_ERROR(port->Listen());
+  }
+  ArchiveSearch archive(options.archive, SettingsIdsOf(config));
+  for (FoundingLog log;;) {
+    const std::string& obstacle = archive.Poll();
+    if (obstacle.empty() && port != nullptr) port->SayNoData();
+    PINTLE_ASSIGN_OR_RETURN(const auto responses, AskOtherFounders(config, options));
+    const absl::StatusOr<replica::Founding> founding = DecideFounding(self, responses);
+    if (absl::IsFailedPrecondition(founding.status())) return founding.status();
+    // The archive of a cluster that is running is no reason to keep one of its members out.
+    const bool may_start =
+        founding.ok() && (obstacle.empty() || *founding == replica::Founding::kLateFounder);
+    // The checks of this start have not seen those files, which may also be incomplete.
+    if (!WouldFoundCluster(config))
+      return absl::AbortedError(config.data_dir +
+                                " has got data meanwhile: start the member again");
+    if (may_start || IsEmptyStartRequested(config)) return port;
+    log.Waiting(obstacle.empty() ? std::string(founding.status().message()) : obstacle);
+    if (!options.wait(log.pause()))
+      return absl::CancelledError("interrupted while waiting to found a cluster");
+  }
+}
+
+absl::Status GuardFounding(const Config& config, bool is_unattended,
+                           const FoundingOptions& options) {
+  if ((is_unattended || !config.keyring.empty()) && WouldFoundCluster(config)) {
+    PINTLE_RETURN_IF_ERROR(TryListening(config));
+    PINTLE_RETURN_IF_ERROR(AwaitFounding(config, options).status());
+  }
+  const auto files = storage::MakePosixFileSystem();
+  const std::string request = EmptyStartPath(config);
+  return files->Exists(request) ? files->Remove(request) : absl::OkStatus();
+}
+
+absl::Status RequestEmptyStart(const Config& config) {
+  const std::string path = EmptyStartPath(config);
+  PINTLE_RETURN_IF_ERROR(storage::WriteDurably(*storage::MakePosixFileSystem(), path,
+                                               replica::SteadyClock().BootId()));
+  // The member may run as another user, or may have taken the request already.
+  if (chmod(path.c_str(), 0644) == 0 || errno == ENOENT) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, path);
+}
+
+std::vector<uint64_t> SettingsIdsOf(const Config& config) {
+  std::vector<uint64_t> ids = {InitialMembership(config).cluster_id};
+  // A keyring has a random token, which stays when its members get other addresses.
+  if (config.initial_cluster_token != Config().initial_cluster_token)
+    ids.push_back(base::Hash64(config.initial_cluster_token, 0));
+  return ids;
+}
+
+std::vector<uint64_t> FoundersOf(const Config& config) {
+  std::vector<uint64_t> ids;
+  const storage::Place place{config.data_dir, config.wal_dir};
+  if (storage::Locate(*storage::MakePosixFileSystem(), place).has_etcd_files()) return ids;
+  for (const replica::ClusterMember& member : InitialMembership(config).members)
+    ids.push_back(member.id);
+  return ids;
+}
+
+}  // namespace pintle::server

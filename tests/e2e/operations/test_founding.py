@@ -1,0 +1,269 @@
+"""An empty data directory is not a new cluster: who may found one, and what happens when older data turns up."""
+
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from tests.lib import http1
+from tests.lib.cluster import EtcdCluster
+from tests.lib.deadline import wait_for
+from tests.lib.processes import BINARY, Process, free_ports, main, pintle, temporary_directory
+
+WAITING = "waiting to found a cluster"
+
+
+class FoundingTest(unittest.TestCase):
+    def make(self, members=3, secure=False, extra=(), command=()):
+        self.directory = Path(temporary_directory(self.addCleanup))
+        self.cluster = EtcdCluster(self.directory, members, secure=secure, extra=extra)
+        self.addCleanup(self.cluster.stop)
+        self.flags = [process.arguments[1:] for process in self.cluster.members]
+        for process, flags in zip(self.cluster.members, self.flags):
+            process.arguments = [BINARY, *command, *flags]
+        return self.cluster
+
+    def command(self, i, *words, check=True):
+        done = pintle(*words, "--", *self.flags[i], check=check)
+        return done.stdout + done.stderr
+
+    def start_with_a_write(self):
+        self.cluster.start()
+        self.cluster.gateway().put("old", "1")
+        for i in range(self.cluster.size):
+            self.cluster.gateway(i).get("old")
+        self.cluster.stop()
+
+    def disk(self, i):
+        return self.directory / f"disk{i}"
+
+    def take_disks(self, *members):
+        for i in members:
+            os.rename(self.cluster.data_dir(i), self.disk(i))
+
+    def return_disks(self, *members):
+        for i in members:
+            self.cluster.members[i].stop()
+            shutil.rmtree(self.cluster.data_dir(i), ignore_errors=True)
+            os.rename(self.disk(i), self.cluster.data_dir(i))
+            self.cluster.start_member(i)
+
+    def assert_waits(self, i, reason):
+        process = self.cluster.members[i]
+        process.wait_for_log(reason)
+        self.assertRegex(process.log(), WAITING + ".*`pintle snapshot restore`.*`pintle member start-empty`")
+        self.assertEqual(http1.get(self.cluster.client_url(i) + "/version", tls=self.cluster.tls()).status, 0)
+        self.assertFalse(os.path.exists(self.cluster.data_dir(i) + "/member"))
+
+    def assert_has(self, i, **values):
+        self.cluster.wait_ready(i)
+        self.assertEqual({key: self.cluster.gateway(i).get(key) for key in values}, values)
+
+    def wait_for_exit(self, i):
+        process = self.cluster.members[i]
+        wait_for(f"{process.name} to stop", lambda: process.pid() is None)
+        return process.child.returncode
+
+
+class AllMembers(FoundingTest):
+    def check_two_emptied_members(self):
+        cluster = self.cluster
+        self.start_with_a_write()
+        self.take_disks(0, 1)
+        for i in (0, 1):
+            Path(cluster.members[i].log_file).unlink()
+            cluster.start_member(i)
+        for i in (0, 1):
+            self.assert_waits(i, "m3 does not respond")
+        cluster.start_member(2)
+        for i in (0, 1):
+            self.assertEqual(self.wait_for_exit(i), 1)
+            self.assertIn("m3 still has the cluster's data", cluster.members[i].log())
+        self.assertIn("has this cluster's data", self.command(0, "member", "start-empty", check=False))
+        self.return_disks(0, 1)
+        self.assert_has(2, old=b"1")
+
+    def test_members_with_a_keyring_wait_for_the_third(self):
+        self.make(secure=True)
+        self.check_two_emptied_members()
+
+    def test_unattended_members_wait_for_the_third(self):
+        self.make(command=("member", "run"))
+        self.check_two_emptied_members()
+
+    def test_a_majority_starts_on_purpose_and_the_third_joins_later(self):
+        cluster = self.make(secure=True, extra=["--archive=" + temporary_directory(self.addCleanup)])
+        cluster.start_member(0)
+        self.assert_waits(0, "m3 does not respond")
+        for i in (0, 1):
+            self.command(i, "member", "start-empty")
+        cluster.start_member(1)
+        self.assert_has(0, old=None)
+        self.assertIn("is not empty", self.command(0, "member", "start-empty", check=False))
+        cluster.gateway().put("new", "2")
+        cluster.start_member(2)
+        self.assert_has(2, new=b"2")
+
+    def test_a_waiting_member_does_not_start_on_data_that_appears(self):
+        cluster = self.make(secure=True)
+        self.start_with_a_write()
+        self.take_disks(0)
+        cluster.start_member(0)
+        cluster.members[0].wait_for_log("m3 does not respond", cluster.members[0].log().count("m3 does not respond") + 1)
+        os.rename(self.disk(0) / "member", cluster.data_dir(0) + "/member")
+        self.assertEqual(self.wait_for_exit(0), 1)
+        self.assertIn("start the member again", cluster.members[0].log())
+
+
+class UnattendedRestore(FoundingTest):
+    """As the chart's init container runs it, before every start."""
+
+    def restore(self, i):
+        process = Process(f"restore{i}", str(self.directory),
+                          [BINARY, "snapshot", "restore", self.backup, "--if-new", "--wait-for-members", "--", *self.flags[i]])
+        Path(process.log_file).unlink(missing_ok=True)
+        self.addCleanup(process.stop)
+        process.start()
+        return process
+
+    def assert_ends_with(self, process, text):
+        wait_for(f"{process.name} to end", lambda: process.pid() is None)
+        self.assertEqual(process.child.returncode, 0, process.log())
+        self.assertIn(text, process.log())
+
+    def test_two_emptied_members_do_not_return_to_the_first_backup(self):
+        cluster = self.make(secure=True, command=("member", "run"))
+        self.backup = str(self.directory / "backup.db")
+        cluster.start()
+        cluster.gateway().put("old", "1")
+        self.command(0, "snapshot", "save", self.backup)
+        cluster.stop()
+        for i in range(3):
+            shutil.rmtree(cluster.data_dir(i))
+        restoring = {i: self.restore(i) for i in range(3)}
+        while restoring:  # each member starts as soon as its own restore has ended
+            wait_for("a restore to end", lambda: any(process.pid() is None for process in restoring.values()))
+            for i in [i for i, process in restoring.items() if process.pid() is None]:
+                self.assert_ends_with(restoring.pop(i), "are all restored")
+                cluster.start_member(i)
+        self.assert_has(2, old=b"1")
+        cluster.gateway().put("new", "2")
+        self.assert_has(2, new=b"2")
+        cluster.stop()
+
+        self.take_disks(0, 1)
+        waiting = [self.restore(i) for i in (0, 1)]
+        for process in waiting:
+            process.wait_for_log("m3 does not respond")
+        cluster.start_member(2)
+        for process in waiting:
+            self.assert_ends_with(process, "is not new")
+        self.return_disks(0)
+        self.assert_has(0, new=b"2")
+
+
+class BesideAnArchive(FoundingTest):
+    def setUp(self):
+        self.archive = Path(temporary_directory(self.addCleanup)) / "archive"
+
+    def lose_archived_member(self):
+        cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}"])
+        cluster.start()
+        wait_for("a base", lambda: " to " in pintle("archive", "list", "--from", self.archive, check=False).stdout)
+        cluster.gateway().put("old", "1")
+        cluster.stop()
+        self.take_disks(0)
+        return cluster
+
+    def test_a_lost_member_waits_until_it_is_restored(self):
+        cluster = self.lose_archived_member()
+        cluster.start_member(0)
+        self.assert_waits(0, "the archive holds this cluster's data")
+        cluster.stop()
+        self.command(0, "snapshot", "restore", "--at", "latest")
+        cluster.start_member(0)
+        self.assert_has(0, old=b"1")
+
+    def test_the_keyring_identifies_the_cluster_at_a_new_address(self):
+        cluster = self.lose_archived_member()
+        moved = f"https://127.0.0.1:{free_ports(1)[0]}"
+        self.flags[0] = [flag.replace(cluster.peer_url(0), moved) for flag in self.flags[0]]
+        cluster.members[0].arguments = [BINARY, *self.flags[0]]
+        cluster.start_member(0)
+        self.assert_waits(0, "the archive holds this cluster's data")
+        self.command(0, "member", "start-empty")
+        self.assert_has(0, old=None)
+
+        cluster.stop()
+        shutil.rmtree(cluster.data_dir(0) + "/member")
+        Path(cluster.members[0].log_file).unlink()
+        cluster.start_member(0)
+        self.assert_waits(0, "the archive holds this cluster's data")
+
+    def test_another_clusters_archive_is_no_obstacle(self):
+        self.lose_archived_member()
+        cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}", "--initial-cluster-token=another"])
+        cluster.start_member(0)
+        self.assert_has(0, old=None)
+
+    def test_a_member_waits_while_the_archive_cannot_be_listed(self):
+        self.archive.symlink_to(self.archive)
+        cluster = self.make(1, secure=True, extra=[f"--archive={self.archive}"])
+        cluster.start_member(0)
+        self.assert_waits(0, "cannot be read")
+        self.archive.unlink()
+        self.assert_has(0, old=None)
+
+
+class Majority(FoundingTest):
+    """With etcd's flags alone, two emptied members found a cluster while the third is down."""
+
+    def setUp(self):
+        cluster = self.make()
+        self.start_with_a_write()
+        self.take_disks(0, 1)
+        for i in (0, 1):
+            cluster.start_member(i)
+        for i in (0, 1):
+            self.assert_has(i, old=None)
+        cluster.gateway().put("new", "2")
+        self.assert_has(1, new=b"2")
+        cluster.start_member(2)
+        for i in (0, 1):
+            self.assertEqual(self.wait_for_exit(i), 0)
+            self.assertRegex(cluster.members[i].log(), "but m3 has older data.*`pintle member recover`.*`pintle member resume`")
+
+    def add(self, i):
+        """Returns the backup of the data that the member gives up."""
+        self.command(i, "member", "add")
+        self.cluster.members[i].arguments.append("--initial-cluster-state=existing")
+        self.cluster.start_member(i)
+        return list(Path(self.cluster.data_dir(i)).glob("set-aside-*.db"))
+
+    def test_the_member_with_the_data_serves_once_the_disks_are_back(self):
+        pid = self.cluster.members[2].pid()
+        self.cluster.start_member(0)
+        self.assertEqual(self.wait_for_exit(0), 1)
+        self.assertIn("has older data", self.command(0, "status", check=False))
+        self.return_disks(0)
+        self.assert_has(2, old=b"1", new=None)
+        self.assertEqual(self.cluster.members[2].pid(), pid)
+
+    def test_the_operator_chooses_the_older_data(self):
+        self.command(2, "member", "recover")
+        self.cluster.restart(2)
+        self.assertEqual(len(self.add(0)), 1)
+        self.assert_has(0, old=b"1", new=None)
+
+    def test_the_operator_chooses_the_new_cluster(self):
+        for i in (0, 1):
+            self.command(i, "member", "resume")
+            self.cluster.start_member(i)
+        self.assertEqual(self.wait_for_exit(2), 0)
+        self.assert_has(0, old=None, new=b"2")
+        self.assertEqual(len(self.add(2)), 1)
+        self.assert_has(2, old=None, new=b"2")
+
+
+if __name__ == "__main__":
+    main()

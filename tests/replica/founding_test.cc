@@ -1,0 +1,160 @@
+#include "server/replica/membership/founding.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "server/replica/timelines/meeting.h"
+#include "server/replica/timelines/refounding.h"
+
+namespace pintle::server::replica {
+namespace {
+
+constexpr uint64_t kFoundedCluster = 7;
+
+// Member N is at the address of its last digit. A data directory of 0 has never joined.
+MemberList ListWith(const std::vector<std::pair<uint64_t, uint64_t>>& ids_and_data_dirs) {
+  MemberList list;
+  for (const auto& [id, data_dir] : ids_and_data_dirs) {
+    list.members.push_back({.id = id,
+                            .peer_urls = {absl::StrCat("http://m", id % 10)},
+                            .data_dir = {.high = 0, .low = data_dir}});
+  }
+  return list;
+}
+
+std::string ResponseWith(const MemberList& list, uint64_t cluster_id = kFoundedCluster) {
+  return EncodeJoinFacts({.cluster_id = cluster_id, .list = list});
+}
+
+// For member 1 of three.
+absl::StatusOr<Founding> DecideAfter(absl::StatusOr<std::string> second,
+                                     absl::StatusOr<std::string> third, bool restores = false) {
+  return DecideFounding({kFoundedCluster, 1, restores},
+                        {{2, "m2", std::move(second)}, {3, "m3", std::move(third)}});
+}
+
+TEST(DecideFounding, NeedsEveryMemberToSayThatItHasNoData) {
+  const std::string none(kNoDataResponse);
+  EXPECT_EQ(DecideAfter(none, none).value(), Founding::kNewCluster);
+  EXPECT_EQ(DecideFounding({kFoundedCluster, 1}, {}).value(), Founding::kNewCluster);
+  const absl::Status silent = DecideAfter(none, absl::UnavailableError("refused")).status();
+  EXPECT_TRUE(absl::IsUnavailable(silent));
+  EXPECT_EQ(silent.message(), "m3 does not respond (refused)");
+  EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, "").status())) << "it may rebuild its store";
+  JoinFacts facts;
+  EXPECT_FALSE(DecodeJoinFacts(none, facts)) << "a joining member must not take it for a list";
+}
+
+TEST(DecideFounding, RejectsAMemberThatTheClusterDoesNotExpect) {
+  const std::string none(kNoDataResponse);
+  for (const std::string& body : {ResponseWith(ListWith({{1, 11}, {2, 12}, {3, 13}})),
+                                  ResponseWith(ListWith({{2, 12}, {3, 13}})),
+                                  ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}), 8)}) {
+    EXPECT_TRUE(absl::IsFailedPrecondition(DecideAfter(none, body).status()));
+    EXPECT_TRUE(absl::IsFailedPrecondition(DecideAfter(none, body, /*restores=*/true).status()));
+  }
+}
+
+TEST(DecideFounding, AdmitsALateMemberOnlyIfTheEmptyOnesAreAMinority) {
+  const std::string none(kNoDataResponse);
+  EXPECT_EQ(DecideAfter(absl::UnavailableError("down"),
+                        ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}})))
+                .value(),
+            Founding::kLateFounder);
+  const std::string restored = ResponseWith(ListWith({{1, 0}, {2, 0}, {3, 0}}));
+  EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, restored).status()));
+  EXPECT_EQ(DecideAfter(none, restored, /*restores=*/true).value(), Founding::kNewCluster);
+}
+
+Standing StandingIn(const MemberList& list, uint64_t id, bool in_step,
+                    uint64_t cluster_id = kFoundedCluster) {
+  Standing standing{.cluster_id = cluster_id,
+                    .member = *list.Find(id),
+                    .timeline = FirstTimeline(cluster_id),
+                    .is_complete = true,
+                    .in_step = in_step,
+                    .is_settled = true,
+                    .listed = SummaryOf(list, {1, 2, 3})};
+  standing.member.name = absl::StrCat("m", id % 10);
+  Standing decoded;
+  EXPECT_TRUE(DecodeStanding(EncodeStanding(standing), decoded));
+  return decoded;
+}
+
+// Members 1 and 2 have founded it on empty disks.
+Standing Refounded() { return StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true); }
+
+TEST(Refounding, StopsTheNewClusterWhateverTheOlderOneHasBeenThrough) {
+  const MemberList original = ListWith({{1, 11}, {2, 12}, {3, 13}});
+  Standing restored = StandingIn(original, 3, false);
+  restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
+  Standing previous_release = StandingIn(original, 3, false);
+  previous_release.listed.clear();
+  previous_release.history.marks[raft::Term(1)] = 1;
+  Standing fresh = Refounded();
+  fresh.history.marks[raft::Term(1)] = 2;
+  for (const Standing& older :
+       {StandingIn(original, 3, false), restored, previous_release,
+        StandingIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false),  // all were replaced
+        StandingIn(ListWith({{11, 11}, {12, 12}, {13, 13}}), 13, false, /*cluster_id=*/8)}) {
+    ASSERT_TRUE(AreRelated(fresh, older));
+    EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
+    EXPECT_EQ(Judge(older, fresh, {}), Verdict::kOtherYields);
+  }
+}
+
+TEST(Refounding, StopsALoneFounderWhoseEarlierClusterHasGrown) {
+  const Standing older = StandingIn(ListWith({{1, 11}, {14, 14}}), 14, false);
+  EXPECT_EQ(Judge(StandingIn(ListWith({{1, 21}}), 1, true), older, {}), Verdict::kOwnYields);
+}
+
+TEST(Refounding, IsNotSeenWithinOneClusterOrBetweenStrangers) {
+  const Standing serving = Refounded();
+  const std::vector<Standing> others = {
+      StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 3, false),  // it is about to join
+      StandingIn(ListWith({{1, 0}, {2, 0}, {3, 0}}), 3, false),    // and far behind
+      StandingIn(ListWith({{13, 13}, {14, 14}}), 13, true, /*cluster_id=*/8)};
+  for (const Standing& other : others) EXPECT_FALSE(IsRefounding(serving, other));
+
+  const Standing older = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
+  Standing restored = serving;
+  restored.timeline = {.id = 9, .kind = Timeline::Kind::kRestored};
+  EXPECT_FALSE(IsRefounding(restored, older));
+  Standing migrated = serving;
+  migrated.listed = SummaryOf(ListWith({{1, 21}, {2, 22}, {3, 0}}), {});
+  EXPECT_FALSE(IsRefounding(migrated, older));
+  const Standing with_added = StandingIn(ListWith({{1, 21}, {2, 22}, {13, 0}}), 1, true);
+  EXPECT_FALSE(IsRefounding(with_added, older)) << "member 13 is no initial member";
+}
+
+TEST(Refounding, NeverStopsAMemberWithoutAQuorumIfEachSideLacksAMember) {
+  Standing older = StandingIn(ListWith({{1, 11}, {2, 0}, {3, 13}}), 3, false);
+  Standing fresh = StandingIn(ListWith({{1, 21}, {2, 22}, {3, 0}}), 1, true);
+  older.age = absl::Hours(1);
+  EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
+  fresh.age = absl::Hours(2);
+  EXPECT_EQ(Judge(fresh, older, {}), Verdict::kUndecided);
+  EXPECT_EQ(Judge(older, fresh, {}), Verdict::kUndecided);
+}
+
+TEST(Refounding, FollowsTheOperatorsLatestChoice) {
+  const Standing older = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}}), 3, false);
+  const Meeting stopped{Meeting::Outcome::kYielded, absl::UnixEpoch(), Refounded(), older};
+  EXPECT_THAT(stopped.Text(), testing::HasSubstr("but m3 has older data"));
+  ASSERT_TRUE(stopped.CanResume());
+  const Standing chosen = Resumed(stopped).own;
+  EXPECT_EQ(Judge(chosen, older, {}), Verdict::kOtherYields);
+  EXPECT_EQ(Judge(older, chosen, {}), Verdict::kOwnYields);
+
+  const Meeting overruled{Meeting::Outcome::kYielded, absl::UnixEpoch(), older, chosen};
+  EXPECT_THAT(overruled.Text(), testing::HasSubstr("has chosen that of m1"));
+  EXPECT_EQ(Judge(chosen, Resumed(overruled).own, {}), Verdict::kOwnYields);
+}
+
+}  // namespace
+}  // namespace pintle::server::replica
