@@ -1,7 +1,6 @@
 #include "server/startup/api_options.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <sstream>
 #include <utility>
 
@@ -28,13 +27,8 @@ namespace {
 absl::StatusOr<std::string> ReadFile(const char* flag, const std::string& path) {
   if (path.empty()) return std::string();
   absl::StatusOr<std::string> text = base::ReadSmallFile(path);
-  if (text.ok()) return text;
-  absl::Status error = OfFlag(flag, path, text.status());
-  if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) return error;
-  // Earlier releases start with it. Container runtimes create one for a mount without a source.
-  Log(spdlog::level::warn, "a flag names a directory, which is read as an empty file",
-      {{"error", std::string(error.message())}});
-  return std::string();
+  PINTLE_RETURN_IF_ERROR(OfFlag(flag, path, text.status()));
+  return text;
 }
 
 // Clients get it from a ConfigMap, and their PEM readers need line feeds.
@@ -46,7 +40,7 @@ absl::StatusOr<std::string> ReadCaBundle(const char* flag, const std::string& pa
 // Key and token files are checked here, where an error can name them.
 absl::StatusOr<std::string> ReadKeyFile(const char* flag, const std::string& path) {
   PINTLE_ASSIGN_OR_RETURN(std::string text, ReadFile(flag, path));
-  if (!text.empty())
+  if (!path.empty())
     PINTLE_RETURN_IF_ERROR(OfFlag(flag, path, crypto::ReadPublicKeys(text).status()));
   return text;
 }

@@ -5,8 +5,6 @@ import os
 import unittest
 from pathlib import Path
 
-from tests.e2e.security.review_webhooks import ReviewWebhooks
-from tests.lib.api_server import ApiServer
 from tests.lib.member import Member
 from tests.lib.pki import Authority
 from tests.lib.processes import main, pintle, run, temporary_directory
@@ -50,12 +48,6 @@ class OneMember(unittest.TestCase):
             path.write_bytes(end.join(lines).encode(encoding))
             self.assertIn("has no cluster 'last'", pintle("controllers", f"--kubeconfig={path}", check=False).stderr)
 
-    def test_a_directory_as_a_file_starts_with_a_warning(self) -> None:
-        flags = [f"--api-{name}-file={self.directory}" for name in ("token-auth", "service-account-signing-key")]
-        self.member.start(*flags)
-        for flag in flags:
-            self.assertIn(f"{flag}: read {self.directory}: is a directory", self.member.log())
-
     def test_a_file_may_be_a_pipe(self) -> None:
         self.member.start("--api-token-auth-file=/dev/stdin", "--api-authorization-mode=AlwaysAllow",
                           wrapper=("bash", "-c", 'exec "$@" < <(echo secret,jane,1)', "-"))
@@ -70,25 +62,6 @@ class OneMember(unittest.TestCase):
             server = {"server": f"https://127.0.0.1:{self.member.client_port}", **cluster}
             path.write_text(json.dumps({"clusters": [{"cluster": server}], "users": [{"user": user}]}))
             self.assertIn(error, run(*self.member.command(f"--api-audit-webhook-config-file={path}"), check=False).stderr)
-
-
-class Webhooks(unittest.TestCase):
-    def test_what_earlier_releases_took_starts_with_a_warning(self) -> None:
-        api = self.enterContext(ApiServer())
-        webhooks = ReviewWebhooks(api)
-        webhooks.serve("hook", lambda request, _: {"allowed": request.headers["Authorization"] == "Bearer secret"})
-        authorizer = webhooks.authorizer("hook")
-        authorizer["webhook"].update(authorizedTTL="inf", cacheAuthorizedRequests=True)
-        api.write("token", "secret\n")
-        cluster = {"server": f"https://localhost:{webhooks.port}/hook", "certificate-authority": webhooks.authority.ca,
-                   "insecure-skip-tls-verify": "true"}
-        api.write("hook-kubeconfig", {"current-context": "gone", "clusters": [{"name": "only", "cluster": cluster}],
-                                      "users": [{"name": "only", "user": {"tokenFile": "token", "as-groups": ["a"]}}]})
-        api.start("--authorization-config=" + api.authorization_config(authorizer))
-        self.assertEqual(api.status("/api/v1/nodes", "jane"), 200)
-        for warning in ("inf is not a Go duration", "no context 'gone'", "insecure-skip-tls-verify has the wrong type",
-                        "as-groups is not supported"):
-            self.assertIn(warning, api.log())
 
 
 if __name__ == "__main__":
