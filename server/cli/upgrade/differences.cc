@@ -1,6 +1,7 @@
 #include "server/cli/upgrade/differences.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,8 @@
 #include "base/status_macros.h"
 #include "base/text_file.h"
 #include "object/yaml.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/bucket/mount_guard.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/upgrade/store_probe.h"
 #include "server/config/api_urls.h"
@@ -62,12 +65,31 @@ YamlStream YamlOrNothing(const std::string& path) {
   return ReadYaml(base::ReadTextFile(path).value_or("")).value_or(YamlStream());
 }
 
-absl::Status FindMergeKey(const Installation& member) {
-  const int line = YamlOrNothing(member.config_file).merge_key_line;
-  if (line == 0) return absl::OkStatus();
-  return Obstacle(absl::StrCat(member.config_file, ": line ", line,
-                               ": the merge key << was ignored, and now applies"),
-                  "write out the settings that you want, and remove it");
+// The API's other files had merge keys already.
+absl::Status FindMergeKeys(const Installation& member) {
+  const ApiConfig& api = member.config.api;
+  const std::set<std::string> paths = {member.config_file, api.token_webhook.config_file,
+                                       api.authorization_webhook.config_file,
+                                       api.audit_webhook_config_file};
+  absl::Status found;
+  for (const std::string& path : paths) {
+    const int line = YamlOrNothing(path).merge_key_line;
+    if (line == 0) continue;
+    base::AddErrors(found, Obstacle(absl::StrCat(path, ": line ", line,
+                                                 ": the merge key << was ignored, and now applies"),
+                                    "write out the settings that you want, and remove it"));
+  }
+  return found;
+}
+
+absl::Status FindUnmountedArchive(const Installation& member) {
+  const Config& config = member.config;
+  const std::optional<std::string> directory = archive::DirectoryOf(config.archive.url);
+  if (!config.archive.is_enabled() || !directory) return absl::OkStatus();
+  const absl::Status mounted = archive::MountGuard(*directory, config.data_dir).Check();
+  if (mounted.ok()) return mounted;
+  return Obstacle("nothing is archived underneath a missing mount any more",
+                  std::string(mounted.message()));
 }
 
 absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) {
@@ -102,7 +124,8 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindOpenApiPort},
     {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
     {{1, 3, 0}, FindKubeApiServer},
-    {{1, 3, 0}, FindMergeKey},
+    {{1, 3, 0}, FindMergeKeys},
+    {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
 };
 

@@ -17,6 +17,8 @@
 #include "server/startup/api_options.h"
 #include "server/startup/archiving.h"
 #include "server/startup/encryption_file.h"
+#include "server/startup/founding.h"
+#include "server/startup/keyring_check.h"
 #include "server/startup/tls_policies.h"
 
 namespace pintle::server::cli {
@@ -78,6 +80,9 @@ absl::Status ReviewFiles(const Installation& member) {
   base::AddErrors(errors,
                   EncryptionFile::Open(api.encryption_provider_config, api.host_paths).status());
   base::AddErrors(errors, PrepareArchiving(member.config, member.launch.environment).status());
+  // Existing data has passed this check at an earlier start, and may be in use.
+  if (WouldFoundCluster(member.config))
+    base::AddErrors(errors, CheckKeyringFitsData(member.config));
   base::AddErrors(errors, etcd::Jwt::FromFlag(config.auth_token).status());
   if (config.api_listen_urls.empty()) return errors;
   kube::KubeOptions options;

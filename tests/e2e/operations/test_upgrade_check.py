@@ -91,6 +91,27 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("client-transport-security: " + json.dumps({**pair, "trusted-ca-file": advised}))
         self.check(0, "--config-file=pintle.yaml")
 
+    def test_merge_keys_in_files_that_ignored_them(self):
+        (self.directory / "webhook").write_text("clusters:\n- cluster:\n    <<: {server: 'https://127.0.0.1:1'}\n")
+        self.configure("<<: {max-txn-ops: 5}", "api-authentication-token-webhook-config-file: webhook")
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "pintle.yaml: line 3: the merge key",
+                             "webhook: line 3: the merge key")
+
+    def test_an_archive_whose_mount_is_missing(self):
+        point, note = self.directory / "mount", self.directory / "data/fixtures/archive-mount"
+        self.configure(f"archive: {point}/archive")
+        self.check(0, "--config-file=pintle.yaml")
+        note.parent.mkdir(parents=True)
+        note.write_text(f"{point}/archive\n{point}\n")
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "missing mount")
+
+    def test_settings_that_would_leave_a_new_member_alone(self):
+        pintle("certs", "a=127.0.0.1", "b=127.0.0.2", cwd=self.directory)
+        flags = ["--", "--keyring=a.keyring", "--data-dir=data"]
+        self.check(0, *flags)
+        self.assert_findings(self.check(1, *flags, "--name=other", "--listen-peer-urls=https://127.0.0.1:2390"), "rejected",
+                             "a cluster of its own")
+
     def test_the_apis_own_certificate(self):
         pair = self.own_certificate()
         api = ["--api-tls-cert-file=" + pair["cert-file"], "--api-tls-private-key-file=" + pair["key-file"],
