@@ -494,8 +494,8 @@ void PrintHelp(std::ostream& out) {
          "does not need are accepted with a warning.\n"
          "\n"
          "  --config-file <path>\n"
-         "        YAML configuration file. If set, all other flags and environment variables are "
-         "ignored.\n";
+         "        YAML configuration file. If set, etcd's other flags and variables are ignored, "
+         "and Pintle's own are errors.\n";
   PrintFlags(out, FlagStanding::kBuilt);
   out << "\n"
          "Accepted but ignored:\n";
