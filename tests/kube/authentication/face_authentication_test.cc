@@ -433,8 +433,8 @@ TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
     return Who(claims_) != "401";
   };
   EXPECT_FALSE(holds("!has(claims.a__dash__b)"));
-  EXPECT_TRUE(holds("claims.a__dash__b.c__dot__d[0].e__slash__f"));
-  EXPECT_TRUE(holds("claims['a-b']['c.d'][0]['e/f']"));
+  EXPECT_TRUE(holds("claims.a__dash__b.c__dot__d[0].e__slash__f == true"));
+  EXPECT_TRUE(holds("claims['a-b']['c.d'][0]['e/f'] == true"));
   EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600.0"));
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 3600")) << "a claim is a double";
   for (const char* text : {"claims.exp <= claims.iat + 3600", "claims.exp - claims.iat - 1 > 0",
