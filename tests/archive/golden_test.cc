@@ -15,6 +15,7 @@
 #include "server/archive/bucket/location.h"
 #include "server/archive/format/envelope.h"
 #include "server/archive/reader/fold.h"
+#include "server/archive/reader/own_series.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -99,6 +100,11 @@ TEST_F(GoldenArchive, KeysRejectItsUnencryptedFiles) {
   };
   EXPECT_EQ(replay(6), absl::OkStatus());
   EXPECT_THAT(std::string(replay(2).message()), testing::HasSubstr("is not encrypted"));
+}
+
+// Up to release 1.2.0, a file does not say which settings its writer had.
+TEST_F(GoldenArchive, MayBelongToAnyCluster) {
+  EXPECT_EQ(FindOwnSeries(files_, {1}).value(), catalog_.series().name);
 }
 
 // The writer's side: what it decodes from those files, it encodes to the same bytes.

@@ -9,7 +9,7 @@ import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Oldest first. Their data opens in every later version, and their clusters can be upgraded in place.
-RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30")
+RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04")
 
 
 def includes(commit: str, release: str) -> bool:
