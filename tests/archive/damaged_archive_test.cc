@@ -673,7 +673,9 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
     }
     for (const int64_t revision : dated) {
       if (revision == ModelArchive::kLast) continue;
-      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)}),
+      // Without an exact time, the next revision may be older than that.
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(revision) + absl::Seconds(5),
+                                 .accepts_loss = !dated.contains(revision + 1)}),
                 absl::StrCat(revision))
           << "seed " << seed;
     }

@@ -130,8 +130,11 @@ TEST_F(AuthServiceTest, NobodyGetsPastARule) {
   for (const auto& [path, method] : harness_.router.unary()) {
     if (AuthRuleOf(path) == AuthRule::kAnybody || !IsBuilt(path)) continue;
     const std::string request = SampleRequest(path);
-    const std::string nobody = harness_.Ask(path.substr(1), request);
-    const std::string stranger = harness_.Ask(path.substr(1), request, Metadata("token", "bad"));
+    // Pintle's own methods have no descriptor.
+    const std::string bytes =
+        request.empty() ? "" : Encode(FindMethod(path.substr(1))->input_type(), request);
+    const std::string nobody = harness_.AskBytes(path.substr(1), bytes);
+    const std::string stranger = harness_.AskBytes(path.substr(1), bytes, Metadata("token", "bad"));
     if (IsMadeOfOthers(path)) {
       EXPECT_EQ(nobody, "UNKNOWN: etcdserver: user name is empty") << path;
       EXPECT_EQ(stranger, "UNKNOWN: etcdserver: invalid auth token") << path;

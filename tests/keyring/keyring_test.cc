@@ -189,7 +189,7 @@ TEST_F(KeyringTest, StandsInForFlags) {
   ASSERT_TRUE(given.ok()) << given.status();
   EXPECT_EQ(given->config.listen_client_urls.front().text, "https://127.0.0.1:1");
   EXPECT_EQ(given->config.client_tls.cert_file, "own.crt");
-  EXPECT_EQ(given->config.client_tls.trusted_ca_file, "");
+  EXPECT_EQ(given->config.client_tls.trusted_ca_file, "x.etcd/fixtures/keyring/etcd-ca.crt");
   EXPECT_EQ(given->config.name, "x");
 }
 

@@ -131,7 +131,9 @@ def raise_file_limit() -> None:
 
 @contextlib.contextmanager
 def all_connections(port: int) -> Iterator[None]:
-    """The neighbour keeps connections open until the server rejects it for their number, which the noise reaches only on a fast machine."""
+    """The neighbour keeps connections open until the server rejects it for their number.
+
+    The noise alone gets that far only on a fast machine."""
     raise_file_limit()
     with contextlib.ExitStack() as kept:
         admin, tls = kept.enter_context(User(port, "admin")), client_tls(alpn="http/1.1")

@@ -41,7 +41,8 @@ class ExtensionAuthentication(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "contain overlapping certificates"):
             self.api.start(*flags)
         self.api.start(*flags, "--requestheader-allowed-names=front")
-        self.assertEqual(self.api.username(certificate=self.api.users.sign("ann", "ann"), headers={"X-Remote-User": "bea"}), "ann")
+        certificate = self.api.users.sign("ann", "ann")
+        self.assertEqual(self.api.username(certificate=certificate, headers={"X-Remote-User": "bea"}), "ann")
 
     def test_new_allowed_names_join_the_published_ones(self):
         proxy = Authority(self.api.directory, "proxy")

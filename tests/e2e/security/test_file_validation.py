@@ -133,7 +133,7 @@ class FileValidation(unittest.TestCase):
 
     def test_encryption(self):
         self.assert_rejected(
-            "encryption-provider-config", ("- configmaps", '- "configmaps', "line 8: while scanning a quoted scalar"),
+            "encryption-provider-config", ("- configmaps", '- "configmaps', "line 7: while scanning a quoted scalar"),
             ("", "  resources: [pods]\n", 'line 9: key "resources" already set'),
             ("", "resource: []\n", 'line 9: the file: unknown field "resource"'),
             ("  - secrets", "\t- secrets", "line 8: found a tab character"))

@@ -124,7 +124,7 @@ class ExecPlugin(UndoTest):
             self.assertIn(error, output)
             self.assertNotIn("hunter2", output)
         self.configure(args="a")
-        self.assertIn("args is not a list", self.restore(status=2))
+        self.assertIn("args has the wrong type: expected a list", self.restore(status=2))
 
 
 if __name__ == "__main__":
