@@ -10,7 +10,7 @@ namespace pintle::server::cli {
 namespace {
 
 std::string SummaryLine(const Command& command) {
-  return absl::StrFormat("  pintle %-17s %s\n", std::string(command.name),
+  return absl::StrFormat("  pintle %-18s  %s\n", std::string(command.name),
                          std::string(command.summary));
 }
 

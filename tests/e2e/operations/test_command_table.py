@@ -19,7 +19,8 @@ from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, ru
 ARGUMENTS = {
     "status": "", "top": "",
     "member add": "", "member replace": "m9", "member remove": "m9", "member sync": "", "member recover": "",
-    "member resume": "", "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
+    "member resume": "", "member start-empty": "",
+    "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
     "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
     "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "", "downgrade": "",
