@@ -269,6 +269,32 @@ TEST(StandingFile, SavesTheLastCommitButNotEachOneOfALightLoad) {
   EXPECT_EQ(file.Load().history.last(), standing.history.last());
 }
 
+TEST(StandingFile, TakesTheDatasAgeFromTheWallClockOnlyAcrossAReboot) {
+  struct MachineClock final : Clock {
+    absl::Time Now() const override { return now; }
+    absl::Time WallTime() const override { return wall; }
+    std::string BootId() const override { return boot; }
+    absl::Time now = kToday;
+    absl::Time wall = kToday;
+    std::string boot = "first";
+  } clock;
+  storage::MemoryFileSystem disk;
+  for (const char* folder : {"/data", "/data/member"}) ASSERT_TRUE(disk.MakeFolder(folder).ok());
+  StoreMailbox mailbox;
+  StandingFile file(disk, "/data", clock, mailbox);
+  Standing standing = Original();
+  standing.data_age = absl::Minutes(1);
+  file.Update(standing);
+  for (const StoreMailbox::WakeUp& wake_up : mailbox.queue().TakeAll()) wake_up.write();
+  clock.now += absl::Minutes(2);
+  clock.wall += absl::Minutes(60);
+  EXPECT_EQ(file.Load().data_age, absl::Minutes(3));
+  clock.boot = "second";
+  EXPECT_EQ(file.Load().data_age, absl::Minutes(61));
+  clock.wall = absl::UnixEpoch();
+  EXPECT_EQ(file.Load().data_age, std::nullopt);
+}
+
 TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
   Hello hello;
   Standing standing = RecoveredAlone();

@@ -39,6 +39,7 @@ class FoundingSimulation final : public ScriptedCluster {
     const Places all = AllPlaces();
     for (const Place place : all) generations_[place] = kOriginal;
     SuperviseLater();
+    if (!waits_for_all_ && random_.Below(5) == 0) return PlayWithoutLastMember();
     StartWithDelays(all);
     PINTLE_RETURN_IF_ERROR(
         Await("the cluster to start", [&] { return AllUp(all) && HasStarted(); }));
@@ -54,12 +55,30 @@ class FoundingSimulation final : public ScriptedCluster {
     Pass(absl::Seconds(15));
     if (kept_.empty()) {
       PINTLE_RETURN_IF_ERROR(AwaitWrites(all));
-      return ReturnDisks();
+      return ReturnDisks(all);
     }
     PINTLE_RETURN_IF_ERROR(CheckOnlyKeptMembersRun());
     const bool may_choose = !yielded_.empty() && kept_.size() < emptied_.size();
     if (may_choose) ++outcome_.faults["refounded"];
-    return may_choose && random_.Below(2) == 0 ? ChooseNewCluster() : ReturnDisks();
+    return may_choose && random_.Below(2) == 0 ? ChooseNewCluster() : ReturnDisks(all);
+  }
+
+  // It first starts when all others have lost their disks. Those still list it as never joined when
+  // they return, as if they were the new side.
+  absl::Status PlayWithoutLastMember() {
+    ++outcome_.faults["founder-never-started"];
+    Places founders = AllPlaces();
+    generations_[founders.back()] = kEmptied;
+    founders.pop_back();
+    StartWithDelays(founders);
+    PINTLE_RETURN_IF_ERROR(AwaitWrites(founders));
+    Pass(absl::Seconds(2));
+    emptied_ = founders;
+    EmptyDisks();
+    StartWithDelays(AllPlaces());
+    PINTLE_RETURN_IF_ERROR(AwaitWrites(AllPlaces()));
+    Pass(absl::Seconds(random_.Below(30)));
+    return ReturnDisks(founders);
   }
 
   // The summary of a history keeps only the last terms, and then has none in common with a new one.
@@ -183,7 +202,7 @@ class FoundingSimulation final : public ScriptedCluster {
     return kept_.size() > emptied_.size() ? AwaitWrites(kept_) : outcome_.violation;
   }
 
-  absl::Status ReturnDisks() {
+  absl::Status ReturnDisks(const Places& original) {
     ++outcome_.faults["disks-return"];
     for (Places places = emptied_; !places.empty();) {
       const Place place = Take(places, 1).front();
@@ -199,7 +218,7 @@ class FoundingSimulation final : public ScriptedCluster {
       Start(place);
       Pass(absl::Milliseconds(random_.Below(6000)));
     }
-    return CheckServes(AllPlaces(), kOriginal);
+    return CheckServes(original, kOriginal);
   }
 
   absl::Status ChooseNewCluster() {

@@ -44,7 +44,8 @@ bool BeganOtherwise(const RestoreOrigin& theirs, const RestoreOrigin& ours) {
 std::string OtherDataDirText(raft::MemberId member) {
   return absl::StrFormat(
       "member %x rejoined with a different data directory and has lost its data; remove it and add "
-      "it again, or replace it (pintle member replace)",
+      "it again, or replace it (pintle member replace). If the other members were started on empty "
+      "disks instead, keep this directory, and start them with their previous disks",
       member.value());
 }
 

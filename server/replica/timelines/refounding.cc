@@ -48,13 +48,21 @@ bool AwaitsMemberOf(const Standing& side, const Standing& other) {
          });
 }
 
+// The lists look the same if the older cluster's third member first started in the newer one.
+bool HasOlderData(const Standing& side, const Standing& other) {
+  return other.data_age && side.data_age.value_or(side.age) > *other.data_age;
+}
+
 bool YieldsAsRefounded(const Standing& side, const Standing& other) {
-  if (!WasFoundedWithout(side, other) || side.RoundAgainst(other) > other.RoundAgainst(side))
+  if (!WasFoundedWithout(side, other) || HasOlderData(side, other) ||
+      side.RoundAgainst(other) > other.RoundAgainst(side))
     return false;
   if (!AwaitsMemberOf(other, side)) return true;
-  // Each was founded without a member of the other, so only their ages tell which data is older. An
-  // age is a lower bound, and must not stop a member that is merely waiting for its peers.
-  return side.in_step && std::tie(side.age, side.member.id) < std::tie(other.age, other.member.id);
+  // Each was founded without a member of the other, so only their ages tell which data is older. A
+  // wrong one must not stop a member that is merely waiting for its peers.
+  if (!side.in_step) return false;
+  if (side.data_age || other.data_age) return side.data_age.has_value();
+  return std::tie(side.age, side.member.id) < std::tie(other.age, other.member.id);
 }
 
 bool YieldsToChoice(const Standing& side, const Standing& other) {
@@ -90,9 +98,10 @@ bool WasFoundedWithout(const Standing& side, const Standing& other) {
     return false;
   const Listed* place = ListedInPlaceOf(side, OwnEntryOf(other));
   if (place == nullptr) {
-    // The earlier cluster has grown from the same initial members, as kubeadm's do.
-    return side.timeline.id == other.timeline.id && ListsOtherDataDir(other, side) &&
-           std::ranges::all_of(side.listed, &Listed::is_founder);
+    // The earlier cluster has grown from the same single member, as kubeadm's do. A larger cluster
+    // has been founded by all of its initial members, which no leftover member may stop.
+    return side.listed.size() == 1 && side.timeline.id == other.timeline.id &&
+           ListsOtherDataDir(other, side);
   }
   if (!HasNeverJoined(*place)) return false;
   const bool has_same_id = side.cluster_id == other.cluster_id;

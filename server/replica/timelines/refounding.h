@@ -29,7 +29,7 @@ bool IsRefounding(const Standing& a, const Standing& b);
 bool ListsOtherDataDir(const Standing& side, const Standing& other);
 
 // For two standings of which IsRefounding holds. The side that was founded without the other
-// yields, unless `pintle member resume` has chosen it.
+// yields, unless its data is the older, or `pintle member resume` has chosen it.
 Verdict JudgeRefounding(const Standing& own, const Standing& other);
 
 }  // namespace pintle::server::replica

@@ -160,6 +160,7 @@ std::string EncodeStanding(const Standing& standing) {
   base::AppendMessageField(out, 17, EncodeHistory(standing.history));
   for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i)
     base::AppendMessageField(out, 18, EncodeListed(standing.listed[i]));
+  if (standing.data_age) base::AppendVarintField(out, 19, 1 + MillisOf(*standing.data_age));
   return out;
 }
 
@@ -191,6 +192,7 @@ bool DecodeStanding(std::string_view bytes, Standing& standing) {
     if (field.number == 18 && standing.listed.size() < kMaxStandingVoters &&
         !DecodeListed(field.bytes, standing.listed.emplace_back()))
       return false;
+    if (field.number == 19 && number > 0) standing.data_age = absl::Milliseconds(number - 1);
   }
   standing.checks_verdicts = (flags & kChecksVerdicts) != 0;
   if (!standing.checks_verdicts) standing.age = run.length;

@@ -53,6 +53,9 @@ struct Standing {
   History history{};
   bool checks_verdicts = true;   // release 1.1.0 obeys any, and sends none of the three above
   std::vector<Listed> listed{};  // release 1.2.0 sends none
+  // Since the member started without data. Unlike `age`, it includes the time around reboots.
+  // nullopt: an earlier release or another program has created the data, or a clock has gone back.
+  std::optional<absl::Duration> data_age{};
 
   bool IsApartFrom(const Standing& other) const;
   uint64_t RoundAgainst(const Standing& other) const {

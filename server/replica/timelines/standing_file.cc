@@ -36,8 +36,15 @@ Standing StandingFile::Load() {
   if (!storage::IsIntact(text) || lines.size() < 3 || !ParseStandingLine(lines[0], standing) ||
       !absl::SimpleAtoi(lines[2], &written_ms))
     return {};
-  if (!lines[1].empty() && lines[1] == clock_.BootId())
-    standing.age += std::max(clock_.Now() - absl::FromUnixMillis(written_ms), absl::ZeroDuration());
+  absl::Duration since = -absl::InfiniteDuration();
+  if (!lines[1].empty() && lines[1] == clock_.BootId()) {
+    since = clock_.Now() - absl::FromUnixMillis(written_ms);
+    standing.age += std::max(since, absl::ZeroDuration());
+  } else if (lines.size() > 3 && absl::SimpleAtoi(lines[3], &written_ms)) {
+    since = clock_.WallTime() - absl::FromUnixMillis(written_ms);
+  }
+  if (since < absl::ZeroDuration()) standing.data_age.reset();
+  if (standing.data_age) *standing.data_age += since;
   return saved_ = standing;
 }
 
@@ -62,9 +69,10 @@ void StandingFile::Update(const Standing& standing) {
   is_writing_ = true;
   saved_ = standing;
   saved_at_ = std::clamp(saved_at_ + kBusySaveInterval, now, now + kMaxSavesAhead);
-  mailbox_.Post([this, line = StandingLine(standing), now] {
+  mailbox_.Post([this, line = StandingLine(standing), now, wall_time = clock_.WallTime()] {
     const std::string text =
-        absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n");
+        absl::StrCat(line, "\n", clock_.BootId(), "\n", absl::ToUnixMillis(now), "\n",
+                     absl::ToUnixMillis(wall_time), "\n");
     const absl::Status written = storage::WriteDurably(files_, path_, storage::WithChecksum(text));
     if (!has_failed_.exchange(!written.ok()) && !written.ok())
       base::LogWarning("cannot write {}: {}", path_, written.ToString());

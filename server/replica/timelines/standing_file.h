@@ -22,7 +22,7 @@ class StandingFile {
                StoreMailbox& mailbox);
 
   // Empty if the file is missing or corrupt. The age includes the time since the file was written,
-  // unless the machine has rebooted.
+  // unless the machine has rebooted. The data's age then takes that time from the wall clock.
   Standing Load();
   // Every tick. Writes in the background if something has changed, and so never when idle.
   void Update(const Standing& standing);

@@ -34,7 +34,11 @@ HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& ot
     return {.text =
                 both + " are on different timelines, and both keep serving as separate clusters"};
   if (IsRefounding(own, other))
-    return {.text = both + " belong to clusters that were founded separately"};
+    return {
+        .text =
+            both +
+            " belong to clusters that were founded separately. Run `pintle member add` on each "
+            "member of the one that you give up; it saves that member's writes as a backup first"};
   if (own.timeline.id == other.timeline.id) {
     if (ListsOtherDataDir(own, other))
       return {Refusal::kOtherDataDir, OtherDataDirText(raft::MemberId(other.member.id))};
@@ -69,6 +73,8 @@ absl::Status TimelineKeeper::Start() {
   history_ = saved.history;
   noted_id_ = saved.timeline.id;
   began_by_ = Now() - saved.age;
+  if (saved.data_age) data_began_ = Now() - *saved.data_age;
+  if (deps_.data_dir.created()) data_began_ = Now();
   apart_ = saved.apart;
   if (Id() != 0 || noted_id_ != 0) was_member_at_ = Now();
   if (!meeting) return absl::OkStatus();
@@ -149,6 +155,8 @@ Standing TimelineKeeper::StandingLocked() const {
   for (const raft::MemberId voter : deps_.cluster.voters()) own.voters.push_back(voter.value());
   if (own.is_complete) own.listed = SummaryOf(*deps_.cluster.list(), options.founders);
   const absl::Time now = Now();
+  // A restore or a recovery continues older data.
+  if (data_began_ && own.timeline.kind == Timeline::Kind::kFirst) own.data_age = now - *data_began_;
   own.is_settled =
       (own.in_step && (own.is_alone || !heard_.empty())) || now - id_known_at_ >= grace();
   if (now - last_served_ <= ServingRun::kMaxPause)

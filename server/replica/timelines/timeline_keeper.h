@@ -96,6 +96,7 @@ class TimelineKeeper {
   mutable uint64_t noted_id_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable absl::Time began_by_ ABSL_GUARDED_BY(mutex_);
   mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for Standing::data_age
   History history_ ABSL_GUARDED_BY(mutex_);
   std::map<uint64_t, absl::Time> heard_ ABSL_GUARDED_BY(mutex_);  // listed peers of this history
   // When it was last in step, or started with data.
