@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstring>
 #include <ctime>
@@ -115,9 +116,9 @@ int Serve(Config config, const ServeHooks& hooks) {
       [&end](replica::Refusal refusal, const std::string& why) { end.Note(refusal, why); },
       [&signals, &number](absl::Duration limit) {
         const timespec time = absl::ToTimespec(limit);
-        const int taken = sigtimedwait(&signals, nullptr, &time);
-        if (taken > 0) number = taken;
-        return taken <= 0;
+        // An earlier wait may have taken the signal, and ended only one attempt with it.
+        if (number == 0) number = std::max(sigtimedwait(&signals, nullptr, &time), 0);
+        return number == 0;
       });
   if (number != 0) return EndBySignal(number, signals);
   if (!server.ok()) return LogFailure("failed to start", server.status());

@@ -35,6 +35,7 @@ restore:
   at: ""                 # required for an archive and several replicas: a revision or an RFC 3339 time, from `pintle archive list`
   series: ""             # if the archive holds several clusters
   allowUnencrypted: false  # read an archive without a key, although archive.keySecret is set
+  acceptDataLoss: false  # restore although this state has been restored before, and the archive has later writes
 
 extraVolumes: []         # example: [{name: backups, persistentVolumeClaim: {claimName: etcd-backups}}]
 extraVolumeMounts: []    # example: [{name: backups, mountPath: /backups}]

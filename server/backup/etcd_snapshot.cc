@@ -87,10 +87,14 @@ absl::StatusOr<SnapshotStatus> StatusOf(const EtcdSnapshot& snapshot, const Prog
           ++status.total_keys;
           seen_bytes += key.size() + value.size();
           progress("reading", seen_bytes, status.total_bytes);
-          if (name != kKeyBucket) return absl::OkStatus();
-          const std::optional<kv::RecordId> id = ParseEtcdRecordKey(key);
-          if (!id) return absl::DataLossError("bucket \"key\" contains an invalid revision");
-          status.revision = id->revision.main;
+          const bool is_record = name == kKeyBucket;
+          if (!is_record && (name != kMetaBucket || key != kScheduledCompactionName))
+            return absl::OkStatus();
+          const std::optional<kv::RecordId> id = ParseEtcdRecordKey(is_record ? key : value);
+          if (!id && is_record)
+            return absl::DataLossError("bucket \"key\" contains an invalid revision");
+          if (is_record) status.revision = id->revision.main;
+          if (id) status.store_revision = std::max(status.store_revision, id->revision.main);
           return absl::OkStatus();
         }));
   }

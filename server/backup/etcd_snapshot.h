@@ -44,9 +44,10 @@ class EtcdSnapshot {
 
 // What `etcdctl snapshot status` says of it.
 struct SnapshotStatus {
-  uint32_t hash = 0;  // CRC-32C over the names of all buckets, and all they hold
-  int64_t revision = 0;
-  int64_t total_keys = 0;  // of all buckets
+  uint32_t hash = 0;           // CRC-32C over the names of all buckets, and all they hold
+  int64_t revision = 0;        // of the last record, as etcdutl shows it
+  int64_t store_revision = 1;  // also after a compaction of that record, or a raise
+  int64_t total_keys = 0;      // of all buckets
   uint64_t total_bytes = 0;
 };
 absl::StatusOr<SnapshotStatus> StatusOf(const EtcdSnapshot& snapshot, const Progress& progress);

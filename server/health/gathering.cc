@@ -25,7 +25,8 @@ absl::Status NoResponse(const PeerResponses& responses, uint64_t cluster_id) {
   return base::WithAdvice(
       absl::UnavailableError(text),
       "Start the members. If they run, check the network and the addresses, and that this "
-      "machine has their keyring or certificates.");
+      "machine has their keyring or certificates. A member with an empty data directory may be "
+      "waiting; its log says for what.");
 }
 
 // A member is known by its ID and its data. Only one that does not tell them is known by its URL.

@@ -149,8 +149,7 @@ bool WouldFoundCluster(const Config& config) {
          !files->Exists(config.data_dir + storage::kStorePointerPath);
 }
 
-absl::StatusOr<std::unique_ptr<replica::FounderPort>> AwaitFounding(
-    const Config& config, const FoundingOptions& options) {
+absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const FoundingOptions& options) {
   PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
   const Membership membership = InitialMembership(config);
   const replica::Founder self{membership.cluster_id, membership.self, options.restores};
@@ -168,13 +167,13 @@ absl::StatusOr<std::unique_ptr<replica::FounderPort>> AwaitFounding(
     const absl::StatusOr<replica::Founding> founding = DecideFounding(self, responses);
     if (absl::IsFailedPrecondition(founding.status())) return founding.status();
     // The archive of a cluster that is running is no reason to keep one of its members out.
-    const bool may_start =
-        founding.ok() && (obstacle.empty() || *founding == replica::Founding::kLateFounder);
+    const bool is_late = founding.ok() && *founding == replica::Founding::kLateFounder;
+    const bool may_start = is_late || (founding.ok() && obstacle.empty());
     // The checks of this start have not seen those files, which may also be incomplete.
     if (!WouldFoundCluster(config))
       return absl::AbortedError(config.data_dir +
                                 " has got data meanwhile: start the member again");
-    if (may_start || IsEmptyStartRequested(config)) return port;
+    if (may_start || IsEmptyStartRequested(config)) return FoundingPermit{std::move(port), is_late};
     log.Waiting(obstacle.empty() ? std::string(founding.status().message()) : obstacle);
     if (!options.wait(log.pause()))
       return absl::CancelledError("interrupted while waiting to found a cluster");
@@ -183,7 +182,8 @@ absl::StatusOr<std::unique_ptr<replica::FounderPort>> AwaitFounding(
 
 absl::Status GuardFounding(const Config& config, bool is_unattended,
                            const FoundingOptions& options) {
-  if ((is_unattended || !config.keyring.empty()) && WouldFoundCluster(config)) {
+  const bool is_forced = config.force_new_cluster && config.accept_data_loss;
+  if ((is_unattended || !config.keyring.empty()) && !is_forced && WouldFoundCluster(config)) {
     PINTLE_RETURN_IF_ERROR(TryListening(config));
     PINTLE_RETURN_IF_ERROR(AwaitFounding(config, options).status());
   }

@@ -26,10 +26,14 @@ struct FoundingOptions {
 // The member has no data, and its settings make it an initial member.
 bool WouldFoundCluster(const Config& config);
 
-// Returns the peer port, which tells the others that this member has no data; null if there are no
-// others. FAILED_PRECONDITION: the cluster exists, and does not expect a member without data.
-absl::StatusOr<std::unique_ptr<replica::FounderPort>> AwaitFounding(const Config& config,
-                                                                    const FoundingOptions& options);
+struct FoundingPermit {
+  // It tells the others that this member has no data. Null if there are no others.
+  std::unique_ptr<replica::FounderPort> port;
+  bool is_late = false;  // the others have founded the cluster already
+};
+
+// FAILED_PRECONDITION: the cluster exists, and does not expect a member without data.
+absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const FoundingOptions& options);
 
 // Before every start. With etcd's flags alone, a majority founds a cluster at once, as installers
 // expect; a member with a keyring, or an unattended one, first awaits the founding.

@@ -1,5 +1,6 @@
 #include "server/startup/membership.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -70,8 +71,11 @@ absl::StatusOr<Membership> MembershipOf(const Config& config,
   }
   Membership flags = InitialMembership(config);
   const bool same = identity->cluster_id == flags.cluster_id;
-  // Another member's data-dir is refused by DataDir::Claim.
-  if (same && !existing && flags.self != 0) return flags;
+  // Another initial member's data-dir is refused by DataDir::Claim. A member that has replaced
+  // itself under `member run` has a new ID, but still its first settings.
+  const bool is_initial =
+      std::ranges::count(flags.members, identity->member_id, &replica::ClusterMember::id) > 0;
+  if (same && is_initial && !existing && flags.self != 0) return flags;
   if (!same && config.initial_cluster_given && !existing && !config.force_new_cluster) {
     base::LogWarning(
         "the data directory {} belongs to member {:x} of cluster {:x}; ignoring --initial-cluster "

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -62,10 +63,14 @@ TEST(DecideFounding, RejectsAMemberThatTheClusterDoesNotExpect) {
 
 TEST(DecideFounding, AdmitsALateMemberOnlyIfTheEmptyOnesAreAMinority) {
   const std::string none(kNoDataResponse);
-  EXPECT_EQ(DecideAfter(absl::UnavailableError("down"),
-                        ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}})))
-                .value(),
-            Founding::kLateFounder);
+  const std::string started = ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}));
+  EXPECT_EQ(DecideAfter(started, started).value(), Founding::kLateFounder);
+  for (const bool restores : {false, true}) {
+    EXPECT_TRUE(absl::IsUnavailable(
+        DecideAfter(absl::UnavailableError("down"), started, restores).status()))
+        << "that list may be outdated";
+    EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, started, restores).status()));
+  }
   const std::string restored = ResponseWith(ListWith({{1, 0}, {2, 0}, {3, 0}}));
   EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, restored).status()));
   EXPECT_EQ(DecideAfter(none, restored, /*restores=*/true).value(), Founding::kNewCluster);
@@ -113,6 +118,24 @@ TEST(Refounding, StopsALoneFounderWhoseEarlierClusterHasGrown) {
   EXPECT_EQ(Judge(StandingIn(ListWith({{1, 21}}), 1, true), older, {}), Verdict::kOwnYields);
 }
 
+TEST(Refounding, NeverStopsTheOlderData) {
+  Standing lone = StandingIn(ListWith({{1, 11}}), 1, true);
+  Standing grown = StandingIn(ListWith({{1, 21}, {14, 14}}), 14, false);
+  Standing pair = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 0}}), 1, true);
+  Standing complete = StandingIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 3, false);
+  for (auto [older, newer] : {std::pair(lone, grown), std::pair(pair, complete)}) {
+    older.data_age = absl::Hours(1);
+    newer.data_age = absl::Minutes(1);
+    EXPECT_EQ(Judge(older, newer, {}), Verdict::kUndecided);
+    EXPECT_EQ(Judge(newer, older, {}), Verdict::kUndecided);
+  }
+}
+
+TEST(Refounding, LetsNoLeftoverMemberStopAClusterOfAllInitialMembers) {
+  const Standing leftover = StandingIn(ListWith({{1, 11}, {2, 12}, {3, 13}, {14, 14}}), 14, false);
+  EXPECT_FALSE(IsRefounding(StandingIn(ListWith({{1, 21}, {2, 22}, {3, 23}}), 1, true), leftover));
+}
+
 TEST(Refounding, IsNotSeenWithinOneClusterOrBetweenStrangers) {
   const Standing serving = Refounded();
   const std::vector<Standing> others = {
@@ -140,6 +163,15 @@ TEST(Refounding, NeverStopsAMemberWithoutAQuorumIfEachSideLacksAMember) {
   fresh.age = absl::Hours(2);
   EXPECT_EQ(Judge(fresh, older, {}), Verdict::kUndecided);
   EXPECT_EQ(Judge(older, fresh, {}), Verdict::kUndecided);
+
+  // The timeline's age lacks the time during which the older member was down.
+  fresh.data_age = absl::Hours(2);
+  older.in_step = true;
+  for (const auto data_age : {std::optional(absl::Hours(3)), std::optional<absl::Duration>()}) {
+    older.data_age = data_age;
+    EXPECT_EQ(Judge(fresh, older, {}), Verdict::kOwnYields);
+    EXPECT_EQ(Judge(older, fresh, {}), Verdict::kOtherYields);
+  }
 }
 
 TEST(Refounding, FollowsTheOperatorsLatestChoice) {

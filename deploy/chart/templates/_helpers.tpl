@@ -116,6 +116,7 @@ volumeMounts:
 {{- fail "restore.at must be a revision or a time, so that all members restore the same state" }}
 {{- end }}
 {{- if $restore.allowUnencrypted }}{{ $command = append $command "--allow-unencrypted" }}{{ end }}
+{{- if $restore.acceptDataLoss }}{{ $command = append $command "--accept-data-loss" }}{{ end }}
 {{- with $restore.at }}
 {{- $command = append $command (printf "--at=%s" (ternary . (toJson .) (kindIs "string" .))) }}
 {{- end }}

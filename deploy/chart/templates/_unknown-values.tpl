@@ -4,7 +4,7 @@
   "image" (list "repository" "tag" "downgradeFrom" "pullPolicy" "pullSecrets")
   "storage" (list "size" "className")
   "archive" (list "url" "retention" "credentialsSecret" "keySecret")
-  "restore" (list "from" "at" "series" "allowUnencrypted")
+  "restore" (list "from" "at" "series" "allowUnencrypted" "acceptDataLoss")
   "podMonitor" (list "enabled" "interval" "labels")
   "networkPolicy" (list "enabled" "clients" "monitoring")
   "resources" (list "requests" "limits" "claims") }}

@@ -15,9 +15,16 @@
 
 namespace pintle::server::archive {
 
+struct TimelinePoint {
+  uint64_t timeline = 0;
+  int64_t revision = 0;
+};
+
 // The name of a series that is not known to be another cluster's; nullopt: there is none. An error:
-// the location cannot be listed, or a series cannot be read.
-absl::StatusOr<std::optional<std::string>> FindOwnSeries(const ArchiveFiles& files,
-                                                         const std::vector<uint64_t>& settings_ids);
+// the location cannot be listed, or a series cannot be read. With `begun_at`, only a series counts
+// that has gone on from a restore of that state.
+absl::StatusOr<std::optional<std::string>> FindOwnSeries(
+    const ArchiveFiles& files, const std::vector<uint64_t>& settings_ids,
+    const std::optional<TimelinePoint>& begun_at = {});
 
 }  // namespace pintle::server::archive

@@ -3,13 +3,19 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/own_series.h"
+#include "server/backup/origin.h"
+#include "server/backup/status_text.h"
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/startup/api_options.h"
+#include "server/startup/archiving.h"
 #include "server/startup/founding.h"
 #include "server/startup/tls_policies.h"
 
@@ -40,11 +46,41 @@ absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation
     absl::SleepFor(pause);
     return true;
   };
-  auto port = AwaitFounding(config, {.peer_tls = tls.peers, .wait = sleep, .restores = true});
+  auto permit = AwaitFounding(config, {.peer_tls = tls.peers, .wait = sleep, .restores = true});
   std::signal(SIGTERM, handler);
-  if (absl::IsFailedPrecondition(port.status())) return NewMemberCheck{};
-  PINTLE_RETURN_IF_ERROR(port.status());
-  return NewMemberCheck{.is_new = true, .port = *std::move(port)};
+  if (absl::IsFailedPrecondition(permit.status())) return NewMemberCheck{};
+  PINTLE_RETURN_IF_ERROR(permit.status());
+  return NewMemberCheck{
+      .is_new = true, .founds_cluster = !permit->is_late, .port = std::move(permit->port)};
+}
+
+absl::Status CheckRestoreIsFirst(const Installation& installation, const RestoreRequest& request) {
+  PINTLE_ASSIGN_OR_RETURN(const Archiving archiving,
+                          PrepareArchiving(installation.config, installation.launch.environment));
+  if (archiving.files == nullptr) return absl::OkStatus();
+  const auto files = storage::MakePosixFileSystem();
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
+  PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
+  // etcd's backups name no timeline, and are older than any series of this cluster.
+  std::optional<archive::TimelinePoint> state;
+  if (origin) {
+    PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                            backup::StatusOf(*snapshot, request.progress));
+    state = {origin->timeline.id, status.store_revision};
+  }
+  const auto series =
+      archive::FindOwnSeries(*archiving.files, SettingsIdsOf(installation.config), state);
+  if (!series.ok()) {
+    return RefuseLosses(
+        {{absl::StrCat("the archive may have later writes of this cluster, but cannot be read: ",
+                       series.status().message()),
+          "Create its bucket, or mount its directory."}});
+  }
+  if (!*series) return absl::OkStatus();
+  return RefuseLosses({{absl::StrCat("the archive has later writes of this cluster than ",
+                                     request.name, ", in the series ", **series),
+                        "To keep them, restore the last revision that `pintle archive list` shows "
+                        "for that series."}});
 }
 
 }  // namespace pintle::server::cli

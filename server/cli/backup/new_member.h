@@ -5,12 +5,14 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/host/installation.h"
+#include "server/cli/member/procedures.h"
 #include "server/replica/peers/founder_port.h"
 
 namespace pintle::server::cli {
 
 struct NewMemberCheck {
   bool is_new = false;
+  bool founds_cluster = false;  // it has waited for the others, and none of them runs
   // While it exists, it tells the other initial members that they may restore too. May be null.
   std::unique_ptr<replica::FounderPort> port{};
 };
@@ -19,5 +21,9 @@ struct NewMemberCheck {
 // `waits_for_members`, this blocks until every other initial member has responded.
 absl::StatusOr<NewMemberCheck> CheckIsNewMember(const Installation& installation,
                                                 bool waits_for_members);
+
+// A restore that stays in a deployment's settings runs again once all volumes are lost. Fails if
+// the member's archive has gone on from an earlier restore of that backup, or cannot be read.
+absl::Status CheckRestoreIsFirst(const Installation& installation, const RestoreRequest& request);
 
 }  // namespace pintle::server::cli

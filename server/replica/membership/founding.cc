@@ -52,7 +52,8 @@ bool MajorityHasStarted(const MemberList& list, const std::vector<FounderRespons
 
 absl::StatusOr<Founding> DecideFounding(const Founder& self,
                                         const std::vector<FounderResponse>& others) {
-  bool is_late = false;
+  bool has_started = false;
+  size_t lists = 0;
   std::vector<std::string> undecided;
   for (const FounderResponse& other : others) {
     JoinFacts facts;
@@ -61,14 +62,18 @@ absl::StatusOr<Founding> DecideFounding(const Founder& self,
                                        std::string(other.body.status().message()), ")"));
     } else if (DecodeJoinFacts(*other.body, facts)) {
       PINTLE_RETURN_IF_ERROR(CheckFounderIsExpected(self, other.name, facts));
-      is_late = is_late || MajorityHasStarted(facts.list, others);
-      if (!self.restores)
-        undecided.push_back(other.name + " has data, of a cluster that has not started yet");
+      has_started = has_started || MajorityHasStarted(facts.list, others);
+      ++lists;
+      if (!self.restores) undecided.push_back(other.name + " has data, but too few others do");
     } else if (*other.body != kNoDataResponse) {
-      undecided.push_back(other.name + " may have data or an archive; see its log");
+      undecided.push_back(other.name +
+                          " may have data or an archive, or runs release 1.2.0; see its log");
     }
   }
-  if (is_late) return Founding::kLateFounder;
+  // One list may be outdated. If this member has joined before, one of any majority has seen that.
+  if (has_started && 2 * lists > others.size() + 1) return Founding::kLateFounder;
+  if (has_started && undecided.empty())
+    undecided.emplace_back("the cluster has started, but too few of its members have data");
   if (undecided.empty()) return Founding::kNewCluster;
   return absl::UnavailableError(absl::StrJoin(undecided, "; "));
 }

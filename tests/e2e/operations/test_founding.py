@@ -1,13 +1,16 @@
 """An empty data directory is not a new cluster: who may found one, and what happens when older data turns up."""
 
 import os
+import re
 import shutil
+import signal
+import socket
 import unittest
 from pathlib import Path
 
 from tests.lib import http1
 from tests.lib.cluster import EtcdCluster
-from tests.lib.deadline import wait_for
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.processes import BINARY, Process, free_ports, main, pintle, temporary_directory
 
 WAITING = "waiting to found a cluster"
@@ -91,6 +94,18 @@ class AllMembers(FoundingTest):
         self.make(command=("member", "run"))
         self.check_two_emptied_members()
 
+    def test_an_unattended_member_that_has_replaced_itself_restarts_with_its_first_settings(self):
+        cluster = self.make(command=("member", "run"))
+        self.start_with_a_write()
+        self.take_disks(2)
+        for i in (0, 1):
+            cluster.start_member(i)
+        cluster.wait_ready(0)
+        for _ in ("as a replacement", "after a restart"):
+            cluster.start_member(2)
+            self.assert_has(2, old=b"1")
+            cluster.members[2].stop()
+
     def test_a_majority_starts_on_purpose_and_the_third_joins_later(self):
         cluster = self.make(secure=True, extra=["--archive=" + temporary_directory(self.addCleanup)])
         cluster.start_member(0)
@@ -103,6 +118,15 @@ class AllMembers(FoundingTest):
         cluster.gateway().put("new", "2")
         cluster.start_member(2)
         self.assert_has(2, new=b"2")
+
+    def test_a_signal_ends_the_wait_while_a_member_is_being_asked(self):
+        cluster = self.make(secure=True)
+        with socket.create_server(("127.0.0.1", int(cluster.peer_url(1).rpartition(":")[2]))) as silent:
+            silent.settimeout(DEADLINE)
+            cluster.start_member(0)
+            with silent.accept()[0]:
+                cluster.members[0].stop()
+        self.assertNotEqual(cluster.members[0].child.returncode, -signal.SIGKILL)
 
     def test_a_waiting_member_does_not_start_on_data_that_appears(self):
         cluster = self.make(secure=True)
@@ -146,7 +170,8 @@ class UnattendedRestore(FoundingTest):
             for i in [i for i, process in restoring.items() if process.pid() is None]:
                 self.assert_ends_with(restoring.pop(i), "are all restored")
                 cluster.start_member(i)
-        self.assert_has(2, old=b"1")
+        for i in range(3):
+            self.assert_has(i, old=b"1")
         cluster.gateway().put("new", "2")
         self.assert_has(2, new=b"2")
         cluster.stop()
@@ -160,6 +185,26 @@ class UnattendedRestore(FoundingTest):
             self.assert_ends_with(process, "is not new")
         self.return_disks(0)
         self.assert_has(0, new=b"2")
+
+    def test_a_backup_is_not_restored_a_second_time_beside_the_archive(self):
+        archive = temporary_directory(self.addCleanup)
+        cluster = self.make(1, secure=True, extra=["--archive=" + archive])
+        self.backup = str(self.directory / "backup.db")
+        cluster.start()
+        self.command(0, "snapshot", "save", self.backup)
+        cluster.gateway().put("unwanted", "1")
+        cluster.stop()
+        shutil.rmtree(cluster.data_dir(0))
+        self.assert_ends_with(self.restore(0), "Start the member")
+        cluster.start()
+        wait_for("its base", lambda: re.search(r"archived a base of revision \d{9}", cluster.members[0].log()))
+        cluster.gateway().put("later", "2")
+        cluster.stop()
+        shutil.rmtree(cluster.data_dir(0))
+        again = ("snapshot", "restore", self.backup, "--if-new", "--wait-for-members")
+        self.assertRegex(self.command(0, *again, check=False), "(?s)the archive has later writes.*--accept-data-loss")
+        self.assertFalse(os.path.exists(cluster.data_dir(0) + "/member"))
+        self.command(0, *again, "--accept-data-loss")
 
 
 class BesideAnArchive(FoundingTest):

@@ -181,7 +181,7 @@ class KeyringDataTest(ServerTest):
         self.start("data", "--keyring=" + self.path("grown/m1.keyring"))
 
     def test_shrunken_cluster_starts(self):
-        self.start("data", self.keyring, "--force-new-cluster").stop()
+        self.start("data", self.keyring, "--force-new-cluster", "--accept-data-loss").stop()
         self.start("data", self.keyring)
 
 
