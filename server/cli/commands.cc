@@ -32,7 +32,7 @@ constexpr Command kCommands[] = {
      "Make this machine a member", "m4=10.0.0.4", "First copy /etc/pintle from any member."},
     {"member replace", MemberJoinCommand, kMembership | kMayBeStopped | kLogsIn,
      "Make this machine a member in place of a lost one", "m3 m4=10.0.0.4"},
-    {"member remove", MemberRemoveCommand, kMembership | kByKeyring | kLogsIn,
+    {"member remove", MemberRemoveCommand, kMembership | kByKeyring | kLogsIn | kMayLoseData,
      "Remove a member from the cluster", "m3"},
     {"member sync", MemberSyncCommand, kMembership | kByKeyring,
      "Write the cluster's member list into this machine's keyring"},
@@ -77,7 +77,8 @@ constexpr Command kCommands[] = {
     {.summary = "Backup and repair commands"},
     {"snapshot", nullptr, 0, "Save, inspect and restore backups", "",
      "etcdctl and etcdutl read the same format."},
-    {"snapshot save", SnapshotSaveCommand, kOnCluster | kAsClient | kMakesChanges | kBadInputFails,
+    {"snapshot save", SnapshotSaveCommand,
+     kOnCluster | kAsClient | kMakesChanges | kBadInputFails | kMayLoseData,
      "Save a member's snapshot to a file", "backup.db",
      "If ETCDCTL_ENDPOINTS names one member, it is the default for --endpoint."},
     {"snapshot status", SnapshotStatusCommand, kBadInputFails,
@@ -108,7 +109,7 @@ constexpr Command kCommands[] = {
      "namespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
      "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
      "interruption. KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
-    {"salvage", SalvageCommand, kOnFiles,
+    {"salvage", SalvageCommand, kOnFiles | kMayLoseData,
      "Write a backup of a stopped member whose files are damaged", "new.db --from last-night.db",
      "It takes unreadable records from the member's archive and from --from, and lists what stays\n"
      "lost. It changes none of the member's files, and copies the store to TMPDIR or /var/tmp.",

@@ -79,7 +79,8 @@ void CompareSettings(const Survey& survey, std::vector<Finding>& found) {
     }
     if (details->forces_new_cluster) {
       found.push_back(Warning("settings", report.label() + " was started with force-new-cluster",
-                              "Remove the setting: a later restart could drop all other members."));
+                              "Remove the setting: it would apply again after a restore, or to an "
+                              "empty data directory."));
     }
   }
   for (const auto& [name, groups] : settings) {

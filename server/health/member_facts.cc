@@ -29,6 +29,7 @@ json DetailsJson(const Details& details) {
                  {"corrupt", details.damage.is_corrupt},
                  {"applyWaits", details.damage.apply_waits},
                  {"wantsArchive", details.wants_archive},
+                 {"authRevision", details.auth_revision},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
                  {"dataAgeSeconds", absl::ToInt64Seconds(details.data_age)},
                  {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
@@ -106,6 +107,7 @@ Details ParseDetails(const json& object) {
   ReadField(object, "unknownKeys", details.damage.has_unknown_keys);
   ReadField(object, "corrupt", details.damage.is_corrupt);
   ReadField(object, "applyWaits", details.damage.apply_waits);
+  ReadField(object, "authRevision", details.auth_revision);
   ReadField(object, "uptimeSeconds", details.uptime);
   ReadField(object, "dataAgeSeconds", details.data_age);
   ReadField(object, "checkIntervalSeconds", details.check_interval);

@@ -57,6 +57,8 @@ struct Details {
   std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
   std::map<uint64_t, std::vector<std::string>> clones{};  // by peer: their source addresses
 
+  uint64_t auth_revision = 0;  // 0: a release up to 1.2.0
+
   // Ages, because the members' clocks may differ.
   absl::Duration uptime{};
   absl::Duration data_age{};        // of its data directory; 0: a release up to 1.2.0

@@ -36,6 +36,7 @@ MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
                     .disk_full = member.disk_is_full(),
                     .details = std::move(details)};
   const std::shared_ptr<const kv::ReadView> view = member.view();
+  facts.details->auth_revision = view->auth().revision();
   for (const kv::Alarm& alarm : view->Alarms())
     facts.alarms.try_emplace(std::string(kv::NameOf(alarm.type)), alarm.member_id);
   return facts;

@@ -1,9 +1,11 @@
 #include "server/archive/reader/lead.h"
 
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "kv/auth/auth_record.h"
 #include "server/archive/format/lineage.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/catalog.h"
@@ -12,8 +14,8 @@ namespace pintle::server::archive {
 namespace {
 
 // Without listing the whole series, which may be another cluster's. nullopt: it has no base.
-absl::StatusOr<std::optional<Origin>> RecentOrigin(const ArchiveFiles& files,
-                                                   const std::string& series) {
+absl::StatusOr<std::optional<Contents>> RecentContents(const ArchiveFiles& files,
+                                                       const std::string& series) {
   PINTLE_ASSIGN_OR_RETURN(ListedFiles listed, ListBases(files.bucket(), series));
   if (listed.files.empty()) return std::nullopt;
   PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> segment,
@@ -22,7 +24,7 @@ absl::StatusOr<std::optional<Origin>> RecentOrigin(const ArchiveFiles& files,
   absl::Status failure;
   for (; !listed.files.empty(); listed.files.pop_back()) {
     absl::StatusOr<Contents> contents = files.Read(PathOf(series, listed.files.back()));
-    if (contents.ok()) return std::move(contents->origin);
+    if (contents.ok()) return *std::move(contents);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
     failure.Update(contents.status());
   }
@@ -34,9 +36,11 @@ absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
                                                  const std::string& series,
                                                  const Survivor& survivor) {
   const replica::Timeline::Ancestor& own = survivor.lineage.front();
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<Origin> origin, RecentOrigin(files, series));
-  if (!origin || !origin->SharesDataWith({.data_dirs = survivor.data_dirs}) ||
-      (origin->timeline.id != own.id && !DescendsFrom(*origin, own.id)))
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<Contents> recent, RecentContents(files, series));
+  if (!recent) return std::nullopt;
+  const Origin& origin = recent->origin;
+  if (!origin.SharesDataWith({.data_dirs = survivor.data_dirs}) ||
+      (origin.timeline.id != own.id && !DescendsFrom(origin, own.id)))
     return std::nullopt;
   PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, series));
   PINTLE_RETURN_IF_ERROR(catalog.rest());
@@ -45,16 +49,19 @@ absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
   const std::vector<replica::Timeline::Ancestor> kept = {
       {own.id, own.first_revision, own.last_revision}};
   Lead lead{series, PointOf(end), own.last_revision,
-            WritesOnlyIn(origin->timeline.LineageAt(end.last), kept)};
+            WritesOnlyIn(origin.timeline.LineageAt(end.last), kept)};
   const int64_t last = catalog.series().last_file().last;
-  if (WritesOnlyIn(origin->timeline.LineageAt(last), kept).writes > lead.count.writes)
+  if (WritesOnlyIn(origin.timeline.LineageAt(last), kept).writes > lead.count.writes)
     lead.unrestorable_revision = last;
+  const uint64_t auth_revision =
+      kv::auth::ParseSwitch(recent->auth).value_or(kv::auth::AuthSwitch()).revision;
+  lead.has_later_users = survivor.auth_revision != 0 && auth_revision > survivor.auth_revision;
   return lead;
 }
 
 bool IsLarger(const Lead& a, const Lead& b) {
-  return std::pair(a.count.writes, a.unrestorable_revision) >
-         std::pair(b.count.writes, b.unrestorable_revision);
+  return std::tie(a.count.writes, a.unrestorable_revision, a.has_later_users) >
+         std::tie(b.count.writes, b.unrestorable_revision, b.has_later_users);
 }
 
 }  // namespace

@@ -14,8 +14,9 @@ namespace pintle::server::archive {
 
 struct Survivor {
   std::vector<replica::Timeline::Ancestor> lineage;  // not empty
-  std::vector<uint64_t> data_dirs;                   // of its cluster, as in an Origin
-  std::string series;                                // empty: it does not know
+  std::vector<uint64_t> data_dirs{};                 // of its cluster, as in an Origin
+  std::string series{};                              // empty: it does not know
+  uint64_t auth_revision = 0;                        // 0: unknown
 };
 
 struct Lead {
@@ -25,6 +26,7 @@ struct Lead {
   replica::WriteCount count;
   // The last revision, if it follows a missing file and the survivor lacks it. Otherwise 0.
   int64_t unrestorable_revision = 0;
+  bool has_later_users = false;  // their changes take no revision, so `count` misses them
 };
 
 // The largest among the series of the survivor's timeline, and of later recoveries of it.

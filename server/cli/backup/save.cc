@@ -2,6 +2,7 @@
 #include <google/protobuf/wrappers.pb.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <iostream>
 
@@ -33,6 +34,31 @@ std::optional<std::string> WhyBackupMayBeStale(Client& client) {
                       read.message(), "), so the backup may lack acknowledged writes");
 }
 
+absl::StatusOr<etcdserverpb::StatusResponse> StatusOfMember(Client& client) {
+  return client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
+                                                   etcdserverpb::StatusRequest());
+}
+
+absl::StatusOr<int64_t> RevisionOfBackup(const std::string& path) {
+  const auto files = storage::MakePosixFileSystem();
+  const backup::Progress silent = [](const char*, uint64_t, uint64_t) {};
+  PINTLE_ASSIGN_OR_RETURN(
+      const auto snapshot,
+      backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped, silent));
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status, backup::StatusOf(*snapshot, silent));
+  return status.store_revision;
+}
+
+absl::Status CheckReplacesNoNewerBackup(Client& client, const std::string& path) {
+  const absl::StatusOr<int64_t> saved = RevisionOfBackup(path);
+  if (!saved.ok()) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
+  if (*saved <= status.header().revision()) return absl::OkStatus();
+  return RefuseLosses({{absl::StrCat(path, " has revision ", *saved, ", but the member has only ",
+                                     status.header().revision(), " and may be outdated"),
+                        "Name another file, or another member."}});
+}
+
 std::string AddressOf(const Client& client) {
   const net::Endpoint& at = client.endpoint();
   return at.socket_path.empty() ? base::JoinHostPort(at.host, at.port) : at.socket_path;
@@ -60,9 +86,7 @@ absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
                           storage::MakePosixFileSystem()->FreeBytes(directory));
   // A backup needs no quorum, but this check does.
   if (absl::Status root = CheckIsRoot(client); absl::IsFailedPrecondition(root)) return root;
-  PINTLE_ASSIGN_OR_RETURN(const auto status,
-                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
   return absl::StrCat("revision ", status.header().revision(), " of ", AddressOf(client),
                       ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())),
                       ", at ", path, " (", backup::HumanBytes(free), " free)");
@@ -79,9 +103,7 @@ absl::Status CheckIsIntendedMember(Client& client, const Installation* member) {
     return Obstacle(absl::StrCat("the member in ", member->config.data_dir, " is not running"),
                     "Start it. " + advice);
   }
-  PINTLE_ASSIGN_OR_RETURN(const auto status,
-                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
   if (identity && status.header().cluster_id() != identity->cluster_id)
     return Obstacle("a member of another cluster listens at " + address, advice);
   if (!client.IsPintle(absl::Seconds(5)))
@@ -89,13 +111,30 @@ absl::Status CheckIsIntendedMember(Client& client, const Installation* member) {
   return absl::OkStatus();
 }
 
-absl::Status SaveBackup(Client& client, const std::string& path, bool dry_run) {
-  if (dry_run) {
+bool ListsClusterOf(const Installation& member, const Connector& connector,
+                    const std::vector<std::string>& endpoints) {
+  const auto is_own = [&](const std::string& url) {
+    return std::ranges::count(member.config.advertise_client_urls, url) > 0;
+  };
+  const auto identity = IdentityOf(member.config);
+  return std::ranges::any_of(endpoints, is_own) ||
+         std::ranges::any_of(endpoints, [&](const std::string& url) {
+           const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
+           if (!client.ok() || !identity) return false;
+           const auto status = StatusOfMember(**client);
+           return status.ok() && status->header().cluster_id() == identity->cluster_id;
+         });
+}
+
+absl::Status SaveBackup(Client& client, const std::string& path, RunOptions options) {
+  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
+  if (stale && !options.accepts_loss)
+    PINTLE_RETURN_IF_ERROR(CheckReplacesNoNewerBackup(client, path));
+  if (options.dry_run) {
     PINTLE_ASSIGN_OR_RETURN(const std::string description, CheckSave(client, path));
     Say("Dry run: would save " + description);
     return absl::OkStatus();
   }
-  const std::optional<std::string> stale = WhyBackupMayBeStale(client);
   PINTLE_RETURN_IF_ERROR(DownloadSnapshot(client, path, TerminalProgress()));
   Say("Snapshot saved at " + path);
   if (stale) Warn(*stale);

@@ -218,9 +218,12 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
   }
   if (!arguments.data_dir.empty()) return RestoreIntoDirectory(arguments, *target, request);
   request.raises_revision = !arguments.keep_revisions;
-  return context.RunProcedure([&request](const auto& installation, const auto& connector) {
-    return PlanRestore(installation, connector, request);
-  });
+  return context.RunProcedure(
+      [&](const auto& installation, const auto& connector) -> absl::StatusOr<Plan> {
+        if (check.founds_cluster && !context.run.accepts_loss)
+          PINTLE_RETURN_IF_ERROR(CheckRestoreIsFirst(installation, request));
+        return PlanRestore(installation, connector, request);
+      });
 }
 
 void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
@@ -274,8 +277,9 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   const ClientFlags& flags = context.client;
   const bool has_flag = !context.endpoint.empty();
-  const std::vector<std::string> endpoints = absl::StrSplit(
-      has_flag ? context.endpoint : VariableOrEmpty("ETCDCTL_ENDPOINTS"), ',', absl::SkipEmpty());
+  std::string listed = context.endpoint;
+  if (!has_flag && !context.member.names_one()) listed = VariableOrEmpty("ETCDCTL_ENDPOINTS");
+  const std::vector<std::string> endpoints = absl::StrSplit(listed, ',', absl::SkipEmpty());
   if (has_flag && endpoints.size() != 1) return NotOneEndpoint(context, endpoints);
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Installation> installation,
                           InstallationForSave(context, endpoints));
@@ -293,7 +297,9 @@ absl::Status SnapshotSaveCommand(CLI::App& app, Context& context) {
   if (endpoints.size() != 1)
     PINTLE_RETURN_IF_ERROR(
         CheckIsIntendedMember(**client, installation ? &*installation : nullptr));
-  return SaveBackup(**client, file, context.run.dry_run);
+  if (endpoints.size() > 1 && !ListsClusterOf(*installation, connector, endpoints))
+    return NotOneEndpoint(context, endpoints);
+  return SaveBackup(**client, file, context.run);
 }
 
 absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {

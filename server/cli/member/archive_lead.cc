@@ -25,13 +25,13 @@ namespace {
 // On a thread that can be left behind: nothing ends a call to a network file system that hangs.
 class LeadSearch {
  public:
-  static absl::StatusOr<archive::Lead> Run(const PastSource& source,
+  static absl::StatusOr<archive::Lead> Run(const PastSource& source, const std::string& data_dir,
                                            const archive::Survivor& survivor) {
     constexpr std::chrono::seconds kTimeout(10);
     constexpr std::chrono::seconds kCancellationTakes(2);
     const auto search = std::make_shared<LeadSearch>();
     std::packaged_task<absl::StatusOr<archive::Lead>()> task(
-        [search, source, survivor] { return search->Find(source, survivor); });
+        [search, source, data_dir, survivor] { return search->Find(source, data_dir, survivor); });
     auto result = task.get_future();
     std::thread thread(std::move(task));
     if (result.wait_for(kTimeout) == std::future_status::ready) {
@@ -46,21 +46,20 @@ class LeadSearch {
   }
 
  private:
-  absl::StatusOr<archive::Lead> Find(const PastSource& source, const archive::Survivor& survivor) {
-    // NOT_FOUND is about the archive, and a missing key or credentials file says nothing of that.
-    absl::StatusOr<archive::Keys> keys = archive::Keys::Read(source.key_file);
-    if (!keys.ok()) return absl::UnavailableError(keys.status().message());
-    const absl::StatusOr<std::shared_ptr<archive::Bucket>> bucket =
-        archive::OpenBucket({.url = source.from,
-                             .credentials_file = source.credentials_file,
-                             .environment = source.environment,
-                             .settings_owner = source.settings_owner});
-    if (!bucket.ok()) return absl::UnavailableError(bucket.status().message());
+  absl::StatusOr<archive::Lead> Find(const PastSource& source, const std::string& data_dir,
+                                     const archive::Survivor& survivor) {
+    PINTLE_ASSIGN_OR_RETURN(archive::Keys keys, archive::Keys::Read(source.key_file));
+    PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<archive::Bucket> bucket,
+                            archive::OpenBucket({.url = source.from,
+                                                 .credentials_file = source.credentials_file,
+                                                 .environment = source.environment,
+                                                 .data_dir = data_dir,
+                                                 .settings_owner = source.settings_owner}));
     {
       const base::MutexLock lock(mutex_);
-      bucket_ = *bucket;
+      bucket_ = bucket;
     }
-    return FindLead({*bucket, *std::move(keys), [](const std::string& /*warning*/) {}}, survivor);
+    return FindLead({bucket, std::move(keys), [](const std::string& /*warning*/) {}}, survivor);
   }
 
   void Cancel() {
@@ -73,7 +72,7 @@ class LeadSearch {
 };
 
 // What a recovery would continue.
-absl::StatusOr<std::vector<replica::Timeline::Ancestor>> LineageOfStopped(const Config& config) {
+absl::StatusOr<archive::Survivor> StoppedSurvivor(const Config& config) {
   PINTLE_RETURN_IF_ERROR(CheckStopped(config));
   PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
   // The replay would log a recovery that does not happen. A member that is starting logs on.
@@ -82,7 +81,8 @@ absl::StatusOr<std::vector<replica::Timeline::Ancestor>> LineageOfStopped(const 
   const auto recovered = data->Replay(offline::StoppedMember::Extent::kWholeLog);
   spdlog::set_level(level);
   if (!recovered.ok()) return absl::DataLossError(recovered.status().message());
-  return (*recovered)->timelines().standing().timeline.ancestors;
+  return archive::Survivor{.lineage = (*recovered)->timelines().standing().timeline.ancestors,
+                           .auth_revision = (*recovered)->view()->auth().revision()};
 }
 
 // A second lookup of a path that hangs can keep even a killed process from exiting.
@@ -100,10 +100,11 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
   if (HangsOnDirectory(config, survey)) return absl::UnavailableError("its directory hangs");
   archive::Survivor survivor;
   if (running == nullptr) {
-    PINTLE_ASSIGN_OR_RETURN(survivor.lineage, LineageOfStopped(config));
+    PINTLE_ASSIGN_OR_RETURN(survivor, StoppedSurvivor(config));
   } else if (const health::Details* details = running->details();
              details != nullptr && details->standing.is_complete) {
     survivor.lineage = details->standing.lineage();
+    survivor.auth_revision = details->auth_revision;
     if (details->archive) survivor.series = details->archive->series;
   }
   if (survivor.lineage.empty()) return absl::UnavailableError("the member's revision is unknown");
@@ -116,7 +117,7 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
                     .key_file = config.archive.key_file,
                     .environment = base::ProcessEnvironment()};
   AddMemberCredentials(installation, /*is_own=*/true, source);
-  PINTLE_ASSIGN_OR_RETURN(archive::Lead lead, LeadSearch::Run(source, survivor));
+  PINTLE_ASSIGN_OR_RETURN(archive::Lead lead, LeadSearch::Run(source, config.data_dir, survivor));
   // A recovery also applies the rest of its log.
   if (running != nullptr &&
       (running->progress() == nullptr || running->progress()->last.index > running->applied))
@@ -144,24 +145,17 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
   if (survivor != nullptr && survivor->awaits_restore()) return std::nullopt;
   const std::string name = survivor == nullptr ? installation.config.name : survivor->label();
   const absl::StatusOr<archive::Lead> lead = LeadOver(installation, survey, survivor);
-  if (absl::IsNotFound(lead.status())) {
-    return ArchiveLead{
-        ArchiveLead::Kind::kAbsent,
-        health::Warning("archive",
-                        absl::StrCat("the archive was not checked (", lead.status().message(), ")"),
-                        "If its location is not mounted, mount it before a recovery.")};
-  }
   if (!lead.ok()) {
     return ArchiveLead{
         ArchiveLead::Kind::kUnread,
         health::Warning("archive",
                         absl::StrCat("the archive was not checked (", lead.status().message(),
                                      "), so it may have writes that ", name, " lacks"),
-                        "Make it readable from this machine. `pintle archive list` shows where it "
-                        "ends.")};
+                        "Mount it, or make it readable from this machine. `pintle archive list` "
+                        "shows where it ends.")};
   }
   const std::string missing = MissingFileAdvice(*lead);
-  if (lead->count.writes == 0) {
+  if (lead->count.writes == 0 && !lead->has_later_users) {
     if (missing.empty()) return std::nullopt;
     return ArchiveLead{
         ArchiveLead::Kind::kAhead,
@@ -174,10 +168,12 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
       ArchiveLead::Kind::kAhead,
       health::Problem(
           "archive",
-          absl::StrCat("the archive is ahead of ", name, " by ", lead->count.Text(),
-                       ", which a recovery would lose: it reaches revision ", lead->end.revision,
-                       " (", replica::UtcText(lead->end.time), "), and ", name, " has revision ",
-                       lead->survivors_revision),
+          absl::StrCat(
+              "the archive is ahead of ", name, " by ",
+              lead->count.writes > 0 ? lead->count.Text() : "changes of etcd's users or roles",
+              ", which a recovery would lose: it reaches revision ", lead->end.revision, " (",
+              replica::UtcText(lead->end.time), "), and ", name, " has revision ",
+              lead->survivors_revision),
           absl::StrCat(
               "To keep them without the lost members, stop all members, and run `pintle snapshot "
               "restore --series ",

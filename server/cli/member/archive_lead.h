@@ -14,8 +14,7 @@ namespace pintle::server::cli {
 struct ArchiveLead {
   enum class Kind : uint8_t {
     kAhead,
-    kUnread,  // it could not be read within ten seconds, so it may be ahead
-    kAbsent,  // the location has nothing of this cluster
+    kUnread,  // it is missing, or could not be read within ten seconds, so it may be ahead
   };
 
   Kind kind = Kind::kAhead;

@@ -152,13 +152,7 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
 void CheckArchive(const Installation& installation, const Survey& survey, uint64_t self,
                   Plan& plan) {
   const auto lead = DiagnoseArchiveLead(installation, survey, survey.Find(self));
-  if (!lead) return;
-  const health::Finding& found = lead->finding;
-  if (lead->kind == ArchiveLead::Kind::kAbsent) {
-    plan.warnings.push_back(absl::StrCat(found.text, ". ", found.advice));
-  } else {
-    plan.losses.push_back({found.text, found.advice});
-  }
+  if (lead) plan.losses.push_back({lead->finding.text, lead->finding.advice});
 }
 
 absl::StatusOr<Installation> StartingInstallation(const Config& config) {

@@ -28,6 +28,16 @@ absl::Status CheckQuorumRemains(const Survey& survey, const MemberReport& remove
                                     : "Start or remove the members that are down first.");
 }
 
+void CheckRepairsAreDone(const Survey& survey, const MemberReport& removed, Plan& plan) {
+  for (const MemberReport& other : survey.members) {
+    if (&other == &removed || other.details() == nullptr || !other.details()->damage.any())
+      continue;
+    plan.losses.push_back({absl::StrCat("the store of ", other.label(), " is damaged, and ",
+                                        removed.label(), " may have the only copy of a record"),
+                           "Start all members, and wait until `pintle status` shows no damage."});
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connector& connector,
@@ -45,6 +55,7 @@ absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connecto
     PINTLE_RETURN_IF_ERROR(CheckQuorumRemains(survey, *removed));
     PINTLE_ASSIGN_OR_RETURN(const AdminClient client,
                             ConnectAsRoot(connector, survey, removed->member.id));
+    CheckRepairsAreDone(survey, *removed, plan);
     plan.is_dangerous = true;
     plan.steps.push_back(RemoveMemberStep(client, *removed));
   }

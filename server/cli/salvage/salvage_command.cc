@@ -36,6 +36,7 @@ absl::StatusOr<Losses> RunSalvage(const SalvageOptions& options) {
     if (from == config.archive.url) continue;
     PastSource& source = request.sources.emplace_back(options.past.source);
     source.from = from;
+    source.accepts_loss = options.past.context.run.accepts_loss;
     source.environment = base::ProcessEnvironment();
     if (source.key_file.empty()) source.key_file = config.archive.key_file;
   }

@@ -54,9 +54,9 @@ void CompareChange(const archive::Change& change, const MissingRecords& missing,
 }
 
 // An error says why nothing is taken.
-absl::Status SearchGeneration(const std::string& name, const Past& past, archive::Moment moment,
-                              const DamagedMember& member, MissingRecords& missing,
-                              NewestSources& newest) {
+absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const Past& past,
+                              archive::Moment moment, const DamagedMember& member,
+                              MissingRecords& missing, NewestSources& newest) {
   PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
@@ -94,12 +94,16 @@ absl::Status SearchGeneration(const std::string& name, const Past& past, archive
   // A salvaged backup may end with a raised revision, which is compacted and names no write.
   if (end > std::max(furthest.revision, head.first_readable)) furthest = {end, name};
   if (!missing.any_lost()) return absl::OkStatus();
+  if (!is_compared && past.is_backup() && !member.origin.SharesDataWith(head.origin) &&
+      !accepts_loss) {
+    return absl::FailedPreconditionError(
+        "it matches by its IDs alone, which clusters with the same flags share; to use it "
+        "regardless, add --accept-data-loss");
+  }
   int64_t last = read.ok() ? moment.revision : 0;
   if (head.first_readable <= last) last = LastRevisionWithStateOf(last, member.origin.timeline);
   const size_t taken = missing.Accept(std::move(offer), head.first_readable, last);
   Say(absl::StrCat("Took ", taken, taken == 1 ? " record" : " records", " from ", name, "."));
-  if (taken > 0 && !is_compared && past.is_backup() && !member.origin.SharesDataWith(head.origin))
-    Warn(name + " matches by its IDs alone, which clusters with the same flags share");
   return absl::OkStatus();
 }
 
@@ -115,7 +119,8 @@ absl::Status SearchSeries(const PastSource& source, const DamagedMember& member,
       if (moment.series->name != source.series) continue;
       absl::StrAppend(&name, " (series ", source.series, ", base ", moment.base.last, ")");
     }
-    const absl::Status searched = SearchGeneration(name, *past, moment, member, missing, newest);
+    const absl::Status searched =
+        SearchGeneration(name, source.accepts_loss, *past, moment, member, missing, newest);
     if (!searched.ok()) Warn(absl::StrCat("not using ", name, ": ", searched.message()));
   }
   return absl::OkStatus();

@@ -81,8 +81,9 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
       health::DiagnoseFreeSpace("this machine's " + disk.name, disk.free_bytes, found);
   }
   if (machine.forces_new_cluster && (details == nullptr || !details->forces_new_cluster)) {
-    found.push_back(health::Warning("settings", "this member's configuration has force-new-cluster",
-                                    "Remove the setting: a restart could drop all other members."));
+    found.push_back(
+        health::Warning("settings", "this member's configuration has force-new-cluster",
+                        "Remove the setting: the next start would drop all other members."));
   }
   DiagnoseFiles(machine, now, found);
   health::SortProblemsFirst(found);

@@ -26,14 +26,16 @@ void WarnOfEndangeredVolumes(const ObjectPlan& objects, const LiveApi& api) {
   }
 }
 
-// A failure must not keep the other volumes from being saved.
-Step RetainStep(const std::string& name, const std::string& old_policy, LiveApi& api) {
+// A failure must not keep the other volumes from being saved, so it is noted in `unsaved`.
+Step RetainStep(const std::string& name, const std::string& old_policy, LiveApi& api,
+                const std::shared_ptr<std::string>& unsaved) {
   return {StrCat("set the reclaim policy of the volume ", name, " to Retain"),
-          [name, old_policy, &api] {
+          [name, old_policy, &api, unsaved] {
             const absl::Status saved = RetainVolume(name, api);
             PrintProgress(saved.ok()
                               ? StrCat("It was ", old_policy, ", and stays Retain after the undo.")
-                              : "warning: it is not saved: " + std::string(saved.message()));
+                              : "It is not saved: " + std::string(saved.message()));
+            if (!saved.ok()) *unsaved += AdvisedRetain(name, api);
             return absl::OkStatus();
           }};
 }
@@ -64,10 +66,17 @@ absl::StatusOr<Plan> PlanObjectUndo(const PastObjects& past, const ApplyOptions&
   Say("What cannot return: UIDs, status, Events, ServiceAccount tokens, and whatever controllers\n"
       "have deleted outside the cluster.\n");
   plan.is_dangerous = true;
+  const auto unsaved = std::make_shared<std::string>();
   for (const auto& [name, volume] : objects->endangered_volumes) {
-    if (volume.is_planned) plan.steps.push_back(RetainStep(name, volume.policy, api));
+    if (volume.is_planned) plan.steps.push_back(RetainStep(name, volume.policy, api, unsaved));
   }
-  plan.steps.push_back({StrCat("write ", count, count == 1 ? " object" : " objects"), write});
+  plan.steps.push_back(
+      {StrCat("write ", count, count == 1 ? " object" : " objects"), [write, unsaved] {
+         PINTLE_RETURN_IF_ERROR(write());
+         if (unsaved->empty()) return absl::OkStatus();
+         return Obstacle("the objects are written, but a volume's data may still be deleted",
+                         "Set its reclaim policy now:" + *unsaved);
+       }});
   plan.notes.emplace_back("Done. The controllers now start what these objects describe.");
   return plan;
 }

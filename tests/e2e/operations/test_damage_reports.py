@@ -30,9 +30,13 @@ class DamageReports(DamagedMemberTest):
         for path in ("/livez", "/readyz", "/health"):
             self.assertEqual(http1.get(self.member.client_url + path).status, 200)
         self.assertEqual(self.member.etcdctl("alarm", "list").stdout, "")
+        added = self.member.gateway.must("cluster/member/add", {"peerURLs": [self.new_member().peer_url], "isLearner": True})
+        remove = ("member", "remove", f"{int(added['member']['ID']):x}")
+        self.assertRegex(self.command(*remove, status=1), "(?s)may have the only copy.*--accept-data-loss")
 
         self.compact(self.put(key + "2"))
         wait_for("the end of the damage", lambda: not self.metric("pintle_store_damaged"))
+        self.command(*remove)
         self.assertIn("The cluster is healthy", self.command("status"))
         self.backup()
 

@@ -305,6 +305,22 @@ class Salvage(DamagedMemberTest):
         self.assertIn(f"not using {backups[0]}: it is of another cluster", self.salvage(*backups))
         self.assertEqual(self.salvaged_pairs(), held)
 
+    def test_a_backup_that_matches_by_its_ids_alone_must_be_accepted(self):
+        self.start()
+        self.put("a1")
+        foreign = self.backup()
+        self.stop()
+        shutil.rmtree(self.member.data_dir)
+        self.start()
+        self.put("a2")
+        added = self.member.gateway.must("cluster/member/add", {"peerURLs": [self.new_member().peer_url], "isLearner": True})
+        self.member.gateway.must("cluster/member/remove", {"ID": added["member"]["ID"]})
+        self.stop()
+        self.flip("a2", "*.wal")
+        self.file_with("a2").unlink()
+        self.assertRegex(self.salvage(foreign, status=3), "by its IDs alone.*--accept-data-loss")
+        self.assertIn("Took 1 record", self.command("salvage", self.new_path(), f"--from={foreign}", "--accept-data-loss"))
+
     def test_an_unfinished_compaction_does_not_rule_out_an_older_backup(self):
         self.begin()
         self.put("a1", "a2", "deleted1", *(f"kept{i}-1" for i in range(20)))

@@ -3,6 +3,7 @@
 import re
 import shutil
 import socket
+import tempfile
 from pathlib import Path
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, pairs, put, run_pintle
@@ -57,6 +58,23 @@ class Recovery(ArchiveTest):
         self.assertNotIn("the archive", self.pintle(*advised(found["advice"], "member recover"), "--yes"))
         self.cluster.restart(0)
         self.assertEqual(len(pairs(self.cluster)), 8)
+
+    def test_a_change_of_users_counts_although_it_takes_no_revision(self) -> None:
+        self.stop_all_in_step()
+        for i in (1, 2):
+            self.cluster.start_member(i)
+        self.cluster.wait_ready(1)
+        self.cluster.gateway(1).must("auth/role/add", {"name": "late-role"})
+
+        def is_archived() -> bool:
+            exported = Path(tempfile.mkdtemp(dir=self.folder), "exported.db")
+            run_pintle("archive", "export", exported, "--from", self.archive)
+            return b"late-role" in exported.read_bytes()
+        wait_for("the role to be archived", is_archived)
+        self.cluster.stop()
+        self.assertIn("changes of etcd's users", self.pintle("member", "recover", status=1))
+        self.start_survivor()
+        self.assertRegex(self.pintle("member", "recover", status=1), "(?s)changes of etcd's users.*--accept-data-loss")
 
     def test_a_start_checks_the_archive_too(self) -> None:
         self.stop_all_in_step()
@@ -113,12 +131,12 @@ class Recovery(ArchiveTest):
         self.cluster.stop()
         self.assertNotIn("the archive", self.pintle("member", "recover", status=1))
 
-    def test_an_archive_that_hangs_holds_up_a_recovery_unless_that_is_accepted(self) -> None:
+    def test_an_archive_that_is_missing_or_hangs_holds_up_a_recovery_unless_that_is_accepted(self) -> None:
         self.stop_all_in_step()
         shutil.rmtree(self.archive)
         self.start_survivor()
         self.finding("the archive was not checked")
-        self.assertIn("the archive was not checked", self.pintle("member", "recover", "--dry-run"))
+        self.assertIn("the archive was not checked", self.pintle("member", "recover", "--dry-run", status=1))
         with socket.create_server(("127.0.0.1", 0)) as silent:
             flags = [each for each in self.cluster.members[0].arguments[1:] if not each.startswith("--archive=")]
             credentials = Path(self.folder, "credentials")

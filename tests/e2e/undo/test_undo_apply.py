@@ -4,6 +4,7 @@ import re
 import shlex
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.e2e.undo.archived_cluster import put, run_pintle
 from tests.e2e.undo.undo_cluster import NO_WAIT, POD, VERSION, UndoTest, advised, item, path_of, run_advice
@@ -113,6 +114,29 @@ class Apply(UndoTest):
             self.follow(failed, f"/{name}")
         self.undo_namespace()
         self.assertEqual({name: self.wait_bound(name) for name in volumes}, volumes)
+
+    def test_a_volume_that_cannot_be_retained_fails_the_undo(self):
+        self.enter("unsaved")
+        self.add(with_metadata(item("PersistentVolumeClaim", "data", spec=CLAIM), finalizers=["example.com/hold"]))
+        volume = path_of(None, "PersistentVolume/" + self.wait_bound("data"))
+        self.api.patch(volume, {"metadata": {"finalizers": ["example.com/hold"], "labels": {"retain": "never"}}})
+        policies = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+        self.api.create(policies + "ies", {"metadata": {"name": "unsaved"}, "spec": {
+            "matchConstraints": {"resourceRules": [{**rules("persistentvolumes")[0], "operations": ["UPDATE"]}],
+                                 "objectSelector": {"matchLabels": {"retain": "never"}}},
+            "validations": [{"expression": "object.spec.persistentVolumeReclaimPolicy != 'Retain'"}]}})
+        self.api.create(policies + "ybindings", {"metadata": {"name": "unsaved"},
+                                                 "spec": {"policyName": "unsaved", "validationActions": ["Deny"]}})
+        self.api.delete(self.path("PersistentVolumeClaim/data"))
+        with ThreadPoolExecutor() as pool:
+            before = self.denials()
+            undoing = pool.submit(self.undo, "pvc/data", "-n", "unsaved", LONG_WAIT, status=1)
+            wait_for("the attempt", lambda: self.denials() != before)
+            self.api.patch(self.path("PersistentVolumeClaim/data"), {"metadata": {"finalizers": None}})
+            self.assertRegex(undoing.result(), "(?s)It is not saved.*may still be deleted.*kubectl .*Retain")
+
+    def denials(self):
+        return re.findall(r'apiserver_request_total\{code="422".*persistentvolumes.*', self.api.response("GET", "/metrics").text)
 
     def test_a_volume_that_is_being_deleted_too_returns_retained(self):
         self.enter("both")
