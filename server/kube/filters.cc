@@ -120,8 +120,15 @@ void AwaitBootstrap(const PassPtr& pass, Wait wait) {
 void AwaitDefaultRoles(const PassPtr& pass) {
   FaceContext& face = pass->call->face;
   const bool is_sure = face.authorizer == nullptr || face.control_plane->is_bootstrapped() ||
-                       DecideNow(face, pass->call->attributes).allowed;
+                       DecideNow(face, pass->call->attributes).allowed ||
+                       IsProbeOfUnclaimedStore(*pass->call);
   is_sure ? Continue(pass) : AwaitBootstrap(pass, Wait::kFilter);
+}
+
+// What the role system:public-info-viewer shows to everybody, once it exists.
+bool IsPublicInfo(std::string_view path) {
+  return path == "/healthz" || path == "/livez" || path == "/readyz" || path == "/version" ||
+         path == "/version/";
 }
 
 void TakeDecision(const PassPtr& pass, const Result<Decision>& decision) {
@@ -139,6 +146,7 @@ void Authorize(const PassPtr& pass) {
   call.attributes.user = pass->user;
   if (Decision decision = DecideNow(call.face, call.attributes); decision.allowed)
     return TakeDecision(pass, std::move(decision));
+  if (IsPublicInfo(call.request.path) && IsProbeOfUnclaimedStore(call)) return Continue(pass);
   AwaitDecision(pass->call, Wait::kFilter, call.attributes,
                 [pass](const Result<Decision>& decision) { TakeDecision(pass, decision); });
 }

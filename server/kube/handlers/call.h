@@ -93,6 +93,12 @@ struct Call {
 };
 using CallPtr = std::shared_ptr<Call>;
 
+// A load balancer or a port scan must not make a store the members' own (storage/store_owner.h).
+inline bool IsProbeOfUnclaimedStore(const Call& call) {
+  const UserPtr& user = call.attributes.user;
+  return (user == nullptr || user->InGroup(kUnauthenticatedGroup)) && call.face.store.IsUnclaimed();
+}
+
 // --- Reads. Each answers the exchange exactly once, now or later. Writes: write/pipeline.h.
 void HandleGet(CallPtr call);    // reads.cc
 void HandleList(CallPtr call);   // list.cc

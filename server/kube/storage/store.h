@@ -67,6 +67,8 @@ class Store {
 
   // --- Other API servers, as in StoreOwner. Commit fails on a foreign store.
   bool IsForeign() { return owner_.may_be_foreign() && owner_.IsForeign(view()); }
+  // No API server has written to it yet, and the API is only implied.
+  bool IsUnclaimed() { return !IsForeign() && owner_.may_be_foreign(); }
   bool LeavesUpkeep(const StoreView& seen) { return owner_.LeavesUpkeep(seen); }
 
   // --- KMS (encryption/kms_plugin.h)

@@ -11,6 +11,13 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr int kMaxProbedPrefixes = 100;
+constexpr int kMaxPrefixDepth = 6;
+
+struct ProbedPair {
+  std::string value;
+  int64_t create_revision = 0;
+  int64_t mod_revision = 0;
+};
 
 // Empty: there is none.
 absl::StatusOr<std::string> FirstKeyOfRange(const StoreView& view, kv::KeyRange range) {
@@ -27,19 +34,44 @@ absl::StatusOr<std::string> FirstKeyOfRange(const StoreView& view, kv::KeyRange 
 }
 
 // Empty: it is missing or unreadable.
-std::string DefaultNamespaceUnder(const StoreView& view, const std::string& prefix) {
-  const absl::StatusOr<kv::RangeResult> found =
-      view.WithMissingKeys().Range({.range = {prefix + "/namespaces/default", ""}});
+ProbedPair PairAt(const StoreView& view, const std::string& key) {
+  if (key.empty()) return {};
+  const absl::StatusOr<kv::RangeResult> found = view.WithMissingKeys().Range({.range = {key, ""}});
   kv::KeyValueView pair;
-  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return "";
-  return std::string(pair.value);
+  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return {};
+  return {std::string(pair.value), pair.create_revision, pair.mod_revision};
+}
+
+std::string DefaultNamespaceUnder(const StoreView& view, const std::string& prefix) {
+  return PairAt(view, prefix + "/namespaces/default").value;
 }
 
 // A member that takes over kube-apiserver's objects adds its bindings. One without RBAC has none.
-bool HasMembersObjects(const StoreView& view) {
+std::string FirstOwnBinding(const StoreView& view) {
   const std::string bindings = "/registry/clusterrolebindings/pintle";
-  return !FirstKeyOfRange(view, {bindings + ":", bindings + ";"}).value_or("").empty() ||
-         IsOwnValue(DefaultNamespaceUnder(view, "/registry"));
+  return FirstKeyOfRange(view, {bindings + ":", bindings + ";"}).value_or("");
+}
+
+bool HasMembersObjects(const StoreView& view) {
+  return !FirstOwnBinding(view).empty() || IsOwnValue(DefaultNamespaceUnder(view, "/registry"));
+}
+
+// kube-apiserver withdraws its address when it stops, and after a reboot it starts later than its
+// store. What stays is that it was the last to write the Service's endpoints.
+bool KubeApiServerCameLater(const StoreView& view) {
+  const ProbedPair endpoints = PairAt(view, "/registry/services/endpoints/default/kubernetes");
+  return endpoints.value.starts_with(std::string_view("k8s\0", 4)) &&
+         endpoints.mod_revision > PairAt(view, FirstOwnBinding(view)).create_revision;
+}
+
+// --etcd-prefix may have several segments.
+bool IsUnderApiServersPrefix(const StoreView& view, const std::string& key) {
+  size_t end = key.find('/', 1);
+  for (int depth = 0; depth < kMaxPrefixDepth && end != std::string::npos; ++depth) {
+    if (DefaultNamespaceUnder(view, key.substr(0, end)).starts_with("k8s")) return true;
+    end = key.find('/', end + 1);
+  }
+  return false;
 }
 
 // A failed read counts as such keys.
@@ -53,8 +85,8 @@ bool HasApiServersKeys(const StoreView& view) {
   for (int i = 0; i < kMaxProbedPrefixes; ++i) {
     const absl::StatusOr<std::string> key = FirstKeyOfRange(view, {from, "0"});
     if (!key.ok() || key->empty()) return !key.ok();
+    if (IsUnderApiServersPrefix(view, *key)) return true;
     const std::string prefix = key->substr(0, key->find('/', 1));
-    if (DefaultNamespaceUnder(view, prefix).starts_with("k8s")) return true;
     from = prefix == *key ? prefix + '\0' : prefix + '0';  // '0' follows '/'
   }
   return false;
@@ -76,10 +108,10 @@ bool StoreOwner::IsForeign(const StoreView& view) {
 bool StoreOwner::LeavesUpkeep(const StoreView& view) {
   if (!is_api_implied_) return false;
   if (IsForeign(view) || has_seen_kube_apiserver_) return true;
-  if (!HasKubeApiServer(view)) return false;
+  if (!HasKubeApiServer(view) && !KubeApiServerCameLater(view)) return false;
   if (!has_seen_kube_apiserver_.exchange(true)) {
     base::LogWarning(
-        "a kube-apiserver uses this store, so until its next start this member leaves the Service "
+        "a kube-apiserver uses this store, so this member leaves the Service "
         "kubernetes and the default objects to it; set api-enabled to true to share them, or to "
         "false to close the API's port");
   }

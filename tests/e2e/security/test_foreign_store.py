@@ -84,8 +84,26 @@ class ForeignStoreTest(unittest.TestCase):
     def test_a_kube_apiserver_with_another_prefix(self):
         for key in ("/a", "/a/b", "/b/c"):
             self.store.put(key, "v")
-        self.store.put("/tenant/namespaces/default", upstream_value("Namespace", "default"))
+        self.store.put("/tenants/a/apiregistration.k8s.io/apiservices/v1.", '{"kind":"APIService"}')
+        self.store.put("/tenants/a/namespaces/default", upstream_value("Namespace", "default"))
         self.assert_left_alone()
+
+    def test_an_anonymous_probe_writes_nothing(self):
+        for path, status in (("/readyz", 200), ("/livez", 200), ("/version", 200), ("/api", 403), (NAMESPACES, 403)):
+            self.assertEqual(http1.get(API + path).status, status, path)
+        self.assertEqual(self.revision(), "1")
+
+    def test_a_kube_apiserver_that_has_stopped_keeps_the_service(self):
+        self.assertEqual(self.api("/readyz").status, 200)
+        wait_for("the member's address", lambda: self.store.get(ANNOUNCEMENT))
+        endpoints, value = "/registry/services/endpoints/default/kubernetes", upstream_value("Endpoints", "kubernetes")
+        self.store.put("/registry/masterleases/10.0.0.9", upstream_value("Endpoints", ""))
+        self.member.wait_for_log("a kube-apiserver uses this store")
+        self.store.put(endpoints, value)
+        self.store.must("kv/deleterange", {"key": encoded("/registry/masterleases/10.0.0.9")})
+        self.restart()
+        self.member.wait_for_log("a kube-apiserver uses this store", 2)
+        self.assertEqual(self.store.get(endpoints), value)
 
     def test_a_control_plane_yields_the_service_to_a_kube_apiserver_that_comes_later(self):
         self.store.put("/app/namespaces/default", "not an API server's")
