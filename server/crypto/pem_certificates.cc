@@ -26,6 +26,14 @@ std::string PublicKeyDer(const EVP_PKEY* key) {
   return der;
 }
 
+net::OpensslPointer<X509, X509_free> ParseDerCertificate(std::string_view der) {
+  const unsigned char* end = Bytes(der);
+  net::OpensslPointer<X509, X509_free> certificate(
+      d2i_X509(nullptr, &end, static_cast<long>(der.size())));
+  if (end != Bytes(der) + der.size()) certificate.reset();
+  return certificate;
+}
+
 absl::Time CertificateTime(const ASN1_TIME* time) {
   std::tm parts{};
   return ASN1_TIME_to_tm(time, &parts) == 1 ? absl::FromTM(parts, absl::UTCTimeZone())
@@ -90,10 +98,8 @@ std::vector<PemBlock> ReadPemBlocks(std::string_view text) {
 
 std::optional<CertificateFacts> ReadCertificate(std::string_view der) {
   const absl::Cleanup forget_errors = ERR_clear_error;
-  const unsigned char* end = Bytes(der);
-  const net::OpensslPointer<X509, X509_free> certificate(
-      d2i_X509(nullptr, &end, static_cast<long>(der.size())));
-  if (certificate == nullptr || end != Bytes(der) + der.size()) return std::nullopt;
+  const auto certificate = ParseDerCertificate(der);
+  if (certificate == nullptr) return std::nullopt;
   CertificateFacts facts;
   facts.is_ca = (X509_get_extension_flags(certificate.get()) & EXFLAG_CA) != 0;
   facts.public_key = PublicKeyDer(X509_get0_pubkey(certificate.get()));
@@ -101,6 +107,14 @@ std::optional<CertificateFacts> ReadCertificate(std::string_view der) {
   facts.not_after = CertificateTime(X509_get0_notAfter(certificate.get()));
   ReadAlternativeNames(*certificate, facts);
   return facts;
+}
+
+bool IsSignedBy(std::string_view certificate, std::string_view issuer) {
+  const absl::Cleanup forget_errors = ERR_clear_error;
+  const auto lower = ParseDerCertificate(certificate);
+  const auto upper = ParseDerCertificate(issuer);
+  return lower != nullptr && upper != nullptr &&
+         X509_verify(lower.get(), X509_get0_pubkey(upper.get())) == 1;
 }
 
 absl::StatusOr<std::string> ReadPodKey(std::string_view request) {

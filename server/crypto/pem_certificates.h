@@ -26,6 +26,8 @@ struct CertificateFacts {
   std::vector<std::string> dns_names, email_addresses;
 };
 std::optional<CertificateFacts> ReadCertificate(std::string_view der);
+// Both are certificates in DER.
+bool IsSignedBy(std::string_view certificate, std::string_view issuer);
 
 // The public key, in DER, of a PKCS #10 request in DER. INVALID_ARGUMENT, in kube-apiserver's
 // words, unless that key has signed it and is of a type that pods may have.

@@ -2,18 +2,16 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/advice.h"
 #include "base/error_list.h"
-#include "base/small_file.h"
+#include "base/text_file.h"
 #include "server/config/api_urls.h"
+#include "server/crypto/pem_certificates.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server {
@@ -35,26 +33,24 @@ absl::Status CheckPlainUrls(const char* flag, const std::vector<Url>& urls) {
   return errors;
 }
 
-// The base64 text of each. A pipe is left to the TLS policy, since it can be read only once.
-std::set<std::string> CertificatesInFile(const std::string& path) {
-  std::set<std::string> certificates;
+// A pipe is left to the TLS policy, since it can be read only once.
+std::vector<crypto::PemBlock> CertificatesInFile(const std::string& path) {
   if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return {};
-  std::string text = base::ReadOrEmpty(path);
-  std::erase_if(text, absl::ascii_isspace);
-  const std::vector<std::string> parts = absl::StrSplit(text, "-----BEGINCERTIFICATE-----");
-  for (size_t i = 1; i < parts.size(); ++i)
-    certificates.insert(parts[i].substr(0, parts[i].find('-')));
-  return certificates;
+  return crypto::ReadPemBlocks(base::ReadTextFile(path).value_or(""));
 }
 
 bool AlsoIssuesToClients(const std::string& ca_file, const Config& config) {
-  const std::set<std::string> peer_cas = CertificatesInFile(ca_file);
+  const std::vector<crypto::PemBlock> peer_cas = CertificatesInFile(ca_file);
   const std::string directory = keyring::CertificateFolder(config.data_dir);
   for (const std::string& path : {config.client_tls.trusted_ca_file, config.api.tls.trusted_ca_file,
                                   directory + "/etcd-ca.crt", directory + "/kubernetes-ca.crt"}) {
-    if (std::ranges::any_of(CertificatesInFile(path),
-                            [&](const std::string& ca) { return peer_cas.contains(ca); }))
-      return true;
+    for (const crypto::PemBlock& ca : CertificatesInFile(path)) {
+      // A client can send its intermediate CA along.
+      const auto is_at_or_above = [&](const crypto::PemBlock& peer_ca) {
+        return ca.der == peer_ca.der || crypto::IsSignedBy(ca.der, peer_ca.der);
+      };
+      if (std::ranges::any_of(peer_cas, is_at_or_above)) return true;
+    }
   }
   return false;
 }

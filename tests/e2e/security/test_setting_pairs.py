@@ -11,7 +11,7 @@ from tests.lib import http1
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import encoded
 from tests.lib.machines import NETWORK, can_make_them, enter
-from tests.lib.pki import Authority, client_tls
+from tests.lib.pki import NEW_KEY, Authority, client_tls
 from tests.lib.processes import BINARY, Process, main, pintle, temporary_directory
 
 HOST = NETWORK + "254"  # this namespace's own address, which is not a loopback one
@@ -116,6 +116,10 @@ class SettingPairsTest(unittest.TestCase):
         self.addCleanup(self.clients.pop, "a member")
         for shared in ("--trusted-ca-file=", "--api-client-ca-file="):
             self.assertIsNone(self.start(self.keyring, peers, shared + self.own.ca))
+        below = self.own.path("intermediate.pem")
+        self.own.openssl("req", "-x509", *NEW_KEY, "-subj", "/CN=below", "-CA", "ca.pem", "-CAkey", "ca.key",
+                         "-keyout", "intermediate.key", "-out", below)
+        self.assertIsNone(self.start(self.keyring, peers, "--trusted-ca-file=" + below))
         self.start(self.keyring, peers).stop()
         self.start(self.keyring, peers, "--trusted-ca-file=" + self.own.ca, "--peer-cert-allowed-cn=member")
         self.assertEqual(self.admitted("peer", *self.clients), {"a member"})
