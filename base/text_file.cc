@@ -1,5 +1,6 @@
 #include "base/text_file.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <locale>
 #include <optional>
@@ -35,8 +36,11 @@ absl::StatusOr<std::string> DecodeText(std::string_view bytes) {
   const std::optional<std::string> text = is_big_endian || bytes.starts_with("\xFF\xFE")
                                               ? Utf16ToUtf8(bytes, is_big_endian)
                                               : std::string(bytes);
-  if (!text || text->find('\0') != std::string::npos)
-    return absl::InvalidArgumentError("not text in UTF-8, or in UTF-16 with a byte order mark");
+  constexpr char kNotText[] = "not text in UTF-8, or in UTF-16 with a byte order mark";
+  if (!text) return absl::InvalidArgumentError(kNotText);
+  if (const auto zero = std::ranges::find(*text, '\0'); zero != text->end())
+    return absl::InvalidArgumentError(
+        absl::StrCat("line ", std::count(text->begin(), zero, '\n') + 1, ": ", kNotText));
   return NormalizeLineEnds(
       std::string_view(*text).substr(text->starts_with("\xEF\xBB\xBF") ? 3 : 0));
 }

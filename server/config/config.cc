@@ -141,23 +141,35 @@ std::vector<std::string> OwnSettingsIn(const CommandLine& line,
   return own;
 }
 
+std::vector<std::string> UnknownVariablesIn(const std::map<std::string, std::string>& variables) {
+  std::set<std::string> known = {"ETCD_CONFIG_FILE", "ETCD_VERSION"};
+  for (const Flag& flag : Flags()) {
+    known.insert(EnvironmentName(flag.name));
+    for (const std::string_view spelling : flag.older) known.insert(EnvironmentName(spelling));
+  }
+  std::vector<std::string> unknown;
+  for (const auto& [name, value] : variables) {
+    if (name.starts_with("ETCD_") && !known.contains(name)) unknown.push_back(name);
+  }
+  return unknown;
+}
+
 // Installers and Kubernetes' service links set further ETCD_* variables, so only a near miss is an
-// error, and only where the settings are written for Pintle.
-absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings, Config& config) {
-  const std::string message = absl::StrCat("unrecognized environment variable ", name);
+// error. One of etcd's variables counts only where the settings are written for Pintle.
+absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings) {
+  if (name.ends_with("_PORT") || absl::StrContains(name, "_PORT_") ||
+      name.ends_with("_SERVICE_HOST"))
+    return absl::OkStatus();
   const Flag* meant = NearestFlag(
       absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}}));
-  if (meant != nullptr && (has_own_settings || IsOwnFlag(*meant))) {
-    return base::WithAdvice(Contradiction(message),
-                            absl::StrCat("did you mean ", EnvironmentName(meant->name), "?"));
-  }
-  config.warnings.push_back(message);
-  return absl::OkStatus();
+  if (!IsNearOwnFlag(name) && (meant == nullptr || !has_own_settings)) return absl::OkStatus();
+  return base::WithAdvice(
+      Contradiction("unrecognized environment variable " + name),
+      absl::StrCat("did you mean ", EnvironmentName(FlagNearestTo(name).name), "?"));
 }
 
 absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::string>& variables,
                               const CommandLine& line) {
-  std::set<std::string> known = {"ETCD_CONFIG_FILE", "ETCD_VERSION"};
   for (const auto& [name, value] : line.values) {
     const std::string variable = EnvironmentName(name);
     if (!variables.contains(variable)) continue;
@@ -172,16 +184,16 @@ absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::s
     spellings.push_back(flag.name);  // last: the newest wins
     for (const std::string_view spelling : spellings) {
       const std::string variable = EnvironmentName(spelling);
-      known.insert(variable);
       const auto found = variables.find(variable);
       if (found == variables.end() || found->second.empty() || IsGiven(flag, line)) continue;
       base::AddErrors(errors, SetFlag(config, flag, found->second, variable));
     }
   }
   const bool has_own_settings = !OwnSettingsIn(line, variables).empty();
-  for (const auto& [name, value] : variables) {
-    if (!absl::StartsWith(name, "ETCD_") || known.contains(name)) continue;
-    base::AddErrors(errors, CheckUnknownVariable(name, has_own_settings, config));
+  for (const std::string& name : UnknownVariablesIn(variables)) {
+    const absl::Status checked = CheckUnknownVariable(name, has_own_settings);
+    if (checked.ok()) config.warnings.push_back("unrecognized environment variable " + name);
+    base::AddErrors(errors, checked);
   }
   return errors;
 }
@@ -368,6 +380,8 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
         base::WithAdvice(Contradiction(ignored + " cannot be used with a configuration file"),
                          "move the setting into " + line.config_file));
   }
+  for (const std::string& name : UnknownVariablesIn(variables))
+    base::AddErrors(errors, CheckUnknownVariable(name, /*has_own_settings=*/false));
   return errors;
 }
 
@@ -480,9 +494,10 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
 }
 
 ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
-                                      const std::vector<std::string>& environment) {
+                                      const std::vector<std::string>& environment,
+                                      const keyring::Keyring* keyring) {
   ReviewedCommandLine reviewed;
-  reviewed.errors = ParseInto(reviewed.invocation, arguments, environment, nullptr, nullptr);
+  reviewed.errors = ParseInto(reviewed.invocation, arguments, environment, nullptr, keyring);
   return reviewed;
 }
 

@@ -179,7 +179,8 @@ struct ReviewedCommandLine {
   absl::Status errors;
 };
 ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
-                                      const std::vector<std::string>& environment);
+                                      const std::vector<std::string>& environment,
+                                      const keyring::Keyring* keyring = nullptr);
 
 // What --initial-cluster has to be for a member that begins, or joins; nobody asks it of one that
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.

@@ -39,12 +39,9 @@ size_t KeyDistance(const std::string& letters, std::string_view known) {
 bool IsTypo(size_t distance, size_t length) { return distance <= (length < 8 ? 1U : 2U); }
 
 bool MisspellsOwnFlag(std::string_view name) {
-  std::vector<std::string_view> names;
-  for (const Flag& flag : Flags()) names.push_back(flag.name);
-  // On a tie, etcd's flag wins, because it is listed first.
-  const Flag* const nearest = FindFlag(NearestKey(name, names));
+  const Flag& nearest = FlagNearestTo(name);
   const std::string letters = Join(WordsOfKey(name), "");
-  return IsOwnFlag(*nearest) && IsTypo(KeyDistance(letters, nearest->name), letters.size());
+  return IsOwnFlag(nearest) && IsTypo(KeyDistance(letters, nearest.name), letters.size());
 }
 
 }  // namespace
@@ -59,10 +56,17 @@ std::string_view NearestKey(std::string_view name, const std::vector<std::string
                           [&letters](std::string_view each) { return KeyDistance(letters, each); });
 }
 
+const Flag& FlagNearestTo(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const Flag& flag : Flags()) names.push_back(flag.name);
+  // On a tie, etcd's flag wins, because it is listed first.
+  return *FindFlag(NearestKey(name, names));
+}
+
 bool IsNearOwnFlag(std::string_view name) {
   const std::vector<std::string> words = WordsOfKey(name);
   if (words.empty()) return false;
-  if (words[0] == "api" && words.back() != "version") return true;
+  if (words[0] == "api" && words.size() > 1 && words.back() != "version") return true;
   for (const std::string& word : words) {
     for (const std::string_view own :
          {"admission", "apiserver", "archive", "audit", "encryption", "keyring", "oidc"}) {

@@ -12,6 +12,8 @@ namespace pintle::server {
 
 bool IsOwnFlag(const Flag& flag);  // etcd has none of that name
 
+const Flag& FlagNearestTo(std::string_view name);
+
 // It misspells one of Pintle's own flags, or has a word that only those have: "encryption-config",
 // "s3-archive". Case and separators do not count, nor does a missing "api-": kube-apiserver's names
 // have none.

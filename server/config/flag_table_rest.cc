@@ -214,10 +214,10 @@ absl::Status SetArchive(Config& config, std::string_view value) {
   const std::string word = absl::AsciiStrToLower(given);
   const bool is_off = word == "false" || word == "no" || word == "off" || word == "0";
   config.archive.url = is_off ? std::string(ArchiveConfig::kNone) : given;
-  if (is_off || word == "true" || word == "yes" || word == "on" || word == "1") {
-    config.warnings.push_back("--archive takes a directory, an S3 URL or 'none'; '" + given +
-                              "' is read as '" + (is_off ? "none" : "./" + given) + "'");
-  }
+  if (word == "true" || word == "yes" || word == "on" || word == "1")
+    return absl::InvalidArgumentError(
+        "it takes a directory, an S3 URL or 'none'; for a directory of that name, write ./" +
+        given);
   return absl::OkStatus();
 }
 

@@ -44,8 +44,9 @@ TEST(TextFile, RejectsOtherEncodingsAndBrokenUtf16) {
   for (const std::string_view bytes : {"x\0y\0"sv, "\xFF\xFE\0\0x\0\0\0"sv, "\xFF\xFEx"sv,
                                        "\xFF\xFE\x3D\xD8"sv, "\xFF\xFE\x3D\xD8x\0"sv})
     EXPECT_FALSE(DecodeText(bytes).ok()) << bytes.size();
-  EXPECT_TRUE(ReadTextFile("/proc/self/cmdline").status().message().find("cmdline: not text") !=
-              std::string::npos);
+  EXPECT_TRUE(
+      ReadTextFile("/proc/self/cmdline").status().message().find("cmdline: line 1: not text") !=
+      std::string::npos);
 }
 
 TEST(GoDuration, TakesOnlyWhatGoTakes) {

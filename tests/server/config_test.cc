@@ -455,13 +455,23 @@ TEST(Config, RejectsAMisspeltVariableUnlessOnlyEtcdsSettingsAreUsed) {
        std::initializer_list<std::pair<std::vector<std::string>, std::string>>{
            {{"ETCD_API_ENCRYPTION_PROVIDER_CONFG=e.yaml"}, "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
            {{"ETCD_KEYRNG=k"}, "ETCD_KEYRING"},
+           {{"ETCD_ENCRYPTION_PROVIDER_CONFIG=e"}, "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
+           {{own, "ETCD_ARCHIVE_ENCRYPTION_KEY_FILE=k"}, "ETCD_ARCHIVE_KEY_FILE"},
+           {{"ETCD_CONFIG_FILE=/dev/null", "ETCD_ARCHIVE_KEYFILE=k"}, "ETCD_ARCHIVE_KEY_FILE"},
            {{own, "ETCD_CLIENT_CERT_AUHT=true"}, "ETCD_CLIENT_CERT_AUTH"}}) {
     EXPECT_EQ(base::AdviceOf(Parse({}, environment).status()), "did you mean " + meant + "?");
   }
   EXPECT_TRUE(Parse({}, {"ETCD_CLIENT_CERT_AUHT=true"}).ok());
-  EXPECT_TRUE(Parse({}, {own, "ETCD_PORT=tcp://10.0.0.1:2379", "ETCD_SERVICE_HOST=10.0.0.1",
-                         "ETCD_API=3", "ETCD_UNSUPPORTED_ARCH=arm64"})
-                  .ok());
+  EXPECT_TRUE(
+      Parse({}, {own, "ETCD_PORT=tcp://10.0.0.1:2379", "ETCD_SERVICE_HOST=10.0.0.1", "ETCD_API=3",
+                 "ETCD_UNSUPPORTED_ARCH=arm64", "ETCD_ARCHIVE_SERVICE_HOST=10.0.0.2",
+                 "ETCD_API_PORT_80_TCP=tcp://10.0.0.3:80"})
+          .ok());
+}
+
+TEST(Config, TheArchiveIsNoSwitch) {
+  EXPECT_THAT(Parse({"--archive=true"}).status().ToString(), HasSubstr("write ./true"));
+  EXPECT_FALSE(Parse({"--archive=off"})->config.archive.is_enabled());
 }
 
 TEST(Config, RejectsOwnSettingsThatAConfigurationFileWouldHide) {
@@ -569,23 +579,23 @@ TEST_F(ConfigFile, SomeFlagsSitInOtherMaps) {
   EXPECT_TRUE(ParseFile("socket-options:\ndiscovery-config:\n  client:\n").ok());
 }
 
-TEST_F(ConfigFile, FilesThatStartedTheFirstReleaseOnlyWarn) {
+TEST_F(ConfigFile, EtcdsOwnKeysOnlyWarn) {
   for (const auto& [text, warning] : std::initializer_list<std::pair<const char*, const char*>>{
-           {"snapshot_count: 100", "'snapshot_count' is ignored; did you mean snapshot-count?"},
-           {"listen-client-url: [x]", "did you mean listen-client-urls?"},
-           {"peer-transport-securty: {cert-file: x}", "did you mean peer-transport-security?"},
-           {"client-transport-security: {client-cert-auht: 1}", "did you mean client-cert-auth?"},
-           {"socket-options: x", "key 'socket-options' is ignored"},
-           {"socket-options: {reuse-port: true, reuse-address: {a: b}}", "is ignored"},
-           {"discovery-config: {token: x}", "is unimplemented"},
-           {"discovery-config: {client: {endpoints: ['http://a:1']}}", "is unimplemented"},
+           {"snapshot_count: 100",
+            "'snapshot_count' is ignored; the nearest known key is snapshot-count"},
+           {"listen-client-url: [x]", "known key is listen-client-urls"},
+           {"peer-transport-securty: {cert-file: x}", "known key is peer-transport-security"},
+           {"client-transport-security: {client-cert-auht: 1}", "known key is client-cert-auth"},
+           {"api: 3", "'api' is ignored"},
            {"disable-log-sampling: maybe", "has no effect"},
            {"listen-peer-urls: http://127.1:2380", "is interpreted as 127.0.0.1"}}) {
     const auto parsed = ParseFile(text);
     ASSERT_TRUE(parsed.ok()) << text << parsed.status();
     EXPECT_THAT(parsed->config.warnings, testing::Contains(HasSubstr(warning))) << text;
-    EXPECT_FALSE(parsed->config.socket_reuse_port) << text;
   }
+  for (const char* text : {"socket-options: x", "socket-options: {reuse-address: {a: b}}",
+                           "discovery-config: {token: x}"})
+    EXPECT_FALSE(ParseFile(text).ok()) << text;
 }
 
 // What stands in etcd.conf.yml.sample, which many files begin as.

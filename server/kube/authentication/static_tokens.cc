@@ -22,6 +22,8 @@ absl::StatusOr<std::vector<std::string>> CsvFields(std::string_view line) {
     if (c == '"' && quoted && i + 1 < line.size() && line[i + 1] == '"') {
       fields.back() += line[++i];
     } else if (c == '"') {
+      if (!quoted && !fields.back().empty())
+        return absl::InvalidArgumentError("bare \" in non-quoted-field");
       quoted = !quoted;
     } else if (c == ',' && !quoted) {
       fields.emplace_back();
@@ -30,12 +32,14 @@ absl::StatusOr<std::vector<std::string>> CsvFields(std::string_view line) {
     }
   }
   if (quoted) return absl::InvalidArgumentError("unterminated quote");
+  for (std::string& field : fields) field = std::string(Trim(field));
   return fields;
 }
 
 absl::StatusOr<User> StaticTokenUser(const std::vector<std::string>& fields) {
   if (fields.size() < 3)
-    return absl::InvalidArgumentError("expected token,user,uid,\"group1,group2\"");
+    return absl::InvalidArgumentError(
+        "expected token,user,uid,\"group1,group2\", with commas between them");
   if (fields[0].empty()) return absl::InvalidArgumentError("the token is empty");
   User user{fields[1], fields[2]};
   if (user.name.empty()) return absl::InvalidArgumentError("the user is empty");
@@ -57,7 +61,7 @@ absl::StatusOr<StaticTokens> StaticTokens::Parse(std::string_view text) {
   for (std::string_view line : Split(lines, '\n')) {
     ++number;
     line = Trim(line);
-    if (line.empty() || line.starts_with('#')) continue;
+    if (line.find_first_not_of(", ") == std::string_view::npos || line.starts_with('#')) continue;
     const absl::StatusOr<std::vector<std::string>> fields = CsvFields(line);
     const absl::StatusOr<User> user = fields.ok() ? StaticTokenUser(*fields) : fields.status();
     if (!user.ok()) {

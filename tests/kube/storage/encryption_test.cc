@@ -221,7 +221,9 @@ TEST(Encryption, RefusesAConfigurationThatItDoesNotUnderstand) {
   const std::string resources = std::string(kHead) + "resources:\n";
   const std::pair<std::string, std::string> bad[] = {
       {"", "the file is empty"},
-      {"{", "yaml: line"},
+      {"{", "line 2: "},
+      {resources + "- resources:\n  - configmaps\n    - secrets\n  providers: [{identity: {}}]\n",
+       "is not one resource"},
       {"kind: Pod\napiVersion: v1", "expected kind: EncryptionConfiguration"},
       {kHead, "the file: at least one of resources is required"},
       {std::string(kHead) + "resource: []", "the file: unknown field \"resource\""},

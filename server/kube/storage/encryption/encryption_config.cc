@@ -169,6 +169,9 @@ absl::StatusOr<GroupResource> KindOf(const std::string& where, const Json& value
     return Wrong(where, "is not a valid resource name");
   const std::string text = value;
   if (Lower(text) != text) return Wrong(where, StrCat(text, ": must be lowercase"));
+  // An item that is indented too far continues the one before it.
+  if (text.find_first_of(" \t\n,") != std::string::npos)
+    return Wrong(where, StrCat(Quoted(text), " is not one resource; check the list's indentation"));
   if (text == "*")
     return Wrong(where, "use '*.' for all resources in the core group, or '*.*' for all resources");
   if (text == "apiserveripinfo" || text == "serviceipallocations" ||
