@@ -1,7 +1,6 @@
 #include "server/cli/upgrade/differences.h"
 
 #include <algorithm>
-#include <set>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -65,21 +64,13 @@ YamlStream YamlOrNothing(const std::string& path) {
   return ReadYaml(base::ReadTextFile(path).value_or("")).value_or(YamlStream());
 }
 
-// The API's other files had merge keys already.
-absl::Status FindMergeKeys(const Installation& member) {
-  const ApiConfig& api = member.config.api;
-  const std::set<std::string> paths = {member.config_file, api.token_webhook.config_file,
-                                       api.authorization_webhook.config_file,
-                                       api.audit_webhook_config_file};
-  absl::Status found;
-  for (const std::string& path : paths) {
-    const int line = YamlOrNothing(path).merge_key_line;
-    if (line == 0) continue;
-    base::AddErrors(found, Obstacle(absl::StrCat(path, ": line ", line,
-                                                 ": the merge key << was ignored, and now applies"),
-                                    "write out the settings that you want, and remove it"));
-  }
-  return found;
+// The API's files had merge keys already.
+absl::Status FindMergeKey(const Installation& member) {
+  const int line = YamlOrNothing(member.config_file).merge_key_line;
+  if (line == 0) return absl::OkStatus();
+  return Obstacle(absl::StrCat(member.config_file, ": line ", line,
+                               ": the merge key << was ignored, and now applies"),
+                  "write out the settings that you want, and remove it");
 }
 
 absl::Status FindUnmountedArchive(const Installation& member) {
@@ -100,10 +91,11 @@ absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) 
     if ((entry.key != "expression" && entry.key != "valueExpression") ||
         !kube::TakesClaimForInteger(entry.value.text()))
       continue;
-    base::AddErrors(found, Obstacle(absl::StrCat(path, ": line ", entry.line,
-                                                 ": numbers in claims are now doubles, so this "
-                                                 "expression would reject every token"),
-                                    "put int() around the claim"));
+    base::AddErrors(found,
+                    Obstacle(absl::StrCat(path, ": line ", entry.line,
+                                          ": numbers in claims are now doubles, so this "
+                                          "expression would reject every token"),
+                             "put int() around the claim, or string() if it is not a number"));
   }
   return found;
 }
@@ -124,7 +116,7 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindOpenApiPort},
     {{1, 3, 0}, FindApiWithoutClientCa, /*is_harmless=*/true},
     {{1, 3, 0}, FindKubeApiServer},
-    {{1, 3, 0}, FindMergeKeys},
+    {{1, 3, 0}, FindMergeKey},
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
 };

@@ -7,7 +7,11 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/error_list.h"
 #include "base/status_macros.h"
 #include "server/cli/past/scratch.h"
@@ -51,6 +55,23 @@ Config WritingInto(const Scratch& scratch, Config config) {
   return config;
 }
 
+// The files that the settings name only indirectly may also exist in its container alone.
+void ResolveIndirectPaths(const MemberProcess& process, Config& config) {
+  std::vector<std::string> options = absl::StrSplit(config.auth_token, ',');
+  for (std::string& option : options) {
+    for (const std::string name : {"priv-key=", "pub-key="}) {
+      if (option.starts_with(name)) option = name + process.Resolve(option.substr(name.size()));
+    }
+  }
+  config.auth_token = absl::StrJoin(options, ",");
+  const std::string directory = absl::StrCat("/proc/", process.pid);
+  std::error_code error;
+  const bool shares_mounts =
+      std::filesystem::equivalent("/proc/self/ns/mnt", directory + "/ns/mnt", error);
+  if (!error && !shares_mounts && config.api.host_paths.empty())
+    config.api.host_paths[""] = directory + "/root";
+}
+
 }  // namespace
 
 absl::Status ReviewSettings(Installation& member) {
@@ -61,11 +82,18 @@ absl::Status ReviewSettings(Installation& member) {
     return absl::ErrnoToStatus(errno, "cannot enter the member's directory " + directory);
   ReviewedCommandLine reviewed =
       ReviewCommandLine(member.launch.arguments, member.launch.environment);
+  const std::string path = reviewed.invocation.config.keyring;
+  const absl::StatusOr<keyring::Keyring> keys =
+      keyring::ReadKeyring(member.process == nullptr ? path : member.process->Resolve(path));
+  member.keyring = keys.ok() ? std::optional(*keys) : std::nullopt;
+  if (keys.ok())
+    reviewed = ReviewCommandLine(member.launch.arguments, member.launch.environment, &*keys);
   member.config = std::move(reviewed.invocation.config);
   member.config_file = std::move(reviewed.invocation.config_file);
-  if (member.process != nullptr) ResolvePathsIn(*member.process, member.config);
-  const absl::StatusOr<keyring::Keyring> keys = keyring::ReadKeyring(member.config.keyring);
-  member.keyring = keys.ok() ? std::optional(*keys) : std::nullopt;
+  if (member.process != nullptr) {
+    ResolvePathsIn(*member.process, member.config);
+    ResolveIndirectPaths(*member.process, member.config);
+  }
   return reviewed.errors;
 }
 
@@ -81,8 +109,10 @@ absl::Status ReviewFiles(const Installation& member) {
                   EncryptionFile::Open(api.encryption_provider_config, api.host_paths).status());
   base::AddErrors(errors, PrepareArchiving(member.config, member.launch.environment).status());
   // Existing data has passed this check at an earlier start, and may be in use.
-  if (WouldFoundCluster(member.config))
-    base::AddErrors(errors, CheckKeyringFitsData(member.config));
+  if (WouldFoundCluster(member.config)) {
+    const absl::Status fits = CheckKeyringFitsData(member.config);
+    base::AddErrors(errors, fits.ok() ? CheckInitialCluster(member.config) : fits);
+  }
   base::AddErrors(errors, etcd::Jwt::FromFlag(config.auth_token).status());
   if (config.api_listen_urls.empty()) return errors;
   kube::KubeOptions options;

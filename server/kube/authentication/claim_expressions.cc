@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <tuple>
 
 #include "base/status_macros.h"
@@ -114,27 +115,46 @@ bool NodeSelectsClaim(const cel::Node& node, std::string_view name) {
       node.children, [name](const cel::Node& child) { return NodeSelectsClaim(child, name); });
 }
 
+using ClaimNames = std::vector<std::string>;  // "claims", and the variables that range over claims
+
 // A claim, a part of one, or the result of arithmetic on such.
-bool IsOfClaims(const cel::Node& node) {
-  if (node.op == cel::Op::kIdentifier) return node.name == "claims";
+bool IsOfClaims(const cel::Node& node, const ClaimNames& names) {
+  if (node.op == cel::Op::kIdentifier) return std::ranges::count(names, node.name) > 0;
   if (node.op == cel::Op::kCall && !node.name.starts_with('_') && node.name != "orValue")
     return false;
-  return !node.children.empty() && IsOfClaims(node.children[0]);
+  return !node.children.empty() && IsOfClaims(node.children[0], names);
 }
 
-bool NodeTakesClaimForInteger(const cel::Node& node) {
+bool CallTakesClaimForInteger(const cel::Node& call, const ClaimNames& names) {
+  const auto is_named = [&](std::initializer_list<std::string_view> any) {
+    return std::ranges::count(any, call.name) > 0;
+  };
+  const auto is_claim = [&](const cel::Node& each) { return IsOfClaims(each, names); };
   const auto is_integer = [](const cel::Node& each) {
     if (each.op == cel::Op::kCall) return each.name == "int" || each.name == "size";
     return each.constant && each.constant->kind() == cel::Kind::kInt;
   };
-  const bool is_arithmetic =
-      node.op == cel::Op::kCall && (node.name == "_+_" || node.name == "_-_" ||
-                                    node.name == "_*_" || node.name == "_/_" || node.name == "_%_");
-  const bool needs_integer = node.op == cel::Op::kCall && node.name == "_%_";
-  if (is_arithmetic && std::ranges::any_of(node.children, IsOfClaims) &&
-      (needs_integer || std::ranges::any_of(node.children, is_integer)))
-    return true;
-  return std::ranges::any_of(node.children, NodeTakesClaimForInteger);
+  const std::span<const cel::Node> all = call.children;
+  const auto arguments = all.subspan(call.is_method ? 1 : 0);
+  if (is_named({"_%_", "timestamp", "substring", "charAt", "slice"}))
+    return std::ranges::any_of(arguments, is_claim);
+  if (is_named({"format"}) && all.size() == 2 && all[0].constant &&
+      all[0].constant->kind() == cel::Kind::kString) {
+    const std::string text(all[0].constant->text());
+    return (Contains(text, "%d") || Contains(text, "%o") || Contains(text, "%b")) &&
+           std::ranges::any_of(all[1].children, is_claim);
+  }
+  return is_named({"_+_", "_-_", "_*_", "_/_"}) && std::ranges::any_of(all, is_claim) &&
+         std::ranges::any_of(all, is_integer);
+}
+
+bool NodeTakesClaimForInteger(const cel::Node& node, ClaimNames names) {
+  if (node.op == cel::Op::kCall && CallTakesClaimForInteger(node, names)) return true;
+  // Of two variables, the first is an index or a key.
+  if (node.op == cel::Op::kMacro && IsOfClaims(node, names)) names.push_back(node.names.back());
+  return std::ranges::any_of(node.children, [&](const cel::Node& child) {
+    return NodeTakesClaimForInteger(child, names);
+  });
 }
 
 }  // namespace
@@ -143,7 +163,7 @@ bool TakesClaimForInteger(std::string_view expression) {
   std::vector<cel::Token> tokens;
   cel::Node root;
   return !cel::Tokenize(expression, tokens) && !cel::Parse(tokens, root) &&
-         NodeTakesClaimForInteger(root);
+         NodeTakesClaimForInteger(root, {"claims"});
 }
 
 bool SelectsClaim(std::string_view expression, std::string_view name) {

@@ -35,8 +35,8 @@ class UpgradeCheckTest(unittest.TestCase):
     def configure(self, *lines):
         self.config.write_text("".join(line + "\n" for line in ("keyring: m1.keyring", "data-dir: data", *lines)))
 
-    def start(self):
-        member = Process("m1", self.directory, ["env", "-C", str(self.directory), BINARY, "--config-file=pintle.yaml"])
+    def start(self, *wrapper):
+        member = Process("m1", self.directory, [*wrapper, "env", "-C", str(self.directory), BINARY, "--config-file=pintle.yaml"])
         member.start()
         self.addCleanup(member.stop)
         wait_ready(member, ETCD, tls=self.store.tls)
@@ -71,6 +71,27 @@ class UpgradeCheckTest(unittest.TestCase):
                                  *(f"--api-{flag}=" for flag in flags),
                                  "--election-timeout", "--listen-client-http-urls", "without --peer-trusted-ca-file")
 
+    def test_files_may_exist_only_in_the_members_container(self):
+        real, inside = self.directory / "real", self.directory / "inside"
+        for each in (real, inside):
+            each.mkdir()
+        (self.directory / "m1.keyring").rename(real / "m1.keyring")
+        (real / "jwt").write_text("secret" * 8)
+        (real / "hook").write_text("clusters: [{cluster: {server: 'http://127.0.0.1:1'}}]")
+        webhook = {"timeout": "1s", "failurePolicy": "NoOpinion", "subjectAccessReviewVersion": "v1",
+                   "connectionInfo": {"type": "KubeConfigFile", "kubeConfigFile": f"{inside}/hook"}}
+        (real / "authorization").write_text(json.dumps({
+            "apiVersion": "apiserver.config.k8s.io/v1", "kind": "AuthorizationConfiguration",
+            "authorizers": [{"type": "RBAC", "name": "rbac"}, {"type": "Webhook", "name": "hook", "webhook": webhook}]}))
+        self.config.write_text(json.dumps({
+            "keyring": f"{inside}/m1.keyring", "data-dir": "data", "api-authorization-config": f"{inside}/authorization",
+            "auth-token": f"jwt,priv-key={inside}/jwt,sign-method=HS256"}))
+        self.start("unshare", "--mount", "sh", "-c", f'mount --bind {real} {inside} && exec "$@"', "sh")
+        self.check(0, f"--data-dir={self.directory}/data", "--skip-workloads")
+
+    def test_discovery_on_a_member_without_data(self):
+        self.assert_findings(self.check(1, "--", "--discovery-token=t"), "rejected", "discovery is unimplemented")
+
     def test_it_finds_a_running_member_whose_file_does_not_parse(self):
         self.start()
         self.config.write_text("name: [\n")
@@ -91,11 +112,10 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("client-transport-security: " + json.dumps({**pair, "trusted-ca-file": advised}))
         self.check(0, "--config-file=pintle.yaml")
 
-    def test_merge_keys_in_files_that_ignored_them(self):
+    def test_a_merge_key_counts_only_in_the_file_that_ignored_it(self):
         (self.directory / "webhook").write_text("clusters:\n- cluster:\n    <<: {server: 'https://127.0.0.1:1'}\n")
         self.configure("<<: {max-txn-ops: 5}", "api-authentication-token-webhook-config-file: webhook")
-        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "pintle.yaml: line 3: the merge key",
-                             "webhook: line 3: the merge key")
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "pintle.yaml: line 3: the merge key")
 
     def test_an_archive_whose_mount_is_missing(self):
         point, note = self.directory / "mount", self.directory / "data/fixtures/archive-mount"

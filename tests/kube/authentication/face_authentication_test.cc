@@ -95,13 +95,16 @@ TEST_F(AuthenticationTest, TokensOfTheFile) {
 }
 
 TEST(StaticTokens, SaysWhichLineIsWrong) {
-  const auto why = [](const char* text) {
+  const auto why = [](std::string_view text) {
     return std::string(StaticTokens::Parse(text).status().message());
   };
   EXPECT_TRUE(StaticTokens::Parse("\xef\xbb\xbf# who\r\n\r\na,b,c\r\nd,\"e,f\",g,\"h, i\"\n").ok());
   EXPECT_THAT(why("a,b,c\nd,e\n"), HasSubstr("line 2: expected token,user,uid"));
   EXPECT_THAT(why("a,\"b,c"), HasSubstr("line 1: unterminated quote"));
   EXPECT_EQ(StaticTokens::Parse("a,b,c\na,d,e")->Find("a")->name, "d") << "the last one counts";
+  EXPECT_EQ(StaticTokens::Parse(",,,\n a , b ,c")->Find("a")->name, "b");
+  EXPECT_THAT(why("a,b,c,g\"x\""), HasSubstr("line 1: bare \""));
+  EXPECT_THAT(why(std::string("a,b,c\n\0", 7)), HasSubstr("line 2: not text"));
   EXPECT_THAT(why(",b,c"), HasSubstr("token is empty"));
   EXPECT_THAT(why("a,,c"), HasSubstr("user is empty"));
 }
@@ -438,10 +441,14 @@ TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
   EXPECT_TRUE(holds("claims.exp <= claims.iat + 3600.0"));
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 3600")) << "a claim is a double";
   for (const char* text : {"claims.exp <= claims.iat + 3600", "claims.exp - claims.iat - 1 > 0",
-                           "2 * claims.?a.orValue(0) > 1", "claims.a % claims.b == 0"})
+                           "2 * claims.?a.orValue(0) > 1", "claims.a % claims.b == 0",
+                           "timestamp(claims.iat) > timestamp(0)", "claims.a.all(n, n * 2 > 3)",
+                           "claims.sub.charAt(claims.a) == 'n'", "'%d'.format([claims.a]) == '5'"})
     EXPECT_TRUE(TakesClaimForInteger(text)) << text;
-  for (const char* text : {"claims.iat + 3600.0 > 0", "claims.exp - claims.iat <= 3600",
-                           "int(claims.a) + 1 > 0", "claims.a.size() - 1 > 0", "claims.a + ':'"})
+  for (const char* text :
+       {"claims.iat + 3600.0 > 0", "claims.exp - claims.iat <= 3600", "int(claims.a) + 1 > 0",
+        "claims.a.size() - 1 > 0", "claims.a + ':'", "claims.sub.substring(1)",
+        "claims.a.all(i, n, i + 1 > 0)", "'%s'.format([claims.a])", "timestamp(string(claims.a))"})
     EXPECT_FALSE(TakesClaimForInteger(text)) << text;
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 10.0"));
   EXPECT_TRUE(SelectsClaim("claims.?email.orValue('')", "email"));
