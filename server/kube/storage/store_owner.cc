@@ -108,10 +108,12 @@ bool StoreOwner::IsForeign(const StoreView& view) {
 bool StoreOwner::LeavesUpkeep(const StoreView& view) {
   if (!is_api_implied_) return false;
   if (IsForeign(view) || has_seen_kube_apiserver_) return true;
-  if (!HasKubeApiServer(view) && !KubeApiServerCameLater(view)) return false;
+  if (!HasKubeApiServer(view))
+    return base::MonotonicNow() - started_ < kKubeApiServerStartTime &&
+           KubeApiServerCameLater(view);
   if (!has_seen_kube_apiserver_.exchange(true)) {
     base::LogWarning(
-        "a kube-apiserver uses this store, so this member leaves the Service "
+        "a kube-apiserver uses this store, so until its next start this member leaves the Service "
         "kubernetes and the default objects to it; set api-enabled to true to share them, or to "
         "false to close the API's port");
   }

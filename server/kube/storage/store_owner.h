@@ -7,6 +7,8 @@
 
 #include <atomic>
 
+#include "absl/time/time.h"
+#include "base/monotonic_clock.h"
 #include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {
@@ -17,8 +19,11 @@ inline constexpr char kForeignStoreMessage[] =
 
 class StoreOwner {
  public:
-  explicit StoreOwner(bool is_api_implied)
-      : is_api_implied_(is_api_implied), is_own_(!is_api_implied) {}
+  // For so long after the member's start, a kube-apiserver that has stopped is expected back.
+  static constexpr absl::Duration kKubeApiServerStartTime = absl::Minutes(10);
+
+  explicit StoreOwner(bool is_api_implied, absl::Time started = base::MonotonicNow())
+      : is_api_implied_(is_api_implied), started_(started), is_own_(!is_api_implied) {}
 
   // Needs no view, so that the requests of a control plane pay nothing for the question.
   bool may_be_foreign() const { return !is_own_.load(std::memory_order_relaxed); }
@@ -30,6 +35,7 @@ class StoreOwner {
 
  private:
   const bool is_api_implied_;
+  const absl::Time started_;
   std::atomic<bool> is_own_;
   // Never reset: kube-apiserver withdraws its address whenever it restarts.
   std::atomic<bool> has_seen_kube_apiserver_ = false;

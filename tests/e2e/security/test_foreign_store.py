@@ -102,7 +102,8 @@ class ForeignStoreTest(unittest.TestCase):
         self.store.put(endpoints, value)
         self.store.must("kv/deleterange", {"key": encoded("/registry/masterleases/10.0.0.9")})
         self.restart()
-        self.member.wait_for_log("a kube-apiserver uses this store", 2)
+        self.assertEqual(self.api(NAMESPACES, "POST", {"metadata": {"name": "new"}}).status, 201)
+        wait_for("the member's address to expire", lambda: self.store.get(ANNOUNCEMENT) is None)
         self.assertEqual(self.store.get(endpoints), value)
 
     def test_a_control_plane_yields_the_service_to_a_kube_apiserver_that_comes_later(self):

@@ -38,5 +38,20 @@ TEST(KubeStore, ReadsThePastDecryptedUntilItIsCompacted) {
   EXPECT_TRUE(kv::IsCompacted(store.view().At(revisions[0]).Range({.range = {key, ""}}).status()));
 }
 
+TEST(StoreOwner, ExpectsAStoppedKubeApiServerBackOnlyAfterTheMembersStart) {
+  etcd::testing::FakeMember member;
+  const auto leaves_upkeep = [&](absl::Duration uptime) {
+    return StoreOwner(/*is_api_implied=*/true, base::MonotonicNow() - uptime)
+        .LeavesUpkeep(StoreView(member.view(), nullptr));
+  };
+  const std::string endpoints = "/registry/services/endpoints/default/kubernetes";
+  member.loop.Put(endpoints, std::string("k8s\0", 4));
+  member.loop.Put("/registry/clusterrolebindings/pintle:a", "{}");
+  EXPECT_FALSE(leaves_upkeep(absl::ZeroDuration())) << "the members have taken the store over";
+  member.loop.Put(endpoints, std::string("k8s\0", 4));
+  EXPECT_TRUE(leaves_upkeep(absl::ZeroDuration()));
+  EXPECT_FALSE(leaves_upkeep(StoreOwner::kKubeApiServerStartTime));
+}
+
 }  // namespace
 }  // namespace pintle::server::kube
