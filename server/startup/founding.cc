@@ -182,8 +182,7 @@ absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const Foundin
 
 absl::Status GuardFounding(const Config& config, bool is_unattended,
                            const FoundingOptions& options) {
-  const bool is_forced = config.force_new_cluster && config.accept_data_loss;
-  if ((is_unattended || !config.keyring.empty()) && !is_forced && WouldFoundCluster(config)) {
+  if ((is_unattended || !config.keyring.empty()) && WouldFoundCluster(config)) {
     PINTLE_RETURN_IF_ERROR(TryListening(config));
     PINTLE_RETURN_IF_ERROR(AwaitFounding(config, options).status());
   }

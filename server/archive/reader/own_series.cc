@@ -11,6 +11,16 @@
 namespace pintle::server::archive {
 namespace {
 
+bool HasGoneOnFrom(const TimelinePoint& point, const replica::Timeline& timeline,
+                   int64_t revision) {
+  const std::vector<replica::Timeline::Ancestor>& all = timeline.ancestors;
+  const auto restored = std::ranges::find_if(all, [&](const replica::Timeline::Ancestor& each) {
+    return each.id == point.timeline && each.last_revision == point.revision;
+  });
+  return restored != all.end() &&
+         WritesOnlyIn(timeline.LineageAt(revision), {restored, all.end()}).writes > 0;
+}
+
 absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string& series,
                                     const std::vector<uint64_t>& settings_ids,
                                     const std::optional<TimelinePoint>& begun_at) {
@@ -26,12 +36,7 @@ absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string
   if (is_own(TimelineOfSeries(series).value_or(0))) return !begun_at;
   PINTLE_ASSIGN_OR_RETURN(const Contents contents, files.Read(PathOf(series, *newest)));
   const Origin& origin = contents.origin;
-  const auto ends_there = [&](const replica::Timeline::Ancestor& ancestor) {
-    return ancestor.id == begun_at->timeline && ancestor.last_revision == begun_at->revision;
-  };
-  if (begun_at && (newest->last <= begun_at->revision ||
-                   std::ranges::none_of(origin.timeline.ancestors, ends_there)))
-    return false;
+  if (begun_at && !HasGoneOnFrom(*begun_at, origin.timeline, newest->last)) return false;
   return is_own(origin.cluster_id) || origin.settings_ids.empty() ||
          std::ranges::any_of(origin.settings_ids, is_own);
 }

@@ -1,7 +1,6 @@
 """An empty data directory is not a new cluster: who may found one, and what happens when older data turns up."""
 
 import os
-import re
 import shutil
 import signal
 import socket
@@ -195,12 +194,15 @@ class UnattendedRestore(FoundingTest):
         cluster.gateway().put("unwanted", "1")
         cluster.stop()
         shutil.rmtree(cluster.data_dir(0))
-        self.assert_ends_with(self.restore(0), "Start the member")
-        cluster.start()
-        wait_for("its base", lambda: re.search(r"archived a base of revision \d{9}", cluster.members[0].log()))
-        cluster.gateway().put("later", "2")
-        cluster.stop()
-        shutil.rmtree(cluster.data_dir(0))
+        for writes in (False, True):
+            self.assert_ends_with(self.restore(0), "Start the member")
+            Path(cluster.members[0].log_file).unlink()
+            cluster.start()
+            wait_for("its base", lambda: "archived a base" in cluster.members[0].log())
+            if writes:
+                cluster.gateway().put("later", "2")
+            cluster.stop()
+            shutil.rmtree(cluster.data_dir(0))
         again = ("snapshot", "restore", self.backup, "--if-new", "--wait-for-members")
         self.assertRegex(self.command(0, *again, check=False), "(?s)the archive has later writes.*--accept-data-loss")
         self.assertFalse(os.path.exists(cluster.data_dir(0) + "/member"))

@@ -181,6 +181,7 @@ class KeyringDataTest(ServerTest):
         self.start("data", "--keyring=" + self.path("grown/m1.keyring"))
 
     def test_shrunken_cluster_starts(self):
+        pintle("member", "start-empty", "--", "--data-dir=" + self.path("data"), self.keyring)
         self.start("data", self.keyring, "--force-new-cluster", "--accept-data-loss").stop()
         self.start("data", self.keyring)
 
