@@ -155,14 +155,17 @@ std::vector<std::string> UnknownVariablesIn(const std::map<std::string, std::str
 }
 
 // Installers and Kubernetes' service links set further ETCD_* variables, so only a near miss is an
-// error. One of etcd's variables counts only where the settings are written for Pintle.
+// error. Among etcd's settings alone, it must clearly mean one of Pintle's own.
 absl::Status CheckUnknownVariable(const std::string& name, bool has_own_settings) {
   if (name.ends_with("_PORT") || absl::StrContains(name, "_PORT_") ||
       name.ends_with("_SERVICE_HOST"))
     return absl::OkStatus();
   const Flag* meant = NearestFlag(
       absl::StrReplaceAll(absl::AsciiStrToLower(absl::StripPrefix(name, "ETCD_")), {{"_", "-"}}));
-  if (!IsNearOwnFlag(name) && (meant == nullptr || !has_own_settings)) return absl::OkStatus();
+  const bool means_own = (meant != nullptr && IsOwnFlag(*meant)) ||
+                         name.starts_with("ETCD_KEYRING") || name.starts_with("ETCD_ARCHIVE");
+  if (!means_own && (!has_own_settings || (meant == nullptr && !IsNearOwnFlag(name))))
+    return absl::OkStatus();
   return base::WithAdvice(
       Contradiction("unrecognized environment variable " + name),
       absl::StrCat("did you mean ", EnvironmentName(FlagNearestTo(name).name), "?"));
@@ -380,8 +383,10 @@ absl::Status ApplyOwnSettings(Config& config, const CommandLine& line,
         base::WithAdvice(Contradiction(ignored + " cannot be used with a configuration file"),
                          "move the setting into " + line.config_file));
   }
+  const bool has_api =
+      !config.keyring.empty() || !config.api_listen_urls.empty() || !config.api.flags_from.empty();
   for (const std::string& name : UnknownVariablesIn(variables))
-    base::AddErrors(errors, CheckUnknownVariable(name, /*has_own_settings=*/false));
+    base::AddErrors(errors, CheckUnknownVariable(name, /*has_own_settings=*/has_api));
   return errors;
 }
 

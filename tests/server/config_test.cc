@@ -455,13 +455,18 @@ TEST(Config, RejectsAMisspeltVariableUnlessOnlyEtcdsSettingsAreUsed) {
        std::initializer_list<std::pair<std::vector<std::string>, std::string>>{
            {{"ETCD_API_ENCRYPTION_PROVIDER_CONFG=e.yaml"}, "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
            {{"ETCD_KEYRNG=k"}, "ETCD_KEYRING"},
-           {{"ETCD_ENCRYPTION_PROVIDER_CONFIG=e"}, "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
+           {{"ETCD_API_LISTEN_URL=http://127.0.0.1:1", "ETCD_ENCRYPTION_PROVIDER_CONFIG=e"},
+            "ETCD_API_ENCRYPTION_PROVIDER_CONFIG"},
            {{own, "ETCD_ARCHIVE_ENCRYPTION_KEY_FILE=k"}, "ETCD_ARCHIVE_KEY_FILE"},
            {{"ETCD_CONFIG_FILE=/dev/null", "ETCD_ARCHIVE_KEYFILE=k"}, "ETCD_ARCHIVE_KEY_FILE"},
            {{own, "ETCD_CLIENT_CERT_AUHT=true"}, "ETCD_CLIENT_CERT_AUTH"}}) {
     EXPECT_EQ(base::AdviceOf(Parse({}, environment).status()), "did you mean " + meant + "?");
   }
-  EXPECT_TRUE(Parse({}, {"ETCD_CLIENT_CERT_AUHT=true"}).ok());
+  for (const char* extra : {"ETCD_CLIENT_CERT_AUHT=true", "ETCD_ADVERTISE_ADDRESS=a",
+                            "ETCD_TLS_CERT_FILE=a", "ETCD_APISERVER_CERT=a"}) {
+    EXPECT_TRUE(Parse({}, {extra}).ok()) << extra;
+    EXPECT_TRUE(Parse({"--config-file=/dev/null"}, {extra}).ok()) << extra;
+  }
   EXPECT_TRUE(
       Parse({}, {own, "ETCD_PORT=tcp://10.0.0.1:2379", "ETCD_SERVICE_HOST=10.0.0.1", "ETCD_API=3",
                  "ETCD_UNSUPPORTED_ARCH=arm64", "ETCD_ARCHIVE_SERVICE_HOST=10.0.0.2",
