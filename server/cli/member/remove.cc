@@ -29,6 +29,7 @@ absl::Status CheckQuorumRemains(const Survey& survey, const MemberReport& remove
 }
 
 void CheckRepairsAreDone(const Survey& survey, const MemberReport& removed, Plan& plan) {
+  if (!removed.has_started()) return;
   for (const MemberReport& other : survey.members) {
     if (&other == &removed || other.details() == nullptr || !other.details()->damage.any())
       continue;

@@ -30,15 +30,31 @@ class DamageReports(DamagedMemberTest):
         for path in ("/livez", "/readyz", "/health"):
             self.assertEqual(http1.get(self.member.client_url + path).status, 200)
         self.assertEqual(self.member.etcdctl("alarm", "list").stdout, "")
-        added = self.member.gateway.must("cluster/member/add", {"peerURLs": [self.new_member().peer_url], "isLearner": True})
-        remove = ("member", "remove", f"{int(added['member']['ID']):x}")
-        self.assertRegex(self.command(*remove, status=1), "(?s)may have the only copy.*--accept-data-loss")
 
         self.compact(self.put(key + "2"))
         wait_for("the end of the damage", lambda: not self.metric("pintle_store_damaged"))
-        self.command(*remove)
         self.assertIn("The cluster is healthy", self.command("status"))
         self.backup()
+
+    def test_no_member_that_may_have_a_copy_is_removed_meanwhile(self):
+        self.begin()
+        self.put("a1", "b1")
+        started, unused = self.new_member(), self.new_member()
+        self.member.gateway.must("cluster/member/add", {"peerURLs": [started.peer_url], "isLearner": True})
+        self.addCleanup(started.stop)
+        started.start(f"--initial-cluster={self.member.name}={self.member.peer_url},{started.name}={started.peer_url}",
+                      "--initial-cluster-state=existing", wait=False)
+        wait_for("its first start", lambda: started.name in self.member.etcdctl("member", "list").stdout)
+        started.stop()
+        self.member.stop()
+        self.flip("a1")
+        self.flags += ["--max-learners=2"]
+        self.start()
+        self.assertNotEqual(self.member.gateway.request("kv/range", {"key": encoded("a")})[0], 200)
+        wait_for("the metric", lambda: self.metric("pintle_store_damaged"))
+        self.assertRegex(self.command("member", "remove", started.name, status=1), "(?s)the only copy.*--accept-data-loss")
+        added = self.member.gateway.must("cluster/member/add", {"peerURLs": [unused.peer_url], "isLearner": True})
+        self.command("member", "remove", f"{int(added['member']['ID']):x}")
 
     def test_commands_for_a_stopped_member_notice_damage(self):
         self.begin()
