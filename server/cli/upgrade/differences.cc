@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/text_file.h"
 #include "object/yaml.h"
+#include "re2/re2.h"
 #include "server/archive/bucket/location.h"
 #include "server/archive/bucket/mount_guard.h"
 #include "server/cli/core/plan.h"
@@ -91,11 +92,11 @@ absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) 
     if ((entry.key != "expression" && entry.key != "valueExpression") ||
         !kube::TakesClaimForInteger(entry.value.text()))
       continue;
-    base::AddErrors(found,
-                    Obstacle(absl::StrCat(path, ": line ", entry.line,
-                                          ": numbers in claims are now doubles, so this "
-                                          "expression would reject every token"),
-                             "put int() around the claim, or string() if it is not a number"));
+    base::AddErrors(
+        found, Obstacle(absl::StrCat(path, ": line ", entry.line,
+                                     ": numbers in claims are now doubles, so this "
+                                     "expression would reject every token if its claim is one"),
+                        "put int() around the claim, or string() if it is not a number"));
   }
   return found;
 }
@@ -103,6 +104,21 @@ absl::Status FindIntegerClaimsIn(const std::string& path, const YamlNode& node) 
 absl::Status FindIntegerClaims(const Installation& member) {
   const std::string& path = member.config.api.authentication_config;
   return FindIntegerClaimsIn(path, YamlOrNothing(path).FirstDocument());
+}
+
+absl::Status FindPaddedTokenFields(const Installation& member) {
+  static const LazyRE2 kPadded = {R"(\s*([^#,"][^,"]*,){0,2}[^,"]*[^,"\s]\s+,.*)"};
+  const std::string& path = member.config.api.token_auth_file;
+  const std::vector<std::string> lines =
+      absl::StrSplit(base::ReadTextFile(path).value_or(""), '\n');
+  const auto padded = std::ranges::find_if(lines, [](const std::string& line) {
+    return !line.starts_with('#') && RE2::FullMatch(line, *kPadded);
+  });
+  if (padded == lines.end()) return absl::OkStatus();
+  return Obstacle(
+      absl::StrCat(path, ": line ", padded - lines.begin() + 1,
+                   ": a space before a comma is no longer part of the token or the name"),
+      "remove the spaces, or the line if that token must stay invalid");
 }
 
 struct ReadingRule {
@@ -119,6 +135,7 @@ constexpr ReadingRule kReadingRules[] = {
     {{1, 3, 0}, FindMergeKey},
     {{1, 3, 0}, FindUnmountedArchive},
     {{1, 3, 0}, FindIntegerClaims},
+    {{1, 3, 0}, FindPaddedTokenFields},
 };
 
 }  // namespace

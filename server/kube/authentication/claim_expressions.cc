@@ -120,9 +120,24 @@ using ClaimNames = std::vector<std::string>;  // "claims", and the variables tha
 // A claim, a part of one, or the result of arithmetic on such.
 bool IsOfClaims(const cel::Node& node, const ClaimNames& names) {
   if (node.op == cel::Op::kIdentifier) return std::ranges::count(names, node.name) > 0;
+  if (node.op == cel::Op::kConditional)
+    return IsOfClaims(node.children[1], names) || IsOfClaims(node.children[2], names);
   if (node.op == cel::Op::kCall && !node.name.starts_with('_') && node.name != "orValue")
     return false;
   return !node.children.empty() && IsOfClaims(node.children[0], names);
+}
+
+bool FormatTakesClaimForInteger(std::string_view format, std::span<const cel::Node> values,
+                                const ClaimNames& names) {
+  for (size_t at = format.find('%'); at < format.size() - 1 && !values.empty();
+       at = format.find('%', at + 2)) {
+    const char verb = format[at + 1];
+    if (verb == '%') continue;
+    if ((verb == 'd' || verb == 'o' || verb == 'b') && IsOfClaims(values.front(), names))
+      return true;
+    values = values.subspan(1);
+  }
+  return false;
 }
 
 bool CallTakesClaimForInteger(const cel::Node& call, const ClaimNames& names) {
@@ -140,9 +155,7 @@ bool CallTakesClaimForInteger(const cel::Node& call, const ClaimNames& names) {
     return std::ranges::any_of(arguments, is_claim);
   if (is_named({"format"}) && all.size() == 2 && all[0].constant &&
       all[0].constant->kind() == cel::Kind::kString) {
-    const std::string text(all[0].constant->text());
-    return (Contains(text, "%d") || Contains(text, "%o") || Contains(text, "%b")) &&
-           std::ranges::any_of(all[1].children, is_claim);
+    return FormatTakesClaimForInteger(all[0].constant->text(), all[1].children, names);
   }
   return is_named({"_+_", "_-_", "_*_", "_/_"}) && std::ranges::any_of(all, is_claim) &&
          std::ranges::any_of(all, is_integer);

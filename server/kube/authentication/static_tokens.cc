@@ -26,13 +26,13 @@ absl::StatusOr<std::vector<std::string>> CsvFields(std::string_view line) {
         return absl::InvalidArgumentError("bare \" in non-quoted-field");
       quoted = !quoted;
     } else if (c == ',' && !quoted) {
+      if (i == 0 || line[i - 1] != '"') fields.back() = std::string(Trim(fields.back()));
       fields.emplace_back();
     } else if (quoted || !fields.back().empty() || c != ' ') {
       fields.back() += c;
     }
   }
   if (quoted) return absl::InvalidArgumentError("unterminated quote");
-  for (std::string& field : fields) field = std::string(Trim(field));
   return fields;
 }
 

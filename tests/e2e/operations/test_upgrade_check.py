@@ -89,6 +89,11 @@ class UpgradeCheckTest(unittest.TestCase):
         self.start("unshare", "--mount", "sh", "-c", f'mount --bind {real} {inside} && exec "$@"', "sh")
         self.check(0, f"--data-dir={self.directory}/data", "--skip-workloads")
 
+    def test_a_token_that_a_space_made_invalid(self):
+        (self.directory / "tokens").write_text('# token , user\na, ann,1,"one , two"\nb ,bea,2\n')
+        self.configure("api-token-auth-file: tokens")
+        self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "changed", "tokens: line 3: a space")
+
     def test_discovery_on_a_member_without_data(self):
         self.assert_findings(self.check(1, "--", "--discovery-token=t"), "rejected", "discovery is unimplemented")
 

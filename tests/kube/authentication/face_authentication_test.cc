@@ -103,6 +103,7 @@ TEST(StaticTokens, SaysWhichLineIsWrong) {
   EXPECT_THAT(why("a,\"b,c"), HasSubstr("line 1: unterminated quote"));
   EXPECT_EQ(StaticTokens::Parse("a,b,c\na,d,e")->Find("a")->name, "d") << "the last one counts";
   EXPECT_EQ(StaticTokens::Parse(",,,\n a , b ,c")->Find("a")->name, "b");
+  EXPECT_EQ(StaticTokens::Parse("a,\"b \",c")->Find("a")->name, "b ");
   EXPECT_THAT(why("a,b,c,g\"x\""), HasSubstr("line 1: bare \""));
   EXPECT_THAT(why(std::string("a,b,c\n\0", 7)), HasSubstr("line 2: not text"));
   EXPECT_THAT(why(",b,c"), HasSubstr("token is empty"));
@@ -448,7 +449,8 @@ TEST_F(OidcTest, ExpressionsHaveEscapedNamesAndDoubles) {
   for (const char* text :
        {"claims.iat + 3600.0 > 0", "claims.exp - claims.iat <= 3600", "int(claims.a) + 1 > 0",
         "claims.a.size() - 1 > 0", "claims.a + ':'", "claims.sub.substring(1)",
-        "claims.a.all(i, n, i + 1 > 0)", "'%s'.format([claims.a])", "timestamp(string(claims.a))"})
+        "claims.a.all(i, n, i + 1 > 0)", "'%s'.format([claims.a])", "timestamp(string(claims.a))",
+        "claims.sub.substring(has(claims.a) ? 4 : 0)", "'%s-%d'.format([claims.sub, 1])"})
     EXPECT_FALSE(TakesClaimForInteger(text)) << text;
   EXPECT_FALSE(holds("claims.exp <= claims.iat + 10.0"));
   EXPECT_TRUE(SelectsClaim("claims.?email.orValue('')", "email"));
