@@ -1,6 +1,8 @@
 // A message of every RPC, any bytes, as far as the store: parsed, judged and applied by the real
 // face and the real store of one member. The first byte says which RPC. The call is answered or
 // waits; what it says is well-formed.
+#include <google/protobuf/empty.pb.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -68,6 +70,7 @@ constexpr auto kPaths = std::to_array<const char*>({
     "/v3electionpb.Election/Resign",
     "/grpc.health.v1.Health/Check",
     "/grpc.health.v1.Health/Watch",
+    "/pintle.Backup/Stored",
 });
 
 void CheckThatAllAreHere(const net::GrpcRouter& router) {
@@ -79,7 +82,10 @@ void CheckThatAllAreHere(const net::GrpcRouter& router) {
 }
 
 void CheckAnswers(FakeCall& call, const std::string& path) {
-  const auto answer = NewMessage(FindMethod(path.substr(1))->output_type());
+  // Pintle's own method has no descriptor, and an empty response.
+  const auto* method = FindMethod(path.substr(1));
+  const auto answer =
+      NewMessage(method == nullptr ? google::protobuf::Empty::descriptor() : method->output_type());
   for (const std::string& bytes : call.TakeSent()) {
     PINTLE_CHECK(answer->ParseFromString(bytes), "an answer that is no message");
   }

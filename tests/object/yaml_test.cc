@@ -7,7 +7,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace pintle::inline object {
+namespace pintle {
 namespace {
 
 TEST(YamlReader, NodesKeepTheirLineAndText) {
@@ -62,4 +62,4 @@ TEST(YamlReader, NestedMergesCountTowardsTheLimit) {
 }
 
 }  // namespace
-}  // namespace pintle::inline object
+}  // namespace pintle
