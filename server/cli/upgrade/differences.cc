@@ -145,7 +145,7 @@ std::optional<ReleaseNumber> ParseReleaseNumber(const std::string& text) {
   const std::vector<std::string> parts =
       absl::StrSplit(version.substr(0, version.find_first_of("+~-")), '.');
   ReleaseNumber number{};
-  if (parts.size() != number.size()) return std::nullopt;
+  if (parts.size() < number.size()) return std::nullopt;
   for (size_t i = 0; i < number.size(); ++i) {
     if (!absl::SimpleAtoi(parts[i], &number[i])) return std::nullopt;
   }

@@ -111,7 +111,7 @@ class UpgradeCheckTest(unittest.TestCase):
         self.configure("client-transport-security: " + json.dumps(pair))
         printed = self.check(1, "--config-file=pintle.yaml", "--from=1:1.2.0+local")
         self.assert_findings(printed, "changed", "--cert-file")
-        self.check(0, "--config-file=pintle.yaml", "--from=1.3.0")
+        self.check(0, "--config-file=pintle.yaml", "--from=1.3.0.local")
         self.check(2, "--config-file=pintle.yaml", "--from=new")
         advised = re.search(r"set --trusted-ca-file to (\S+),", printed)[1]
         self.configure("client-transport-security: " + json.dumps({**pair, "trusted-ca-file": advised}))
