@@ -10,6 +10,7 @@ import time
 from tests.e2e.faults.fault_proxy import FaultProxy
 from tests.lib.cluster import EtcdCluster, EtcdTest
 from tests.lib.deadline import DEADLINE, wait_for
+from tests.lib.etcd import encoded
 from tests.lib.processes import BUILD, ROOT, free_ports, run, temporary_directory
 
 LOAD = os.path.join(BUILD, "e2e_load")
@@ -25,9 +26,14 @@ def write_and_cut_logs(cluster, members):
     old = segments()
     run(os.path.join(BUILD, "pintle-bench"), "put", "--endpoints=" + ",".join(cluster.client_url(i) for i in members),
         "--clients=16", "--total=6000", "--keys=500", "--value-bytes=16000")
-    for i in members:
-        cluster.gateway(i).must("maintenance/defragment")  # flushes the store
-    wait_for("the logs to be cut", lambda: not old & segments())
+
+    # The load can end while a follower still applies it, or the leader still counts on the member that is away.
+    def are_cut():
+        for i in members:
+            cluster.gateway(i).must("kv/deleterange", {"key": encoded("no such key")})
+            cluster.gateway(i).must("maintenance/defragment")  # flushes the store
+        return not old & segments()
+    wait_for("the logs to be cut", are_cut)
 
 
 class ProxiedCluster(EtcdCluster):
