@@ -10,13 +10,10 @@
 #include "server/archive/format/envelope.h"
 
 namespace pintle::server::archive {
-namespace {
 
 uint64_t AuthRevisionOf(const std::string& auth) {
   return kv::auth::ParseSwitch(auth).value_or(kv::auth::AuthSwitch()).revision;
 }
-
-}  // namespace
 
 void ArchivedUsers::Take(const FileName& name, const Contents& contents) {
   if (contents.auth.empty()) return;

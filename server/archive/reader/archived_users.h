@@ -13,6 +13,9 @@
 
 namespace pintle::server::archive {
 
+// Of Contents::auth.
+uint64_t AuthRevisionOf(const std::string& auth);
+
 class ArchivedUsers {
  public:
   void Take(const FileName& name, const Contents& contents);

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
-#include "kv/auth/auth_record.h"
 #include "server/archive/format/lineage.h"
 #include "server/archive/format/listing.h"
+#include "server/archive/reader/archived_users.h"
 #include "server/archive/reader/catalog.h"
 
 namespace pintle::server::archive {
@@ -53,9 +53,8 @@ absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
   const int64_t last = catalog.series().last_file().last;
   if (WritesOnlyIn(origin.timeline.LineageAt(last), kept).writes > lead.count.writes)
     lead.unrestorable_revision = last;
-  const uint64_t auth_revision =
-      kv::auth::ParseSwitch(recent->auth).value_or(kv::auth::AuthSwitch()).revision;
-  lead.has_later_users = survivor.auth_revision != 0 && auth_revision > survivor.auth_revision;
+  lead.has_later_users =
+      survivor.auth_revision != 0 && AuthRevisionOf(recent->auth) > survivor.auth_revision;
   return lead;
 }
 
