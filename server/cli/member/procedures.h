@@ -54,10 +54,10 @@ absl::Status PrepareRecovery(Config& config);
 
 // Whether `client` has reached Pintle and, as far as its files tell, `member`, which may be null.
 absl::Status CheckIsIntendedMember(Client& client, const Installation* member);
-// A dry run checks the member and the directory, and describes the backup.
 // One of the endpoints is the member's, or responds as a member of its cluster.
 bool ListsClusterOf(const Installation& member, const Connector& connector,
                     const std::vector<std::string>& endpoints);
+// A dry run checks the member and the directory, and describes the backup.
 absl::Status SaveBackup(Client& client, const std::string& path, RunOptions options);
 
 struct RestoreRequest {
