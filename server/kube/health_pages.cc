@@ -14,7 +14,6 @@
 #include "server/kube/controlplane/control_plane.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/metrics/api_metrics.h"
-#include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/encryption/encryption.h"
 
@@ -23,7 +22,6 @@ namespace {
 
 constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 constexpr std::string_view kMetricsText = "text/plain; version=0.0.4; charset=utf-8";
-constexpr std::string_view kIndicatorsPath = "/metrics/slis";  // runs the checks of /readyz
 
 // What a check requires beyond a member that serves requests. Each includes kQuorum.
 enum class Condition {
@@ -138,21 +136,12 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     }
   }
 
-  void SendIndicators() {
-    admin::Page page;
-    face_.metrics->AddHealthChecksTo(page);
-    page.Gauge("process_start_time_seconds", "When the API server started.",
-               static_cast<double>(absl::ToUnixSeconds(face_.started)));
-    reply_.SendBytes(200, kMetricsText, page.Text());
-  }
-
   void Respond() {
     if (Needs(Condition::kHasKeys)) CheckKeys();
     for (const HealthCheck& check : checks_) {
-      if (!IsExcluded(check))
+      if (!single_ && !IsExcluded(check))
         face_.metrics->RecordHealthCheck(check.name, page_, ErrorOf(check.condition).empty());
     }
-    if (call_->request.path == kIndicatorsPath) return SendIndicators();
     std::string lines;
     std::string_view failure;
     for (const HealthCheck& check : checks_) {
@@ -249,6 +238,16 @@ void SendMetrics(FaceContext& face, const Reply& reply) {
   reply.SendBytes(200, kMetricsText, page.Text());
 }
 
+// The results of the last probes. Running the checks would outlast a scrape when there is no
+// quorum.
+void SendIndicators(const FaceContext& face, const Reply& reply) {
+  admin::Page page;
+  face.metrics->AddHealthChecksTo(page);
+  page.Gauge("process_start_time_seconds", "When the API server started.",
+             static_cast<double>(absl::ToUnixSeconds(face.started)));
+  reply.SendBytes(200, kMetricsText, page.Text());
+}
+
 }  // namespace
 
 bool HandleHealthPage(const CallPtr& call) {
@@ -259,8 +258,11 @@ bool HandleHealthPage(const CallPtr& call) {
     SendMetrics(call->face, reply);
     return true;
   }
-  const std::string_view path =
-      request.path == kIndicatorsPath ? "readyz" : std::string_view(request.path).substr(1);
+  if (request.path == "/metrics/slis") {
+    SendIndicators(call->face, reply);
+    return true;
+  }
+  const std::string_view path = std::string_view(request.path).substr(1);
   const std::string_view page = path.substr(0, path.find('/'));
   if (page != "healthz" && page != "livez" && page != "readyz") return false;
   std::vector<HealthCheck> checks =
@@ -270,8 +272,6 @@ bool HandleHealthPage(const CallPtr& call) {
     std::erase_if(checks, [&](const HealthCheck& check) {
       return check.name != path.substr(page.size() + 1);
     });
-  } else {
-    call->measured->LabelPath(request.path);
   }
   if (checks.empty()) {
     reply.SendBytes(404, kPlainText, "404 page not found\n");

@@ -194,6 +194,7 @@ void TakeSeat(const PassPtr& pass) {
   Call& call = *pass->call;
   if (call.has_resource() && !call.has_documents)
     call.measured->Label(call.request, call.info, IsLongRunning(call.attributes));
+  if (IsProbe(call.attributes)) call.measured->LabelPath(call.attributes.path);
   const absl::Duration timeout = call.face.options.request_timeout;
   const absl::Duration max_wait = (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4;
   Await<Result<Done>>(
