@@ -88,6 +88,7 @@ struct ApiConfig {
   bool is_from_kube_apiserver = false;
   std::map<std::string, std::string> host_paths;  // of its manifest's mounts
   bool rbac_implies_node = true;
+  bool expects_controllers = true;
   std::map<std::string, bool> admission_defaults;  // where they differ from a member's
 
   std::map<std::string, std::string> given_flags;  // without api-, for /flagz

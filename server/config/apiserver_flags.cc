@@ -108,6 +108,7 @@ void SetImpliedSettings(Use use, Config& config) {
                             {"ServiceAccount", true},
                             {"StorageObjectInUseProtection", has_upstream_controllers},
                             {"TaintNodesByCondition", has_upstream_controllers}};
+  api.expects_controllers = use != Use::kEnvtest;
   if (use != Use::kMember) return;
   api.is_from_kube_apiserver = true;
   api.runtime_config = {"api/beta=false"};

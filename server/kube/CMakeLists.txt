@@ -66,6 +66,7 @@ pintle_sources(pintle_kube
     flowcontrol/seats.cc
     flowcontrol/ticket.cc
     flowcontrol/user_shares.cc
+    flowcontrol/watch_batching.cc
     filters.cc
     handlers/access.cc
     handlers/await.cc

@@ -40,6 +40,7 @@ pintle_test(kube_test
     handlers/face_write_test.cc
     handlers/face_updates_test.cc
     handlers/face_zero_values_test.cc
+    handlers/watch_batching_test.cc
     handlers/write_pipeline_test.cc
     meta/patch_test.cc
     openapi/base64_test.cc

@@ -113,7 +113,6 @@ class FaceTest : public ::testing::Test {
  protected:
   void SetUp() override {
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     Start(std::move(options));
   }
@@ -146,6 +145,7 @@ class FaceTest : public ::testing::Test {
     request.body = std::move(body);
     for (const auto& [name, value] : headers) request.headers.Add(name, value);
     request.certificate = certificate_;
+    request.peer = peer_;
     face_->Handle(std::move(request), exchange);
   }
 
@@ -241,6 +241,7 @@ class FaceTest : public ::testing::Test {
   absl::Time now_ = absl::FromUnixSeconds(1'700'000'000);
   std::unique_ptr<KubeFace> face_;
   std::shared_ptr<const net::ClientCertificate> certificate_;  // that requests come with
+  std::string peer_;  // the address and port of the next requests
   std::vector<std::shared_ptr<Exchange>> streams_;
 };
 

@@ -22,6 +22,7 @@
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/flowcontrol/flow_controller.h"
 #include "server/kube/flowcontrol/heartbeats.h"
+#include "server/kube/flowcontrol/watch_batching.h"
 #include "server/kube/handlers/node_clients.h"
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
@@ -66,6 +67,7 @@ struct FaceContext {
   LargeRules large_limit_ranges{store, "", "limitranges"};
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};
   Heartbeats heartbeats{};
+  WatchBatching watch_batching{};
   FlowController flow{store, options.flow};
   // Writes that change the same keys would only break each other's guards. Held only while a write
   // waits for the store.

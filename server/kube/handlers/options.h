@@ -74,16 +74,15 @@ struct KubeOptions {
   size_t message_cache_bytes = size_t{112} << 20;
   size_t index_bytes = size_t{512} << 20;
   bool compresses_responses = true;
-  bool publishes_endpoint = true;  // in the Service default/kubernetes
-  bool records_authors = false;    // in the log, for the archive
+  bool publishes_endpoint = true;            // in the Service default/kubernetes
+  bool warns_of_missing_controllers = true;  // unreconciled.h
+  bool records_authors = false;              // in the log, for the archive
   // For the past: it serves only what is stored, has no background tasks and calls no other server.
   bool is_read_only = false;
   bool is_implied = false;           // by a keyring, and not asked for (storage/store_owner.h)
   bool routes_to_endpoints = false;  // callee_client.h
   std::map<std::string, std::string> flags{};  // for /flagz
   absl::Duration bookmark_interval = absl::Minutes(1);
-  // After an event a watch rests for so long; what comes meanwhile leaves in one piece.
-  absl::Duration watch_rest = absl::Milliseconds(10);
   // Watches without timeoutSeconds end between one and two of these.
   absl::Duration default_watch_timeout = absl::Minutes(30);
   CompactionOptions compaction{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/escaping.h"
 #include "object/text.h"
 #include "server/kube/handlers/await.h"
@@ -55,6 +56,7 @@ WatchStream::WatchStream(CallPtr call, WatchOptions options)
     : call_(std::move(call)),
       options_(std::move(options)),
       form_name_(NameOfForm(call_->resource(), call_->form)),
+      connection_(absl::HashOf(call_->request.peer)),
       range_(TakeRange(call_->info, options_.selection)),
       reader_(call_, options_.selection) {}
 
@@ -85,7 +87,7 @@ void WatchStream::Start(const std::optional<StoreView>& view) {
     self->end_timer_.reset();
     self->bookmark_timer_.reset();
     self->leader_timer_.reset();
-    self->rest_timer_.reset();
+    self->batch_timer_.reset();
   });
   exchange.OnDrain([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->Pump();
@@ -129,7 +131,6 @@ void WatchStream::StartTimers() {
   end_timer_ = executor.After(timeout, [weak = weak_from_this()] {
     auto self = weak.lock();
     if (self == nullptr || self->finished_) return;
-    self->rest_timer_.reset();
     self->Pump();
     if (self->options_.bookmarks) self->SendProgress();
     self->Finish();
@@ -209,9 +210,22 @@ std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOp
 std::function<void()> WatchStream::Waker() {
   return [weak = weak_from_this(), &executor = call_->reply.exchange->executor()] {
     executor.Post([weak] {
-      if (auto self = weak.lock()) self->Pump();
+      if (auto self = weak.lock()) self->Wake();
     });
   };
+}
+
+void WatchStream::Wake() {
+  if (finished_ || batch_timer_ != nullptr) return;
+  FaceContext& face = call_->face;
+  const absl::Duration delay = face.watch_batching.DelayAt(face.options.monotonic_now());
+  if (delay == absl::ZeroDuration()) return Pump();
+  batch_timer_ = call_->reply.exchange->executor().After(delay, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->batch_timer_.reset();
+    self->Pump();
+  });
 }
 
 void WatchStream::PostPump() {
@@ -293,21 +307,8 @@ void WatchStream::SendInitialMessage(std::string_view message) {
   Send(std::move(own));
 }
 
-void WatchStream::Rest() {
-  const absl::Duration rest = call_->face.options.watch_rest;
-  if (rest == absl::ZeroDuration()) return;
-  rest_timer_ = call_->reply.exchange->executor().After(rest, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->rest_timer_.reset();
-    if (std::exchange(self->woken_, false)) self->Pump();
-  });
-}
-
 void WatchStream::PumpEvents() {
   if (finished_) return;
-  woken_ = rest_timer_ != nullptr;
-  if (woken_) return;
   watch::Batch batch = subscription_->Next(kBatchBytes);
   if (call_->resource().converter == nullptr || batch.events.empty()) return SendBatch(batch);
   ConvertAndSend(std::move(batch));
@@ -343,8 +344,12 @@ void WatchStream::ConvertAndSend(watch::Batch batch) {
 }
 
 void WatchStream::SendBatch(const watch::Batch& batch) {
-  if (!batch.events.empty())
-    call_->face.metrics->RecordWatchEvents(call_->resource(), batch.events.size());
+  if (!batch.events.empty()) {
+    FaceContext& face = call_->face;
+    face.metrics->RecordWatchEvents(call_->resource(), batch.events.size());
+    face.watch_batching.RecordEvents(batch.events.size(), connection_,
+                                     face.options.monotonic_now());
+  }
   for (const watch::Delivered& delivered : batch.events) {
     mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
     SendEvent(delivered);
@@ -359,8 +364,7 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
   if (!batch.error.ok()) return SendError(FromMember(batch.error, false));
   mid_revision_ = mid_revision_ && batch.partial;
   if (batch.more) return PostPump();
-  if (outdated_) return Finish();
-  if (!batch.events.empty()) Rest();
+  if (outdated_) Finish();
 }
 
 void WatchStream::SendEvent(const watch::Delivered& delivered) {
@@ -483,7 +487,6 @@ void WatchStream::Finish() {
 // A recent revision spares the next member a search of the history. The bookmark is sent even if
 // it tells nothing new: client-go relists after a watch that ends within a second without an event.
 void WatchStream::FinishWithBookmark() {
-  rest_timer_.reset();
   Pump();
   // Without a subscription, the initial state is incomplete.
   if (options_.bookmarks && subscription_ != nullptr && !finished_ && !mid_revision_) {

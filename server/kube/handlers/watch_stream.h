@@ -4,9 +4,8 @@
 // Order: the state it begins with, where one is asked for, and a bookmark behind it; then events.
 // Owner: the exchange's close callback. Thread: the exchange's; the hub's wake only posts here.
 // Pauses while the exchange holds kMaxUnsentBytes unsent and goes on when it drains: a slow client
-// lags alone, in the store's history, and gets a 410 when that is gone. The first event after a
-// while leaves at once; then it rests for a moment (KubeOptions::watch_rest), for what costs is not
-// the event but the write to the socket, and the client that it wakes. What an event looks like is
+// lags alone, in the store's history, and gets a 410 when that is gone. Events are sent at once,
+// except under sustained load (flowcontrol/watch_batching.h). What an event looks like is
 // made once for all watchers (shared_events.h). Source of order and completeness: watch/hub.h.
 #pragma once
 
@@ -44,6 +43,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Subscribe(int64_t from_revision);
   std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
   std::function<void()> Waker();
+  void Wake();
   void CheckDefinition();
   void PostPump();
   void Pump();  // as much as the exchange takes
@@ -52,7 +52,6 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void PumpEvents();
   void SendBatch(const watch::Batch& batch);
   void ConvertAndSend(watch::Batch batch);
-  void Rest();
   void SendInitial(const kv::KeyValueView& pair);
   void SendInitialMessage(std::string_view message);
   void SendEvent(const watch::Delivered& delivered);
@@ -76,6 +75,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   const CallPtr call_;
   WatchOptions options_;
   const std::string form_name_;  // whoever has the same is sent the same
+  const size_t connection_;      // a hash
   const kv::KeyRange range_;
   PageReader reader_;
   int64_t initial_revision_ = 0;  // of the state it begins with; 0: that is out
@@ -87,9 +87,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   int64_t definition_revision_ = 0, checked_revision_ = -1;
   bool outdated_ = false;  // its CRD has changed or gone: it ends after the events so far
   std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_, leader_timer_;
-  std::unique_ptr<net::Executor::Timer> rest_timer_;  // while it rests
-  bool woken_ = false;                                // meanwhile
-  int64_t last_revision_ = 0;                         // told to the client, by event or bookmark
+  std::unique_ptr<net::Executor::Timer> batch_timer_;  // while it collects events
+  int64_t last_revision_ = 0;                          // told to the client, by event or bookmark
   std::string unsent_;   // frames of this turn; they leave in one piece
   bool socket_ = false;  // it is a WebSocket: each frame is a message
   // The client has a part of last_revision_. If it resumed from there, it would miss the rest.

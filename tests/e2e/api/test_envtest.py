@@ -14,6 +14,11 @@ from tests.lib.processes import main, pintle, run, temporary_directory
 
 CONTAINERS = [{"name": "main", "image": "app:1"}]
 POD = {"metadata": {"name": "p"}, "spec": {"containers": CONTAINERS}}
+UNRECONCILED = {
+    "/apis/batch/v1/namespaces/default/jobs": {
+        "metadata": {"name": "j"}, "spec": {"template": {"spec": {"restartPolicy": "Never", "containers": CONTAINERS}}}},
+    "/apis/storage.k8s.io/v1/storageclasses": {"metadata": {"name": "s"}, "provisioner": "example.com/disks"},
+}
 
 
 def envtest(*arguments, **environment):
@@ -89,6 +94,12 @@ class ProgramsTest(EnvtestCase):
         self.api.create(CORE + "/serviceaccounts", named("robot"))
         self.assertTrue(self.api.create(CORE + "/serviceaccounts/robot/token", {"spec": {}})["status"]["token"])
         self.assertEqual(len(self.plane.pids()), 2, "no controllers, and one member")
+
+    def test_missing_controllers_are_no_reason_for_a_warning(self):
+        self.start()
+        for path, body in UNRECONCILED.items():
+            response = self.api.response("POST", path, body)
+            self.assertEqual((response.status, response.headers.get("warning")), (201, None))
 
     def test_data_is_etcds_and_survives_restarts(self):
         self.start()
@@ -186,6 +197,11 @@ class ControllersTest(EnvtestCase):
         children = self.plane.pids() - {process.child.pid for process in self.plane.processes.values()}
         self.plane.close()
         self.assertEqual([os.path.exists(f"/proc/{pid}") for pid in children], [False])
+
+    def test_a_kind_that_they_do_not_act_on_gets_a_warning(self):
+        self.start(PINTLE_ENVTEST_CONTROLLERS="true")
+        for path, body in UNRECONCILED.items():
+            self.assertIn("Pintle stores", self.api.response("POST", path, body).headers["warning"])
 
     def test_a_list_runs_only_those_controllers(self):
         self.start(PINTLE_ENVTEST_CONTROLLERS="garbagecollector")

@@ -23,7 +23,6 @@ class Server {
   explicit Server(const std::vector<kv::Command>& content) {
     if (!content.empty()) member_.loop.Apply(content);
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.connections = std::make_shared<net::ConnectionBound>(0);  // no kubelet or pod is dialed
     options.now = options.monotonic_now = [] { return absl::FromUnixSeconds(1'700'000'000); };
     face_ = *KubeFace::Create(member_, std::move(options));

@@ -16,7 +16,6 @@ class PoliciesTest : public FaceTest {
  protected:
   void SetUp() override {
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     options.audit = lines_;
     Start(std::move(options));

@@ -11,7 +11,6 @@ class AuditTest : public FaceTest {
  protected:
   void SetUp() override {
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     options.authentication.enabled = true;
     options.authentication.static_tokens = "t0ken,jane,7,dev\n";

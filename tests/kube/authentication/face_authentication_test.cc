@@ -31,7 +31,6 @@ class AuthenticationTest : public FaceTest {
   template <typename Change>
   void Restart(Change change) {
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     options.authentication.enabled = true;
     options.authentication.static_tokens = "t0ken,jane,7,\"dev,ops\"\n";

@@ -37,7 +37,6 @@ class RbacTest : public FaceTest {
  protected:
   void SetUp() override {
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     options.authorization = Authorization::kRbac;
     Choose(options);

@@ -225,25 +225,6 @@ TEST_F(FaceWatchTest, ManyWatchersGetTheSameInTheirOwnForm) {
   EXPECT_EQ(table->TakeFrames()[0]["object"]["kind"], "Table");
 }
 
-// The first event leaves at once, those that follow soon leave together.
-TEST_F(FaceWatchTest, RestsAfterAnEvent) {
-  KubeOptions options;
-  options.now = options.monotonic_now = [this] { return now_; };
-  Start(std::move(options));
-  auto watch = Watch(std::string(kMaps) + "?watch=1&timeoutSeconds=60");
-  Must(201, "POST", kMaps, ConfigMap("a"));
-  EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("ADDED a"));
-  Must(201, "POST", kMaps, ConfigMap("b"));
-  Must(201, "POST", kMaps, ConfigMap("c"));
-  EXPECT_THAT(watch->TakeFrames(), ElementsAre());
-  executor_.Advance(KubeOptions().watch_rest);
-  EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("ADDED b", "ADDED c"));
-  Must(201, "POST", kMaps, ConfigMap("d"));
-  executor_.Advance(absl::Seconds(60));  // it ends, and nothing is left behind
-  EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("ADDED d"));
-  EXPECT_TRUE(watch->finished());
-}
-
 TEST_F(FaceWatchTest, BookmarksComeMoreOftenThanCompactions) {
   KubeOptions options;
   options.compaction.interval = absl::Seconds(20);

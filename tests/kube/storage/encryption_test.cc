@@ -293,7 +293,6 @@ class EncryptedFace : public FaceTest {
   void StartWith(const std::string& rules) {
     encryption_ = std::make_shared<Encryption>(RulesOf(rules));
     KubeOptions options;
-    options.watch_rest = absl::ZeroDuration();
     options.now = options.monotonic_now = [this] { return now_; };
     options.encryption = encryption_;
     Start(std::move(options));

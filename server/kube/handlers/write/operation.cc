@@ -20,7 +20,7 @@ bool WriteOperation::RespondsWithStoredValue(const Call& call, const WritePlan& 
 
 void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const Resource& resource = call->resource();
-  const bool tells = plan.http_status == 201;
+  const bool tells = plan.http_status == 201 && call->face.options.warns_of_missing_controllers;
   const bool obeys =
       resource.group == "rbac.authorization.k8s.io" && call->face.authorizer != nullptr;
   if (tells && !obeys && !resource.unobeyed.empty() && call->info.verb != Verb::kDelete) {
