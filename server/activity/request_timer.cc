@@ -98,6 +98,12 @@ void RequestTimer::Account(const OpenWait& wait, Clock::time_point resumed, Cloc
   }
 }
 
+Nanoseconds RequestTimer::TimeInQueues(Clock::time_point now) {
+  const base::MutexLock lock(mutex_);
+  const auto* const oldest = std::ranges::find(open_, Cause::kQueue, &OpenWait::cause);
+  return oldest == open_.end() ? queued_ : queued_ + (now - oldest->begun);
+}
+
 TimeShares RequestTimer::Finish(Clock::time_point begun, Clock::time_point now) {
   const base::MutexLock lock(mutex_);
   if (!open_.empty()) waited_ += now - waiting_since_;

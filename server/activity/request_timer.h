@@ -60,6 +60,7 @@ class RequestTimer {
   void End(uint32_t number, Clock::time_point resumed);
 
   // Waits that have not ended count until `now`.
+  Nanoseconds TimeInQueues(Clock::time_point now);
   TimeShares Finish(Clock::time_point begun, Clock::time_point now);
 
  private:

@@ -74,6 +74,7 @@ pintle_sources(pintle_kube
     handlers/filters/compression.cc
     handlers/filters/flow_control.cc
     handlers/filters/offload.cc
+    handlers/filters/request_labels.cc
     handlers/filters/resolve.cc
     handlers/list.cc
     handlers/list_options.cc

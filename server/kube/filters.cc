@@ -50,8 +50,8 @@ constexpr Filter kFilters[] = {
     AwaitDefaultRoles,
     Authorize,
     SettleRouting,
-    RejectLargeBody,
     TakeSeat,
+    RejectLargeBody,
     AwaitDefaultObjects,
     ReserveAndOffload,
 };
@@ -183,8 +183,8 @@ void Receive(FaceContext& face, net::HttpRequest request,
   call->reply.encoding = EncodingOfPages(call->request);
   if (face.options.compresses_responses && AcceptsGzip(call->request))
     exchange = call->compressing = std::make_shared<CompressingExchange>(std::move(exchange), face);
-  call->reply.exchange = call->measured =
-      std::make_shared<MeasuredExchange>(std::move(exchange), face.metrics, call->request);
+  call->reply.exchange = call->measured = std::make_shared<MeasuredExchange>(
+      std::move(exchange), call->compressing.get(), face.metrics, call->request);
   // The web UI learns from a 404 that its user is authorized.
   if (origin == Origin::kOutageView && call->request.path.starts_with("/page/"))
     call->measured->LeaveOutOfTotals();

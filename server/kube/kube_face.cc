@@ -115,7 +115,7 @@ class KubeFace::Impl final : public net::HttpHandler {
 
   void ConfigureListener(net::ServerOptions& options) {
     options.answer_large_body = [this](const net::HttpRequest& request, uint64_t /*bytes*/) {
-      AuditLargeBody(request);
+      RecordLargeBody(request);
       return AnswerToLargeBody();
     };
     options.account = face_.flow.AccountOf(User::Anonymous());
@@ -155,14 +155,13 @@ class KubeFace::Impl final : public net::HttpHandler {
   }
 
  private:
-  void AuditLargeBody(const net::HttpRequest& request) {
-    if (face_.options.audit == nullptr) return;
+  void RecordLargeBody(const net::HttpRequest& request) {
     net::HttpRequest head{request.method, request.path, request.query,  request.headers,
                           /*body=*/{},    request.peer, request.secure, request.certificate};
     net::Executor* const executor = background_;
     const auto exchange = executor == nullptr ? nullptr : DetachedExchange(face_, *executor, head);
     if (exchange == nullptr) {
-      ++face_.options.audit->lost_events;
+      if (face_.options.audit != nullptr) ++face_.options.audit->lost_events;
       return;
     }
     exchange->executor().Post([this, head = std::move(head), exchange]() mutable {

@@ -163,10 +163,12 @@ void Availability::Tell(const RemoteApi& api, bool available, const std::string&
   const absl::Time now = face_.options.now();
   ServerWrite write(row, {"", api.name}, face_.addresses, now);
   write.set_subresource(row.FindSubresource("status"));
+  bool was_available = false;
   const auto change = [&](const Json& old) -> Result<Json> {
+    was_available = HasCondition(old, "Available");
     // kube-apiserver words its reasons differently, and the two would take turns writing them.
-    if (!available && !HasCondition(old, "Available") &&
-        !At(old, {"status", "conditions"}).empty() && HasKubeApiServer(face_.store.view()))
+    if (!available && !was_available && !At(old, {"status", "conditions"}).empty() &&
+        HasKubeApiServer(face_.store.view()))
       return old;
     Json object = old;
     SetCondition(object, "Available", available, reason, message, now);
@@ -174,7 +176,7 @@ void Availability::Tell(const RemoteApi& api, bool available, const std::string&
   };
   const Result<WritePlan> plan = write.Update(change, face_.store.view());
   if (!plan.ok() || plan->txn.empty()) return;
-  if (!available) face_.metrics->RecordUnavailableApi(api.name, reason);
+  if (was_available && !available) face_.metrics->RecordUnavailableApi(api.name, reason);
   // If another one was faster, the next look will tell.
   face_.store.Commit(plan->txn, nullptr);
 }

@@ -37,6 +37,8 @@ struct ResponseCharge {
 void Waiting::AfterStart(const std::shared_ptr<Waiting>& self, const WaitFor& wait) {
   if (std::exchange(self->state_, State::kWaiting) == State::kResumedAtOnce) return End(self);
   self->timed_ = self->call_->measured->timer().Begin(wait.cause, wait.name);
+  if (self->wait_ == Wait::kShare || self->wait_ == Wait::kClient)
+    self->call_->measured->NoteThrottled();
   if (!IsForStore(self->wait_) && self->wait_ != Wait::kSeat && self->call_->ticket != nullptr)
     self->pause_.emplace(*self->call_->ticket);
 }
@@ -57,6 +59,7 @@ void Waiting::Resume(std::shared_ptr<Waiting> self) {
 void Waiting::QueueIfHeavy(std::shared_ptr<Waiting> self) {
   if (self->wait_ == Wait::kCommit || !IsHeavy(*self->call_)) return End(self);
   Ticket& ticket = *self->call_->ticket;
+  self->call_->measured->NoteThrottled();
   if (!self->pause_) self->pause_.emplace(ticket);
   net::Executor& home = self->home_;
   ticket.QueueLast(home, [self = std::move(self)] { End(self); });
@@ -176,6 +179,7 @@ void Yield(const CallPtr& call, absl::AnyInvocable<void()> next) {
     next();
   };
   if (!is_heavy) return call->executor().Post(std::move(resume));
+  call->measured->NoteThrottled();
   call->ticket->QueueLast(call->executor(), std::move(resume));
 }
 

@@ -29,6 +29,7 @@ enum class Wait {
   kClient,   // resumes in a step of the call's own, and at once, while there is room
   kFilter,   // part of authentication or authorization, which is not checked again
   kSeat,
+  kShare,   // for the user's other requests, which take up its share
   kRead,    // keeps the seat: the store's work is what seats limit
   kCommit,  // likewise, and is not checked again: the write may have taken effect
 };

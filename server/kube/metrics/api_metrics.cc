@@ -15,6 +15,13 @@ namespace {
 
 std::string_view BoolLabel(bool value) { return value ? "true" : "false"; }
 
+// Of the versions in resources/older_versions.cc, which kube-apiserver no longer serves.
+std::string_view RemovedRelease(const Resource& resource) {
+  if (resource.crd != nullptr || !Contains(resource.version, "beta")) return "";
+  if (resource.group == "storage.k8s.io") return "1.27";
+  return resource.group == "autoscaling" ? "1.26" : "1.25";
+}
+
 void AddBuildInfo(admin::Page& page) {
   const Json version = VersionDocument();
   admin::Labels labels;
@@ -47,7 +54,6 @@ void AddApiServices(admin::Page& page, const StoreView& view) {
 
 ApiMetrics::ApiMetrics(std::shared_ptr<activity::Activity> activity)
     : activity_(std::move(activity)) {
-  for (const char* kind : {"mutating", "readOnly"}) in_flight_.Record(LabelValues({kind}), 0);
   pod_exemptions_.Record(LabelValues({"create", "pod", ""}), 0);
 }
 
@@ -56,8 +62,9 @@ void ApiMetrics::RecordClientCertificate(absl::Duration remaining) {
 }
 
 void ApiMetrics::RecordDeprecatedUse(const Resource& resource, std::string_view subresource) {
-  deprecated_uses_.Set(
-      LabelValues({resource.group, resource.version, resource.plural, subresource, ""}), 1);
+  deprecated_uses_.Set(LabelValues({resource.group, resource.version, resource.plural, subresource,
+                                    RemovedRelease(resource)}),
+                       1);
 }
 
 void ApiMetrics::RecordUnavailableApi(std::string_view name, std::string_view reason) {
@@ -109,13 +116,25 @@ void ApiMetrics::AddHealthChecksTo(admin::Page& page) const {
   health_checks_.AddTo(page);
 }
 
-void ApiMetrics::AddTo(admin::Page& page, const Registry& registry, const StoreView& view) const {
+void ApiMetrics::ByKind::AddTo(admin::Page& page, const std::string& name,
+                               const std::string& help) {
+  const RecentPeak::Time now = std::chrono::steady_clock::now();
+  page.Gauge(name, help, static_cast<double>(mutating.Peak(now)), {{"request_kind", "mutating"}});
+  page.Gauge(name, help, static_cast<double>(read_only.Peak(now)), {{"request_kind", "readOnly"}});
+}
+
+void ApiMetrics::AddTo(admin::Page& page, const Registry& registry, const StoreView& view) {
   for (const MetricFamily* family :
        {&requests_, &durations_, &sli_durations_, &response_sizes_, &terminations_,
-        &certificate_lifetimes_, &deprecated_uses_, &unavailable_apis_, &in_flight_, &long_running_,
-        &watch_events_, &admission_steps_, &webhook_durations_, &webhook_requests_,
+        &certificate_lifetimes_, &deprecated_uses_, &unavailable_apis_, &other_requests_,
+        &long_running_, &watch_events_, &admission_steps_, &webhook_durations_, &webhook_requests_,
         &webhook_rejections_, &webhooks_failed_open_, &pod_verdicts_, &pod_exemptions_})
     family->AddTo(page);
+  executing_.AddTo(
+      page, "apiserver_current_inflight_requests",
+      "The most requests that were served at once in the last second, without long-running ones.");
+  queued_.AddTo(page, "apiserver_current_inqueue_requests",
+                "The most requests that waited for a seat in the last second.");
   AddBuildInfo(page);
   AddApiServices(page, view);
   std::set<std::string_view> counted;  // the versions of a resource share their objects

@@ -1,6 +1,7 @@
 // ApiMetrics: kube-apiserver's main series, under its names, labels and buckets. Threads: any.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "net/http/http.h"
 #include "server/activity/activity.h"
 #include "server/kube/metrics/metric_family.h"
+#include "server/kube/metrics/recent_peak.h"
 #include "server/kube/metrics/response_totals.h"
 #include "server/kube/request/request.h"
 #include "server/kube/storage/store_view.h"
@@ -20,7 +22,7 @@ class ApiMetrics {
   explicit ApiMetrics(std::shared_ptr<activity::Activity> activity);
 
   const ResponseTotals& totals() const { return totals_; }
-  bool HasRequestsInFlight() const { return in_flight_.Sum() > 0; }
+  bool HasRequestsInFlight() const { return queued_.count() > 0 || executing_.count() > 0; }
   void RecordClientCertificate(absl::Duration remaining);
   void RecordDeprecatedUse(const Resource& resource, std::string_view subresource);
   void RecordUnavailableApi(std::string_view name, std::string_view reason);
@@ -46,17 +48,29 @@ class ApiMetrics {
 
   void AddHealthChecksTo(admin::Page& page) const;  // for /metrics/slis
   // With the objects that `view` holds of each resource.
-  void AddTo(admin::Page& page, const Registry& registry, const StoreView& view) const;
+  void AddTo(admin::Page& page, const Registry& registry, const StoreView& view);
 
  private:
   friend class MeasuredExchange;
   using Type = MetricFamily::Type;
 
+  struct ByKind {
+    int64_t count() const { return mutating.count() + read_only.count(); }
+    void AddTo(admin::Page& page, const std::string& name, const std::string& help);
+
+    RecentPeak mutating, read_only;
+  };
+
   MetricFamily requests_{{"apiserver_request_total",
-                          "Authorized requests that have completed, by response code.",
+                          "Requests that were served, throttled or failed by the server.",
                           Type::kCounter,
                           {"component", "group", "version", "resource", "subresource", "scope",
                            "verb", "dry_run", "code"}}};
+  MetricFamily other_requests_{{"pintle_api_other_requests_total",
+                                "Requests that apiserver_request_total leaves out, as upstream's "
+                                "does: denied, unknown and aggregated ones, and most pages.",
+                                Type::kCounter,
+                                {"code"}}};
   MetricFamily durations_{
       {"apiserver_request_duration_seconds",
        "Time from the request to the end of the response.",
@@ -66,13 +80,13 @@ class ApiMetrics {
         3,     4,     5,    6,   8,   10,  15,  20,  30, 45,   60}}};
   MetricFamily sli_durations_{
       {"apiserver_request_sli_duration_seconds",
-       "The same without the time spent in admission webhooks.",
+       "The same without dry runs, and without the time in admission webhooks and flow control.",
        Type::kHistogram,
        {"component", "group", "version", "resource", "subresource", "scope", "verb"},
        {0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60}}};
   MetricFamily response_sizes_{
       {"apiserver_response_sizes",
-       "Bytes of the responses to GET and LIST requests, before compression.",
+       "Bytes of the responses to GET and LIST requests, as they are sent.",
        Type::kHistogram,
        {"component", "group", "version", "resource", "subresource", "scope", "verb"},
        {1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9}}};
@@ -81,10 +95,7 @@ class ApiMetrics {
        "Requests that timed out, or were rejected because of overload.",
        Type::kCounter,
        {"component", "group", "version", "resource", "subresource", "scope", "verb", "code"}}};
-  MetricFamily in_flight_{{"apiserver_current_inflight_requests",
-                           "Requests that are queued or being served, without long-running ones.",
-                           Type::kGauge,
-                           {"request_kind"}}};
+  ByKind queued_, executing_;
   MetricFamily long_running_{
       {"apiserver_longrunning_requests",
        "Open watches, log streams, exec sessions and proxied requests.",

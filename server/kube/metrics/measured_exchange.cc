@@ -1,6 +1,6 @@
 #include "server/kube/metrics/measured_exchange.h"
 
-#include <array>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -10,14 +10,7 @@
 namespace pintle::server::kube {
 namespace {
 
-std::string_view VerbLabel(const net::HttpRequest& request, const RequestInfo& info) {
-  if (IsRelayed(info.handler())) return "CONNECT";
-  if (info.verb == Verb::kList) return "LIST";
-  if (info.verb == Verb::kWatch) return "WATCH";
-  if (info.verb == Verb::kPatch && Contains(request.headers.Get("content-type"), "apply-patch"))
-    return "APPLY";
-  return request.method;  // one of those that the resource's verbs allow
-}
+using Target = RequestLabels::Target;
 
 ResponseTotals::Kind KindOfMethod(std::string_view method) {
   return method == "GET" || method == "HEAD" ? ResponseTotals::Kind::kRead
@@ -37,17 +30,20 @@ std::string HeadOf(const net::HttpRequest& request) {
   return head;
 }
 
-std::string_view ScopeLabel(const RequestInfo& info) {
-  if (!info.name.empty() || info.verb == Verb::kCreate) return "resource";
-  return info.name_space.empty() ? "cluster" : "namespace";
+double SecondsOf(std::chrono::nanoseconds time) {
+  return std::chrono::duration<double>(time).count();
 }
+
+bool IsAnonymous(const User& user) { return user.name.empty() || user.name == "system:anonymous"; }
 
 }  // namespace
 
 MeasuredExchange::MeasuredExchange(std::shared_ptr<net::HttpExchange> inner,
+                                   ResponseCompressor* compressor,
                                    std::shared_ptr<ApiMetrics> metrics,
                                    const net::HttpRequest& request)
     : ForwardingExchange(std::move(inner)),
+      compressor_(compressor),
       metrics_(std::move(metrics)),
       kind_(KindOfMethod(request.method)),
       head_(HeadOf(request)),
@@ -66,7 +62,7 @@ void MeasuredExchange::NoteRequester(UserPtr requester) {
 void MeasuredExchange::NoteUser(const User& user) {
   if (client_ != nullptr) return;
   std::string_view name = user.name, host;
-  if (name.empty() || name == "system:anonymous") {
+  if (IsAnonymous(user)) {
     name = {};
     host = activity::HostOfPeer(std::string_view(head_).substr(0, head_.find('\n')));
   }
@@ -84,6 +80,8 @@ void MeasuredExchange::NoteSkipped(std::string_view webhook, std::string_view wh
 
 void MeasuredExchange::NoteLongRunning(bool is_watch) {
   kind_ = ResponseTotals::Kind::kStream;
+  if (stage_ != Stage::kReceived) return;
+  is_long_running_ = true;
   is_watch_ = is_watch;
 }
 
@@ -100,25 +98,35 @@ void MeasuredExchange::SetRelayWait(activity::Cause cause) {
   relay_wait_ = timer_.Begin(cause, cause == activity::Cause::kClient ? "" : relayed_group_);
 }
 
-void MeasuredExchange::Label(const net::HttpRequest& request, const RequestInfo& info,
-                             bool long_running) {
-  if (is_complete_ || !labels_.empty()) return;
-  const Resource& resource = *info.resource;
-  labels_ = LabelValues({"apiserver", resource.group, resource.version, resource.plural,
-                         info.subresource_name(), ScopeLabel(info), VerbLabel(request, info)});
-  is_dry_run_ = info.query.Get("dryRun") == "All";
-  const bool reads = info.verb == Verb::kGet || info.verb == Verb::kList;
-  gauge_ = long_running ? &metrics_->long_running_ : &metrics_->in_flight_;
-  static const auto& kinds = *new std::array{LabelValues({"mutating"}), LabelValues({"readOnly"})};
-  if (long_running) stream_labels_ = labels_;
-  gauge_labels_ = long_running ? &stream_labels_ : &kinds[reads ? 1 : 0];
-  gauge_->Record(*gauge_labels_, 1);
-  if (!resource.deprecation.empty())
-    metrics_->RecordDeprecatedUse(resource, info.subresource_name());
+void MeasuredExchange::Label(RequestLabels labels) {
+  if (stage_ == Stage::kReceived) labels_ = std::move(labels);
 }
 
-void MeasuredExchange::LabelPath(std::string_view path) {
-  labels_ = LabelValues({"", "", "", "", path, "", "GET"});
+void MeasuredExchange::NoteQueued() {
+  if (is_complete_ || stage_ != Stage::kReceived) return;
+  NoteThrottled();
+  stage_ = Stage::kQueued;
+  CountInGauge(stage_, 1, Clock::now());
+}
+
+void MeasuredExchange::NoteExecuting() {
+  if (is_complete_ || stage_ == Stage::kExecuting) return;
+  const Clock::time_point now = Clock::now();
+  // In this order, so that a member that is stopping always finds it in one of the gauges.
+  CountInGauge(Stage::kExecuting, 1, now);
+  CountInGauge(std::exchange(stage_, Stage::kExecuting), -1, now);
+}
+
+void MeasuredExchange::CountInGauge(Stage stage, int change, Clock::time_point now) {
+  const bool is_resource = labels_.target == Target::kResource;
+  if (stage == Stage::kReceived || !(is_resource || labels_.is_aggregated())) return;
+  const bool executes = stage == Stage::kExecuting;
+  if (!is_long_running_) {
+    ApiMetrics::ByKind& gauge = executes ? metrics_->executing_ : metrics_->queued_;
+    (labels_.is_mutating ? gauge.mutating : gauge.read_only).Add(change, now);
+  } else if (executes && is_resource) {
+    metrics_->long_running_.Record(labels_of_request(), change);
+  }
 }
 
 void MeasuredExchange::Respond(int status, net::Headers headers, std::string body) {
@@ -176,7 +184,7 @@ void MeasuredExchange::NoteStart(int status) {
   status_ = status;
   if (status == 101) kind_ = ResponseTotals::Kind::kStream;
   if (is_complete_ || kind_ != ResponseTotals::Kind::kStream) return;
-  metrics_->totals_.Observe(kind_, status, Seconds());
+  metrics_->totals_.Observe(kind_, status, SecondsOf(Clock::now() - start_));
   CountRequest();
   if (is_watch_) client_->AddWatches(1);
 }
@@ -197,36 +205,90 @@ void MeasuredExchange::CountRequest() {
 // 0: the client left before there was a response.
 void MeasuredExchange::Complete(int status) {
   if (std::exchange(is_complete_, true)) return;
-  if (gauge_ != nullptr) gauge_->Record(*gauge_labels_, -1);
+  const Clock::time_point now = Clock::now();
+  CountInGauge(stage_, -1, now);
   if (is_watch_ && is_counted_) client_->AddWatches(-1);
   CountRequest();
-  const Clock::time_point now = Clock::now();
   const bool is_stream = kind_ == ResponseTotals::Kind::kStream;
   if (has_skipped_ || (!is_stream && metrics_->activity_->MayBeSlow(now - start_)))
     ReportSlow(status, now);
-  if (status != 0) RecordSeries(status, std::chrono::duration<double>(now - start_).count());
+  if (status != 0 && is_in_totals_ && (!is_stream || status_ == 0))
+    metrics_->totals_.Observe(kind_, status, SecondsOf(now - start_));
+  // A response that is cut short keeps the status that its client has seen.
+  RecordOutcome(status_ != 0 ? status_.load() : status, now);
 }
 
-void MeasuredExchange::RecordSeries(int status, double seconds) {
-  if (is_in_totals_ && (kind_ != ResponseTotals::Kind::kStream || status_ == 0))
-    metrics_->totals_.Observe(kind_, status, seconds);
-  if (labels_.empty()) return;
-  metrics_->sli_durations_.Record(labels_, seconds - webhook_seconds_);
-  if (kind_ == ResponseTotals::Kind::kRead)
-    metrics_->response_sizes_.Record(labels_, static_cast<double>(response_bytes_));
-  const std::string code = std::to_string(status);
-  if (is_terminated_) metrics_->terminations_.Record(labels_ + LabelValues({code}), 1);
-  if (is_dry_run_) labels_.append("All");
-  labels_.push_back('\0');
-  metrics_->durations_.Record(labels_, seconds);
-  labels_.append(code).push_back('\0');
-  metrics_->requests_.Record(labels_, 1);
+void MeasuredExchange::RecordOutcome(int status, Clock::time_point now) {
+  if (labels_.of_route.empty()) return RecordOther(status);  // an exception has come first
+  // To upstream, a client that leaves is a timeout, or a rejection if the request was queued.
+  if (status == 0 && (is_throttled_ || !is_long_running_)) {
+    status = is_throttled_ ? 429 : 504;
+    is_terminated_ = true;
+  }
+  if (status == 429 && (is_terminated_ || stage_ != Stage::kExecuting)) {
+    RecordTermination(labels_of_request(), status);
+    return RecordRequest(labels_of_request(), status, std::nullopt);
+  }
+  if (is_terminated_) {
+    RecordTermination(labels_of_request(), 504);
+  } else if (status == 503 && labels_.target == Target::kUnavailableApi &&
+             stage_ == Stage::kExecuting) {
+    const std::string& labels = labels_.of_route;
+    RecordTermination("aggregator" + labels.substr(labels.find('\0')), status);
+  }
+  if (!IsInRequestTotal(status)) return RecordOther(status);
+  RecordSizeAndServiceLevel(now);
+  RecordRequest(std::move(labels_.of_route), status, SecondsOf(now - start_));
+}
+
+bool MeasuredExchange::IsInRequestTotal(int status) const {
+  if (stage_ != Stage::kExecuting) {
+    // Anybody can make a request of their own time out, and must not raise an alert with that.
+    const bool is_known = requester_ != nullptr && !IsAnonymous(*requester_);
+    return status >= 500 && (is_known || !is_terminated_);
+  }
+  if (labels_.target == Target::kDiscovery) return status >= 500;
+  return status != 0 && (labels_.target == Target::kResource || labels_.target == Target::kPage);
+}
+
+void MeasuredExchange::RecordOther(int status) {
+  metrics_->other_requests_.Record(LabelValues({status == 0 ? "canceled" : std::to_string(status)}),
+                                   1);
+}
+
+void MeasuredExchange::RecordTermination(std::string labels, int status) {
+  labels.append(std::to_string(status)).push_back('\0');
+  metrics_->terminations_.Record(labels, 1);
+}
+
+void MeasuredExchange::RecordSizeAndServiceLevel(Clock::time_point now) {
+  const std::string& labels = labels_.of_route;
+  if (labels_.dry_run.empty()) {
+    const double throttled = is_throttled_ ? SecondsOf(timer_.TimeInQueues(now)) : 0;
+    metrics_->sli_durations_.Record(
+        labels, std::max(SecondsOf(now - start_) - webhook_seconds_ - throttled, 0.0));
+  }
+  if (!labels_.has_size) return;
+  if (compressor_ == nullptr || !compressor_->Compresses(response_bytes_))
+    return metrics_->response_sizes_.Record(labels, static_cast<double>(response_bytes_));
+  compressor_->OnCompressed([metrics = metrics_, labels](size_t bytes) {
+    metrics->response_sizes_.Record(labels, static_cast<double>(bytes));
+  });
+}
+
+void MeasuredExchange::RecordRequest(std::string labels, int status,
+                                     std::optional<double> seconds) {
+  labels.append(labels_.dry_run).push_back('\0');
+  if (seconds) metrics_->durations_.Record(labels, *seconds);
+  labels.append(std::to_string(status)).push_back('\0');
+  metrics_->requests_.Record(labels, 1);
 }
 
 activity::Sample MeasuredExchange::MakeSample() const {
   constexpr size_t kVerbLabel = 6;
-  const std::vector<std::string_view> head = Split(head_, '\n'), labels = Split(labels_, '\0');
-  const std::string_view verb = labels.size() > kVerbLabel ? labels[kVerbLabel] : head[1];
+  const std::vector<std::string_view> head = Split(head_, '\n');
+  const std::string_view verb =
+      labels_.target == Target::kResource ? Split(labels_.of_route, '\0')[kVerbLabel] : head[1];
   return {StrCat(activity::Printable(verb), " ", activity::Printable(head.back())),
           activity::Printable(head[0]), activity::Printable(head[2])};
 }
@@ -239,7 +301,7 @@ void MeasuredExchange::ReportSlow(int status, Clock::time_point now) {
       .api = activity::Api::kKubernetes,
       .user = activity::Printable(user),
       .impersonator = is_impersonated ? activity::Printable(requester_->name) : "",
-      .kind = labels_,
+      .kind = labels_.of_route,
       .sample = MakeSample(),
       .result = status == 0 ? "canceled" : std::to_string(status),
       .has_failed = status == 0 || status >= 500,

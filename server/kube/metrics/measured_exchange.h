@@ -1,18 +1,23 @@
-// MeasuredExchange: the one place where a response is counted, and charged to its client. Every
-// request is in the totals; as in kube-apiserver, only one that is authorized gets labels and
-// series.
+// MeasuredExchange: the one place where a response is counted, and charged to its client.
+//
+// apiserver_request_total has what kube-apiserver counts: the requests that reach the handler of a
+// resource or of a few pages, and those that flow control rejects. It also has every server error
+// before that point, because a member without a quorum fails requests before it authenticates
+// them. All other requests are in pintle_api_other_requests_total.
 //
 // Thread: the exchange's. A write on a worker may use is_terminated, has_started, client, timer,
-// AddWebhookTime and NoteSkipped.
+// AddWebhookTime, NoteThrottled and NoteSkipped.
 #pragma once
 
 #include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
 #include "net/http/forwarding_exchange.h"
@@ -21,10 +26,45 @@
 
 namespace pintle::server::kube {
 
+// Values are LabelValues, from the component up to the verb.
+struct RequestLabels {
+  enum class Target : uint8_t {
+    kResource,
+    kPage,            // one that has series of its own
+    kDiscovery,       // or an API path that does not exist
+    kAggregatedApi,   // whose responses are not this server's
+    kUnavailableApi,  // likewise
+    kOther,
+  };
+
+  bool is_aggregated() const {
+    return target == Target::kAggregatedApi || target == Target::kUnavailableApi;
+  }
+
+  Target target = Target::kOther;
+  std::string of_route{};
+  // If they differ: those of a request that is dropped, terminated or long-running.
+  std::string of_request{};
+  std::string_view dry_run{};  // a constant
+  bool has_size = false, is_mutating = false;
+};
+
+// What lies beneath a MeasuredExchange, and may compress the response after that has seen it.
+class ResponseCompressor {
+ public:
+  virtual ~ResponseCompressor() = default;
+
+  // Whether it compresses the response that is being completed with `bytes` in all.
+  virtual bool Compresses(size_t bytes) const = 0;
+  // `done` gets the compressed size, also of a response that is cut short.
+  virtual void OnCompressed(absl::AnyInvocable<void(size_t bytes)> done) = 0;
+};
+
 class MeasuredExchange final : public net::ForwardingExchange {
  public:
-  MeasuredExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<ApiMetrics> metrics,
-                   const net::HttpRequest& request);
+  // `compressor`: null, or `inner` itself.
+  MeasuredExchange(std::shared_ptr<net::HttpExchange> inner, ResponseCompressor* compressor,
+                   std::shared_ptr<ApiMetrics> metrics, const net::HttpRequest& request);
   ~MeasuredExchange() override;
 
   // `requester`: who has authenticated, which differs from `user` under impersonation. Only the
@@ -35,9 +75,14 @@ class MeasuredExchange final : public net::ForwardingExchange {
   void NoteLongRunning(bool is_watch);
   // From now on, it waits for that API, or for its client to read.
   void NoteRelayed(std::string group);
-  void Label(const net::HttpRequest& request, const RequestInfo& info, bool long_running);
+  // A request that restarts gets new labels, unless it has come as far as a seat.
+  void Label(RequestLabels labels);
+  // It is authorized, and waits for a seat, or has one. Neither takes the request back a stage.
+  void NoteQueued();
+  void NoteExecuting();
+  // Flow control has held it up, so its time in queues is its user's doing and no slowness.
+  void NoteThrottled() { is_throttled_ = true; }
   void LeaveOutOfTotals() { is_in_totals_ = false; }
-  void LabelPath(std::string_view path);  // one of a few: "/readyz"
   // The server gives up on the request: it has waited too long, or too many others wait.
   void NoteTerminated() { is_terminated_ = true; }
   bool is_terminated() const { return is_terminated_; }
@@ -62,27 +107,35 @@ class MeasuredExchange final : public net::ForwardingExchange {
 
  private:
   using Clock = std::chrono::steady_clock;
+  enum class Stage : uint8_t { kReceived, kQueued, kExecuting };
 
-  double Seconds() const { return std::chrono::duration<double>(Clock::now() - start_).count(); }
   void NoteStart(int status);
   void CountSent(size_t bytes);
   void SetRelayWait(activity::Cause cause);
   void CountRequest();
   void Complete(int status);
-  void RecordSeries(int status, double seconds);
+  void CountInGauge(Stage stage, int change, Clock::time_point now);
+  void RecordOutcome(int status, Clock::time_point now);
+  bool IsInRequestTotal(int status) const;
+  void RecordOther(int status);
+  void RecordTermination(std::string labels, int status);
+  void RecordSizeAndServiceLevel(Clock::time_point now);
+  void RecordRequest(std::string labels, int status, std::optional<double> seconds);
+  const std::string& labels_of_request() const {
+    return labels_.of_request.empty() ? labels_.of_route : labels_.of_request;
+  }
   activity::Sample MakeSample() const;
   void ReportSlow(int status, Clock::time_point now);
 
+  ResponseCompressor* const compressor_;
   const std::shared_ptr<ApiMetrics> metrics_;
   const Clock::time_point start_ = Clock::now();
   ResponseTotals::Kind kind_;
-  std::string labels_;  // up to the verb; empty: it has no series
-  bool is_dry_run_ = false, is_watch_ = false, is_counted_ = false, is_complete_ = false;
+  RequestLabels labels_;
+  Stage stage_ = Stage::kReceived;
+  bool is_long_running_ = false, is_watch_ = false, is_counted_ = false, is_complete_ = false;
   bool is_in_totals_ = true;
-  std::atomic<bool> is_terminated_ = false;
-  MetricFamily* gauge_ = nullptr;  // in which it counts while it lasts
-  std::string stream_labels_;
-  const std::string* gauge_labels_ = nullptr;
+  std::atomic<bool> is_terminated_ = false, is_throttled_ = false;
   std::atomic<double> webhook_seconds_ = 0;
   std::atomic<int> status_ = 0;  // of a stream
 

@@ -34,13 +34,6 @@ void MetricFamily::Set(const std::string& label_values, double value) {
   if (series_.size() < kMaxSeries) series_[label_values].sum = value;
 }
 
-double MetricFamily::Sum() const {
-  const base::MutexLock lock(mutex_);
-  double sum = 0;
-  for (const auto& [label_values, series] : series_) sum += series.sum;
-  return sum;
-}
-
 void MetricFamily::AddTo(admin::Page& page) const {
   std::map<std::string, Series> sorted;
   {

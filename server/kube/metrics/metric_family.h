@@ -40,7 +40,6 @@ class MetricFamily {
   // Adds to a counter or gauge, or observes a histogram's value.
   void Record(const std::string& label_values, double value);
   void Set(const std::string& label_values, double value);  // of a gauge
-  double Sum() const;                                       // of all series
   void AddTo(admin::Page& page) const;
 
  private:

@@ -101,6 +101,15 @@ void CompressingExchange::OnDrain(absl::AnyInvocable<void()> callback) {
   inner().OnDrain([shared = std::move(shared)] { (*shared)(); });
 }
 
+bool CompressingExchange::Compresses(size_t bytes) const {
+  if (stream_ != nullptr) return stream_->is_compressed;
+  return !has_responded_ && ticket_ != nullptr && bytes > kThresholdBytes;
+}
+
+void CompressingExchange::ReportSize() {
+  if (on_compressed_ != nullptr) std::exchange(on_compressed_, nullptr)(compressed_bytes_);
+}
+
 void CompressingExchange::CompressWaiting() {
   Stream& stream = *stream_;
   if (stream.is_on_worker || (stream.waiting.empty() && !stream.is_finished)) return;
@@ -135,7 +144,9 @@ void CompressingExchange::CompressOnWorker(net::ByteQueue plain, bool is_last,
         plain.Take(joined, plain.size());
         *compressed = encoder_.Compress(joined, is_last);
       },
-      [self = shared_from_this(), compressed, next = std::move(next)]() mutable {
+      [self = shared_from_this(), compressed, is_last, next = std::move(next)]() mutable {
+        self->compressed_bytes_ += compressed->size();
+        if (is_last) self->ReportSize();
         next(std::move(*compressed));
       });
 }

@@ -94,6 +94,12 @@ absl::Duration TimeoutOf(const FaceContext& face, const net::HttpRequest& reques
   return asked && *asked > absl::ZeroDuration() ? std::min(*asked, longest) : longest;
 }
 
+void NoteExecuting(const Call& call) {
+  call.measured->NoteExecuting();
+  if (call.has_resource() && !call.resource().deprecation.empty())
+    call.face.metrics->RecordDeprecatedUse(call.resource(), call.info.subresource_name());
+}
+
 }  // namespace
 
 // The text that client-go shows for upstream's response.
@@ -192,21 +198,21 @@ void GatherHeartbeats(const PassPtr& pass) {
 
 void TakeSeat(const PassPtr& pass) {
   Call& call = *pass->call;
-  if (call.has_resource() && !call.has_documents)
-    call.measured->Label(call.request, call.info, IsLongRunning(call.attributes));
-  if (IsProbe(call.attributes)) call.measured->LabelPath(call.attributes.path);
-  const absl::Duration timeout = call.face.options.request_timeout;
+  const absl::Duration timeout = TimeoutOf(call.face, call.request);
+  // A throttled client gets 429 before its own deadline, which would count as the server's error.
   const absl::Duration max_wait = (timeout > absl::ZeroDuration() ? timeout : absl::Minutes(1)) / 4;
+  const bool is_on_own_thread = !call.has_documents;  // or it has restarted, perhaps on a worker
   Await<Result<Done>>(
       pass->call, Wait::kSeat,
       [&](auto resume) {
         call.ticket->TakeSeat(*call.reply.exchange, max_wait, std::move(resume));
       },
       [pass](const Result<Done>& seated) {
-        if (seated.ok()) return Continue(pass);
-        pass->call->measured->NoteTerminated();
-        pass->call->Fail(seated.error());
+        if (!seated.ok()) return pass->call->Fail(seated.error());
+        if (!pass->call->has_documents) NoteExecuting(*pass->call);
+        Continue(pass);
       });
+  if (is_on_own_thread) call.measured->NoteQueued();
 }
 
 }  // namespace pintle::server::kube

@@ -142,7 +142,7 @@ void ReserveAndOffload(const PassPtr& pass) {
     return AwaitRoom(pass->call, cost.text_bytes, [pass] { ReserveAndOffload(pass); });
   if (call.ticket->TryReserveDocuments(cost.text_bytes)) return OffloadIf(cost.is_heavy, pass);
   Await<Result<Done>>(
-      pass->call, Wait::kOutside,
+      pass->call, Wait::kShare,
       [&](auto resume) {
         call.ticket->ReserveDocuments(call.executor(), cost.text_bytes, std::move(resume));
       },

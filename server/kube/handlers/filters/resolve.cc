@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "server/kube/handlers/filters/flow_control.h"
+#include "server/kube/handlers/filters/request_labels.h"
 #include "server/kube/handlers/settle.h"
 
 namespace pintle::server::kube {
@@ -115,6 +116,7 @@ void Resolve(const PassPtr& pass) {
   Call& call = *pass->call;
   call.attributes =
       *call.routing.Collect([&]() -> Result<Attributes> { return ResolveTarget(call); });
+  if (!call.has_documents) call.measured->Label(LabelsOf(call));  // else it may be on a worker
   if (call.audit != nullptr) {
     const base::MutexLock lock(call.audit->mutex);
     call.audit->wanted = call.attributes;

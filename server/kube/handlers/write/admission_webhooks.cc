@@ -120,9 +120,20 @@ void Invoke(const CallPtr& call, std::string_view type, const Invocation& invoca
           return done(std::move(error));
         }
         const absl::Duration took = face.options.monotonic_now() - start;
+        const auto record = [&](bool failed, bool rejected, int verdict) {
+          face.metrics->RecordWebhookCall({.name = hook.name,
+                                           .type = type,
+                                           .operation = OperationName(request.operation),
+                                           .code = failed ? 503 : verdict,
+                                           .failed = failed,
+                                           .rejected = rejected,
+                                           .took = took});
+        };
         // Whatever the failurePolicy, or a client could skip a webhook with ?timeout=.
-        if (took >= left || (left < hook.timeout && absl::IsDeadlineExceeded(response.status())))
+        if (took >= left || (left < hook.timeout && absl::IsDeadlineExceeded(response.status()))) {
+          record(/*failed=*/true, /*rejected=*/true, 0);
           return done(RequestOutOfTime());
+        }
         constexpr int kMaxCode = 600;  // a webhook chooses it, and it is a label
         bool failed = false;
         Result<Json> patch = PatchIn(hook, type == "admit", response, uid, request, failed);
@@ -136,14 +147,7 @@ void Invoke(const CallPtr& call, std::string_view type, const Invocation& invoca
           (*notes)[StrCat("failed-open.", type == "admit" ? "mutation" : "validating",
                           PlaceOf(request, type == "admit", index))] = hook.name;
         }
-        const int verdict = patch.ok() ? 200 : std::min(patch.error().code, kMaxCode);
-        face.metrics->RecordWebhookCall({.name = hook.name,
-                                         .type = type,
-                                         .operation = OperationName(request.operation),
-                                         .code = failed ? 503 : verdict,
-                                         .failed = failed,
-                                         .rejected = !patch.ok(),
-                                         .took = took});
+        record(failed, !patch.ok(), patch.ok() ? 200 : std::min(patch.error().code, kMaxCode));
         done(std::move(patch));
       });
 }

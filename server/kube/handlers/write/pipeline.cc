@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "base/log.h"
 #include "server/kube/admission/admission.h"
@@ -336,9 +337,12 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
                         const Result<Done>&) mutable { self->Finish(std::move(plan)); });
   }
 
-  // Only the last attempt's warnings and audit annotations count.
+  // Only the last attempt's warnings, audit annotations and admission steps count.
   void Finish(Result<WritePlan> outcome) {
     EndAdmissionStep(/*rejected=*/true);
+    for (const AdmissionStep& step : ended_steps_)
+      face_.metrics->RecordAdmissionStep(step.type, OperationName(step.operation), step.rejected,
+                                         step.took);
     Unlock();
     if (outcome.ok()) face_.kinds.AfterWrite(*info_.resource, info_.name);
     if (!outcome.ok() && outcome.error().unreadable_guard)
@@ -418,6 +422,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void Retry() {
     admission_step_ = {};
+    ended_steps_.clear();
     linearizable_ = true;
     GoTo(kDecide<&WritePipeline::FindDynamicAdmission>);
   }
@@ -510,9 +515,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   void EndAdmissionStep(bool rejected) {
     if (admission_step_.empty()) return;
-    face_.metrics->RecordAdmissionStep(std::exchange(admission_step_, {}),
-                                       OperationName(attempt_->operation), rejected,
-                                       call_->monotonic_now() - admission_start_);
+    ended_steps_.push_back({std::exchange(admission_step_, {}), attempt_->operation, rejected,
+                            call_->monotonic_now() - admission_start_});
   }
 
   // While the write waits, its view would keep old versions of the index alive, and its documents
@@ -565,6 +569,13 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   int quota_counts_ = 0;
   std::string_view admission_step_;  // that is under way
   absl::Time admission_start_;
+  struct AdmissionStep {
+    std::string_view type;
+    Operation operation;
+    bool rejected;
+    absl::Duration took;
+  };
+  absl::InlinedVector<AdmissionStep, 2> ended_steps_;
 
   // Of the current attempt. Null lists: none can match.
   WebhookSet::ListPtr mutating_webhooks_, validating_webhooks_;

@@ -32,6 +32,7 @@ Resource ComponentStatusRow() {
   Resource row = PlainRow("", "io.k8s.api.core.v1", "ComponentStatus", "componentstatuses");
   row.short_names = {"cs"};
   row.namespaced = false;
+  row.deprecation = "v1 ComponentStatus is deprecated in v1.19+";
   row.verbs = {"get", "list"};
   row.make_all = ComponentStatuses;
   row.columns = {NameColumn(), TextColumn("Status", "Healthy, Unhealthy or Unknown."),
