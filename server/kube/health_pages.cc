@@ -94,6 +94,7 @@ class HealthProbe : public std::enable_shared_from_this<HealthProbe> {
     }
     // An operator who goes on to stop another member needs this one's vote.
     if (face_.store.awaits_promotion()) vote_error_ = "the member is not a voter yet";
+    if (face_.store.awaits_listing()) vote_error_ = "the member is not listed with its URLs yet";
     if (face_.store.cannot_commit()) vote_error_ = "the member cannot commit writes";
     if (!Needs(Condition::kBootstrapped) || IsProbeOfUnclaimedStore(*call_)) return Respond();
     // Ready means that the first request will find the namespaces in place.

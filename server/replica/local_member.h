@@ -179,6 +179,9 @@ class LocalMember {
   virtual bool has_leader() const { return status().leader_id != 0; }
   // Its entries have been waiting for its disk or for a quorum for seconds. Reads may still work.
   virtual bool cannot_commit() const { return false; }
+  // The member list lacks this member's name or its current client URLs, so it is not ready. False
+  // on a full disk, where the member cannot publish them and its operator needs to reach it.
+  virtual bool awaits_listing() const { return false; }
   // The part of it that every answer names; costs a load.
   struct Identity {
     uint64_t cluster_id = 0;
@@ -230,7 +233,7 @@ class LocalMember {
     uint32_t hash = 0;
     int64_t compact_revision = -1;
     int64_t hash_revision = 0;
-    int64_t revision = 0;  // the store's, when it was answered
+    int64_t revision = 0;  // the store's, in the state that was hashed
   };
   using HashKvDone = absl::AnyInvocable<void(absl::StatusOr<KvHashAnswer>)>;
   virtual void HashKv(int64_t revision, HashKvDone done) = 0;

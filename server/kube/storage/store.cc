@@ -137,6 +137,8 @@ uint32_t Store::shared_feature_level() const { return member_.shared_feature_lev
 
 bool Store::cannot_commit() const { return member_.cannot_commit(); }
 
+bool Store::awaits_listing() const { return member_.awaits_listing(); }
+
 bool Store::awaits_promotion() const {
   const uint64_t id = member_.identity().member_id;
   return std::ranges::any_of(member_.members(), [id](const replica::ClusterMember& each) {

@@ -85,6 +85,7 @@ class Store {
   bool has_leader() const;
   int64_t leader_changes() const;
   bool awaits_promotion() const;
+  bool awaits_listing() const;
   bool cannot_commit() const;
   bool has_etcd_authentication() const;
   uint32_t feature_level() const;
