@@ -254,9 +254,11 @@ void SendIndicators(const FaceContext& face, const Reply& reply) {
 bool HandleHealthPage(const CallPtr& call) {
   const net::HttpRequest& request = call->request;
   const Reply& reply = call->reply;
-  if (request.method != "GET" || request.path.empty()) return false;
+  if (request.path.empty()) return false;
   if (request.path == "/metrics") {
-    SendMetrics(call->face, reply);
+    // Upstream serves these pages to any method, except that a DELETE resets its metrics.
+    request.method == "DELETE" ? reply.SendError(MethodNotAllowed())
+                               : SendMetrics(call->face, reply);
     return true;
   }
   if (request.path == "/metrics/slis") {

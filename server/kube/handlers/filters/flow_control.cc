@@ -77,7 +77,7 @@ class FlowExchange final : public net::ForwardingExchange {
 
 // Or an anonymous flood would take the member out of its load balancer.
 bool IsProbe(const Attributes& request) {
-  return request.is_path() && request.verb == "get" &&
+  return request.is_path() && (request.verb == "get" || request.verb == "head") &&
          (request.path == "/readyz" || request.path == "/livez" || request.path == "/healthz");
 }
 
