@@ -1,5 +1,5 @@
 // A request whose body is too large gets its 413 from net, and never reaches the API. For the audit
-// log, its head goes through the filters afterwards.
+// log and the metrics, its head goes through the filters afterwards.
 #pragma once
 
 #include <memory>
