@@ -80,7 +80,8 @@ class ApiMetrics {
         3,     4,     5,    6,   8,   10,  15,  20,  30, 45,   60}}};
   MetricFamily sli_durations_{
       {"apiserver_request_sli_duration_seconds",
-       "The same without dry runs, and without the time in admission webhooks and flow control.",
+       "The same without dry runs and watches, and without the time in admission webhooks and flow "
+       "control.",
        Type::kHistogram,
        {"component", "group", "version", "resource", "subresource", "scope", "verb"},
        {0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60}}};

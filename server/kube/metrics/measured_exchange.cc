@@ -229,7 +229,7 @@ void MeasuredExchange::RecordOutcome(int status, Clock::time_point now) {
     RecordTermination(labels_of_request(), status);
     return RecordRequest(labels_of_request(), status, std::nullopt);
   }
-  if (is_terminated_) {
+  if (is_terminated_ || is_closed_) {
     RecordTermination(labels_of_request(), 504);
   } else if (status == 503 && labels_.target == Target::kUnavailableApi &&
              stage_ == Stage::kExecuting) {
@@ -263,7 +263,7 @@ void MeasuredExchange::RecordTermination(std::string labels, int status) {
 
 void MeasuredExchange::RecordSizeAndServiceLevel(Clock::time_point now) {
   const std::string& labels = labels_.of_route;
-  if (labels_.dry_run.empty()) {
+  if (labels_.has_service_level) {
     const double throttled = is_throttled_ ? SecondsOf(timer_.TimeInQueues(now)) : 0;
     metrics_->sli_durations_.Record(
         labels, std::max(SecondsOf(now - start_) - webhook_seconds_ - throttled, 0.0));

@@ -46,7 +46,7 @@ struct RequestLabels {
   // If they differ: those of a request that is dropped, terminated or long-running.
   std::string of_request{};
   std::string_view dry_run{};  // a constant
-  bool has_size = false, is_mutating = false;
+  bool has_service_level = false, has_size = false, is_mutating = false;
 };
 
 // What lies beneath a MeasuredExchange, and may compress the response after that has seen it.
@@ -83,8 +83,10 @@ class MeasuredExchange final : public net::ForwardingExchange {
   // Flow control has held it up, so its time in queues is its user's doing and no slowness.
   void NoteThrottled() { is_throttled_ = true; }
   void LeaveOutOfTotals() { is_in_totals_ = false; }
-  // The server gives up on the request: it has waited too long, or too many others wait.
+  // The server gives up on the request: it has waited too long.
   void NoteTerminated() { is_terminated_ = true; }
+  // The connection or stream has closed. A request whose client has left still runs to its end.
+  void NoteClosed() { is_closed_ = true; }
   bool is_terminated() const { return is_terminated_; }
   bool has_started() const { return status_ != 0; }
   // Not held against the server by its service level.
@@ -134,7 +136,7 @@ class MeasuredExchange final : public net::ForwardingExchange {
   RequestLabels labels_;
   Stage stage_ = Stage::kReceived;
   bool is_long_running_ = false, is_watch_ = false, is_counted_ = false, is_complete_ = false;
-  bool is_in_totals_ = true;
+  bool is_in_totals_ = true, is_closed_ = false;
   std::atomic<bool> is_terminated_ = false, is_throttled_ = false;
   std::atomic<double> webhook_seconds_ = 0;
   std::atomic<int> status_ = 0;  // of a stream

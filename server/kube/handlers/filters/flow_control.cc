@@ -17,8 +17,9 @@ namespace {
 // Adds upstream's headers to every response, and drops one that comes too late.
 class FlowExchange final : public net::ForwardingExchange {
  public:
-  FlowExchange(std::shared_ptr<net::HttpExchange> inner, std::shared_ptr<const FlowSchema> schema)
-      : ForwardingExchange(std::move(inner)), schema_(std::move(schema)) {}
+  FlowExchange(std::shared_ptr<net::HttpExchange> inner, MeasuredExchange& measured,
+               std::shared_ptr<const FlowSchema> schema)
+      : ForwardingExchange(std::move(inner)), measured_(measured), schema_(std::move(schema)) {}
 
   void Respond(int status, net::Headers headers, std::string body) override {
     timer_.reset();
@@ -42,13 +43,12 @@ class FlowExchange final : public net::ForwardingExchange {
   }
 
   static void SetDeadline(const std::shared_ptr<FlowExchange>& exchange, absl::Duration timeout,
-                          Encoding encoding, std::shared_ptr<MeasuredExchange> measured) {
+                          Encoding encoding) {
     const std::weak_ptr<FlowExchange> weak = exchange;
-    exchange->timer_ = exchange->executor().After(timeout, [weak, encoding,
-                                                            measured = std::move(measured)] {
+    exchange->timer_ = exchange->executor().After(timeout, [weak, encoding] {
       const std::shared_ptr<FlowExchange> self = weak.lock();
       if (self == nullptr) return;
-      measured->NoteTerminated();
+      self->measured_.NoteTerminated();
       if (self->started_) {
         net::GuardedExecutor::AbortRequest(self->executor());
       } else {
@@ -58,7 +58,10 @@ class FlowExchange final : public net::ForwardingExchange {
     });
     // Here, because the handler may let go of the exchange on another thread.
     exchange->OnClose([weak] {
-      if (const std::shared_ptr<FlowExchange> self = weak.lock()) self->timer_.reset();
+      const std::shared_ptr<FlowExchange> self = weak.lock();
+      if (self == nullptr) return;
+      self->timer_.reset();
+      self->measured_.NoteClosed();
     });
   }
 
@@ -70,6 +73,7 @@ class FlowExchange final : public net::ForwardingExchange {
     return headers;
   }
 
+  MeasuredExchange& measured_;  // beneath it, so it lives as long
   const std::shared_ptr<const FlowSchema> schema_;
   std::unique_ptr<net::Executor::Timer> timer_;
   bool started_ = false, expired_ = false;
@@ -145,8 +149,8 @@ void Admit(const PassPtr& pass) {
   if (call.body_charge != nullptr) call.body_charge->Set(0);
   call.ticket = call.face.flow.Classify(call.attributes);
   call.ticket->ChargeCpuTo(call.measured->client());
-  const auto exchange =
-      std::make_shared<FlowExchange>(std::move(call.reply.exchange), call.ticket->schema());
+  const auto exchange = std::make_shared<FlowExchange>(std::move(call.reply.exchange),
+                                                       *call.measured, call.ticket->schema());
   call.reply.exchange = exchange;
   const size_t bytes = BytesOfRequest(call.request);
   if (IsProbe(call.attributes) && call.request.body.empty()) {
@@ -159,7 +163,7 @@ void Admit(const PassPtr& pass) {
   } else if (call.face.options.request_timeout > absl::ZeroDuration()) {
     const absl::Duration timeout = TimeoutOf(call.face, call.request);
     call.deadline = call.monotonic_now() + timeout;
-    FlowExchange::SetDeadline(exchange, timeout, call.reply.encoding, call.measured);
+    FlowExchange::SetDeadline(exchange, timeout, call.reply.encoding);
   }
   Continue(pass);
 }

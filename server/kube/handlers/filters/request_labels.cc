@@ -81,6 +81,7 @@ PageLabels LabelsOfPage(const Call& call) {
 RequestLabels LabelsOf(const Call& call) {
   using enum RequestLabels::Target;
   RequestLabels labels{.dry_run = DryRunLabel(call.request.query)};
+  labels.has_service_level = labels.dry_run.empty() && call.attributes.verb != "watch";
   if (call.has_resource()) {
     LabelResource(call, labels);
     return labels;
