@@ -149,6 +149,21 @@ TEST_F(CrdChangeTest, AManagerMovesToAVersionWithMoreFields) {
   EXPECT_EQ(Json::parse(ApplyBox(R"({"color":"red"})")->body())["spec"], Json({{"color", "red"}}));
 }
 
+// kube-apiserver fails every apply of such an object, until its managedFields are rewritten.
+TEST_F(CrdChangeTest, ApplyWorksAfterAManagersVersionIsRemoved) {
+  const Json current = Crd(R"({"size":{"type":"integer"},"color":{"type":"string"}})");
+  Json both = current, older = current["spec"]["versions"][0];
+  older.update({{"name", "v1beta1"}, {"storage", false}});
+  both["spec"]["versions"].push_back(older);
+  Define(both);
+  ApplyAs("old", "/apis/example.com/v1beta1/boxes/b", Json::parse(R"({"kind":"Box",
+      "apiVersion":"example.com/v1beta1","metadata":{"name":"b"},"spec":{"size":1}})"));
+  Define(current);
+  const auto applied = ApplyBox(R"({"color":"red"})");
+  ASSERT_EQ(applied->status(), 200) << applied->body();
+  EXPECT_EQ(applied->json()["spec"], Json::parse(R"({"color":"red","size":1})"));
+}
+
 TEST_F(CrdChangeTest, KubectlMovesFromClientSideToServerSideApply) {
   Define(Crd(R"({"tags":{"type":"array","items":{"type":"string"}}})"));
   Json box = Json::parse(
