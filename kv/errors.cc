@@ -51,6 +51,9 @@ absl::Status ErrDuplicateKey() {
 absl::Status ErrInvalidSortOption() {
   return absl::InvalidArgumentError("etcdserver: invalid sort option");
 }
+absl::Status ErrInvalidCompare() {
+  return absl::InvalidArgumentError("pintle: unknown result or target in a comparison");
+}
 absl::Status ErrNoSpace() {
   return absl::ResourceExhaustedError("etcdserver: mvcc: database space exceeded");
 }

@@ -22,6 +22,7 @@ absl::Status ErrLeaseProvided();     // INVALID_ARGUMENT  etcdserver: lease is p
 absl::Status ErrTooManyOps();    // INVALID_ARGUMENT  etcdserver: too many operations in txn request
 absl::Status ErrDuplicateKey();  // INVALID_ARGUMENT  etcdserver: duplicate key given in txn request
 absl::Status ErrInvalidSortOption();  // INVALID_ARGUMENT  etcdserver: invalid sort option
+absl::Status ErrInvalidCompare();     // INVALID_ARGUMENT  pintle: unknown result or target …
 
 absl::Status ErrNoSpace();        // RESOURCE_EXHAUSTED  etcdserver: mvcc: database space exceeded
 absl::Status ErrCorrupt();        // DATA_LOSS           etcdserver: corrupt cluster

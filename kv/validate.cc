@@ -39,6 +39,9 @@ absl::Status ValidateTxnOps(const TxnRequest& request, int budget) {
   if (budget < 0 || ops > static_cast<size_t>(budget)) return ErrTooManyOps();
   for (const Compare& compare : request.compares) {
     if (compare.range.key.empty()) return ErrEmptyKey();
+    // etcd takes such a comparison for true, and so must apply, which also replays etcd's entries.
+    if (compare.result > Compare::Result::kNotEqual || compare.target > Compare::Target::kLease)
+      return ErrInvalidCompare();
   }
   const int left = budget - static_cast<int>(ops);
   for (const auto* branch : {&request.success, &request.failure}) {

@@ -86,6 +86,11 @@ absl::Status ErrCannotCatchUp() {
       "pintle: too many watches are catching up, or the member is stopping");
 }
 
+absl::Status ErrUnknownEnumValue(std::string_view what, int number) {
+  return absl::InvalidArgumentError("pintle: unknown " + std::string(what) + " " +
+                                    std::to_string(number));
+}
+
 absl::Status ErrNotBuilt(std::string_view method) {
   return absl::UnimplementedError("pintle: " + std::string(method) +
                                   " is not supported by this version");

@@ -30,6 +30,8 @@ absl::Status ErrUnknownMethod();        // UNKNOWN  etcdserver: unknown method
 absl::Status ErrCannotCatchUp();        // UNAVAILABLE  pintle: too many watches are catching up …
 absl::Status ErrRevisionInterrupted();  // UNAVAILABLE  pintle: a large revision was compacted …
 absl::Status ErrRevisionNeedsFragments();  // RESOURCE_EXHAUSTED  pintle: the events of one …
+// INVALID_ARGUMENT  pintle: unknown alarm action 7
+absl::Status ErrUnknownEnumValue(std::string_view what, int number);
 // UNIMPLEMENTED; names the method.
 absl::Status ErrNotBuilt(std::string_view method);
 
@@ -40,6 +42,7 @@ std::string GoErrorText(const absl::Status& status);
 inline constexpr std::string_view kReasonDuplicateWatchId =
     "mvcc: duplicate watch ID provided on the WatchStream";
 inline constexpr std::string_view kReasonEmptyRange = "mvcc: watcher range is empty";
+inline constexpr std::string_view kReasonUnknownFilter = "pintle: unknown watch filter";
 inline constexpr std::string_view kReasonTooManyWatches = "pintle: too many watches on one stream";
 
 }  // namespace pintle::server::etcd

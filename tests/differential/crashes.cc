@@ -107,7 +107,7 @@ const std::vector<Crash>& KnownCrashes() {
        .releases = "3.4 3.5",
        .why = "nobody looks whether the action exists",
        .requests = {AlarmOfNoAction()},
-       .answer = "OK {header { cluster_id: 1 member_id: 1 revision: 1 raft_term: 1 } }"},
+       .answer = "code 3: pintle: unknown alarm action 7"},
       {.name = "permission-not-given",
        .releases = "3.4",
        .why = "a permission that is not there is not looked for; 3.5 refuses it",

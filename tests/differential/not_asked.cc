@@ -17,11 +17,16 @@ using google::protobuf::internal::WireFormatLite;
 // What there is in a transaction and those nested in it.
 struct Parts {
   bool no_such_sort = false;
+  bool no_such_comparison = false;  // etcd takes it for true, and we reject it
   bool needs_its_key = false;
   bool deletes_all_from = false;
 };
 
 void Look(const TxnRequest& txn, Parts& parts) {
+  for (const Compare& compare : txn.compare()) {
+    parts.no_such_comparison |= !Compare::CompareResult_IsValid(compare.result()) ||
+                                !Compare::CompareTarget_IsValid(compare.target());
+  }
   for (const auto* operations : {&txn.success(), &txn.failure()}) {
     for (const RequestOp& operation : *operations) {
       const RangeRequest& range = operation.request_range();
@@ -70,7 +75,8 @@ bool MeansNothing(const Descriptor& type, const std::string& bytes) {
 bool IsNotAsked(const TxnRequest& txn) {
   Parts parts;
   Look(txn, parts);
-  return parts.no_such_sort || (parts.needs_its_key && parts.deletes_all_from);
+  return parts.no_such_sort || parts.no_such_comparison ||
+         (parts.needs_its_key && parts.deletes_all_from);
 }
 
 bool IsNotAsked(const Request& request) {
@@ -81,6 +87,12 @@ bool IsNotAsked(const Request& request) {
   if (request.path == "/etcdserverpb.Maintenance/Alarm") {
     return alarm.ParseFromString(request.bytes) &&
            !AlarmRequest::AlarmAction_IsValid(alarm.action());
+  }
+  // etcd stores a permission of an unknown type, and we reject it.
+  if (request.path == "/etcdserverpb.Auth/RoleGrantPermission") {
+    AuthRoleGrantPermissionRequest grant;
+    return grant.ParseFromString(request.bytes) &&
+           !authpb::Permission::Type_IsValid(grant.perm().permtype());
   }
   if (request.path == "/etcdserverpb.KV/Range") {
     return range.ParseFromString(request.bytes) &&

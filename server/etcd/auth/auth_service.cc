@@ -172,6 +172,14 @@ void RoleGet(const ServicePtr& service, const etcdserverpb::AuthRoleGetRequest& 
       });
 }
 
+void RoleGrantPermission(const ServicePtr& service,
+                         const etcdserverpb::AuthRoleGrantPermissionRequest& request,
+                         std::string bytes, const CallPtr& call) {
+  if (!authpb::Permission::Type_IsValid(request.perm().permtype()))
+    return call->Finish(ErrUnknownEnumValue("permission type", request.perm().permtype()));
+  Change(service, RequestKind::kAuthRoleGrantPermission, std::move(bytes), call);
+}
+
 void RoleList(const ServicePtr& service, const etcdserverpb::AuthRoleListRequest&, std::string,
               CallPtr call) {
   using Response = etcdserverpb::AuthRoleListResponse;
@@ -204,8 +212,8 @@ void RegisterAuth(net::GrpcRouter& router, ServicePtr service) {
   AddUnary<AuthRoleGetRequest>(router, kAuthPrefix + "RoleGet", service, RoleGet);
   AddUnary<AuthRoleListRequest>(router, kAuthPrefix + "RoleList", service, RoleList);
   AddChange<AuthRoleDeleteRequest>(router, service, "RoleDelete", RequestKind::kAuthRoleDelete);
-  AddChange<AuthRoleGrantPermissionRequest>(router, service, "RoleGrantPermission",
-                                            RequestKind::kAuthRoleGrantPermission);
+  AddUnary<AuthRoleGrantPermissionRequest>(router, kAuthPrefix + "RoleGrantPermission", service,
+                                           RoleGrantPermission);
   AddChange<AuthRoleRevokePermissionRequest>(router, service, "RoleRevokePermission",
                                              RequestKind::kAuthRoleRevokePermission);
 }

@@ -97,10 +97,14 @@ void ListAlarms(const ServicePtr& service, etcdserverpb::AlarmType type, const C
 
 void Alarm(const ServicePtr& service, const etcdserverpb::AlarmRequest& request, std::string,
            CallPtr call) {
+  if (!etcdserverpb::AlarmRequest::AlarmAction_IsValid(request.action()))
+    return call->Finish(ErrUnknownEnumValue("alarm action", request.action()));
   if (request.action() == etcdserverpb::AlarmRequest::GET) {
     ListAlarms(service, request.alarm(), call);
     return;
   }
+  if (!etcdserverpb::AlarmType_IsValid(request.alarm()))
+    return call->Finish(ErrUnknownEnumValue("alarm type", request.alarm()));
   etcdserverpb::AlarmRequest chosen;  // without what only the cluster itself may say
   chosen.set_action(request.action());
   chosen.set_memberid(request.memberid());

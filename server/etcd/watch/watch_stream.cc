@@ -157,6 +157,8 @@ std::string WatchStream::Denial(const etcdserverpb::WatchCreateRequest& request,
 std::string_view WatchStream::Refusal(const etcdserverpb::WatchCreateRequest& request,
                                       const kv::KeyRange& range) const {
   if (!range.single() && !range.to_the_end() && range.end <= range.key) return kReasonEmptyRange;
+  if (!std::ranges::all_of(request.filters(), etcdserverpb::WatchCreateRequest::FilterType_IsValid))
+    return kReasonUnknownFilter;
   if (request.watch_id() != 0 && watches_.contains(request.watch_id())) {
     return kReasonDuplicateWatchId;
   }
