@@ -66,6 +66,24 @@ TEST_F(ElectionServiceTest, TheNextWinsWhenTheFirstIsGone) {
                              R"(leader { name: "a" key: "a/20" rev: 3 lease: 32 })");
 }
 
+TEST_F(ElectionServiceTest, ACandidateThatHasLostItsPlaceDoesNotWin) {
+  for (const bool stands_again : {false, true}) {
+    Ask("Campaign", R"(name: "a" lease: 31)");
+    WaitingCall second(harness_, campaign_, R"(name: "a" lease: 32)");
+    harness_.Ask("etcdserverpb.Lease/LeaseRevoke", "ID: 32");
+    harness_.Ask("etcdserverpb.Lease/LeaseGrant", "TTL: 60 ID: 32");
+    if (stands_again) harness_.Ask("etcdserverpb.KV/Put", R"(key: "a/20" lease: 32)");
+    harness_.Ask("etcdserverpb.KV/DeleteRange", R"(key: "a/1f")");
+    EXPECT_EQ(second.Answer(), "UNKNOWN: election: session is expired");
+  }
+}
+
+TEST_F(ElectionServiceTest, AProclamationWithoutACandidacyCreatesNone) {
+  EXPECT_EQ(Ask("Proclaim", R"(leader { name: "a" key: "a/1f" lease: 31 } value: "x")"),
+            "UNKNOWN: election: not leader");
+  EXPECT_EQ(Ask("Leader", R"(name: "a")"), "UNKNOWN: election: no leader");
+}
+
 TEST_F(ElectionServiceTest, WhoGivesUpResigns) {
   Ask("Campaign", R"(name: "a" lease: 31)");
   WaitingCall second(harness_, campaign_, R"(name: "a" lease: 32)");

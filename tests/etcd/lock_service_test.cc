@@ -101,6 +101,21 @@ TEST_F(LockServiceTest, AWaiterWhoseLeaseEndsIsTold) {
   EXPECT_EQ(second.Answer(), "UNKNOWN: mutex: session is expired");
 }
 
+TEST_F(LockServiceTest, AKeyThatIsCreatedAgainIsNotTheEarlierWaiters) {
+  harness_.Ask(kLock, R"(name: "a" lease: 31)");
+  WaitingCall outdated(harness_, kLock, R"(name: "a" lease: 32)");
+  WaitingCall leaving(harness_, kLock, R"(name: "a" lease: 32)");
+  harness_.Ask(kUnlock, R"(key: "a/20")");
+  WaitingCall next(harness_, kLock, R"(name: "a" lease: 33)");
+  WaitingCall again(harness_, kLock, R"(name: "a" lease: 32)");
+  leaving.Cancel();
+  harness_.Ask(kUnlock, R"(key: "a/1f")");
+  EXPECT_THAT(next.Answer(), ::testing::EndsWith(R"(key: "a/21")"));
+  EXPECT_EQ(outdated.Answer(), "UNKNOWN: mutex: session is expired");
+  harness_.Ask(kUnlock, R"(key: "a/21")");
+  EXPECT_THAT(again.Answer(), ::testing::EndsWith(R"(key: "a/20")"));
+}
+
 TEST_F(LockServiceTest, AReadThatFailsWhileWaitingGivesTheKeyBack) {
   harness_.Ask(kLock, R"(name: "a" lease: 31)");
   harness_.member.refuse_reads = replica::ErrNoLeader();

@@ -6,20 +6,14 @@
 
 namespace pintle::server::etcd {
 
-std::shared_ptr<DeleteWait> DeleteWait::Begin(InnerClient client, std::string prefix,
-                                              int64_t max_create_revision, Done done) {
-  auto wait = std::make_shared<DeleteWait>(std::move(client), std::move(prefix),
-                                           max_create_revision, std::move(done));
+std::shared_ptr<DeleteWait> DeleteWait::Begin(InnerClient client, Place place, Done done) {
+  auto wait = std::make_shared<DeleteWait>(std::move(client), std::move(place), std::move(done));
   wait->Look();
   return wait;
 }
 
-DeleteWait::DeleteWait(InnerClient client, std::string prefix, int64_t max_create_revision,
-                       Done done)
-    : client_(std::move(client)),
-      prefix_(std::move(prefix)),
-      max_create_revision_(max_create_revision),
-      done_(std::move(done)) {}
+DeleteWait::DeleteWait(InnerClient client, Place place, Done done)
+    : client_(std::move(client)), place_(std::move(place)), done_(std::move(done)) {}
 
 void DeleteWait::Cancel() {
   ended_ = true;
@@ -29,14 +23,14 @@ void DeleteWait::Cancel() {
 }
 
 void DeleteWait::Look() {
-  etcdserverpb::RangeRequest request = FirstUnder(prefix_);
+  etcdserverpb::RangeRequest request = FirstUnder(place_.prefix);
   request.set_sort_order(etcdserverpb::RangeRequest::DESCEND);  // the one right before
-  request.set_max_create_revision(max_create_revision_);
+  request.set_max_create_revision(place_.create_revision - 1);
   client_.Range(request, [self = shared_from_this()](
                              const absl::StatusOr<etcdserverpb::RangeResponse>& before) {
     if (self->ended_) return;
     if (!before.ok()) return self->End(before.status());
-    if (before->kvs().empty()) return self->End(absl::OkStatus());
+    if (before->kvs().empty()) return self->ReadOwn();
     self->WaitFor(before->kvs(0).key(), before->header().revision());
   });
 }
@@ -63,10 +57,25 @@ void DeleteWait::WaitFor(const std::string& key, int64_t revision) {
       });
 }
 
-void DeleteWait::End(const absl::Status& status) {
+// No older key can appear any more, so this one is the oldest if it is still there.
+void DeleteWait::ReadOwn() {
+  etcdserverpb::RangeRequest request;
+  request.set_key(place_.key);
+  request.set_keys_only(true);
+  client_.Range(
+      request, [self = shared_from_this()](const absl::StatusOr<etcdserverpb::RangeResponse>& own) {
+        if (self->ended_) return;
+        if (!own.ok()) return self->End(own.status());
+        const bool is_in_place =
+            !own->kvs().empty() && own->kvs(0).create_revision() == self->place_.create_revision;
+        self->End(is_in_place ? std::optional(own->header()) : std::nullopt);
+      });
+}
+
+void DeleteWait::End(const Outcome& outcome) {
   ended_ = true;
   if (watch_ != nullptr) std::exchange(watch_, nullptr)->Cancel();
-  std::exchange(done_, nullptr)(status);
+  std::exchange(done_, nullptr)(outcome);
 }
 
 }  // namespace pintle::server::etcd

@@ -19,6 +19,7 @@ using TxnResult = absl::StatusOr<etcdserverpb::TxnResponse>;
 
 absl::Status ErrNotLeading() { return absl::UnknownError("election: not leader"); }
 absl::Status ErrNoLeaderYet() { return absl::UnknownError("election: no leader"); }
+absl::Status ErrCandidacyEnded() { return absl::UnknownError("election: session is expired"); }
 absl::Status ErrMissingLeaderKey() {
   return absl::UnknownError("\"leader\" field must be provided");
 }
@@ -38,14 +39,6 @@ void ProclaimAs(const InnerClient& client, const LeaderKey& leader, const std::s
     if (!result->succeeded()) return done(ErrNotLeading());
     done(result->header());
   });
-}
-
-void ResignAs(const InnerClient& client, const LeaderKey& leader,
-              InnerClient::Done<etcdserverpb::TxnResponse> done) {
-  etcdserverpb::TxnRequest txn;
-  *txn.add_compare() = MadeAt(leader.key(), leader.rev());
-  txn.add_success()->mutable_request_delete_range()->set_key(leader.key());
-  client.Txn(txn, std::move(done));
 }
 
 // One Campaign call.
@@ -103,9 +96,10 @@ class Campaigning : public std::enable_shared_from_this<Campaigning> {
 
   void Wait() {
     waiting_ = true;
-    wait_ = DeleteWait::Begin(client_, PrefixOf(leader_.name()), leader_.rev() - 1,
-                              [self = shared_from_this()](const absl::Status& waited) {
-                                if (!waited.ok()) return self->Fail(waited);
+    wait_ = DeleteWait::Begin(client_, {PrefixOf(leader_.name()), leader_.key(), leader_.rev()},
+                              [self = shared_from_this()](const DeleteWait::Outcome& waited) {
+                                if (!waited.ok()) return self->Fail(waited.status());
+                                if (!*waited) return self->Fail(ErrCandidacyEnded());
                                 self->Win();
                               });
   }
@@ -124,7 +118,7 @@ class Campaigning : public std::enable_shared_from_this<Campaigning> {
   }
 
   void Resign() {
-    ResignAs(client_, leader_, [](const TxnResult&) {});
+    client_.DeleteIfMadeAt(leader_.key(), leader_.rev(), [](const TxnResult&) {});
   }
 
   void Closed() {
@@ -153,6 +147,9 @@ void ReplyHeader(net::GrpcCall& call, const etcdserverpb::ResponseHeader& header
 void Proclaim(const InnerClient& client, const v3electionpb::ProclaimRequest& request,
               const CallPtr& call) {
   if (!request.has_leader()) return call->Finish(ErrMissingLeaderKey());
+  // The comparison would hold for a key that does not exist, and the put would create it.
+  if (request.leader().rev() == 0 && !request.leader().key().empty())
+    return call->Finish(ErrNotLeading());
   client.WithLease(request.leader().lease(),
                    [client, call, leader = request.leader(),
                     value = request.value()](const absl::StatusOr<int64_t>& lease) mutable {
@@ -182,10 +179,11 @@ void Leader(const InnerClient& client, const v3electionpb::LeaderRequest& reques
 void Resign(const InnerClient& client, const v3electionpb::ResignRequest& request,
             const CallPtr& call) {
   if (!request.has_leader()) return call->Finish(ErrMissingLeaderKey());
-  ResignAs(client, request.leader(), [call](const TxnResult& resigned) {
-    if (!resigned.ok()) return call->Finish(resigned.status());
-    ReplyHeader<v3electionpb::ResignResponse>(*call, resigned->header());
-  });
+  client.DeleteIfMadeAt(request.leader().key(), request.leader().rev(),
+                        [call](const TxnResult& resigned) {
+                          if (!resigned.ok()) return call->Finish(resigned.status());
+                          ReplyHeader<v3electionpb::ResignResponse>(*call, resigned->header());
+                        });
 }
 
 // An Observe call as the transport sees it.

@@ -47,6 +47,14 @@ void InnerClient::Delete(const std::string& key,
   Ask("/etcdserverpb.KV/DeleteRange", request, std::move(done));
 }
 
+void InnerClient::DeleteIfMadeAt(const std::string& key, int64_t revision,
+                                 Done<etcdserverpb::TxnResponse> done) const {
+  etcdserverpb::TxnRequest txn;
+  *txn.add_compare() = MadeAt(key, revision);
+  txn.add_success()->mutable_request_delete_range()->set_key(key);
+  Txn(txn, std::move(done));
+}
+
 void InnerClient::WithLease(int64_t lease, Done<int64_t> done) const {
   if (lease != 0) return done(lease);
   etcdserverpb::LeaseGrantRequest request;

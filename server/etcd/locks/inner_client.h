@@ -36,6 +36,9 @@ class InnerClient {
     Ask("/etcdserverpb.KV/Txn", request, std::move(done));
   }
   void Delete(const std::string& key, Done<etcdserverpb::DeleteRangeResponse> done) const;
+  // Only if it is still the key that was created at `revision`.
+  void DeleteIfMadeAt(const std::string& key, int64_t revision,
+                      Done<etcdserverpb::TxnResponse> done) const;
 
   // `lease`, or when it is 0 a new one of a minute that nobody keeps alive.
   void WithLease(int64_t lease, Done<int64_t> done) const;

@@ -47,40 +47,24 @@ class Locking : public std::enable_shared_from_this<Locking> {
   }
 
   void Tried(const etcdserverpb::TxnResponse& tried) {
+    revision_ = tried.succeeded() ? tried.header().revision()
+                                  : tried.responses(0).response_range().kvs(0).create_revision();
     if (closed_) {
       // Nobody would know that it is held.
       if (tried.succeeded()) TakeBack();
       return;
     }
-    const int64_t mine = tried.succeeded()
-                             ? tried.header().revision()
-                             : tried.responses(0).response_range().kvs(0).create_revision();
     const auto& first = tried.responses(1).response_range();
-    if (first.kvs().empty() || first.kvs(0).create_revision() == mine) {
+    if (first.kvs().empty() || first.kvs(0).create_revision() == revision_) {
       return Own(tried.header());
     }
     waiting_ = true;
-    wait_ = DeleteWait::Begin(client_, PrefixOf(name_), mine - 1,
-                              [self = shared_from_this()](const absl::Status& waited) {
-                                if (!waited.ok()) return self->GiveUp(waited);
-                                self->ReadOwn();
+    wait_ = DeleteWait::Begin(client_, {PrefixOf(name_), key_, revision_},
+                              [self = shared_from_this()](const DeleteWait::Outcome& waited) {
+                                if (!waited.ok()) return self->GiveUp(waited.status());
+                                if (*waited) return self->Own(**waited);
+                                self->Fail(absl::UnknownError("mutex: session is expired"));
                               });
-  }
-
-  // Ours is the oldest now, unless its lease is over.
-  void ReadOwn() {
-    etcdserverpb::RangeRequest request;
-    request.set_key(key_);
-    client_.Range(request, [self = shared_from_this()](
-                               const absl::StatusOr<etcdserverpb::RangeResponse>& own) {
-      if (self->closed_) return;
-      if (!own.ok()) return self->GiveUp(own.status());
-      if (own->kvs().empty()) {
-        self->Fail(absl::UnknownError("mutex: session is expired"));
-      } else {
-        self->Own(own->header());
-      }
-    });
   }
 
   void Own(const etcdserverpb::ResponseHeader& header) {
@@ -102,7 +86,8 @@ class Locking : public std::enable_shared_from_this<Locking> {
   }
 
   void TakeBack() {
-    client_.Delete(key_, [](const absl::StatusOr<etcdserverpb::DeleteRangeResponse>&) {});
+    client_.DeleteIfMadeAt(key_, revision_,
+                           [](const absl::StatusOr<etcdserverpb::TxnResponse>&) {});
   }
 
   void Closed() {
@@ -115,6 +100,7 @@ class Locking : public std::enable_shared_from_this<Locking> {
   const CallPtr call_;
   const std::string name_;
   std::string key_;
+  int64_t revision_ = 0;  // at which it was created
   std::shared_ptr<DeleteWait> wait_;
   bool waiting_ = false;  // our key is there, behind others'
   bool closed_ = false;   // answered, or the client has gone
