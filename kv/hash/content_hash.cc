@@ -28,6 +28,15 @@ absl::Status ContentHash::Begin() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<int64_t> ContentHash::ReadRevision() const {
+  const absl::StatusOr<std::string> bytes = content_->Get(StateKey());
+  if (absl::IsNotFound(bytes.status())) return StoredState().revision;
+  if (!bytes.ok()) return bytes.status();
+  const std::optional<StoredState> state = ParseState(*bytes);
+  if (!state) return absl::DataLossError("the store's state record is corrupt");
+  return state->revision;
+}
+
 absl::Status ContentHash::Step(size_t max_bytes) {
   if (!begun_) PINTLE_RETURN_IF_ERROR(Begin());
   const bool second = from_ >= SecondPart();

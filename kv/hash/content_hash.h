@@ -36,6 +36,8 @@ class ContentHash {
   bool done() const { return done_; }
   // Once it is done.
   uint64_t hash() const { return hash_; }
+  // Of the content.
+  absl::StatusOr<int64_t> ReadRevision() const;
 
  private:
   absl::Status Begin();

@@ -47,6 +47,21 @@ class KvHashesTest : public kv::testing::StoreTest {
   std::unique_ptr<KvHashes> hashes_;
 };
 
+TEST_F(KvHashesTest, NamesTheRevisionThatWasHashedAlthoughWritesGoOn) {
+  std::vector<int64_t> revisions;
+  const auto note = [&](const absl::StatusOr<KvHashes::Answer>& answer) {
+    revisions.push_back(answer.ok() ? answer->revision : -1);
+  };
+  hashes_->HashKv(0, note);
+  hashes_->HashKv(15, note);
+  hashes_->HashAll(note);
+  while (hashes_->busy()) {
+    Put("later", "value");
+    ASSERT_TRUE(hashes_->Step().ok());
+  }
+  EXPECT_EQ(revisions, std::vector<int64_t>({21, 21, 21}));
+}
+
 TEST_F(KvHashesTest, SaysTheSameBeforeAndAfterACompactionThere) {
   const std::string before = HashKv(15);
   EXPECT_TRUE(before.ends_with(" of -1 to 15 at 21")) << before;

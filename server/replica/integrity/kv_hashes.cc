@@ -62,6 +62,7 @@ absl::Status KvHashes::BeginKvHash(int64_t revision, Done& done) {
   if (kv::IsCompacted(frozen.status())) return absl::AbortedError("overtaken");
   PINTLE_RETURN_IF_ERROR(frozen.status());
   const auto job = std::make_shared<Job>();
+  job->revision = view->revision();
   {
     const std::lock_guard lock(mutex_);
     if (const Compaction* const known = revision > 0 ? FindCompaction(revision) : nullptr) {
@@ -141,7 +142,10 @@ absl::Status KvHashes::Step() {
   } else if (const auto* hash = std::get_if<std::unique_ptr<kv::KvHash>>(&job->work)) {
     Finish(job.get(), ResultOf(**hash));
   } else if (const auto* all = std::get_if<std::unique_ptr<kv::ContentHash>>(&job->work)) {
-    Finish(job.get(), ResultOf(**all));
+    // The frozen store may have been ahead of the view that froze it.
+    const absl::StatusOr<int64_t> revision = (*all)->ReadRevision();
+    job->revision = revision.value_or(0);
+    Finish(job.get(), revision.ok() ? absl::StatusOr<Answer>(ResultOf(**all)) : revision.status());
   } else {
     KeepDigests(job);
   }
@@ -189,12 +193,12 @@ void KvHashes::Finish(const Job* job, absl::StatusOr<Answer> answer) {
     const std::lock_guard lock(mutex_);
     if (jobs_.empty() || jobs_.front().get() != job) return;  // dropped meanwhile
     done = std::move(jobs_.front()->done);
+    if (answer.ok()) answer->revision = job->revision;
     jobs_.pop_front();
     Compaction* const own = answer.ok() ? FindCompaction(answer->hash_revision) : nullptr;
     if (own != nullptr && own->span.compact_revision == answer->compact_revision)
       own->answer = *answer;
   }
-  if (answer.ok()) answer->revision = store_.view()->revision();
   if (done) done(std::move(answer));
 }
 

@@ -66,6 +66,7 @@ class KvHashes {
     Done done{};                // null: a compaction's own
     int64_t deleted_up_to = 0;  // it still needs the digests of the compactions up to this one
     std::shared_ptr<const kv::BackendReader> content{};  // of a compaction's own
+    int64_t revision = 0;  // of the state that is hashed, for the response's header
   };
   struct Compaction {
     kv::KvHashSpan span;
