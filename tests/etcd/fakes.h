@@ -335,6 +335,7 @@ class FakeMember final : public replica::LocalMember {
   std::string downgrade_target() const override { return downgrade; }
 
   bool is_learner() const override { return learner; }
+  bool awaits_listing() const override { return is_unlisted; }
   void ChangeMembers(replica::MemberChange change, MembersDone done) override {
     changes.push_back(std::move(change));
     if (refuse.ok()) {
@@ -403,6 +404,7 @@ class FakeMember final : public replica::LocalMember {
   bool is_in_step = true;
   bool hold_reads = false;  // and requests that wait until the member serves
   bool learner = false;
+  bool is_unlisted = false;
   std::map<std::string, std::string, std::less<>> tokens;
   int proposals = 0;
   int reads = 0;

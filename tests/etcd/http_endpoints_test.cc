@@ -109,6 +109,17 @@ TEST_F(HttpEndpointsTest, HealthWithoutLeader) {
   EXPECT_EQ(Ask("/health?serializable=true"), kHealthy);
 }
 
+TEST_F(HttpEndpointsTest, AMemberThatIsNotListedIsLiveButNotReady) {
+  harness_.member.is_unlisted = true;
+  for (const char* path : {"/health", "/readyz"}) {
+    const std::string answer = Ask(path);
+    EXPECT_TRUE(answer.starts_with("503") && answer.find("has not published") != std::string::npos)
+        << answer;
+  }
+  EXPECT_EQ(Ask("/health?serializable=true"), kHealthy);
+  EXPECT_EQ(Ask("/livez"), "200 ok\n");
+}
+
 TEST_F(HttpEndpointsTest, HealthWhenReadsFail) {
   harness_.member.refuse = replica::ErrTimeout();
   EXPECT_EQ(Ask("/health"),

@@ -252,6 +252,41 @@ TEST(HealthServiceTest, Check) {
             "NOT_FOUND: unknown service");
 }
 
+TEST(HealthServiceTest, ServesOnceTheMemberIsListed) {
+  Harness harness;
+  harness.member.is_unlisted = true;
+  EXPECT_EQ(harness.Ask("grpc.health.v1.Health/Check", ""), "status: NOT_SERVING");
+  StreamClient watch(harness, "grpc.health.v1.Health/Watch");
+  watch.Send("");
+  harness.executor.Advance(absl::Seconds(1));
+  EXPECT_THAT(watch.Take(), ElementsAre("status: NOT_SERVING"));
+  harness.member.is_unlisted = false;
+  harness.executor.Advance(absl::Seconds(1));
+  EXPECT_THAT(watch.Take(), ElementsAre("status: SERVING"));
+}
+
+TEST(UnknownEnumTest, IsRejectedAndNeverRunAsAnotherValue) {
+  Harness harness;
+  const std::string put = R"( success { request_put { key: "k" } })";
+  for (const std::string compare : {"result: 4", "result: -1", "result: 256", "target: 5"}) {
+    const std::string txn = R"(compare { key: "k" )" + compare + " }" + put;
+    for (const std::string& request : {txn, "success { request_txn { " + txn + " } }"}) {
+      EXPECT_EQ(harness.Ask("etcdserverpb.KV/Txn", request),
+                "INVALID_ARGUMENT: pintle: unknown result or target in a comparison");
+    }
+  }
+  EXPECT_EQ(harness.Ask("etcdserverpb.Maintenance/Alarm", "action: 3"),
+            "INVALID_ARGUMENT: pintle: unknown alarm action 3");
+  EXPECT_EQ(harness.Ask("etcdserverpb.Maintenance/Alarm", "action: DEACTIVATE alarm: 3"),
+            "INVALID_ARGUMENT: pintle: unknown alarm type 3");
+  EXPECT_EQ(harness.Ask("etcdserverpb.Auth/RoleGrantPermission",
+                        R"(name: "r" perm { permType: 3 key: "k" })"),
+            "INVALID_ARGUMENT: pintle: unknown permission type 3");
+  StreamClient watch(harness, "etcdserverpb.Watch/Watch");
+  watch.Send(R"(create_request { key: "k" filters: 2 })");
+  EXPECT_THAT(watch.Take(), ElementsAre(HasSubstr("pintle: unknown watch filter")));
+}
+
 TEST(HealthServiceTest, WatchStaysOpen) {
   Harness harness;
   StreamClient serving(harness, "grpc.health.v1.Health/Watch");

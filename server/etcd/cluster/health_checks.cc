@@ -128,8 +128,11 @@ void CheckRead(const Service& service, bool serializable, net::Executor& executo
     return;
   }
   service.member.LinearizableRead(
-      [&executor,
+      [&executor, &member = service.member,
        done = std::move(done)](absl::StatusOr<std::shared_ptr<const kv::ReadView>> view) mutable {
+        // After the read, so that the member list is current.
+        if (view.ok() && member.awaits_listing())
+          view = absl::UnavailableError("the member has not published its name and URLs yet");
         executor.Post([done = std::move(done), view = std::move(view)]() mutable {
           done(view.ok() ? ReadOneKey(**view) : view.status());
         });

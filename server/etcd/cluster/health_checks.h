@@ -12,7 +12,8 @@
 
 namespace pintle::server::etcd {
 
-// One read of one key. `done` runs on the exchange's thread.
+// One read of one key. A linearizable one also fails until the member is listed, as etcd serves
+// none before that. `done` runs on the exchange's thread.
 void CheckRead(const Service& service, bool serializable, net::Executor& executor,
                absl::AnyInvocable<void(absl::Status)> done);
 

@@ -19,11 +19,16 @@ std::string Encode(HealthCheckResponse::ServingStatus status) {
   return response.SerializeAsString();
 }
 
-// Sends the status once; it never changes while the server answers. Stays open, as the protocol
-// wants.
+HealthCheckResponse::ServingStatus StatusOfServer(const Service& service) {
+  return service.member.awaits_listing() ? HealthCheckResponse::NOT_SERVING
+                                         : HealthCheckResponse::SERVING;
+}
+
+// Sends the status, and again when it becomes SERVING. Stays open, as the protocol wants.
 class HealthWatch final : public net::GrpcStreamHandler {
  public:
-  explicit HealthWatch(const CallPtr& call) : call_(call) {}
+  HealthWatch(ServicePtr service, const CallPtr& call)
+      : service_(std::move(service)), call_(call) {}
 
   void OnMessage(std::string message) override {
     const auto call = call_.lock();
@@ -33,19 +38,36 @@ class HealthWatch final : public net::GrpcStreamHandler {
       call->Finish(ErrNotAMessage());
       return;
     }
-    call->Send(Encode(request.service().empty() ? HealthCheckResponse::SERVING
-                                                : HealthCheckResponse::SERVICE_UNKNOWN));
+    const auto status = request.service().empty() ? StatusOfServer(*service_)
+                                                  : HealthCheckResponse::SERVICE_UNKNOWN;
+    call->Send(Encode(status));
+    if (status == HealthCheckResponse::NOT_SERVING) SendWhenServing();
   }
   void OnHalfClose() override {}
 
  private:
+  static constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
+
+  void SendWhenServing() {
+    const auto call = call_.lock();
+    if (call == nullptr) return;
+    if (StatusOfServer(*service_) == HealthCheckResponse::SERVING) {
+      call->Send(Encode(HealthCheckResponse::SERVING));
+    } else {
+      poll_ = call->executor().After(kPollInterval, [this] { SendWhenServing(); });
+    }
+  }
+
+  const ServicePtr service_;
   const std::weak_ptr<net::GrpcCall> call_;
+  std::unique_ptr<net::Executor::Timer> poll_;
 };
 
-void Check(const ServicePtr&, const HealthCheckRequest& request, std::string, CallPtr call) {
+void Check(const ServicePtr& service, const HealthCheckRequest& request, std::string,
+           CallPtr call) {
   // By the second name, pintle migrate tells a member that has switched from one that runs etcd.
   if (request.service().empty() || request.service() == "pintle") {
-    call->Reply(Encode(HealthCheckResponse::SERVING));
+    call->Reply(Encode(StatusOfServer(*service)));
   } else {
     call->Finish(absl::NotFoundError("unknown service"));
   }
@@ -54,9 +76,11 @@ void Check(const ServicePtr&, const HealthCheckRequest& request, std::string, Ca
 }  // namespace
 
 void RegisterHealth(net::GrpcRouter& router, ServicePtr service) {
-  AddUnary<HealthCheckRequest>(router, "/grpc.health.v1.Health/Check", std::move(service), Check);
+  AddUnary<HealthCheckRequest>(router, "/grpc.health.v1.Health/Check", service, Check);
   router.Stream("/grpc.health.v1.Health/Watch",
-                [](const CallPtr& call) { return std::make_unique<HealthWatch>(call); });
+                [service = std::move(service)](const CallPtr& call) {
+                  return std::make_unique<HealthWatch>(service, call);
+                });
 }
 
 }  // namespace pintle::server::etcd

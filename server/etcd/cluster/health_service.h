@@ -1,4 +1,4 @@
-// grpc.health.v1.Health: SERVING for the server as a whole (service "") for as long as it answers.
+// grpc.health.v1.Health: the server as a whole (service "") is SERVING once the member is listed.
 #pragma once
 
 #include "server/etcd/service.h"

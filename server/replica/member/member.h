@@ -120,6 +120,7 @@ class Member final : public LocalMember {
     return raft_status_.has_leader() && !space_control_.left_behind();
   }
   bool cannot_commit() const override { return write_progress().cannot_commit(); }
+  bool awaits_listing() const override { return !membership_.IsListed() && !disk_space_.full(); }
   Identity identity() const override;
   std::vector<ClusterMember> members() const override { return cluster_.members(); }
   std::string downgrade_target() const override { return cluster_.downgrade_target(); }
@@ -147,6 +148,7 @@ class Member final : public LocalMember {
                                std::move(done));
   }
 
+  absl::Duration request_timeout() const { return options_->request_timeout(); }
   // Whether a client waits for a proposal or a read.
   bool has_waiting_requests() const;
   uint32_t feature_level() const override { return cluster_.list()->feature_level; }

@@ -84,6 +84,7 @@ void Driver::Handle(Event& event) {
     }
     void operator()(LoopMailbox::EntriesApplied& applied) const {
       driver.replica_->node().AppliedUpTo(applied.index);
+      driver.deps_.housekeeping.EntriesApplied(*driver.replica_);
     }
     void operator()(LoopMailbox::PeerUnreachable& lost) const { driver.TakeUnreachable(lost.peer); }
     void operator()(LoopMailbox::PeerConnected& link) const { driver.TakeLink(link.peer); }

@@ -75,6 +75,7 @@ class Housekeeping {
   // A leader is known. Starts a round of catching up, if the lifecycle needs one. A restored
   // cluster begins its timeline first.
   void CatchUp();
+  void EntriesApplied(Replica& replica) { deps_.membership.HurryListing(replica); }
   // Part of Tick, and called once before the threads start.
   void SampleProgress(const Replica& replica);
   // Any thread.

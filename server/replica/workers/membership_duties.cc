@@ -9,6 +9,13 @@
 #include "server/replica/feature_level.h"
 
 namespace pintle::server::replica {
+namespace {
+
+bool HasAttributes(const ClusterMember& listed, const MemberOptions& options) {
+  return listed.name == options.name && listed.client_urls == options.client_urls;
+}
+
+}  // namespace
 
 void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
   PublishAttributes();
@@ -20,6 +27,24 @@ void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
   PromoteNewMember(*list, replica, control);
 }
 
+void MembershipDuties::HurryListing(Replica& replica) {
+  kLoopThread.Check();
+  const raft::RawNode& node = replica.node();
+  if (was_listed_ || node.soft_state().leader == raft::kNoMember) return;
+  if (deps_.cluster.recorded()) return PublishAttributes();
+  // An entry that is still to be applied may be the record of the first members.
+  if (node.soft_state().role == raft::Role::kLeader &&
+      deps_.apply_progress.applied_index() >= node.last_entry().index)
+    RecordFirstMembers(replica);
+}
+
+bool MembershipDuties::IsListed() const {
+  if (was_listed_) return true;
+  const std::shared_ptr<const MemberList> list = deps_.cluster.list();
+  const ClusterMember* listed = list->Find(deps_.options.member_id);
+  return listed != nullptr && HasAttributes(*listed, deps_.options);
+}
+
 void MembershipDuties::PublishAttributes() {
   kLoopThread.Check();
   if (deps_.cluster.timeline()->is_pending()) return;
@@ -29,8 +54,8 @@ void MembershipDuties::PublishAttributes() {
   const uint32_t level = LevelToPublish(*list, options.member_id, options.feature_level);
   if (listed == nullptr) return;
   // A clone may have published its own while this member was down.
-  const bool is_current =
-      listed->name == options.name && listed->client_urls == options.client_urls;
+  const bool is_current = HasAttributes(*listed, options);
+  if (published_ && is_current && deps_.lifecycle.Serves(Access::kKeys)) was_listed_ = true;
   if (published_ && is_current && listed->feature_level == level) return;
   const ClusterMember self{.id = options.member_id,
                            .name = options.name,

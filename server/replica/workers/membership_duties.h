@@ -2,9 +2,10 @@
 // its name and URLs. The leader also records the first members, raises the feature level, finishes
 // a migration from etcd and promotes new members. Each is retried until the member list shows it.
 //
-// Thread: the main loop.
+// Thread: the main loop, unless noted.
 #pragma once
 
+#include <atomic>
 #include <optional>
 
 #include "absl/status/statusor.h"
@@ -40,6 +41,11 @@ class MembershipDuties {
   explicit MembershipDuties(const Dependencies& dependencies) : deps_(dependencies) {}
 
   void Run(Replica& replica, const RaftControl& control);
+  // After entries were applied. Until this member is listed, it takes the next step at once rather
+  // than at the next Run, because its readiness depends on that.
+  void HurryListing(Replica& replica);
+  // Any thread. The list has this member's name and client URLs, or has had them since its start.
+  bool IsListed() const;
 
   // For the leader: the configuration that an operator's change leads to, or why it is rejected.
   // nullopt: an earlier change is still under way.
@@ -56,6 +62,7 @@ class MembershipDuties {
                       const RaftControl& control) const;
 
   const Dependencies deps_;
+  std::atomic<bool> was_listed_ = false;  // in a store that had caught up
   bool published_ ABSL_GUARDED_BY(kLoopThread) = false;
   absl::Time next_publish_ ABSL_GUARDED_BY(kLoopThread) = absl::InfinitePast();
 };
