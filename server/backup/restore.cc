@@ -1,13 +1,17 @@
 #include "server/backup/restore.h"
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/status_macros.h"
 #include "raft/membership.h"
 #include "server/backup/guard_file.h"
 #include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
+#include "server/storage/foreign_files.h"
 #include "server/storage/new_member.h"
+#include "server/storage/set_aside.h"
 
 namespace pintle::server::backup {
 namespace {
@@ -74,11 +78,16 @@ absl::StatusOr<Restored> BuildRestored(storage::FileSystem& files, const EtcdSna
 
 absl::Status CheckRestoreTarget(storage::FileSystem& files, const RestoreOptions& options) {
   const storage::LogPlace log(files, options.data_dir + storage::kMemberPath, options.wal_dir);
+  std::vector<std::string> others;
   const auto may_stay = [&](const std::string& name) {
-    return name == "lost+found" ||
-           (name != "member" && log.IsWithin(options.data_dir + "/" + name));
+    if (name == "lost+found" || (name != "member" && log.IsWithin(options.data_dir + "/" + name)))
+      return true;
+    others.push_back(name);
+    return !storage::IsReservedEntry(files, options.data_dir, name);
   };
   PINTLE_RETURN_IF_ERROR(storage::CheckEmpty(files, "data-dir", options.data_dir, may_stay));
+  std::erase_if(others, storage::IsIgnoredEntry);
+  PINTLE_RETURN_IF_ERROR(storage::CheckAreForeign(files, options.data_dir, others));
   // The data directory may have been created since an attempt beside it.
   const bool in_place = !files.Exists(StagingOf(options, false) + storage::kMemberPath);
   return NewMemberOf(files, options, in_place).CheckWalDir();

@@ -34,6 +34,7 @@ pintle_sources(pintle_member
     store/table_builder.cc
     store/write_behind.cc
   COLD
+    foreign_files.cc
     layout.cc
     new_member.cc
     overlay_file_system.cc

@@ -12,6 +12,7 @@
 #include "base/fault_point.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "server/storage/foreign_files.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal_witness.h"
 #include "server/storage/set_aside.h"
@@ -60,23 +61,23 @@ bool IsNewMember(FileSystem& files, const std::string& member) {
          (!files.Exists(log) || HoldsNothing(files, log, {"lost+found"}));
 }
 
-absl::Status RefuseForeign(FileSystem& files, const std::string& path, const LogPlace& log) {
+absl::Status RefuseOtherData(FileSystem& files, const std::string& path, const LogPlace& log) {
   if (!files.Exists(path)) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(path));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> names, files.List(path));
   const std::string member = path + "/member";
   if (files.Exists(member + "/identity") || files.Exists(member + "/lock")) return absl::OkStatus();
-  for (const auto& name : names) {
-    if (IsIgnoredEntry(name) || name == "fixtures") continue;  // the latter: --auto-tls
-    if (name == "member" && IsNewMember(files, member)) continue;
+  std::erase_if(names, [&](const std::string& name) {
+    if (IsIgnoredEntry(name) || log.IsWithin(absl::StrCat(path, "/", name))) return true;
+    if (name == "member") return IsNewMember(files, member);
     // What stays of a migration from etcd when the member's data is replaced.
-    if (name == "proxy" && !files.Exists(path + "/proxy/")) continue;
-    if (name == "pintle" && files.List(path + "/pintle").value_or(names).empty()) continue;
-    if (log.IsWithin(absl::StrCat(path, "/", name))) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("--data-dir=", path, " contains files that do not belong to Pintle (", name,
-                     "): use an empty directory"));
-  }
-  return absl::OkStatus();
+    if (name == "proxy") return !files.Exists(path + "/proxy/");
+    return name == "pintle" && HoldsNothing(files, path + "/pintle", {});
+  });
+  const absl::Status foreign = CheckAreForeign(files, path, names);
+  if (foreign.ok()) return foreign;
+  return absl::FailedPreconditionError(
+      absl::StrCat("--data-dir=", foreign.message(),
+                   ": correct the flag, or move that elsewhere to start a new member"));
 }
 
 // The number in "store-<n>"; 0 for other names.
@@ -191,7 +192,7 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Claim(FileSystem& files, const
                                                         DataDirId fresh,
                                                         const std::string& wal_dir) {
   std::unique_ptr<DataDir> dir(new DataDir(files, path, wal_dir));
-  PINTLE_RETURN_IF_ERROR(RefuseForeign(files, path, dir->log_));
+  PINTLE_RETURN_IF_ERROR(RefuseOtherData(files, path, dir->log_));
   PINTLE_RETURN_IF_ERROR(MakeFolders(files, dir->member_));
   PINTLE_RETURN_IF_ERROR(dir->Lock());
   PINTLE_RETURN_IF_ERROR(dir->LoadIdentity(identity, fresh));

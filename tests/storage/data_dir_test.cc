@@ -8,6 +8,7 @@
 #include <fstream>
 #include <string>
 
+#include "server/storage/foreign_files.h"
 #include "server/storage/log/checked_text.h"
 #include "server/storage/log/wal.h"
 #include "tests/storage/memory_file_system.h"
@@ -105,18 +106,40 @@ TEST_F(DataDirTest, EtcdsIsRefusedAndLeftAlone) {
   const auto before = Tree(path);
   const auto claimed = Claim(path);
   EXPECT_EQ(claimed.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(claimed.message()), HasSubstr("do not belong to Pintle (member)"));
+  EXPECT_THAT(std::string(claimed.message()), HasSubstr("misplaced data (member)"));
   EXPECT_EQ(Tree(path), before);
 }
 
-TEST_F(DataDirTest, ForeignFilesAreRefusedAndLeftAlone) {
+TEST_F(DataDirTest, AnInstallersFilesAreLeftAlone) {
   const std::string path = root_ + "/home";
-  Write(path + "/letters.txt", "dear");
-  const auto before = Tree(path);
-  const auto claimed = Claim(path);
-  EXPECT_EQ(claimed.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(claimed.message()), HasSubstr("letters.txt"));
-  EXPECT_EQ(Tree(path), before);
+  const auto names = {"config",      "name",        ".ssh/identity",    "pintle",
+                      "pintle.yaml", "logs/member", "backups/daily.db", "store-front/a"};
+  for (const char* name : names) Write(path + "/" + name, "kept");
+  ASSERT_TRUE(Claim(path).ok());
+  ASSERT_TRUE(Claim(path).ok());
+  for (const char* name : names)
+    EXPECT_EQ(files_->ReadWhole(path + "/" + name).value_or(""), "kept");
+}
+
+TEST_F(DataDirTest, MisplacedDataIsRefusedAndLeftAlone) {
+  const std::string path = root_ + "/wrong";
+  for (const char* name :
+       {"default/member/x", "server/db/etcd/member/x", "snap/db", "db", "0-0.snap", "wal/0-0.wal",
+        "1.wal", "member.old/log.witness", "identity.copy", "store-2/x", "pintle/etcd",
+        "pintle.unfinished/x", "before-rollback/x", "proxy/cluster"}) {
+    std::filesystem::remove_all(path);
+    Write(path + "/config", "kept");
+    Write(path + "/" + name, "data");
+    const auto before = Tree(path);
+    EXPECT_THAT(std::string(Claim(path).message()), HasSubstr("misplaced data")) << name;
+    EXPECT_EQ(Tree(path), before);
+  }
+}
+
+TEST_F(DataDirTest, ADirectoryThatIsTooLargeToExamineIsRefused) {
+  for (size_t i = 0; i < kMaxForeignEntries; ++i)
+    Write(root_ + "/large/files/" + std::to_string(i), "");
+  EXPECT_THAT(std::string(Claim(root_ + "/large").message()), HasSubstr("more than 1000"));
 }
 
 TEST_F(DataDirTest, AFreshFileSystemsOwnFolderIsNotForeign) {

@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "server/storage/foreign_files.h"
 #include "server/storage/peer_notes.h"
 #include "server/storage/set_aside.h"
 #include "server/takeover/layout.h"
@@ -52,40 +53,45 @@ std::vector<std::string> DirectoriesOf(const Config& config) {
   return directories;
 }
 
-bool IsMembersEntry(const Config& config, const std::string& directory, const std::string& name) {
-  const std::string path = absl::StrCat(directory, "/", name);
-  std::error_code ignored;
-  const bool is_directory = std::filesystem::is_directory(path, ignored);
-  if (is_directory &&
-      (name == "pintle" || name.starts_with("pintle.") || name.starts_with("before-rollback")))
-    return true;
-  if (directory != storage::AbsolutePath(config.data_dir)) return storage::IsLogEntry(name);
-  const std::string& audit_log = config.api.audit_log_path;
-  return name == "member" || name == "proxy" || "/" + name == storage::kRollingBackPath ||
-         (!audit_log.empty() && storage::ParentOf(storage::AbsolutePath(audit_log)) == path);
-}
-
-// The entries of `directory` that keep a new member from starting. An error if one is not the
-// member's: it could be a keyring, or the directory could be mistyped.
+// The member's entries of `directory`, which a new member cannot start beside. An installer's files
+// stay. An error if the rest looks like other data: the directory could be mistyped.
 absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
                                                     const std::string& directory) {
-  absl::StatusOr<std::vector<std::string>> names = storage::MakePosixFileSystem()->List(directory);
+  const auto files = storage::MakePosixFileSystem();
+  const absl::StatusOr<std::vector<std::string>> names = files->List(directory);
   if (absl::IsNotFound(names.status())) return std::vector<std::string>();
   if (!names.ok()) return names;
-  const bool is_fenced = takeover::IsFenced(*storage::MakePosixFileSystem(), directory);
+  const bool is_wal_dir = directory != storage::AbsolutePath(config.data_dir);
+  const bool is_fenced = takeover::IsFenced(*files, directory);
   const std::string wal = config.wal_dir.empty() ? "" : storage::AbsolutePath(config.wal_dir) + "/";
-  std::erase_if(*names, [&](const std::string& name) {
-    const bool leads_to_wal = wal.starts_with(absl::StrCat(directory, "/", name, "/"));
-    return storage::IsIgnoredEntry(name) || name == "fixtures" ||
-           "/" + name == storage::kRestoringPath || (leads_to_wal && name != "member") ||
-           (is_fenced && name == "proxy");
-  });
+  std::vector<std::string> own, others;
   for (const std::string& name : *names) {
-    if (IsMembersEntry(config, directory, name)) continue;
-    return Obstacle(absl::StrCat(directory, " contains ", name, ", which is not the member's data"),
-                    "Move it elsewhere, or correct data-dir and wal-dir.");
+    const bool leads_to_wal = wal.starts_with(absl::StrCat(directory, "/", name, "/"));
+    if (storage::IsIgnoredEntry(name) || "/" + name == storage::kRestoringPath ||
+        (leads_to_wal && name != "member") || (is_fenced && name == "proxy"))
+      continue;
+    // A member/ in the WAL directory is the data of another member.
+    const bool is_own = storage::IsReservedEntry(*files, directory, name)
+                            ? !is_wal_dir || name != "member"
+                            : is_wal_dir && storage::IsLogEntry(name);
+    (is_own ? own : others).push_back(name);
   }
-  return names;
+  constexpr char kAdvice[] = "Move it elsewhere, or correct data-dir and wal-dir.";
+  if (is_wal_dir && !others.empty()) {
+    return Obstacle(
+        absl::StrCat(directory, " contains ", others.front(), ", which is not the member's data"),
+        kAdvice);
+  }
+  if (const absl::Status foreign = storage::CheckAreForeign(*files, directory, others);
+      !foreign.ok())
+    return Obstacle(std::string(foreign.message()), kAdvice);
+  return own;
+}
+
+// What a command may have created in the data directory, as opposed to an installer.
+bool IsCreatedByCommands(const std::string& directory, const std::string& name) {
+  return name == storage::kFormatGuard || name == "fixtures" ||
+         storage::IsReservedEntry(*storage::MakePosixFileSystem(), directory, name);
 }
 
 absl::Status SetAsideEntries(const Config& config, const std::string& directory,
@@ -310,12 +316,17 @@ absl::Status RemoveUnfinishedRestore(const Config& config) {
 absl::Status GiveToMember(const Installation& installation) {
   PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
   const FileOwner owner = OwnerOfMember(installation);
-  for (const std::string& directory : DirectoriesOf(installation.config)) {
+  const std::vector<std::string> directories = DirectoriesOf(installation.config);
+  for (const std::string& directory : directories) {
     std::error_code error;
     for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
          !error && entry != end; entry.increment(error)) {
       const std::string name = entry->path().filename().string();
-      if (storage::IsIgnoredEntry(name) && name != storage::kFormatGuard) {
+      const bool leads_to_wal =
+          (directories.back() + "/").starts_with(entry->path().string() + "/");
+      const bool is_foreign = entry.depth() == 0 && directory == directories.front() &&
+                              !leads_to_wal && !IsCreatedByCommands(directory, name);
+      if (is_foreign || (storage::IsIgnoredEntry(name) && name != storage::kFormatGuard)) {
         entry.disable_recursion_pending();
       } else {
         PINTLE_RETURN_IF_ERROR(SetOwner(entry->path(), owner));

@@ -72,7 +72,10 @@ absl::Status ConvertBack(storage::FileSystem& files, const std::string& data_dir
 // As a member leaves it that has never joined, also after an earlier downgrade.
 bool IsUnusedDataDir(const std::string& directory) {
   const auto names = storage::MakePosixFileSystem()->List(directory);
-  return names.ok() && std::ranges::all_of(*names, storage::IsIgnoredEntry);
+  if (!names.ok()) return false;
+  // The guard shows that the path is right, whatever an installer keeps there.
+  return std::ranges::count(*names, storage::kFormatGuard) > 0 ||
+         std::ranges::all_of(*names, storage::IsIgnoredEntry);
 }
 
 }  // namespace

@@ -92,9 +92,9 @@ class Operations(HostsTest):
         m1.pintle("snapshot", "restore", backup + ".cut", status=1)
         m1.pintle("snapshot", "restore", backup, "--dry-run")
         self.assertEqual(m1.files(), before)
-        (m1.directory / "data/ca.key").touch()
-        self.assertIn("ca.key, which is not the member's", m1.pintle("snapshot", "restore", backup, status=1))
-        (m1.directory / "data/ca.key").unlink()
+        (m1.directory / "data/0-0.wal").touch()
+        self.assertIn("misplaced data (0-0.wal)", m1.pintle("snapshot", "restore", backup, status=1))
+        (m1.directory / "data/0-0.wal").unlink()
         for host in (m1, *hosts):
             host.pintle("snapshot", "restore", backup)
         for host in hosts:
