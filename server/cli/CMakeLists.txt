@@ -31,7 +31,6 @@ pintle_sources(pintle_server
     host/installation.cc
     host/machine_report.cc
     host/member_process.cc
-    host/proc.cc
     host/settings_files.cc
     host/static_pod.cc
     host/supervisor.cc

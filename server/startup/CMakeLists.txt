@@ -3,6 +3,7 @@ pintle_sources(pintle_server
     api_access.cc
     api_options.cc
     archiving.cc
+    backup_sidecar.cc
     encryption_file.cc
     etcd_files.cc
     file_limits.cc
@@ -13,6 +14,7 @@ pintle_sources(pintle_server
     membership.cc
     notify.cc
     port_guards.cc
+    proc.cc
     reloader.cc
     request_log.cc
     start_progress.cc

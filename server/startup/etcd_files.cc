@@ -1,5 +1,8 @@
 #include "server/startup/etcd_files.h"
 
+#include <unistd.h>
+
+#include <filesystem>
 #include <random>
 #include <set>
 #include <string>
@@ -9,6 +12,7 @@
 #include "base/status_macros.h"
 #include "server/logging/logging.h"
 #include "server/replica/leases/min_lease_ttl.h"
+#include "server/startup/backup_sidecar.h"
 #include "server/startup/start_progress.h"
 #include "server/storage/file_system.h"
 #include "server/storage/layout.h"
@@ -45,6 +49,22 @@ absl::Status TakeOverFrom(storage::FileSystem& files, const takeover::Place& etc
        {"revision", taken.content.revision},
        {"store-index", static_cast<int64_t>(taken.position.index.value())},
        {"log-index", static_cast<int64_t>(taken.last.value())}});
+  return absl::OkStatus();
+}
+
+// Only a migration that has not begun is refused. Any other member would be no safer if it exited.
+absl::Status CheckForBackupSidecar(storage::FileSystem& files, const takeover::Place& etcd) {
+  std::error_code error;
+  const std::string path =
+      std::filesystem::weakly_canonical(storage::AbsolutePath(etcd.data_dir), error);
+  absl::Status found =
+      CheckNoBackupSidecar(getpid(), error ? storage::AbsolutePath(etcd.data_dir) : path);
+  if (found.ok()) return found;
+  if (storage::Locate(files, etcd).kind == storage::DataKind::kEtcd &&
+      !takeover::IsFenced(files, etcd.data_dir))
+    return found;
+  Log(spdlog::level::warn, "the data directory is at risk",
+      {{"error", std::string(found.message())}});
   return absl::OkStatus();
 }
 
@@ -85,6 +105,7 @@ absl::StatusOr<OwnFiles> WithOwnFiles(const Config& config, const TlsPolicies& t
   options.wait = wait;
   const takeover::Place& etcd = options.etcd;
   PINTLE_RETURN_IF_ERROR(storage::Locate(*files, etcd).finished);
+  PINTLE_RETURN_IF_ERROR(CheckForBackupSidecar(*files, etcd));
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<takeover::Standby> standby,
                           takeover::Standby::Prepare(options));
   if (standby != nullptr)

@@ -13,14 +13,14 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/old_glibc.h"
 #include "base/status_macros.h"
-#include "server/cli/host/proc.h"
+#include "server/startup/backup_sidecar.h"
+#include "server/startup/proc.h"
 #include "server/storage/layout.h"
 #include "server/takeover/live_files.h"
 
@@ -58,25 +58,6 @@ void VisitValues(Launch& launch, const std::string& flag, const std::string& var
   }
 }
 
-// The device, and the path within it, at which that process finds `path`. Empty: unknown.
-std::string PlaceInMounts(pid_t pid, const std::string& path) {
-  constexpr size_t kDevice = 2, kRoot = 3, kMountPoint = 4;  // proc_pid_mountinfo(5)
-  const auto with_slash = [](const std::string& text) { return text == "/" ? text : text + "/"; };
-  const std::vector<std::string> lines = absl::StrSplit(ProcText(pid, "mountinfo"), '\n');
-  std::string place;
-  size_t longest = 0;
-  for (const std::string& line : lines) {
-    const std::vector<std::string> fields = absl::StrSplit(line, ' ');
-    std::string point;
-    if (fields.size() <= kMountPoint || !absl::CUnescape(with_slash(fields[kMountPoint]), &point) ||
-        point.size() < longest || !with_slash(path).starts_with(point))
-      continue;
-    longest = point.size();
-    place = fields[kDevice] + with_slash(fields[kRoot]) + with_slash(path).substr(longest);
-  }
-  return place;
-}
-
 int SocketOption(const storage::Descriptor& socket, int name) {
   int value = 0;
   socklen_t size = sizeof value;
@@ -108,7 +89,8 @@ std::vector<MemberProcess> MemberProcess::All() {
   std::vector<MemberProcess> found;
   for (const pid_t pid : NumbersIn("/proc")) {
     const std::string name = ProcText(pid, "comm");
-    const bool is_tool = name.starts_with("etcdctl") || name.starts_with("etcdutl");
+    const bool is_tool = name.starts_with("etcdctl") || name.starts_with("etcdutl") ||
+                         name.starts_with(kBackupSidecar);
     if (is_tool || (!name.starts_with("etcd") && !name.starts_with("pintle"))) continue;
     MemberProcess process;
     process.pid = pid;
@@ -181,8 +163,8 @@ std::string MemberProcess::Resolve(const std::string& path) const {
 
 std::string MemberProcess::ResolveOnMount(const std::string& path) const {
   const std::filesystem::path own = std::filesystem::path(LinkTarget(ProcPath(pid, "cwd"))) / path;
-  const std::string place = PlaceInMounts(pid, own.lexically_normal());
-  const bool is_same = !place.empty() && place == PlaceInMounts(getpid(), own.lexically_normal());
+  const std::optional<DevicePath> place = DevicePathOf(pid, own.lexically_normal());
+  const bool is_same = place && place == DevicePathOf(getpid(), own.lexically_normal());
   return is_same ? own.string() : Resolve(path);
 }
 

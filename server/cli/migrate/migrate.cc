@@ -62,7 +62,10 @@ absl::Status PlanStore(const Installation& installation, const CoordinatorPtr& c
     PINTLE_RETURN_IF_ERROR(Refuse(Preflight(installation, *coordinator, request.options.image),
                                   *coordinator, kUnchanged, plan.warnings));
   }
-  if (is_etcd && request.now) PINTLE_RETURN_IF_ERROR(coordinator->CheckV2Keys());
+  if (is_etcd && request.now) {
+    PINTLE_RETURN_IF_ERROR(coordinator->CheckV2Keys());
+    PINTLE_RETURN_IF_ERROR(coordinator->CheckTools());
+  }
   if (is_etcd) {
     if (request.now || !coordinator->is_fenced()) PlanPreparation(coordinator, request.now, plan);
     plan.steps.push_back({"fence and kill etcd", [coordinator] { return coordinator->Switch(); }});

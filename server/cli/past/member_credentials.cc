@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/archive/bucket/aws_profile.h"
 #include "server/archive/bucket/location.h"
-#include "server/cli/host/proc.h"
+#include "server/startup/proc.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "server/cli/client/client.h"
-#include "server/cli/host/proc.h"
 #include "server/cli/migrate/api/kubeadm_manifests.h"
 #include "server/config/apiserver_store.h"
 #include "server/config/flags.h"
+#include "server/startup/proc.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -15,6 +15,7 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/static_pod.h"
 #include "server/cli/migrate/etcd/token_copier.h"
+#include "server/startup/backup_sidecar.h"
 #include "server/startup/etcd_files.h"
 #include "server/storage/log/checked_text.h"
 #include "server/takeover/control_socket.h"
@@ -69,6 +70,10 @@ bool Coordinator::is_fenced() const { return takeover::IsFenced(*files_, place_.
 
 absl::Status Coordinator::CheckV2Keys() {
   return options_.drops_v2_keys ? absl::OkStatus() : v2_keys_.CheckNone();
+}
+
+absl::Status Coordinator::CheckTools() const {
+  return CheckNoBackupSidecar(member().pid, member().data_dir);
 }
 
 // In a run that is resumed, etcd may have lost its quorum to Pintle.
@@ -132,6 +137,7 @@ absl::Status Coordinator::Prove() {
 absl::Status Coordinator::Compare() {
   const absl::Time start = base::MonotonicNow();
   PINTLE_RETURN_IF_ERROR(CheckV2Keys());
+  PINTLE_RETURN_IF_ERROR(CheckTools());  // again, since a sidecar may have been restarting
   PINTLE_RETURN_IF_ERROR(CompareWithEtcd(standby_, *client_, compares_auth_,
                                          [this] { return agreement_->SwitchHasBegun(); }));
   next_comparison_ =

@@ -43,6 +43,8 @@ class Coordinator {
   bool is_fenced() const;
   // DATA_LOSS: etcd has v2 keys, and their loss is not accepted.
   absl::Status CheckV2Keys();
+  // FAILED_PRECONDITION: a tool that would delete Pintle's data can see the directory.
+  absl::Status CheckTools() const;
 
   // Before the steps that need etcd.
   absl::Status Connect();

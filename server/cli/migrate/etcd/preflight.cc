@@ -35,6 +35,7 @@ class Checks {
       : installation_(etcd), coordinator_(coordinator) {}
 
   std::vector<Finding> Run(const std::string& image) && {
+    Require("tools", coordinator_.CheckTools());
     Sockets();
     const absl::StatusOr<etcdserverpb::StatusResponse> status = Connect();
     if (!status.ok()) {
