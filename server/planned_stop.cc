@@ -1,7 +1,9 @@
 #include "server/planned_stop.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <numeric>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -11,15 +13,35 @@
 namespace pintle::server {
 namespace {
 
-// For API requests that are in flight when their connection is shut down, such as large lists. With
-// the default grace period and those of Server::Stop, a stop fits the 90 s of the unit and the
-// chart.
-constexpr absl::Duration kRequestsFinishWithin = absl::Seconds(4);
+// API requests in flight get their whole timeout, but not beyond this time from the end of the
+// shutdown delay. That leaves the rest of a stop 15 s of the 90 s that the unit, the chart and the
+// static pod allow.
+constexpr absl::Duration kRequestsFinishBy = absl::Seconds(75);
+// For uploads and downloads that no handler knows of. A stream of logs may never end.
+constexpr absl::Duration kTransfersFinishWithin = absl::Seconds(4);
 constexpr absl::Duration kLeavesServiceWithin = absl::Milliseconds(500);
 
 void WaitWhile(const std::function<bool()>& holds, absl::Duration limit) {
   const absl::Time deadline = base::MonotonicNow() + limit;
   while (holds() && base::MonotonicNow() < deadline) absl::SleepFor(absl::Milliseconds(2));
+}
+
+// Clients gain nothing from waiting at a member without a quorum. An election is shorter.
+std::function<bool()> CutOffWatch(const replica::Member& member, absl::Duration election) {
+  return [&member, election, led_at = absl::InfinitePast()]() mutable {
+    const absl::Time now = base::MonotonicNow();
+    if (member.status().leader_id != 0) led_at = now;
+    return now - led_at > 2 * election;
+  };
+}
+
+// Lock and Campaign wait for other clients, for any length of time.
+bool HasCallsInFlight(const net::GrpcRouter& router) {
+  return std::ranges::any_of(router.unary(), [](const auto& method) {
+    if (method.first.ends_with("/Lock") || method.first.ends_with("/Campaign")) return false;
+    const net::GrpcMethodStats::Numbers calls = method.second.stats->Read();
+    return calls.started > std::accumulate(calls.handled.begin(), calls.handled.end(), uint64_t{0});
+  });
 }
 
 // Tells a slow upload or download, which no handler knows of, from a client that hangs.
@@ -57,19 +79,15 @@ void LeaveService(kube::KubeFace& face) {
 void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
                  kube::KubeFace* face) {
   const replica::Member& member = node.member();
-  // Clients gain nothing from waiting at a member without a quorum. An election is shorter.
   const absl::Duration election = absl::Milliseconds(config.election_timeout_ms);
-  const std::function<bool()> is_cut_off = [&member, election,
-                                            led_at = absl::InfinitePast()]() mutable {
-    const absl::Time now = base::MonotonicNow();
-    if (member.status().leader_id != 0) led_at = now;
-    return now - led_at > 2 * election;
-  };
+  const std::function<bool()> is_cut_off = CutOffWatch(member, election);
   const absl::Duration delay = config.api.shutdown_delay_duration;
   if (api == nullptr && delay == absl::ZeroDuration()) return;
   const bool has_many =
       api != nullptr && api->counters().connections_open > net::Server::kFewConnections;
-  if (has_many) WaitWhile(is_cut_off, 2 * election);  // the signal may have met an election
+  // The signal may have met an election.
+  if (has_many || (api != nullptr && face->HasRequestsInFlight()))
+    WaitWhile(is_cut_off, 2 * election);
   const bool has_peers = !is_cut_off() && member.members().size() > 1;
   if (has_peers) node.HandOver(kHandedOverBy);
   const bool is_gradual = has_peers && has_many;
@@ -79,6 +97,7 @@ void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* 
     face->BeginStop();
   absl::SleepFor(delay);
   if (api == nullptr) return;
+  const absl::Time finish_by = base::MonotonicNow() + kRequestsFinishBy;
   if (is_gradual) {
     Log(spdlog::level::info, "closing the API's connections gradually",
         {{"connections", static_cast<int64_t>(api->counters().connections_open)}});
@@ -86,14 +105,26 @@ void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* 
   }
   if (may_write) LeaveService(*face);
   api->Drain();
-  // After a dispersal, the last clients to arrive may still be in their handshake.
+  const absl::Time drained = base::MonotonicNow();
+  absl::Duration limit = finish_by - drained;
+  if (config.api.request_timeout > absl::ZeroDuration())
+    limit = std::min(limit, config.api.request_timeout);
   TransferWatch transfers(*api);
   WaitWhile(
       [&] {
         if (is_cut_off() || api->counters().connections_open == 0) return false;
-        return is_gradual || transfers.AreMoving() || face->HasRequestsInFlight();
+        if (face->HasRequestsInFlight()) return true;
+        // After a dispersal, the last clients to arrive may still be in their handshake.
+        return (is_gradual || transfers.AreMoving()) &&
+               base::MonotonicNow() - drained < kTransfersFinishWithin;
       },
-      kRequestsFinishWithin);
+      std::max(limit, kTransfersFinishWithin));
+}
+
+void FinishEtcdCalls(const net::GrpcRouter& router, const replica::Member& member,
+                     absl::Duration election_timeout) {
+  const std::function<bool()> is_cut_off = CutOffWatch(member, election_timeout);
+  WaitWhile([&] { return !is_cut_off() && HasCallsInFlight(router); }, member.request_timeout());
 }
 
 }  // namespace pintle::server

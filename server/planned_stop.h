@@ -16,4 +16,9 @@ inline constexpr absl::Duration kHandedOverBy = absl::Milliseconds(600);
 void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* api,
                  kube::KubeFace* face);
 
+// Once the etcd ports accept no more calls: waits for the unary ones in flight, up to the request
+// timeout, unless the member has lost its quorum.
+void FinishEtcdCalls(const net::GrpcRouter& router, const replica::Member& member,
+                     absl::Duration election_timeout);
+
 }  // namespace pintle::server

@@ -18,6 +18,7 @@
 #include "server/etcd/version.h"
 #include "server/server.h"
 #include "server/startup/notify.h"
+#include "server/startup/start_progress.h"
 
 namespace pintle::server {
 namespace {
@@ -65,16 +66,24 @@ int EndBySignal(int number, const sigset_t& signals) {
   return 0;
 }
 
-// Until a signal comes. Meanwhile, once, says that the member is ready.
-int WaitForSignal(const sigset_t& signals, Server& server, const Config& config,
-                  const ServeHooks& hooks) {
+// Returns the signal that came first, or -1.
+int WaitUntilReady(const sigset_t& signals, const Server& server) {
   constexpr timespec kPoll = {.tv_sec = 0, .tv_nsec = 10'000'000};
+  SnapshotProgress snapshot;
   int number = -1;
-  while (number < 0 && !server.Ready()) number = sigtimedwait(&signals, nullptr, &kPoll);
-  if (number >= 0) return number;
+  while (number < 0 && !server.Ready()) {
+    number = sigtimedwait(&signals, nullptr, &kPoll);
+    snapshot.Observe(server.snapshot_bytes_received());
+  }
+  return number;
+}
+
+int ServeUntilSignal(const sigset_t& signals, const Server& server, const Config& config,
+                     const ServeHooks& hooks) {
   server.SayReady(config);
   NotifyServiceManager("READY=1");
   if (hooks.on_ready) hooks.on_ready();
+  int number = 0;
   sigwait(&signals, &number);
   return number;
 }
@@ -107,6 +116,7 @@ int Serve(Config config, const ServeHooks& hooks) {
   if (!config.report_version.empty()) etcd::ReportedVersion() = config.report_version;
   for (const auto& warning : config.warnings) Log(spdlog::level::warn, warning);
   sigset_t signals = BlockEndSignals();
+  std::optional<FileProgress> progress(std::in_place);  // its thread inherits the blocked signals
   const absl::Status prepared = hooks.before_start ? hooks.before_start(config) : absl::OkStatus();
   if (!prepared.ok()) return LogFailure("failed to start", prepared);
   End end;
@@ -122,7 +132,9 @@ int Serve(Config config, const ServeHooks& hooks) {
       });
   if (number != 0) return EndBySignal(number, signals);
   if (!server.ok()) return LogFailure("failed to start", server.status());
-  number = WaitForSignal(signals, **server, config, hooks);
+  number = WaitUntilReady(signals, **server);
+  progress.reset();
+  if (number < 0) number = ServeUntilSignal(signals, **server, config, hooks);
   if (hooks.on_stopping) hooks.on_stopping();
   NotifyServiceManager("STOPPING=1");
   const std::optional<int> end_code = end.ExitCode();

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <thread>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "net/client/http_pool.h"
@@ -58,8 +58,9 @@ namespace {
 
 constexpr int kApiWorkers = 2;
 
-// Deadlines of a stop, from its beginning: after kHandedOverBy, waiting requests get their
-// responses, and then streams are closed. What is left is to end threads and to flush the store.
+// Deadlines of a stop, not counting FinishEtcdCalls: after kHandedOverBy, waiting requests get
+// their responses, and then streams are closed. What is left is to end threads and to flush the
+// store.
 constexpr absl::Duration kAnsweredBy = absl::Milliseconds(800);
 constexpr absl::Duration kClosedBy = absl::Milliseconds(1100);
 constexpr absl::Duration kAuditedWithin = absl::Seconds(2);     // after that
@@ -339,6 +340,7 @@ struct Server::Impl {
   TlsPolicies tls;
   MemoryLimits memory;
   std::atomic<bool> is_draining = false;
+  absl::Duration election_timeout;
   bool stopped = false;
 
   bool Published() const;
@@ -598,6 +600,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, bool
   Impl& impl = *server->impl_;
   impl.tls = std::move(tls);
   impl.memory = memory;
+  impl.election_timeout = absl::Milliseconds(config.election_timeout_ms);
   impl.reporter = reporter;
   impl.activity = MakeActivity(config, options.member.delays);
   impl.encryption_file = std::move(encryption);
@@ -624,13 +627,17 @@ bool Server::Impl::Published() const {
   const uint64_t self = member.status().member_id;
   const std::vector<replica::ClusterMember> members = member.members();
   const auto own = std::ranges::find(members, self, &replica::ClusterMember::id);
-  return own != members.end() && own->data_dir != storage::DataDirId{};
+  return own != members.end() && own->data_dir != storage::DataDirId{} && !member.awaits_listing();
 }
 
 bool Server::Ready() const {
   const replica::Member& member = impl_->node->member();
   return member.Serves(replica::Access::kKeys) && member.status().leader_id != 0 &&
          impl_->Published();
+}
+
+uint64_t Server::snapshot_bytes_received() const {
+  return impl_->node->member().counters().snapshot_bytes_received.Get();
 }
 
 void Server::SayReady(const Config& config) const {
@@ -657,8 +664,8 @@ void Server::Drain(const Config& config) {
 
 void Server::Stop() {
   if (std::exchange(impl_->stopped, true)) return;
-  const auto begun = std::chrono::steady_clock::now();
-  const auto gone = [begun] { return absl::FromChrono(std::chrono::steady_clock::now() - begun); };
+  absl::Time begun = base::MonotonicNow();
+  const auto gone = [&begun] { return base::MonotonicNow() - begun; };
   const auto left_until = [&gone](absl::Duration by) {
     return std::max(by - gone(), absl::ZeroDuration());
   };
@@ -668,6 +675,11 @@ void Server::Stop() {
   const auto listeners = {&impl_->api, &impl_->metrics, &impl_->client_http, &impl_->clients};
   for (auto* listener : listeners) {
     if (*listener != nullptr) (*listener)->Drain();
+  }
+  if (impl_->is_draining) {
+    const absl::Duration before = gone();
+    FinishEtcdCalls(impl_->router, impl_->node->member(), impl_->election_timeout);
+    begun = base::MonotonicNow() - before;
   }
   // What waits for an answer is answered, unless nobody can; watches would hold up a stop for ever.
   if (impl_->node != nullptr) impl_->node->WaitUntilAnswered(left_until(kAnsweredBy));

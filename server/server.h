@@ -6,6 +6,7 @@
 // way, then the replica. Errors are one line and say what to do.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -31,11 +32,13 @@ class Server {
 
   // What etcd calls ready: the member has caught up, and the cluster knows its name and URLs.
   bool Ready() const;
+  uint64_t snapshot_bytes_received() const;
   // The lines that tools wait for, in the log.
   void SayReady(const Config& config) const;
 
   // Before a planned Stop: hands over the leadership, fails /readyz, and moves the API's clients to
-  // the other members. It takes at most the two shutdown durations of `config`, and five seconds.
+  // the other members. It and the Stop then finish the requests in flight
+  // (docs/decisions/0033-planned-stop.md).
   void Drain(const Config& config);
   void Stop();
 

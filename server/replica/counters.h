@@ -113,6 +113,7 @@ struct MemberCounters {
   // The snapshot thread.
   SnapshotCounts snapshots_sent;
   SnapshotCounts snapshots_received;
+  base::Counter snapshot_bytes_received;
   base::Histogram<14> snapshot_syncs{0.001, 2};
   base::Counter repaired_records;       // unreadable ones, for which a copy was found
   base::Counter repair_bytes_received;  // from peers

@@ -10,6 +10,8 @@
 
 namespace pintle::server {
 
+bool HasServiceManager() { return std::getenv("NOTIFY_SOCKET") != nullptr; }
+
 void NotifyServiceManager(std::string_view state) {
   const char* path = std::getenv("NOTIFY_SOCKET");
   sockaddr_un address{};

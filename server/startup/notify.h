@@ -6,6 +6,7 @@
 
 namespace pintle::server {
 
+bool HasServiceManager();
 // "READY=1", "STOPPING=1". A socket that nobody reads is no reason to stop: failures are ignored.
 void NotifyServiceManager(std::string_view state);
 

@@ -20,6 +20,7 @@
 #include "base/advice.h"
 #include "base/large_pages.h"
 #include "server/storage/file_system.h"
+#include "server/storage/file_traffic.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -91,6 +92,7 @@ class PosixFile final : public File {
       if (written < 0 && errno == EINTR) continue;
       if (written < 0) return FromErrno("write", path_);
       offset += static_cast<uint64_t>(written);
+      FileTraffic().Add(static_cast<uint64_t>(written));
       auto left = static_cast<size_t>(written);
       while (next < parts.size() && left >= parts[next].iov_len) left -= parts[next++].iov_len;
       if (left > 0) {
@@ -111,6 +113,7 @@ class PosixFile final : public File {
           pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
       const int error = written < 0 ? errno : 0;
       if (fcntl(fd_.get(), F_SETFL, 0) != 0) return FromErrno("fcntl", path_);
+      if (written > 0) FileTraffic().Add(static_cast<uint64_t>(written));
       if (std::cmp_equal(written, bytes.size())) return absl::OkStatus();
       // After any other error, the file system may only have refused this way of writing.
       if (error == EIO || error == ENOSPC || error == EDQUOT)
@@ -129,6 +132,7 @@ class PosixFile final : public File {
       if (got == 0) break;
       have += static_cast<size_t>(got);
     }
+    FileTraffic().Add(have);
     return have;
   }
 

@@ -49,6 +49,7 @@ absl::Status SnapshotReceiver::Feed(const raft::InstallSnapshot& piece) {
   if (piece.data) {
     PINTLE_RETURN_IF_ERROR(transfer_->reader->Feed(*piece.data));
     transfer_->next_offset += piece.data->size();
+    counters_.snapshot_bytes_received.Add(piece.data->size());
   }
   base::FaultPoint("snapshot.piece_written");
   return piece.done ? Complete(piece.meta) : absl::OkStatus();
