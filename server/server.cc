@@ -67,10 +67,6 @@ constexpr absl::Duration kAuditedWithin = absl::Seconds(2);     // after that
 constexpr absl::Duration kArchivedWithin = absl::Seconds(2);    // after that
 constexpr absl::Duration kStopGrace = absl::Milliseconds(400);  // for streams that do not end
 
-// With less than that free, the disk is full: what is under way, the segment that the store has yet
-// to write and the last of the log have to find room.
-constexpr uint64_t kLeastRoomBytes = uint64_t{16} << 20;
-
 // For one kind of work: other kinds, and other programs, need cores too.
 int SomeThreads() {
   return std::clamp(static_cast<int>(std::thread::hardware_concurrency()) / 2, 1, 4);
@@ -89,15 +85,6 @@ std::shared_ptr<net::ConnectionBound> BoundConnections(const FileLimits& files, 
          {"limit", most},
          {"file-descriptor-limit", static_cast<int64_t>(files.all)}});
   });
-}
-
-void SetStorageOptions(storage::Syncs syncs, replica::MemberOptions& member) {
-  member.reserve = std::make_shared<storage::DiskReserve>(storage::MakePosixFileSystem(syncs),
-                                                          member.data_dir + storage::kReservePath);
-  member.least_room_bytes = kLeastRoomBytes;
-  // While the current and the next segment fill, the store and the reserve grow as well.
-  member.wal.keep_free_bytes = 2 * kLeastRoomBytes + 3 * member.wal.largest_segment_bytes;
-  member.wal.segment_slack_bytes = 16 * member.wal.sector_bytes;
 }
 
 // As etcd tells it in its Status: 0 when there is none.
@@ -170,13 +157,14 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   }
   member.store.compaction_slice = static_cast<int>(config.compaction_batch_limit);
   PINTLE_ASSIGN_OR_RETURN(member.auto_compaction, AutoCompactionOf(config));
-  if (config.corrupt_check_time > absl::ZeroDuration()) {
-    member.content_check_interval = config.corrupt_check_time;
-  }
+  member.content_check_interval = config.corrupt_check_time > absl::ZeroDuration()
+                                      ? config.corrupt_check_time
+                                      : absl::InfiniteDuration();
   member.retention.entries =
       static_cast<uint64_t>(std::max<int64_t>(config.snapshot_catchup_entries, 1));
   if (config.unsafe_no_fsync) options.syncs = storage::Syncs::kNever;
-  SetStorageOptions(options.syncs, member);
+  member.reserve = std::make_shared<storage::DiskReserve>(
+      storage::MakePosixFileSystem(options.syncs), member.data_dir + storage::kReservePath);
   member.delays = MakeDelays(config);
   auto report = [reporter = std::move(reporter)] {
     page::Overview* const overview = *reporter;

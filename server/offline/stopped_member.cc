@@ -79,6 +79,7 @@ absl::StatusOr<const replica::Member*> StoppedMember::Replay(Extent extent) {
       !files_.Exists(own.data_dir + storage::kLogPlacePath) &&
       storage::LogPlace(files_, own.data_dir + storage::kMemberPath, "").HasSegments();
   if (!is_log_inside) options.wal_dir = own.wal_dir;
+  options.IgnoreSpace();
   options.wal.prepare_inline = true;
   options.store.value_cache_bytes = size_t{1} << 20;
   PINTLE_ASSIGN_OR_RETURN(replayed_->member,

@@ -29,6 +29,7 @@ absl::Status Rehearse(storage::FileSystem& files, const Standby::Options& option
         return storage::SegmentStore::Open({.directory = folder, .files = &files});
       }),
       .make_transport = [](net::EventLoop&) { return std::make_unique<offline::NoPeers>(); }};
+  replica.member.IgnoreSpace();
   PINTLE_ASSIGN_OR_RETURN(const auto node, replica::ReplicaNode::Start(replica));
   return standby->TakeOver(node->member());
 }

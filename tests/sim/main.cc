@@ -151,7 +151,11 @@ Plan PlanOf(const Arguments& arguments) {
 Settings SettingsOf(const Arguments& arguments, uint64_t seed) {
   Settings settings = Draw(seed, arguments.members);
   settings.duration = absl::Seconds(arguments.seconds);
-  if (arguments.crash_points || arguments.everything) HaveEverything(settings);
+  if (arguments.crash_points || arguments.everything) {
+    HaveEverything(settings);
+  } else {
+    SometimesUseDefaultOptions(settings);
+  }
   const bool planned = arguments.crash_points || !arguments.crash_at.empty() ||
                        arguments.crash_at_every_operation || arguments.crash_at_operation != 0;
   if (planned) settings.crash_at_fault_point = 0;

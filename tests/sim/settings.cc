@@ -96,6 +96,15 @@ Settings Draw(uint64_t seed, size_t members) {
   return settings;
 }
 
+void SometimesUseDefaultOptions(Settings& settings) {
+  if (settings.seed / 100 % 8 != 5) return;
+  settings.has_default_options = true;
+  settings.retention = {};
+  settings.keeps_whole_log = false;
+  settings.manages_space = true;
+  settings.change_value_every = absl::InfiniteDuration();  // only a content check would find it
+}
+
 std::map<DiskDamage, double> Settings::NoDamage() {
   std::map<DiskDamage, double> none;
   for (const DiskDamage kind : kAllDiskDamage) none[kind] = 0;
@@ -140,6 +149,7 @@ std::string Settings::Describe() const {
       damages() ? " damage" : "", every("full-disk", full_disk_every),
       every("transfer", transfer_every), every("members change", change_every),
       compacts ? " compacts" : "", manages_space ? " manages-space" : "",
+      has_default_options ? " default-options" : "",
       avoid_leadership != 0 ? absl::StrCat(" avoid-leadership=0x", absl::Hex(avoid_leadership))
                             : "");
 }

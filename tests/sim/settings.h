@@ -56,6 +56,8 @@ struct Settings {
   // to the first of them stays as it was.
   std::set<std::string> left_out;
 
+  // Members keep the sizes and intervals of production, instead of those here.
+  bool has_default_options = false;
   size_t first_segment_bytes = 16384;
   size_t largest_segment_bytes = 65536;
   size_t store_segment_bytes = 65536;
@@ -85,6 +87,9 @@ struct Settings {
 
 // `members` 0: drawn too.
 Settings Draw(uint64_t seed, size_t members);
+// For one hundred seeds in eight hundred: 500 to 599, 1300 to 1399, and so on. The fixed seeds, on
+// which the canaries rely, come before them.
+void SometimesUseDefaultOptions(Settings& settings);
 // Everything that can happen does, most of it about once.
 void HaveEverything(Settings& settings);
 

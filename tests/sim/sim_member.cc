@@ -31,8 +31,22 @@ double RateOf(SimRandom& random, double drift) {
   return 1 + drift * (static_cast<double>(random.Below(2001)) / 1000 - 1);
 }
 
-void SetSpaceOptions(const Settings& settings, MemberOptions& options) {
+// So that a run of seconds and kilobytes reaches what takes a real member hours and gigabytes.
+void ScaleDown(const Settings& settings, MemberOptions& options) {
+  options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
+  options.wal.first_segment_bytes = settings.first_segment_bytes;
+  options.wal.sector_bytes = VirtualDisk::kSectorBytes;
+  options.wal.largest_segment_bytes = settings.largest_segment_bytes;
+  options.retention = settings.retention;
+  options.content_check_interval = settings.content_check_interval;
+  options.scrub_interval = settings.scrub_interval;
+  options.store = {.value_cache_bytes = settings.value_cache_bytes,
+                   .compaction_slice = settings.compaction_slice};
+  options.index = {
+      .least_keys = 1, .look_every = settings.index_every, .longest_wait = absl::ZeroDuration()};
+  options.hub = {.window_bytes = settings.watch_window_bytes};
   options.min_garbage_bytes = settings.store_segment_bytes / 4;
+  options.IgnoreSpace();
   if (!settings.manages_space) return;
   options.least_room_bytes = 50000;
   options.wal.segment_slack_bytes = 2 * options.wal.sector_bytes;
@@ -115,22 +129,10 @@ MemberOptions SimMember::Options() {
   options.avoid_leadership = settings_.AvoidsLeadership(place_);
   options.force_new_cluster = options.raise_revision = std::exchange(recovers_, false);
   options.data_dir = kDataDir;
-  options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
-  options.wal.first_segment_bytes = settings_.first_segment_bytes;
-  options.wal.sector_bytes = 512;  // as the virtual disk tears them
-  options.wal.largest_segment_bytes = settings_.largest_segment_bytes;
   options.wal.prepare_inline = true;
-  options.retention = settings_.retention;
-  SetSpaceOptions(settings_, options);
-  options.content_check_interval = settings_.content_check_interval;
-  options.scrub_interval = settings_.scrub_interval;
-  options.store = {.value_cache_bytes = settings_.value_cache_bytes,
-                   .compaction_slice = settings_.compaction_slice};
-  options.index = {
-      .least_keys = 1, .look_every = settings_.index_every, .longest_wait = absl::ZeroDuration()};
+  if (!settings_.has_default_options) ScaleDown(settings_, options);
   if (settings_.archives)
     options.archive_feed = archive_feed_ = std::make_shared<server::replica::ArchiveFeed>();
-  options.hub = {.window_bytes = settings_.watch_window_bytes};
   return options;
 }
 
@@ -144,13 +146,14 @@ absl::StatusOr<std::optional<server::replica::MemberList>> SimMember::AskMembers
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> SimMember::OpenBackend(const std::string& folder) {
   CountRemovedSegmentsAsLost(disk_, folder);
-  auto backend =
-      server::storage::SegmentStore::Open({.directory = folder,
-                                           .files = &disk_,
-                                           .segment_bytes = settings_.store_segment_bytes,
-                                           .max_open_files = 16,
-                                           .min_manifest_growth_bytes = 16384,
-                                           .flush_on_close = false});
+  server::storage::SegmentStoreOptions options{
+      .directory = folder, .files = &disk_, .flush_on_close = false};
+  if (!settings_.has_default_options) {
+    options.segment_bytes = settings_.store_segment_bytes;
+    options.max_open_files = 16;
+    options.min_manifest_growth_bytes = 16384;
+  }
+  auto backend = server::storage::SegmentStore::Open(options);
   // What a crash alone leaves behind can be opened.
   if (!frozen_ && absl::IsDataLoss(backend.status()) && !Excuses(backend.status())) {
     hooks_.broken(absl::StrCat("member ", place_, " finds damage that nobody has done: ",

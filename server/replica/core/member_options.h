@@ -41,7 +41,12 @@ struct IndexKeeperOptions {
   absl::Duration longest_wait = absl::Minutes(10);  // for a calm moment
 };
 
+// The defaults are those of a member that is started without flags.
 struct MemberOptions {
+  // What is under way, the segment that the store has yet to write and the last of the log have to
+  // find room.
+  static constexpr uint64_t kLeastRoomBytes = uint64_t{16} << 20;
+
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;
   // Who the cluster begins with, this member among them; with ids and peer URLs. Empty: this member
@@ -75,26 +80,35 @@ struct MemberOptions {
   absl::Duration auth_token_ttl = absl::Minutes(5);  // of simple tokens, from their last use
   // How often what is left of a long lease is written down (lessor.h).
   absl::Duration lease_checkpoint_interval = absl::Minutes(5);
-  int64_t quota_bytes = 0;  // of the store (quota.h); 0: none
+  int64_t quota_bytes = int64_t{2} << 30;  // of the store (quota.h); 0: none
   // Compactions that the leader proposes by itself.
   AutoCompactorOptions auto_compaction;
   // How often the leader has everybody's content checked (content_check.h).
-  absl::Duration content_check_interval = absl::InfiniteDuration();
+  absl::Duration content_check_interval = absl::Hours(4);
   // How often the member reads its own store's files through (damage/scrubber.h).
   absl::Duration scrub_interval = absl::Hours(12);
   // With less free the disk counts as full, before anything fails (room_watch.h). 0: free space is
   // not watched, and the log is not trimmed to gain any.
-  uint64_t least_room_bytes = 0;
+  uint64_t least_room_bytes = kLeastRoomBytes;
   // Sized by the member, and shared with the backends of MemberHost::OpenBackend; may be null.
   std::shared_ptr<storage::DiskReserve> reserve;
   uint64_t min_garbage_bytes = uint64_t{1} << 20;  // defragmenter.h
   std::shared_ptr<ArchiveFeed> archive_feed;       // null: there is no archive
   std::shared_ptr<Delays> delays = std::make_shared<Delays>();
-  storage::WalOptions wal;
+  // While the current and the next segment fill, the store and the reserve grow as well.
+  storage::WalOptions wal{
+      .keep_free_bytes = 2 * kLeastRoomBytes + 3 * storage::WalOptions().largest_segment_bytes,
+      .segment_slack_bytes = 16 * storage::WalOptions().sector_bytes};
   LogRetention retention;
   kv::StoreOptions store;
   IndexKeeperOptions index;
   watch::HubOptions hub;
+
+  // For a member that takes no writes from clients: it has no quota, and keeps no space free.
+  void IgnoreSpace() {
+    quota_bytes = 0;
+    least_room_bytes = wal.keep_free_bytes = wal.segment_slack_bytes = 0;
+  }
 
   raft::MemberId self() const { return raft::MemberId(member_id); }
   absl::Duration heartbeat_interval() const { return absl::Milliseconds(heartbeat_interval_ms); }
