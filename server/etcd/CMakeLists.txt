@@ -43,6 +43,7 @@ pintle_sources(pintle_etcd
     http/gateway_json.cc
     http/http_endpoints.cc
     http/http_replies.cc
+    http/json_request.cc
     http/json_transcoder.cc
     http/local_call.cc
     http/pprof.cc

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "proto/etcd/election.pb.h"
 #include "proto/etcd/rpc.pb.h"
+#include "server/etcd/http/json_request.h"
 
 namespace pintle::server::etcd {
 namespace {

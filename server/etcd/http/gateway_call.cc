@@ -13,6 +13,7 @@
 #include "server/etcd/http/gateway.h"
 #include "server/etcd/http/gateway_json.h"
 #include "server/etcd/http/http_replies.h"
+#include "server/etcd/http/json_request.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -102,6 +103,8 @@ absl::StatusOr<std::vector<std::string>> GatewayCall::ReadMessages(std::string_v
     if (!message.ok()) return message.status();
     messages.push_back(*std::move(message));
     if (!method_.client_streaming()) break;  // as etcd, which reads no further
+    // etcd ignores whatever follows a stream's last valid request. Here that may not hide one.
+    if (body.find('{') == std::string_view::npos) break;
   }
   if (messages.empty() && !method_.client_streaming()) messages.emplace_back();
   return messages;

@@ -9,7 +9,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/etcd/service.h"
 #include "server/replica/errors.h"
@@ -27,54 +26,6 @@ std::unique_ptr<pb::Message> NewMessage(const pb::Descriptor& type) {
 }
 
 absl::Status ErrUnexpectedEnd() { return absl::InvalidArgumentError("unexpected EOF"); }
-
-const pb::FieldDescriptor* FindField(const pb::Descriptor& type, const std::string& name) {
-  const pb::FieldDescriptor* field = type.FindFieldByName(name);
-  return field != nullptr ? field : type.FindFieldByCamelcaseName(name);
-}
-
-absl::Status CheckFields(const pb::Descriptor& type, nlohmann::json& object, bool& changed);
-
-absl::Status CheckOne(const pb::FieldDescriptor& field, nlohmann::json& value, bool& changed) {
-  if (field.message_type() != nullptr) return CheckFields(*field.message_type(), value, changed);
-  if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_BOOL && !value.is_boolean()) {
-    return absl::InvalidArgumentError("proto: invalid value for bool field " +
-                                      std::string(field.name()));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CheckValue(const pb::FieldDescriptor& field, nlohmann::json& value, bool& changed) {
-  if (value.is_null()) return absl::OkStatus();
-  if (!field.is_repeated()) return CheckOne(field, value, changed);
-  if (!value.is_array()) {
-    return absl::InvalidArgumentError("proto: syntax error: expected a list for field " +
-                                      std::string(field.name()));
-  }
-  for (nlohmann::json& element : value) {
-    if (absl::Status bad = CheckOne(field, element, changed); !bad.ok()) return bad;
-  }
-  return absl::OkStatus();
-}
-
-// Protobuf's own parser takes more than JSON (names without quotes) and more than Protobuf's JSON
-// (any text for a bool, one value for a list): the first is looked at by its caller, the rest here.
-// What is in a field without a name it takes for the message's own: fields that are not known,
-// which etcd leaves aside, are taken out.
-absl::Status CheckFields(const pb::Descriptor& type, nlohmann::json& object, bool& changed) {
-  if (!object.is_object()) return absl::OkStatus();
-  for (auto at = object.begin(); at != object.end();) {
-    const pb::FieldDescriptor* field = FindField(type, at.key());
-    if (field == nullptr) {
-      at = object.erase(at);
-      changed = true;
-      continue;
-    }
-    if (absl::Status bad = CheckValue(*field, at.value(), changed); !bad.ok()) return bad;
-    ++at;
-  }
-  return absl::OkStatus();
-}
 
 }  // namespace
 
@@ -138,31 +89,6 @@ absl::StatusOr<bool> NextJson(std::string_view& body, std::string_view& value) {
   value = body.substr(0, size == 0 ? body.size() : size);
   body.remove_prefix(value.size());
   return true;
-}
-
-absl::StatusOr<std::string> JsonToBytes(const pb::Descriptor& type, std::string_view json) {
-  auto parsed_json = base::ParseJson(json);
-  if (parsed_json.is_discarded()) {
-    return absl::InvalidArgumentError("proto: syntax error: not JSON");
-  }
-  if (!parsed_json.is_object()) {
-    return absl::InvalidArgumentError("proto: syntax error (line 1:1): unexpected token " +
-                                      std::string(json.substr(0, 16)));
-  }
-  bool changed = false;
-  if (absl::Status bad = CheckFields(type, parsed_json, changed); !bad.ok()) return bad;
-  std::string known;
-  if (changed) json = known = parsed_json.dump();
-  pb::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  const auto message = NewMessage(type);
-  const auto parsed =
-      pb::util::JsonStringToMessage({json.data(), json.size()}, message.get(), options);
-  if (!parsed.ok()) {
-    return absl::InvalidArgumentError(
-        "proto: " + std::string(parsed.message().data(), parsed.message().size()));
-  }
-  return message->SerializeAsString();
 }
 
 absl::StatusOr<std::string> BytesToJson(const pb::Descriptor& type, std::string_view bytes) {

@@ -1,6 +1,6 @@
-// The gateway's JSON: Protobuf's mapping as grpc-gateway uses it. Field names as in the proto files
-// (lowerCamel is taken, too), 64-bit numbers as strings, bytes in base64, enums by name, zero
-// values left out, unknown fields ignored; no white space.
+// The gateway's JSON: where a value ends, and Protobuf's mapping of responses as grpc-gateway uses
+// it. Field names as in the proto files, 64-bit numbers as strings, bytes in base64, enums by name,
+// zero values left out; no white space. json_request.h reads requests.
 //
 // Pure. Limits: depth of nesting kMaxDepth; the size is the HTTP body's (net).
 #pragma once
@@ -17,7 +17,8 @@ class Descriptor;
 
 namespace pintle::server::etcd {
 
-inline constexpr int kMaxDepth = 64;
+// Enough for transactions that are nested as deeply as gRPC allows, at three levels each.
+inline constexpr int kMaxDepth = 160;
 
 // Takes the first JSON value off the front of `body`. False: there is none, only white space. What
 // is not whole or not balanced is INVALID_ARGUMENT.
@@ -59,10 +60,7 @@ class JsonStream {
   JsonExtent extent_;
 };
 
-// A JSON object as the bytes of a message of that type. Errors: INVALID_ARGUMENT.
-absl::StatusOr<std::string> JsonToBytes(const google::protobuf::Descriptor& type,
-                                        std::string_view json);
-// The other way round. Errors: INTERNAL, when the bytes are no such message.
+// Errors: INTERNAL, when the bytes are no message of that type.
 absl::StatusOr<std::string> BytesToJson(const google::protobuf::Descriptor& type,
                                         std::string_view bytes);
 // `text` as a JSON string, quotes included; what is no UTF-8 is replaced.

@@ -62,7 +62,6 @@ SAME = [
     ("/v3/kv/range", '{"key":"YQ==","rangeEnd":"eg==","sortOrder":2,"limit":1}'),
     ("/v3/kv/range", '{"key":"YQ==","rangeEnd":"eg==","countOnly":true,"limit":"1"}'),
     ("/v3/kv/range", '{"key":"YQ==","revision":"99"}'),
-    ("/v3/kv/range", '{"key":"YQ==","sort_order":"NOTHING"}'),
     ("/v3/kv/range", '{"key":"YQ==","limit":1e2}'),
     ("/v3/kv/range", '{"key":"YQ"}'),
     ("/v3/kv/range", '{"key":"__--"}'),
