@@ -166,14 +166,26 @@ class JsonPatcher {
   size_t shifted_elements_ = 0;
 };
 
-// kube-apiserver gives no details either.
-StatusError JsonPatchRejected() {
-  StatusError error;
-  error.code = 422;
-  error.reason = "Invalid";
-  error.message = "the server rejected our request due to an error in our request";
-  error.details = Json::object();
-  return error;
+// Adds the embedded structs that `path` leads through or ends at.
+void AddEmbeddedStructs(Json& document, const Definition* definition, std::string_view path) {
+  Json* value = &document;
+  for (size_t slash = path.find('/'); slash != std::string_view::npos && definition != nullptr;) {
+    const size_t start = slash + 1;
+    slash = path.find('/', start);
+    const std::string_view key = path.substr(start, slash - start);
+    if (value->is_array()) {
+      const std::optional<size_t> at = ParsePatchIndex(key, value->size());
+      if (!at) return;
+      value = &(*value)[*at];
+      continue;
+    }
+    const Field* field = definition->FindField(key);
+    if (!value->is_object() || field == nullptr || field->shape == FieldShape::kMap) return;
+    AddEmbeddedStruct(*value, field);
+    if (!value->contains(key)) return;
+    value = &(*value)[field->name];
+    definition = field->definition;
+  }
 }
 
 }  // namespace
@@ -193,13 +205,17 @@ absl::Status RunJsonPatch(Json& document, const Json& patch) {
   return absl::OutOfRangeError("exceeded max depth");
 }
 
-Result<Json> ApplyJsonPatch(Json document, const Json& patch) {
+Result<Json> ApplyJsonPatch(Json document, const Json& patch, const Definition* definition) {
   if (!IsJsonPatch(patch))
     return BadRequest("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
   if (patch.size() > kMaxJsonPatchOperations)
     return PatchTooLarge(StrCat("The allowed maximum operations in a JSON patch is ",
                                 kMaxJsonPatchOperations, ", got ", patch.size()));
-  if (!RunJsonPatch(document, patch).ok()) return JsonPatchRejected();
+  for (const Json& operation : patch) {
+    for (const char* member : {"path", "from"})
+      AddEmbeddedStructs(document, definition, StringAt(operation, {member}));
+  }
+  if (!RunJsonPatch(document, patch).ok()) return PatchRejected();
   return document;
 }
 

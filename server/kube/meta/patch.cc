@@ -5,13 +5,6 @@
 namespace pintle::server::kube {
 namespace {
 
-void RemoveNullMembers(Json& value) {
-  for (auto it = value.begin(); value.is_structured() && it != value.end();) {
-    RemoveNullMembers(*it);
-    it = value.is_object() && it->is_null() ? value.erase(it) : std::next(it);
-  }
-}
-
 // RFC 7386, except that upstream's library also removes the null members of objects in lists.
 void MergePatch(Json& value, const Json& patch) {
   if (!value.is_object() || !patch.is_object()) {
@@ -30,6 +23,28 @@ void MergePatch(Json& value, const Json& patch) {
 }
 
 }  // namespace
+
+void RemoveNullMembers(Json& value) {
+  for (auto it = value.begin(); value.is_structured() && it != value.end();) {
+    RemoveNullMembers(*it);
+    it = value.is_object() && it->is_null() ? value.erase(it) : std::next(it);
+  }
+}
+
+void AddEmbeddedStruct(Json& object, const Field* field) {
+  if (field == nullptr || field->is_custom || field->kind != FieldKind::kObject) return;
+  if (field->default_value.is_object() && !object.contains(field->name))
+    object[field->name] = Json::object();
+}
+
+StatusError PatchRejected() {
+  StatusError error;
+  error.code = 422;
+  error.reason = "Invalid";
+  error.message = "the server rejected our request due to an error in our request";
+  error.details = Json::object();
+  return error;
+}
 
 StatusError PatchTooLarge(std::string_view why) {
   StatusError error;
@@ -50,7 +65,8 @@ Result<PatchType> FindPatchType(std::string_view content_type) {
 
 Result<Json> ApplyPatch(PatchType type, Json document, const Json& patch,
                         const Definition* definition) {
-  if (type == PatchType::kJson) return ApplyJsonPatch(std::move(document), patch);
+  if (type == PatchType::kJson) return ApplyJsonPatch(std::move(document), patch, definition);
+  if (type == PatchType::kStrategicMerge && patch.is_null()) return document;
   if (!patch.is_object()) return BadRequest("Invalid JSON Patch");
   if (type == PatchType::kMerge) {
     MergePatch(document, patch);

@@ -1,16 +1,21 @@
-// The rules, in apimachinery's order (strategicpatch.mergeMap): $patch, $retainKeys,
-// $setElementOrder/<list>, $deleteFromPrimitiveList/<list>, then field by field.
+// Strategic merge patch, with the results and the rejections of apimachinery's strategicpatch.
+//
+// A map is merged in this order: $patch, $retainKeys, each $setElementOrder/<list> with its list,
+// and then field by field. Directives act only where the original has a map or a list to merge
+// with. Elsewhere they stay in the result, and decoding reports them as unknown fields.
 #include <algorithm>
-#include <optional>
+#include <cmath>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "object/text.h"
 #include "server/kube/document/path.h"
 #include "server/kube/meta/patch.h"
-#include "server/kube/openapi/decode.h"
+#include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
@@ -18,319 +23,464 @@ namespace {
 
 constexpr std::string_view kPatch = "$patch";
 constexpr std::string_view kRetainKeys = "$retainKeys";
-constexpr std::string_view kSetElementOrder = "$setElementOrder/";
-constexpr std::string_view kDeleteFromPrimitiveList = "$deleteFromPrimitiveList/";
+constexpr std::string_view kSetElementOrder = "$setElementOrder";
+constexpr std::string_view kDeleteFromPrimitiveList = "$deleteFromPrimitiveList";
 // A patch may repeat a merge key, and each repetition walks the whole item again.
 constexpr size_t kMaxMergedBytes = size_t{8} << 20;
+// Up to this size, Go's stable sort is an insertion sort.
+constexpr size_t kMaxUnorderedItems = 20;
 
-StatusError Unfit(std::string_view detail) {
-  return InvalidKind("", "", "",
-                     {{FieldError::Type::kInvalid, "patch", StrCat("Invalid value: ", detail)}});
+// Upstream has no reason and no better code than 500 for most patches that do not fit.
+StatusError Unfit(std::string message) {
+  StatusError error;
+  error.message = std::move(message);
+  return error;
 }
 
-class ListIndex;
+// As Go's %v prints it.
+std::string PrintedByGo(const Json& value) {
+  if (value.is_string()) return value.get<std::string>();
+  if (value.is_primitive()) return value.is_null() ? "<nil>" : Dump(value);
+  std::vector<std::string> parts;
+  for (const auto& [name, each] : value.items())
+    parts.push_back((value.is_object() ? name + ":" : "") + PrintedByGo(each));
+  return StrCat(value.is_object() ? "map[" : "[", Join(parts, " "), "]");
+}
 
-class Merger {
- public:
-  Result<Json> MergeMap(Json original, Json patch, const Definition* definition, int depth);
+StatusError Unexpected(std::string_view wanted, const Json& value) {
+  return Unfit(StrCat("expected a ", wanted, ", but received a ", value.type_name()));
+}
 
- private:
-  using Items = std::vector<Json>;
+StatusError LacksMergeKey(const Json& item, std::string_view merge_key) {
+  if (!item.is_object()) return Unexpected("map", item);
+  if (merge_key.empty()) return Unfit("cannot merge lists without merge key for struct");
+  return Unfit(
+      StrCat("map: ", PrintedByGo(item), " does not contain declared merge key: ", merge_key));
+}
 
-  Result<Done> RetainKeys(Json& original, Json& patch);
-  Result<Done> OrderedLists(Json& original, Json& patch, const Definition* definition, int depth);
-  Result<Done> DeletionLists(Json& original, Json& patch);
-  Result<Done> MergeField(Json& original, const std::string& name, Json value,
-                          const Definition* definition, int depth);
-  Result<Json> MergeList(Json original, Json patch, const MergeRule& rule, int depth);
-  Result<Json> MergeListUnordered(Json original, Json patch, const MergeRule& rule, int depth,
-                                  std::optional<ListIndex>& patch_index);
-  Result<Json> SpecialItems(Json original, Json patch, const MergeRule& rule, Json& ordinary_patch,
-                            bool& replaced);
+StatusError UnknownPatchType(const Json& map) {
+  return Unfit(StrCat("unknown patch type: ", PrintedByGo(At(map, {kPatch})),
+                      " in map: ", PrintedByGo(map)));
+}
 
-  size_t merged_bytes_ = 0;
+bool HasPatchDirective(const Json& value) { return value.is_object() && value.contains(kPatch); }
+
+// "$setElementOrder/env" gives "env". `what` names the directive in the error.
+Result<std::string> ListNameOf(const std::string& key, std::string_view directive,
+                               std::string_view what) {
+  if (key.size() == directive.size() || key[directive.size()] != '/')
+    return BadRequest(StrCat("invalid patch format of ", what, " list"));
+  return key.substr(directive.size() + 1);
+}
+
+// A new value has nothing to delete or replace, so each map with a $patch in it is left out.
+void DropPatchDirectives(Json& value) {
+  if (auto* items = value.get_ptr<Json::array_t*>()) std::erase_if(*items, HasPatchDirective);
+  for (auto it = value.begin(); value.is_structured() && it != value.end();) {
+    if (HasPatchDirective(*it)) {
+      it = value.erase(it);
+    } else {
+      DropPatchDirectives(*it++);
+    }
+  }
+}
+
+bool HaveSameGoType(const Json& left, const Json& right) {
+  return left.type() == right.type() || (left.is_number_integer() && right.is_number_integer());
+}
+
+Result<Done> CheckItemTypes(const Json& original, const Json& patch) {
+  if (original.empty() && patch.empty()) return Unfit("no elements in any of the given slices");
+  const Json& first = original.empty() ? patch.front() : original.front();
+  if (first.is_array()) return PatchRejected();
+  for (const Json* list : {&original, &patch}) {
+    for (const Json& item : *list) {
+      if (item.is_null() || !HaveSameGoType(first, item))
+        return Unfit(StrCat("list element types are not identical: [", PrintedByGo(original), " ",
+                            PrintedByGo(patch), "]"));
+    }
+  }
+  return Done{};
+}
+
+// The text of what identifies an item: its merge key, or its value in a list of primitives. Empty
+// if it has none.
+std::string MergeKeyOf(const Json& item, std::string_view merge_key) {
+  std::string key;
+  if (!merge_key.empty()) {
+    AppendJsonMember(item, merge_key, key);
+  } else if (item.is_primitive()) {
+    AppendJson(item, key);
+  }
+  return key;
+}
+
+struct KeyedItem {
+  std::string key;
+  Json value;
 };
+using KeyedItems = std::vector<KeyedItem>;
 
-// New values carry no directives; nulls in them mean nothing.
-Json WithoutDirectives(const Json& value) {
-  if (value.is_object()) {
-    Json out = Json::object();
-    for (const auto& [name, child] : value.items()) {
-      if (name == kPatch || name == kRetainKeys || name.starts_with(kSetElementOrder) ||
-          name.starts_with(kDeleteFromPrimitiveList) || child.is_null())
-        continue;
-      out[name] = WithoutDirectives(child);
-    }
-    return out;
-  }
-  if (value.is_array()) {
-    Json out = Json::array();
-    for (const Json& child : value) {
-      const bool deletion = child.is_object() && child.value("$patch", Json()) == "delete";
-      const bool replacement = child.is_object() && child.value("$patch", Json()) == "replace";
-      if (!deletion && !replacement) out.push_back(WithoutDirectives(child));
-    }
-    return out;
-  }
-  return value;
+KeyedItems WithKeys(Json list, std::string_view merge_key) {
+  KeyedItems items;
+  items.reserve(list.size());
+  for (Json& item : list) items.push_back({MergeKeyOf(item, merge_key), std::move(item)});
+  return items;
 }
 
-// Finds list items by merge key, or by value if there is none, so that merges are not quadratic.
-class ListIndex {
+Result<Done> RequireKeys(const KeyedItems& items, std::string_view merge_key) {
+  for (const KeyedItem& item : items) {
+    if (item.key.empty()) return LacksMergeKey(item.value, merge_key);
+  }
+  return Done{};
+}
+
+Json ValuesOf(KeyedItems items) {
+  Json list = Json::array();
+  for (KeyedItem& item : items) list.push_back(std::move(item.value));
+  return list;
+}
+
+// Where each key first occurs in a list, so that merges are not quadratic.
+class KeyPositions {
  public:
-  explicit ListIndex(const Json& list, std::string_view merge_key = {}) : merge_key_(merge_key) {
-    for (const Json& item : list) Append(item);
+  explicit KeyPositions(std::span<const KeyedItem> items = {}) {
+    for (const KeyedItem& item : items) Append(item.key);
   }
 
-  void Append(const Json& item) {
-    if (std::string key = KeyOf(item); !key.empty()) positions_.try_emplace(std::move(key), size_);
-    ++size_;
-  }
+  void Append(const std::string& key) { positions_.try_emplace(key, size_++); }
 
-  // The position of the first such item, or -1.
-  int Find(const Json& item) const {
-    const auto found = positions_.find(KeyOf(item));
+  // -1 if it is absent.
+  int Find(const std::string& key) const {
+    const auto found = positions_.find(key);
     return found == positions_.end() ? -1 : found->second;
   }
 
  private:
-  std::string KeyOf(const Json& item) const {
-    if (merge_key_.empty()) return Dump(item);
-    std::string key;
-    AppendJsonMember(item, merge_key_, key);
-    return key;
-  }
-
-  const std::string merge_key_;
   absl::flat_hash_map<std::string, int> positions_;
   int size_ = 0;
 };
 
-void EraseListed(Json& list, const ListIndex& unwanted) {
-  std::erase_if(list.get_ref<Json::array_t&>(),
-                [&](const Json& item) { return unwanted.Find(item) >= 0; });
+struct PlacedItem {
+  KeyedItem* item;
+  int wanted, stored;  // positions, or -1
+};
+
+// An item that is in neither order comes from a patch with an empty $setElementOrder. Upstream
+// sorts it before whatever it is compared with, so the result depends on the sorting algorithm.
+Result<Done> SortAsStored(std::vector<PlacedItem>& items) {
+  if (std::ranges::all_of(items, [](const PlacedItem& each) { return each.stored >= 0; })) {
+    std::ranges::stable_sort(items, {}, &PlacedItem::stored);
+    return Done{};
+  }
+  if (items.size() > kMaxUnorderedItems)
+    return BadRequest("invalid patch format of setElementOrder list");
+  for (size_t i = 1; i < items.size(); ++i) {
+    for (size_t j = i; j > 0 && (items[j - 1].stored < 0 || items[j].stored < items[j - 1].stored ||
+                                 items[j].stored < 0);
+         --j)
+      std::swap(items[j], items[j - 1]);
+  }
+  return Done{};
 }
 
-// The patch's items in the order of `patch_index`, the server's own in the order they had, woven
-// together by where the server had both.
-Json InOrder(Json merged, const ListIndex& patch_index, const ListIndex& server_index) {
-  struct Placed {
-    Json* item;
-    int in_patch, in_server;
+// The items that `wanted` has are in its order, and the others in that of `stored`. The two are
+// interleaved by where `stored` has both. Items with the same key end up next to each other.
+Result<KeyedItems> InOrder(KeyedItems items, const KeyPositions& wanted,
+                           const KeyPositions& stored) {
+  std::vector<PlacedItem> listed, others;
+  for (KeyedItem& item : items) {
+    const PlacedItem placed{&item, wanted.Find(item.key), stored.Find(item.key)};
+    (placed.wanted >= 0 ? listed : others).push_back(placed);
+  }
+  std::ranges::stable_sort(listed, {}, &PlacedItem::wanted);
+  KUBE_RETURN_IF_ERROR(SortAsStored(others));
+  KeyedItems ordered;
+  ordered.reserve(items.size());
+  for (size_t i = 0, j = 0; i < others.size() || j < listed.size();) {
+    const bool other_is_next = j == listed.size() || (i < others.size() && others[i].stored >= 0 &&
+                                                      others[i].stored < listed[j].stored);
+    ordered.push_back(std::move(other_is_next ? *others[i++].item : *listed[j++].item));
+  }
+  return ordered;
+}
+
+// Apart from its directives, the patch's list must be a subsequence of $setElementOrder. kubectl's
+// patch is none if a merge key repeats at a distance, and merging it would lose an item.
+Result<Done> CheckElementOrder(const Json& patch, const Json& order, std::string_view merge_key) {
+  if (order.empty()) return Done{};
+  auto next = order.begin();
+  const auto mismatch = [&] {
+    return Unfit(StrCat("The order in patch list:\n", PrintedByGo(patch), "\n doesn't match ",
+                        kSetElementOrder, " list:\n", PrintedByGo(order), "\n"));
   };
-  std::vector<Placed> listed, others;
-  for (Json& item : merged) {
-    const Placed placed{&item, patch_index.Find(item), server_index.Find(item)};
-    (placed.in_patch >= 0 ? listed : others).push_back(placed);
+  for (const Json& item : patch) {
+    if (!merge_key.empty() && At(item, {kPatch}) == "delete") continue;
+    if (next == order.end()) return mismatch();
+    if (HasPatchDirective(item)) continue;
+    const std::string key = MergeKeyOf(item, merge_key);
+    if (key.empty()) return LacksMergeKey(item, merge_key);
+    while (next != order.end() && MergeKeyOf(*next, merge_key) != key) ++next;
+    if (next == order.end()) return mismatch();
+    ++next;
   }
-  std::ranges::stable_sort(listed, {}, &Placed::in_patch);
-  std::ranges::stable_sort(others, {}, &Placed::in_server);
-  Json out = Json::array();
-  size_t i = 0, j = 0;
-  while (i < others.size() || j < listed.size()) {
-    bool take_other = j == listed.size();
-    if (i < others.size() && j < listed.size()) {
-      const int other_at = others[i].in_server;
-      const int listed_at = listed[j].in_server;
-      take_other = other_at >= 0 && listed_at >= 0 && other_at < listed_at;
-    }
-    out.push_back(std::move(take_other ? *others[i++].item : *listed[j++].item));
-  }
-  return out;
+  return Done{};
 }
 
-Result<Json> CheckMergeKeys(const Json& list, const MergeRule& rule) {
-  if (rule.merge_key.empty()) return Json();
-  for (const Json& item : list) {
-    if (!item.is_object() || !item.contains(rule.merge_key))
-      return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
-  }
-  return Json();
-}
-
-Result<Json> Merger::MergeMap(Json original, Json patch, const Definition* definition, int depth) {
-  if (depth > kMaxJsonDepth) return BadRequest("patch is nested too deeply");
-  if (const auto directive = patch.find(kPatch); directive != patch.end()) {
-    const Json kind = *directive;
-    patch.erase(directive);
-    if (kind == "delete") return Json(Json::object());
-    if (kind == "replace") return WithoutDirectives(patch);
-    if (kind != "merge")
-      return Unfit(StrCat(Dump(kind), ": Unknown patch type found: ", Dump(kind)));
-  }
-  KUBE_RETURN_IF_ERROR(RetainKeys(original, patch));
-  KUBE_RETURN_IF_ERROR(OrderedLists(original, patch, definition, depth));
-  KUBE_RETURN_IF_ERROR(DeletionLists(original, patch));
-  for (auto it = patch.begin(); it != patch.end(); ++it)
-    KUBE_RETURN_IF_ERROR(MergeField(original, it.key(), std::move(*it), definition, depth));
-  return original;
-}
-
-Result<Done> Merger::RetainKeys(Json& original, Json& patch) {
+Result<Done> ApplyRetainKeys(Json& original, Json& patch) {
   const auto found = patch.find(kRetainKeys);
   if (found == patch.end()) return Done{};
-  const Json retained = *found;
+  const auto malformed = [] { return BadRequest("invalid patch format of retainKeys"); };
+  if (!found->is_array()) return malformed();
+  absl::flat_hash_set<std::string> retained;
+  for (const Json& name : *found) {
+    if (name.is_structured()) return malformed();
+    if (name.is_string()) retained.insert(name.get<std::string>());
+  }
   patch.erase(found);
-  if (!retained.is_array()) return Unfit(StrCat(Dump(retained), ": invalid $retainKeys"));
-  const ListIndex index(retained);
-  const auto listed = [&](const std::string& name) { return index.Find(name) >= 0; };
   for (const auto& [name, value] : patch.items()) {
-    if (!value.is_null() && !name.starts_with('$') && !listed(name))
-      return Unfit(StrCat(Quoted(name), ": not in the $retainKeys list"));
+    const bool is_directive =
+        name.starts_with(kSetElementOrder) || name.starts_with(kDeleteFromPrimitiveList);
+    if (!value.is_null() && !is_directive && !retained.contains(name)) return malformed();
   }
   for (auto it = original.begin(); it != original.end();)
-    it = listed(it.key()) ? std::next(it) : original.erase(it);
+    it = retained.contains(it.key()) ? std::next(it) : original.erase(it);
   return Done{};
 }
 
-Result<Done> Merger::OrderedLists(Json& original, Json& patch, const Definition* definition,
-                                  int depth) {
-  std::vector<std::string> directives;
-  for (const auto& [name, value] : patch.items()) {
-    if (name.starts_with(kSetElementOrder)) directives.push_back(name);
+// What is known about a map of the original.
+struct MergeTarget {
+  const Definition* definition = nullptr;  // null: it is no struct, but a map or raw JSON
+  bool is_stored = true;                   // false: an earlier item of the patch has added it
+
+  const Field* Find(std::string_view name) const {
+    return definition == nullptr ? nullptr : definition->FindField(name);
   }
-  for (const std::string& directive : directives) {
-    const std::string field = directive.substr(kSetElementOrder.size());
-    const Json order = std::move(patch[directive]);
+  Result<MergeRule> RuleFor(std::string_view name) const {
+    if (Find(name) != nullptr) return FindMergeRule(definition, name);
+    if (definition == nullptr)
+      return Unfit("merging an object in json but data type is not struct, instead is: map");
+    return Unfit(StrCat("unable to find api field in struct ", definition->short_name,
+                        " for the json field ", Quoted(name)));
+  }
+};
+
+struct MergedList {
+  KeyedItems items;
+  // The original order as $setElementOrder sees it. Upstream changes the list in place, so new
+  // items take the positions that deletions have freed at its end.
+  KeyPositions positions;
+};
+
+class Merger {
+ public:
+  Result<Done> MergeMap(Json& original, Json patch, const MergeTarget& target);
+
+ private:
+  Result<Done> MergeOrderedList(Json& original, Json& patch, const std::string& directive,
+                                const MergeTarget& target);
+  Result<Done> MergeField(Json& original, const std::string& key, Json value,
+                          const MergeTarget& target);
+  // The lists have passed CheckItemTypes.
+  Result<MergedList> MergeList(Json original, Json patch, const MergeRule& rule, bool is_stored);
+  Result<MergedList> MergeMaps(KeyedItems items, KeyedItems patch, const MergeRule& rule,
+                               bool is_stored);
+
+  size_t merged_bytes_ = 0;
+};
+
+Result<Done> Merger::MergeMap(Json& original, Json patch, const MergeTarget& target) {
+  if (const auto directive = patch.find(kPatch); directive != patch.end()) {
+    const bool replaces = *directive == "replace";
+    if (!replaces && *directive != "delete") return UnknownPatchType(patch);
     patch.erase(directive);
-    const MergeRule rule = FindMergeRule(definition, field);
-    const Json& server = At(original, {field});
-    const Json& changes = At(patch, {field});
-    if (!order.is_array() || !(changes.is_array() || changes.is_null()) ||
-        !(server.is_array() || server.is_null()))
-      return Unfit(StrCat(Dump(order), ": invalid $setElementOrder for ", field));
-    if (!rule.merge_list) continue;  // an atomic list: the patch's value stands for itself
-    KUBE_RETURN_IF_ERROR(CheckMergeKeys(order, rule));
-    const ListIndex order_index(order, rule.merge_key);
-    for (const Json& item : changes) {
-      const bool deletion = item.is_object() && item.value("$patch", Json()) == "delete";
-      if (!deletion && order_index.Find(item) < 0)
-        return Unfit(StrCat(Dump(order), ": the order in patch list doesn't match the ", directive,
-                            " list"));
-    }
-    // A null for the list deletes it; that is a matter of the field itself.
-    if (patch.contains(field) && changes.is_null()) continue;
-    if (server.is_null() && changes.is_null()) continue;
-    const ListIndex server_index(server, rule.merge_key);
-    Json& list = original[field];
-    if (list.is_null()) list = Json::array();
-    std::optional<ListIndex> unused;
-    KUBE_ASSIGN_OR_RETURN(Json merged, MergeListUnordered(std::move(list), std::move(patch[field]),
-                                                          rule, depth, unused));
-    list = InOrder(std::move(merged), order_index, server_index);
-    patch.erase(field);
+    original = replaces ? std::move(patch) : Json::object();
+    return Done{};
   }
+  KUBE_RETURN_IF_ERROR(ApplyRetainKeys(original, patch));
+  std::vector<std::string> orders;
+  for (const auto& [key, value] : patch.items()) {
+    if (key.starts_with(kSetElementOrder)) orders.push_back(key);
+  }
+  for (const std::string& directive : orders)
+    KUBE_RETURN_IF_ERROR(MergeOrderedList(original, patch, directive, target));
+  for (auto it = patch.begin(); it != patch.end(); ++it)
+    KUBE_RETURN_IF_ERROR(MergeField(original, it.key(), std::move(*it), target));
   return Done{};
 }
 
-Result<Done> Merger::DeletionLists(Json& original, Json& patch) {
-  for (auto it = patch.begin(); it != patch.end();) {
-    if (!it.key().starts_with(kDeleteFromPrimitiveList)) {
-      ++it;
+// Takes the directive and its list out of `patch`.
+Result<Done> Merger::MergeOrderedList(Json& original, Json& patch, const std::string& directive,
+                                      const MergeTarget& target) {
+  Json order = std::move(patch[directive]);
+  patch.erase(directive);
+  if (!order.is_array()) return Unexpected("list", order);
+  KUBE_ASSIGN_OR_RETURN(const std::string name,
+                        ListNameOf(directive, kSetElementOrder, "setElementOrder"));
+  const bool was_there = original.contains(name), is_patched = patch.contains(name);
+  Json before = was_there ? std::move(original[name]) : Json::array();
+  Json changes = is_patched ? std::move(patch[name]) : Json::array();
+  patch.erase(name);
+  if (!before.is_array()) return Unexpected("list", before);
+  if (!changes.is_array()) return Unexpected("list", changes);
+  KUBE_ASSIGN_OR_RETURN(const MergeRule rule, target.RuleFor(name));
+  if (target.Find(name)->shape != FieldShape::kList)
+    return Unfit("expected slice or array type, but got: struct");
+  KUBE_RETURN_IF_ERROR(CheckElementOrder(changes, order, rule.merge_key));
+  if (!was_there && !is_patched) return Done{};
+  KUBE_RETURN_IF_ERROR(CheckItemTypes(before, changes));
+  MergedList merged;
+  if (was_there && is_patched && rule.merge_list) {
+    KUBE_ASSIGN_OR_RETURN(merged,
+                          MergeList(std::move(before), std::move(changes), rule, target.is_stored));
+  } else {
+    if (!was_there) DropPatchDirectives(changes);
+    merged.items = WithKeys(std::move(before), rule.merge_key);
+    KUBE_RETURN_IF_ERROR(RequireKeys(merged.items, rule.merge_key));
+    merged.positions = KeyPositions(merged.items);
+    if (is_patched) merged.items = WithKeys(std::move(changes), rule.merge_key);
+  }
+  const KeyedItems wanted = WithKeys(std::move(order), rule.merge_key);
+  KUBE_RETURN_IF_ERROR(RequireKeys(merged.items, rule.merge_key));
+  KUBE_RETURN_IF_ERROR(RequireKeys(wanted, rule.merge_key));
+  KUBE_ASSIGN_OR_RETURN(KeyedItems ordered,
+                        InOrder(std::move(merged.items), KeyPositions(wanted), merged.positions));
+  original[name] = ValuesOf(std::move(ordered));
+  return Done{};
+}
+
+// A $deleteFromPrimitiveList/<name> that is not for a list of primitives acts as <name> does, but
+// adds no field.
+Result<Done> Merger::MergeField(Json& original, const std::string& key, Json value,
+                                const MergeTarget& target) {
+  const bool deletes = key.starts_with(kDeleteFromPrimitiveList);
+  std::string name = key;
+  if (deletes) {
+    KUBE_ASSIGN_OR_RETURN(name, ListNameOf(key, kDeleteFromPrimitiveList, "primitive"));
+  }
+  if (target.is_stored && value.is_object()) AddEmbeddedStruct(original, target.Find(name));
+  const auto old = original.find(name);
+  // Upstream stores no empty list, so there the patch's list is a new value.
+  const bool is_new = old == original.end() || !HaveSameGoType(*old, value) ||
+                      (target.is_stored && old->is_array() && old->empty());
+  if (value.is_null() || is_new) {
+    if (deletes && !value.is_null()) return Done{};
+    RemoveNullMembers(value);
+    if (value.is_null() || HasPatchDirective(value)) {
+      original.erase(name);
+      return Done{};
+    }
+    DropPatchDirectives(original[name] = std::move(value));
+    return Done{};
+  }
+  MergeRule rule;
+  if (value.is_structured()) {
+    KUBE_ASSIGN_OR_RETURN(rule, target.RuleFor(name));
+  }
+  if (value.is_object() && target.Find(name)->patch_strategy != "replace")
+    return MergeMap(*old, std::move(value), {rule.element, target.is_stored});
+  if (!value.is_array() || !(rule.merge_list || deletes) || (old->empty() && value.empty())) {
+    *old = std::move(value);
+    return Done{};
+  }
+  KUBE_RETURN_IF_ERROR(CheckItemTypes(*old, value));
+  if (deletes && !(old->empty() ? value : *old).front().is_object()) {
+    const KeyPositions unwanted(WithKeys(std::move(value), {}));
+    std::erase_if(old->get_ref<Json::array_t&>(),
+                  [&](const Json& item) { return unwanted.Find(Dump(item)) >= 0; });
+    return Done{};
+  }
+  KUBE_ASSIGN_OR_RETURN(MergedList merged,
+                        MergeList(std::move(*old), std::move(value), rule, target.is_stored));
+  *old = ValuesOf(std::move(merged.items));
+  return Done{};
+}
+
+Result<MergedList> Merger::MergeList(Json original, Json patch, const MergeRule& rule,
+                                     bool is_stored) {
+  KeyedItems items = WithKeys(std::move(original), rule.merge_key);
+  KeyedItems changes = WithKeys(std::move(patch), rule.merge_key);
+  if (!rule.merge_key.empty() && (items.empty() ? changes : items).front().value.is_object())
+    return MergeMaps(std::move(items), std::move(changes), rule, is_stored);
+  const KeyPositions stored(items), wanted(changes);
+  std::ranges::move(changes, std::back_inserter(items));
+  KUBE_RETURN_IF_ERROR(RequireKeys(items, rule.merge_key));
+  absl::flat_hash_set<std::string> seen;
+  std::erase_if(items, [&](const KeyedItem& item) { return !seen.insert(item.key).second; });
+  KUBE_ASSIGN_OR_RETURN(items, InOrder(std::move(items), wanted, stored));
+  return MergedList{std::move(items), stored};
+}
+
+Result<MergedList> Merger::MergeMaps(KeyedItems items, KeyedItems patch, const MergeRule& rule,
+                                     bool is_stored) {
+  const size_t original_size = items.size();
+  KeyedItems changes;
+  KeyPositions deleted;
+  bool replaces = false;
+  for (KeyedItem& item : patch) {
+    const auto directive = item.value.find(kPatch);
+    if (directive != item.value.end() && *directive == "replace") {
+      replaces = true;
+    } else if (directive != item.value.end() && *directive != "delete") {
+      return *directive == "merge" ? Unfit("merging lists cannot yet be specified in the patch")
+                                   : UnknownPatchType(item.value);
+    } else if (item.key.empty()) {
+      return LacksMergeKey(item.value, rule.merge_key);
+    } else if (directive != item.value.end()) {
+      deleted.Append(item.key);
+    } else {
+      changes.push_back(std::move(item));
+    }
+  }
+  std::erase_if(items, [&](const KeyedItem& item) { return deleted.Find(item.key) >= 0; });
+  MergedList merged{.positions = KeyPositions(items)};
+  if (replaces) items = std::exchange(changes, {});
+  KUBE_RETURN_IF_ERROR(RequireKeys(items, rule.merge_key));
+  const KeyPositions stored(items), wanted(changes);
+  KeyPositions present = stored;
+  const size_t kept = items.size();
+  for (KeyedItem& change : changes) {
+    const int found = present.Find(change.key);
+    if (found < 0) {
+      present.Append(change.key);
+      if (items.size() < original_size) merged.positions.Append(change.key);
+      items.push_back(std::move(change));
       continue;
     }
-    const std::string field = it.key().substr(kDeleteFromPrimitiveList.size());
-    const Json gone = *it;
-    it = patch.erase(it);
-    if (!gone.is_array()) return Unfit(StrCat(Dump(gone), ": invalid deletion list"));
-    const auto list = original.find(field);
-    if (list == original.end() || !list->is_array()) continue;
-    EraseListed(*list, ListIndex(gone));
+    const auto at = static_cast<size_t>(found);
+    merged_bytes_ += MeasureJson(items[at].value).bytes;
+    if (merged_bytes_ > kMaxMergedBytes)
+      return PatchTooLarge("the patch merges into the same list items too often");
+    KUBE_RETURN_IF_ERROR(
+        MergeMap(items[at].value, std::move(change.value), {rule.element, is_stored && at < kept}));
   }
-  return Done{};
-}
-
-Result<Done> Merger::MergeField(Json& original, const std::string& name, Json value,
-                                const Definition* definition, int depth) {
-  if (value.is_null()) {
-    original.erase(name);
-    return Done{};
-  }
-  const auto old = original.find(name);
-  if (old == original.end() || old->type() != value.type()) {
-    original[name] = WithoutDirectives(value);
-    return Done{};
-  }
-  const MergeRule rule = FindMergeRule(definition, name);
-  if (value.is_object()) {
-    KUBE_ASSIGN_OR_RETURN(*old,
-                          MergeMap(std::move(*old), std::move(value), rule.element, depth + 1));
-  } else if (value.is_array() && rule.merge_list) {
-    KUBE_ASSIGN_OR_RETURN(*old, MergeList(std::move(*old), std::move(value), rule, depth));
-  } else {
-    *old = value.is_array() ? WithoutDirectives(value) : std::move(value);
-  }
-  return Done{};
-}
-
-Result<Json> Merger::MergeList(Json original, Json patch, const MergeRule& rule, int depth) {
-  const ListIndex server_index(original, rule.merge_key);
-  std::optional<ListIndex> patch_index;
-  KUBE_ASSIGN_OR_RETURN(Json merged, MergeListUnordered(std::move(original), std::move(patch), rule,
-                                                        depth, patch_index));
-  return InOrder(std::move(merged), *patch_index, server_index);
-}
-
-// `patch_index` (out): of the patch's items that are no directives.
-Result<Json> Merger::MergeListUnordered(Json original, Json patch, const MergeRule& rule, int depth,
-                                        std::optional<ListIndex>& patch_index) {
-  bool replaced = false;
-  Json ordinary_patch;
-  KUBE_ASSIGN_OR_RETURN(Json merged, SpecialItems(std::move(original), std::move(patch), rule,
-                                                  ordinary_patch, replaced));
-  patch_index.emplace(ordinary_patch, rule.merge_key);
-  if (replaced) return merged;
-  KUBE_RETURN_IF_ERROR(CheckMergeKeys(ordinary_patch, rule));
-  ListIndex index(merged, rule.merge_key);
-  for (Json& item : ordinary_patch) {
-    const int at = index.Find(item);
-    if (at < 0) {
-      merged.push_back(WithoutDirectives(item));
-      index.Append(merged.back());
-    } else if (!rule.merge_key.empty()) {
-      Json& target = merged[static_cast<size_t>(at)];
-      merged_bytes_ += MeasureJson(target).bytes;
-      if (merged_bytes_ > kMaxMergedBytes)
-        return PatchTooLarge("the patch merges into the same list items too often");
-      KUBE_ASSIGN_OR_RETURN(target,
-                            MergeMap(std::move(target), std::move(item), rule.element, depth + 1));
-    }
-  }
+  KUBE_ASSIGN_OR_RETURN(merged.items, InOrder(std::move(items), wanted, stored));
   return merged;
 }
 
-Result<Json> Merger::SpecialItems(Json original, Json patch, const MergeRule& rule,
-                                  Json& ordinary_patch, bool& replaced) {
-  ordinary_patch = Json::array();
-  ListIndex deleted(Json::array(), rule.merge_key);
-  bool deletes = false;
-  for (Json& item : patch) {
-    const auto directive = item.is_object() ? item.find(kPatch) : item.end();
-    if (!item.is_object() || directive == item.end()) {
-      ordinary_patch.push_back(std::move(item));
-    } else if (*directive == "replace") {
-      replaced = true;
-    } else if (*directive == "delete") {
-      if (rule.merge_key.empty() || !item.contains(rule.merge_key))
-        return Unfit(StrCat(Dump(item), ": does not contain declared merge key: ", rule.merge_key));
-      deleted.Append(item);
-      deletes = true;
-    } else if (*directive == "merge") {
-      item.erase(directive);
-      ordinary_patch.push_back(std::move(item));
-    } else {
-      return Unfit(StrCat(Dump(*directive), ": Unknown patch type found: ", Dump(*directive)));
-    }
-  }
-  if (replaced) return WithoutDirectives(ordinary_patch);
-  if (deletes) EraseListed(original, deleted);
-  return original;
+bool IsWholeFloat(const Json& value) {
+  if (!value.is_number_float()) return false;
+  const double number = value.get<double>();
+  return std::abs(number) < 0x1p53 && number == std::trunc(number);
+}
+
+bool HasWholeFloat(const Json& value) {
+  return value.is_structured() ? std::any_of(value.begin(), value.end(), HasWholeFloat)
+                               : IsWholeFloat(value);
+}
+
+void MakeWholeFloatsIntegers(Json& value) {
+  if (IsWholeFloat(value)) value = value.get<int64_t>();
+  if (value.is_structured()) std::for_each(value.begin(), value.end(), MakeWholeFloatsIntegers);
 }
 
 }  // namespace
 
 Result<Json> StrategicMerge(Json document, const Json& patch, const Definition* definition) {
-  return Merger().MergeMap(std::move(document), patch, definition, 0);
+  KUBE_RETURN_IF_ERROR(Merger().MergeMap(document, patch, {definition}));
+  // Upstream does not parse this result from text, so 2.0 is a valid integer here alone.
+  if (HasWholeFloat(patch)) MakeWholeFloatsIntegers(document);
+  return document;
 }
 
 }  // namespace pintle::server::kube

@@ -25,7 +25,7 @@ Result<Done> CheckResourceVersion(const RequestInfo& info, UpdateKind kind, cons
   const Resource& resource = *info.resource;
   const std::string version = StringAt(object, {"metadata", "resourceVersion"});
   if (version.empty() || version == "0") {
-    if (resource.unconditional_update || kind != UpdateKind::kPut) return Done{};
+    if (resource.unconditional_update || kind == UpdateKind::kApply) return Done{};
     return Invalid(resource, info.name,
                    {{FieldError::Type::kInvalid, "metadata.resourceVersion",
                      "Invalid value: 0x0: must be specified for an update"}});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/kube/admission/steps.h"
+#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
 
@@ -35,6 +36,8 @@ Result<WritePlan> ServerWrite::Update(const std::function<Result<Json>(const Jso
   KUBE_RETURN_IF_ERROR(ReadStored(attempt));
   KUBE_RETURN_IF_ERROR(RequireStored(attempt));
   KUBE_ASSIGN_OR_RETURN(attempt.plan.object, change(attempt.stored->object));
+  if (StringAt(attempt.plan.object, {"metadata", "resourceVersion"}).empty())
+    SetResourceVersion(attempt.plan.object, attempt.stored->mod_revision);
   KUBE_RETURN_IF_ERROR(RecordOwners(attempt, attempt.plan.object));
   KUBE_RETURN_IF_ERROR(PrepareUpdate(attempt, attempt.plan.object, UpdateKind::kPatch));
   KUBE_RETURN_IF_ERROR(PlanStore(attempt, view));

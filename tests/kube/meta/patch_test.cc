@@ -90,9 +90,6 @@ INSTANTIATE_TEST_SUITE_P(
         MergeCase{"list replacement", R"({"containers":[{"name":"a"},{"name":"b"}]})",
                   R"({"containers":[{"$patch":"replace"},{"name":"c"}]})",
                   R"({"containers":[{"name":"c"}]})"},
-        MergeCase{"explicit merge", R"({"containers":[{"name":"a","image":"1"}]})",
-                  R"({"containers":[{"$patch":"merge","name":"a","tty":true}]})",
-                  R"({"containers":[{"name":"a","image":"1","tty":true}]})"},
         MergeCase{"map replacement", R"({"securityContext":{"runAsUser":1,"fsGroup":2}})",
                   R"({"securityContext":{"$patch":"replace","runAsUser":3}})",
                   R"({"securityContext":{"runAsUser":3}})"},
@@ -116,9 +113,50 @@ INSTANTIATE_TEST_SUITE_P(
                   R"({"volumes":[{"name":"v","hostPath":{"path":"/x"}}]})"},
         MergeCase{"lists without a merge key are replaced", R"({"tolerations":[{"key":"a"}]})",
                   R"({"tolerations":[{"key":"b"}]})", R"({"tolerations":[{"key":"b"}]})"},
-        MergeCase{"new values lose nulls and directives", R"({})",
-                  R"({"containers":[{"name":"n","image":null,"$retainKeys":["name"]}]})",
-                  R"({"containers":[{"name":"n"}]})"}));
+        MergeCase{"a new value loses its nulls, and each map with $patch", R"({})",
+                  R"({"containers":[{"name":"n","image":null},{"name":"m","$patch":"replace"}],
+                      "nodeSelector":{"$patch":"replace","a":"1"}})",
+                  R"({"containers":[{"name":"n"}]})"},
+        MergeCase{"other directives stay in it, for decoding to report", R"({})",
+                  R"({"containers":[{"name":"n","$retainKeys":["name"]}]})",
+                  R"({"containers":[{"name":"n","$retainKeys":["name"]}]})"},
+        MergeCase{"so do those in a list without a strategy", R"({"tolerations":[{"key":"a"}]})",
+                  R"({"tolerations":[{"key":"a","$patch":"delete"}]})",
+                  R"({"tolerations":[{"key":"a","$patch":"delete"}]})"},
+        MergeCase{"an embedded struct is always there", R"({"containers":[{"name":"a"}]})",
+                  R"({"containers":[{"name":"a","resources":{"$patch":"replace","limits":{}}}]})",
+                  R"({"containers":[{"name":"a","resources":{"limits":{}}}]})"},
+        MergeCase{"a repeated key is patched at its first item, and grouped",
+                  R"({"containers":[{"name":"a"},{"name":"b"},{"name":"a","tty":true}]})",
+                  R"({"containers":[{"name":"a","image":"1"}]})",
+                  R"({"containers":[{"name":"a","image":"1"},{"name":"a","tty":true},
+                                    {"name":"b"}]})"},
+        MergeCase{"a deletion removes every item with the key",
+                  R"({"containers":[{"name":"a"},{"name":"b"},{"name":"a"}]})",
+                  R"({"containers":[{"$patch":"delete","name":"a"}]})",
+                  R"({"containers":[{"name":"b"}]})"},
+        MergeCase{"a replacement follows the server's own items",
+                  R"({"containers":[{"name":"a"},{"name":"b"}]})",
+                  R"({"$setElementOrder/containers":[{"name":"n"}],
+                      "containers":[{"name":"n"},{"$patch":"delete","name":"a"}]})",
+                  R"({"containers":[{"name":"b"},{"name":"n"}]})"},
+        MergeCase{"a list without a strategy is ordered too",
+                  R"({"containers":[{"name":"a","args":["x","y","x"]}]})",
+                  R"({"containers":[{"name":"a","$setElementOrder/args":["y","x"]}]})",
+                  R"({"containers":[{"name":"a","args":["y","x","x"]}]})"}));
+
+TEST(StrategicMerge, ReplacesTheSelectorOfADisruptionBudget) {
+  const Result<Json> merged =
+      StrategicMerge(Json::parse(R"({"spec":{"selector":{"matchLabels":{"a":"1"}}}})"),
+                     Json::parse(R"({"spec":{"selector":{"matchLabels":{"b":"2"}}}})"),
+                     BuiltInSchema().Find("io.k8s.api.policy.v1.PodDisruptionBudget"));
+  ASSERT_TRUE(merged.ok());
+  EXPECT_EQ((*merged)["spec"]["selector"], Json::parse(R"({"matchLabels":{"b":"2"}})"));
+}
+
+TEST(StrategicMerge, TakesAWholeFloatAsAnInteger) {
+  EXPECT_TRUE(MergeSpec("{}", R"({"priority":2.0})")["priority"].is_number_integer());
+}
 
 TEST(StrategicMerge, PrimitiveLists) {
   const Json pod = {{"metadata", {{"finalizers", {"a", "b"}}}}};
@@ -134,16 +172,45 @@ TEST(StrategicMerge, PrimitiveLists) {
   EXPECT_EQ((*removed)["metadata"]["finalizers"], Json::array({"b"}));
 }
 
-TEST(StrategicMerge, RefusesWhatDoesNotFit) {
-  EXPECT_TRUE(MergeSpec(R"({"containers":[{"name":"a"}]})", R"({"containers":[{"image":"x"}]})")
-                  .is_string());
-  EXPECT_TRUE(MergeSpec(R"({"containers":[{"name":"a"}]})",
-                        R"({"containers":[{"$patch":"fly","name":"a"}]})")
-                  .is_string());
-  EXPECT_TRUE(MergeSpec(R"({"containers":[{"name":"a"}]})",
-                        R"({"$setElementOrder/containers":[{"name":"a"}],
-                            "containers":[{"name":"b"}]})")
-                  .is_string());
+TEST(StrategicMerge, RejectsWhatDoesNotFitWithUpstreamsCodes) {
+  const Json pod = Json::parse(R"({"spec":{"containers":[{"name":"a"},{"name":"b"}]}})");
+  for (const auto& [code, patch] : std::initializer_list<std::pair<int, const char*>>{
+           {500, R"({"containers":[{"image":"x"}]})"},
+           {500, R"({"containers":[null]})"},
+           {500, R"({"containers":[{"$patch":"fly","name":"a"}]})"},
+           {500, R"({"containers":[{"$patch":"merge","name":"a"}]})"},
+           {500, R"({"$patch":"merge"})"},
+           {500, R"({"$setElementOrder/containers":[{"name":"a"}],"containers":[{"name":"b"}]})"},
+           {500, R"({"$setElementOrder/containers":[{"name":"a"}],"containers":null})"},
+           {500, R"({"$setElementOrder/containers":[{}]})"},
+           {500, R"({"$setElementOrder/absent":[]})"},
+           {400, R"({"$setElementOrder":[]})"},
+           {400, R"({"$deleteFromPrimitiveList":[]})"},
+           {400, R"({"$retainKeys":"containers"})"},
+           {400, R"({"$retainKeys":["containers"],"hostPID":true})"}}) {
+    const Result<Json> merged = StrategicMerge(pod, {{"spec", Json::parse(patch)}}, PodType());
+    ASSERT_FALSE(merged.ok()) << patch;
+    EXPECT_EQ(merged.error().code, code) << patch;
+  }
+}
+
+// kubectl sends this for a list in which a key repeats at a distance.
+TEST(StrategicMerge, RejectsItemsThatAreNotInTheGivenOrder) {
+  EXPECT_EQ(MergeSpec(R"({"volumes":[{"name":"a"},{"name":"b"}]})",
+                      R"({"$setElementOrder/volumes":[{"name":"a"},{"name":"b"},{"name":"a"}],
+                          "volumes":[{"name":"a"},{"name":"a"},{"name":"b"}]})"),
+            "The order in patch list:\n[map[name:a] map[name:a] map[name:b]]\n doesn't match "
+            "$setElementOrder list:\n[map[name:a] map[name:b] map[name:a]]\n");
+}
+
+TEST(JsonPatch, FindsTheEmbeddedStructsThatGoWrites) {
+  const Json pod = Json::parse(R"({"spec":{"containers":[{"name":"a"}]}})");
+  const auto add = [&](const char* path) {
+    return ApplyJsonPatch(pod, Json::array({{{"op", "add"}, {"path", path}, {"value", 1}}}),
+                          PodType());
+  };
+  EXPECT_TRUE(add("/spec/containers/0/resources/limits").ok());
+  EXPECT_FALSE(add("/spec/containers/0/securityContext/runAsUser").ok());
 }
 
 TEST(JsonPatch, AgreesWithTheLibraryOnEveryOperation) {
