@@ -138,6 +138,33 @@ TEST_F(CrdChangeTest, ANullIsPrunedFromAPatchButRejectedInAnApply) {
   EXPECT_EQ(Change(200, R"({"spec":{"size":null}})")["spec"], Json::object());
 }
 
+TEST_F(CrdChangeTest, ADryRunLosesWhatTheStorageVersionLoses) {
+  Json crd = Crd(R"({"kept":{"type":"string"}})");
+  Json newer = Crd(R"({"kept":{"type":"string"},"lost":{"type":"string"}})")["spec"]["versions"][0];
+  newer.update({{"name", "v2"}, {"storage", false}});
+  crd["spec"]["versions"].push_back(newer);
+  Define(crd);
+  const Json box = Json::parse(R"({"apiVersion":"example.com/v2","kind":"Box",
+    "metadata":{"name":"b"},"spec":{"kept":"a","lost":"b"}})");
+  const Json dry = Must(201, "POST", "/apis/example.com/v2/boxes?dryRun=All", box);
+  EXPECT_EQ(dry["apiVersion"], "example.com/v2");
+  EXPECT_EQ(dry["spec"], Json::parse(R"({"kept":"a"})"));
+  EXPECT_FALSE(dry["metadata"].contains("resourceVersion"));
+  EXPECT_EQ(Must(201, "POST", "/apis/example.com/v2/boxes", box)["spec"], dry["spec"]);
+}
+
+TEST_F(CrdChangeTest, APatchMayNotRemoveTheResourceVersion) {
+  Define(Crd(R"({"a":{"type":"string"}})"));
+  ApplyBox(R"({"a":"1"})");
+  Change(422, R"({"metadata":{"resourceVersion":null}})");
+}
+
+TEST_F(CrdChangeTest, TheItemsOfADeletedCollectionHaveTheirKind) {
+  Define(Crd(R"({"a":{"type":"string"}})"));
+  ApplyBox(R"({"a":"1"})");
+  EXPECT_EQ(Must(200, "DELETE", kBoxes)["items"][0]["kind"], "Box");
+}
+
 TEST_F(CrdChangeTest, AManagerMovesToAVersionWithMoreFields) {
   Json crd = Crd(R"({"size":{"type":"integer"},"color":{"type":"string"}})");
   Json older = Crd(R"({"size":{"type":"integer"}})")["spec"]["versions"][0];

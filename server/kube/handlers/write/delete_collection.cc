@@ -91,8 +91,10 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
         call_->form.encoding == Encoding::kYaml ? Ticket::kDocumentFactor : kResponseCopies;
     is_cut_ = is_cut_ || !response_memory_.TryAdd(pair.value.size() * copies);
     if (is_cut_) return Done{};
-    object.erase("kind");
-    object.erase("apiVersion");
+    if (call_->resource().crd == nullptr) {  // the items of a custom list say what they are
+      object.erase("kind");
+      object.erase("apiVersion");
+    }
     if (!items_.empty()) items_ += ',';
     AppendJson(object, items_);
     return Done{};

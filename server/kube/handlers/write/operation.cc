@@ -11,6 +11,22 @@
 #include "server/kube/response/object_messages.h"
 
 namespace pintle::server::kube {
+namespace {
+
+// Takes plan.object. The stored version may lose fields or add defaults, and a dry run or a table
+// must show that too.
+Result<Json> AsReadBack(const Resource& resource, WritePlan& plan) {
+  if (resource.to_stored == nullptr || plan.txn.puts.empty() || !plan.txn.deletes.empty())
+    return std::move(plan.object);
+  const auto& put = plan.txn.puts.back();
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, {.key = put.key, .value = put.value}));
+  Json& metadata = object["metadata"];
+  metadata["resourceVersion"] = At(plan.object, {"metadata", "resourceVersion"});
+  if (metadata["resourceVersion"].is_null()) metadata.erase("resourceVersion");
+  return object;
+}
+
+}  // namespace
 
 // The object is the last thing that a plan puts.
 bool WriteOperation::RespondsWithStoredValue(const Call& call, const WritePlan& plan) {
@@ -30,8 +46,11 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   }
   if (plan.object.value("kind", "") == "Status" && plan.object.value("apiVersion", "") == "v1")
     return call->reply.Send(plan.http_status, plan.object);
-  if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan))
-    return SendObject(*call, plan.http_status, std::move(plan.object));
+  if (plan.revision == 0 || !RespondsWithStoredValue(*call, plan)) {
+    Result<Json> object = AsReadBack(resource, plan);
+    if (!object.ok()) return call->reply.SendError(object.error());
+    return SendObject(*call, plan.http_status, *std::move(object));
+  }
   const auto& put = plan.txn.puts.back();
   kv::KeyValueView pair{.key = put.key, .value = put.value, .mod_revision = plan.revision};
   pair.create_revision = plan.revision;  // as good as new: it needs no pruning (HasKnownOneSchema)
