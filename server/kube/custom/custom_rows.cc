@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "object/text.h"
+#include "object/times.h"
 #include "server/kube/custom/json_path.h"
 #include "server/kube/document/path.h"
 #include "server/kube/formats/version_rank.h"
@@ -57,10 +58,15 @@ struct CustomColumn {
   std::string type;
 };
 
+std::string DateCell(const Json& value, absl::Time now) {
+  std::string text = value.get<std::string>();
+  return text.empty() || CanonicalTime(text).ok() ? TimeSince(value, now) : "<invalid>";
+}
+
 Json CustomCell(const CustomColumn& column, const Json& object, absl::Time now) {
   const Json& first = column.path.First(object);
   if (first.is_null()) return nullptr;
-  if (column.type == "date") return TimeSince(first, now);
+  if (column.type == "date") return first.is_string() ? Json(DateCell(first, now)) : Json();
   if (column.type == "integer" && first.is_number_float() && std::abs(first.get<double>()) < 0x1p63)
     return static_cast<int64_t>(first.get<double>());
   if (column.type == "integer" || column.type == "number")
@@ -76,7 +82,7 @@ void AddColumns(const Json& version, Resource& row) {
   row.columns = {NameColumn()};
   for (const Json& each : wanted) {
     std::optional<JsonPath> path = JsonPath::Parse(StringAt(each, {"jsonPath"}));
-    if (!path) continue;
+    if (!path) break;  // upstream also leaves out the columns that follow
     std::string description = StringAt(each, {"description"});
     if (description.empty())
       description =

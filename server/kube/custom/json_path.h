@@ -1,6 +1,7 @@
 // JsonPath: the small language of printer columns, selectable fields and /scale: `.spec.replicas`,
 // `.status.conditions[?(@.type=="Ready")].status`, `.spec.ports[*].port`, `.metadata.labels.a\.b`,
-// `.data['a.b']`, `.items[1:]`, `..name`. Immutable; any thread. Source: kubectl's JSONPath.
+// `.items[1:]`, `..name`. Immutable; any thread. Source: client-go's JSONPath, whose template is
+// this text in braces. Limits: 256 steps in a path, and 100,000 values visited in an object.
 #pragma once
 
 #include <optional>
@@ -17,7 +18,8 @@ class JsonPath {
   // nullopt: not of this language.
   static std::optional<JsonPath> Parse(std::string_view text);
 
-  // All values that it leads to, in order.
+  // All values that it leads to, in order. None if a step fails, as an index beyond a list does.
+  // They are parts of `object`, or literals of this path.
   std::vector<const Json*> Find(const Json& object) const;
   // The first, or null.
   const Json& First(const Json& object) const;
@@ -25,24 +27,22 @@ class JsonPath {
   void Set(Json& object, Json value) const;
 
  private:
+  class Parser;
+  class Evaluator;
+
   struct Step {
-    enum class Kind { kField, kSlice, kAll, kDescend, kFilter };
+    enum class Kind { kField, kSlice, kAll, kDescend, kFilter, kUnion, kLiteral, kIdentifier };
     Kind kind = Kind::kField;
-    std::string name;                      // kField
-    int64_t begin = 0;                     // kSlice; negative: from the end
-    std::optional<int64_t> end;            // kSlice; none: to the end
-    std::vector<std::string> filter_path;  // kFilter: the field that is compared
-    std::string comparison;                // kFilter: "==", "<", …; empty: the field exists
-    Json wanted;                           // kFilter
-
-    bool Accepts(const Json& item) const;
+    std::string name{};            // kField; of kFilter, the operator, or empty for "exists"
+    int64_t begin = 0;             // kSlice; negative: from the end
+    std::optional<int64_t> end{};  // kSlice; none: to the end
+    int64_t stride = 1;            // kSlice
+    std::vector<std::vector<Step>> operands{};  // the sides of kFilter, or the members of kUnion
+    Json literal{};
   };
+  using Steps = std::vector<Step>;
 
-  static std::optional<Step> ParseFilter(std::string_view inner);
-  static std::optional<Step> ParseBrackets(std::string_view inner);
-  static void Follow(const Step& step, const Json& value, std::vector<const Json*>& found);
-
-  std::vector<Step> steps_;
+  Steps steps_;
 };
 
 }  // namespace pintle::server::kube

@@ -197,13 +197,23 @@ TEST(JsonPaths, LeadToValues) {
     const char* path;
     const char* found;
   } cases[] = {{".spec.n", "[3]"},
-               {"{.spec.n}", "[3]"},
+               {".spec.n ", "[3]"},
+               {".spec.n}/{.spec.ports", "[3]"},
+               {".spec.n/.spec.n", "[]"},
+               {".spec.my name", "[]"},
                {"$.spec.n", "[3]"},
                {".spec.ports[*].port", "[80,443]"},
                {".spec.ports[1].port", "[443]"},
                {".spec.ports[-1].port", "[443]"},
                {R"(.spec.a\.b)", R"(["dot"])"},
-               {".spec['a.b']", R"(["dot"])"},
+               {".spec['a.b']", "[]"},
+               {".spec.ports.[1,0].port", "[]"},
+               {".spec.ports[1,0].port", "[443,80]"},
+               {".spec.ports[0:3].port", "[]"},
+               {".spec.ports[::2].port", "[80]"},
+               {".spec.ports[?(443==@.port)].port", "[443]"},
+               {".spec.ports[?(@.port!='80')].port", "[]"},
+               {".spec.ports[?(@.port==word)].port", "[]"},
                {R"(.status.conditions[?(@.type=="Ready")].status)", R"(["True"])"},
                {R"(.status.conditions[?(@.type != 'Ready')].status)", R"(["False"])"},
                {".spec.ports[?(@.port==80)].port", "[80]"},
@@ -224,8 +234,18 @@ TEST(JsonPaths, LeadToValues) {
     for (const Json* each : path->Find(object)) found.push_back(*each);
     EXPECT_EQ(found, Parsed(test.found)) << test.path;
   }
-  for (const char* wrong : {"spec", ".a[", ".a[?(x)]", ".a[1:x]", ".a[b]"})
+  for (const char* wrong : {".a,.b", ".a[", ".a[?(@.b)", ".a[1:x]", ".a[b]", ".a....b", ".a{"})
     EXPECT_FALSE(JsonPath::Parse(wrong).has_value()) << wrong;
+}
+
+TEST(JsonPaths, AreLimitedInLengthAndWork) {
+  std::string path = ".a", doubling = ".a";
+  for (int i = 0; i < 300; ++i) path += ".a";
+  EXPECT_FALSE(JsonPath::Parse(path).has_value());
+  for (int i = 0; i < 40; ++i) doubling += "['*','*']";
+  Json nested = 1;
+  for (int i = 0; i < 41; ++i) nested = {{"a", nested}};
+  EXPECT_TRUE(JsonPath::Parse(doubling).value().Find(nested).empty());
 }
 
 }  // namespace
