@@ -1,4 +1,5 @@
 // Custom resources in the OpenAPI documents: their own schema, with what every object has.
+#include <algorithm>
 #include <utility>
 
 #include "server/kube/apidocs/schema_json.h"
@@ -17,7 +18,7 @@ bool KeepsUnknownFields(const Json& schema) {
 // take for unknown fields: such parts are left open.
 void LimitToSwagger2(Json& schema) {
   if (!schema.is_object()) return;
-  for (const char* name : {"allOf", "anyOf", "oneOf", "not"}) schema.erase(name);
+  for (const char* name : {"allOf", "anyOf", "oneOf", "not", "default"}) schema.erase(name);
   const auto is_nullable = [](const Json& part) { return At(part, {"nullable"}) == true; };
   if (is_nullable(schema) || KeepsUnknownFields(schema)) {
     if (is_nullable(schema) || At(schema, {"type"}) == "object") schema.erase("type");
@@ -53,18 +54,40 @@ void AddTypeFields(Json& schema, std::string_view metadata, Dialect dialect) {
   properties["metadata"] = SchemaReference(metadata, dialect);
 }
 
-void DescribeEmbeddedResources(Json& schema, Dialect dialect) {
+// A validator knows no x-kubernetes-int-or-string.
+void SpellOutIntOrString(Json& schema) {
+  const Json either = Json::array({Json{{"type", "integer"}}, Json{{"type", "string"}}});
+  const Json& all_of = At(schema, {"allOf"});
+  if (At(schema, {"anyOf"}) == either || (!all_of.empty() && At(all_of[0], {"anyOf"}) == either))
+    return;
+  if (!schema.contains("anyOf")) {
+    schema["anyOf"] = either;
+    return;
+  }
+  if (!all_of.is_array()) schema["allOf"] = Json::array();
+  schema["allOf"].insert(schema["allOf"].begin(), Json{{"anyOf", either}});
+}
+
+// Says in plain JSON Schema what Kubernetes' extensions imply.
+void SpellOutExtensions(Json& schema, Dialect dialect) {
   if (!schema.is_object()) return;
   if (const auto properties = schema.find("properties"); properties != schema.end()) {
-    for (Json& property : *properties) DescribeEmbeddedResources(property, dialect);
+    for (Json& property : *properties) SpellOutExtensions(property, dialect);
   }
   for (const char* name : {"items", "additionalProperties"}) {
     if (const auto part = schema.find(name); part != schema.end())
-      DescribeEmbeddedResources(*part, dialect);
+      SpellOutExtensions(*part, dialect);
   }
+  if (dialect == Dialect::kOpenApi3 && At(schema, {"x-kubernetes-int-or-string"}) == true)
+    SpellOutIntOrString(schema);
   const bool is_left_open = dialect == Dialect::kSwagger2 && KeepsUnknownFields(schema);
-  if (At(schema, {"x-kubernetes-embedded-resource"}) == true && !is_left_open)
-    AddTypeFields(schema, kObjectMeta, dialect);
+  if (At(schema, {"x-kubernetes-embedded-resource"}) != true || is_left_open) return;
+  AddTypeFields(schema, kObjectMeta, dialect);
+  Json& required = schema["required"];
+  for (const char* name : {"kind", "apiVersion"}) {
+    if (std::find(required.begin(), required.end(), name) == required.end())
+      required.push_back(name);
+  }
 }
 
 }  // namespace
@@ -76,7 +99,7 @@ void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) 
     object = {{"type", "object"}};  // with any properties, clients would reject all others
   } else {
     if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
-    DescribeEmbeddedResources(object, dialect);
+    SpellOutExtensions(object, dialect);
     AddTypeFields(object, kObjectMeta, dialect);
   }
   const auto kind = [&](const std::string& name) {
@@ -84,8 +107,6 @@ void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) 
         {{{"group", resource.group}, {"version", resource.version}, {"kind", name}}});
   };
   object["x-kubernetes-group-version-kind"] = kind(resource.kind);
-  for (const FieldLabel& label : resource.field_labels)
-    object["x-kubernetes-selectable-fields"].push_back({{"fieldPath", label.path}});
   Json list = {{"type", "object"},
                {"description", "A list of objects of kind " + resource.kind + "."},
                {"required", {"items"}},
@@ -93,8 +114,12 @@ void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) 
   list["properties"]["items"] = {{"type", "array"},
                                  {"items", SchemaReference(resource.definition, dialect)}};
   AddTypeFields(list, kListMeta, dialect);
+  for (const FieldLabel& label : resource.field_labels) {
+    for (Json* each : {&object, &list})
+      (*each)["x-kubernetes-selectable-fields"].push_back({{"fieldPath", label.path}});
+  }
   schemas[resource.definition] = std::move(object);
-  schemas[resource.definition + "List"] = std::move(list);
+  schemas[ListDefinitionOf(resource)] = std::move(list);
 }
 
 }  // namespace pintle::server::kube

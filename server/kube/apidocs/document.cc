@@ -42,6 +42,14 @@ Json DocumentInfo(const std::string& version) {
   return {{"title", "Kubernetes"}, {"version", version}};
 }
 
+// A generated client sends no token without it.
+Json BearerTokenScheme() {
+  return {{"description", "A bearer token"},
+          {"type", "apiKey"},
+          {"name", "authorization"},
+          {"in", "header"}};
+}
+
 // [{group,version}…] of what is served, each once.
 Json ServedGroupVersions(const std::vector<const Resource*>& resources) {
   Json all = Json::array();
@@ -60,8 +68,10 @@ OpenApiDocuments::OpenApiDocuments(std::vector<const Resource*> resources, const
 
 Json OpenApiDocuments::MakeV2() const {
   Json document = {{"swagger", "2.0"}, {"info", DocumentInfo(version_)}};
+  document["securityDefinitions"]["BearerToken"] = BearerTokenScheme();
+  document["security"] = Json::array({Json{{"BearerToken", Json::array()}}});
   const Json group_versions = ServedGroupVersions(resources_);
-  Json& definitions = document["definitions"] = ScalarSchemas();
+  Json& definitions = document["definitions"] = ScalarSchemas(Dialect::kSwagger2);
   for (const Definition* definition : schema_.definitions()) {
     definitions[definition->name] =
         DefinitionSchema(*definition, Dialect::kSwagger2, group_versions);
@@ -88,6 +98,7 @@ const OpenApiDocuments::Body& OpenApiDocuments::V2Protobuf() {
 
 Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
   Json document = {{"openapi", "3.0.0"}, {"info", DocumentInfo(version_)}};
+  document["components"]["securitySchemes"]["BearerToken"] = BearerTokenScheme();
   Json& paths = document["paths"] = Json::object();
   std::set<std::string> names = {std::string(kPatchDefinition)};
   const auto collect = [&](const Definition* definition) {
@@ -102,7 +113,7 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
     if (GroupVersionPath(*resource) != group_version_path) continue;
     AddResourcePaths(*resource, schema_, Dialect::kOpenApi3, paths);
     collect(schema_.Find(resource->definition));
-    collect(schema_.Find(resource->definition + "List"));
+    collect(schema_.Find(ListDefinitionOf(*resource)));
     if (resource->shape != nullptr) {
       AddCustomSchemas(*resource, Dialect::kOpenApi3, schemas);
       collect(schema_.Find(kObjectMeta));
@@ -118,7 +129,7 @@ Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
     return each->crd != nullptr && GroupVersionPath(*each) != group_version_path;
   });
   const Json group_versions = ServedGroupVersions(related);
-  const Json scalars = ScalarSchemas();
+  const Json scalars = ScalarSchemas(Dialect::kOpenApi3);
   for (const std::string& name : names) {
     const Definition* definition = schema_.Find(name);
     schemas[name] = definition == nullptr

@@ -1,11 +1,16 @@
+// Client generators make method names of the operation IDs, and arguments of the parameters, so
+// both are upstream's.
 #include "server/kube/apidocs/operations.h"
 
 #include <algorithm>
-#include <initializer_list>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "base/check.h"
+#include "object/text.h"
 #include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
@@ -16,302 +21,317 @@ struct Parameter {
   const char* type;
   const char* description;
 };
+using Parameters = std::span<const Parameter>;
 
 constexpr Parameter kPretty = {"pretty", "string", "If true, the response is pretty-printed."};
 constexpr Parameter kDryRun = {
     "dryRun", "string",
     "If All, process the request without persisting it. Other values are rejected."};
-constexpr Parameter kFieldManager = {
-    "fieldManager", "string",
-    "Name of the field manager making the change, at most 128 characters."};
-constexpr Parameter kFieldValidation = {
-    "fieldValidation", "string",
-    "Handling of unknown and duplicate fields: Ignore, Warn (the default) or Strict."};
-constexpr Parameter kForce = {
-    "force", "boolean",
-    "Apply patches only: take ownership of fields that conflict with other field managers."};
-constexpr Parameter kReadParameters[] = {
-    {"allowWatchBookmarks", "boolean", "Watches only: allow BOOKMARK events."},
+constexpr Parameter kWriteParameters[] = {
+    kDryRun,
+    {"fieldManager", "string",
+     "Name of the field manager making the change, at most 128 characters."},
+    {"fieldValidation", "string",
+     "Handling of unknown and duplicate fields: Ignore, Warn (the default) or Strict."}};
+constexpr Parameter kPatchParameters[] = {
+    {"force", "boolean",
+     "Apply patches only: take ownership of fields that conflict with other field managers."}};
+constexpr Parameter kListParameters[] = {
     {"continue", "string", "Continue token from the previous page of a paginated list."},
     {"fieldSelector", "string", "Selector that restricts the result by fields."},
     {"labelSelector", "string", "Selector that restricts the result by labels."},
     {"limit", "integer", "Maximum number of objects in the response."},
     {"resourceVersion", "string", "Resource version to read at, or to start watching from."},
     {"resourceVersionMatch", "string", "How resourceVersion is applied: Exact or NotOlderThan."},
-    {"timeoutSeconds", "integer", "Timeout of the list or watch, in seconds."},
+    {"sendInitialEvents", "boolean", "Watches only: begin with an event for each object."},
+    {"timeoutSeconds", "integer", "Timeout of the list or watch, in seconds."}};
+constexpr Parameter kWatchParameters[] = {
+    {"allowWatchBookmarks", "boolean", "Watches only: allow BOOKMARK events."},
     {"watch", "boolean", "Stream changes instead of returning a list."}};
 constexpr Parameter kDeleteParameters[] = {
+    kDryRun,
     {"gracePeriodSeconds", "integer",
      "Grace period before the object is deleted, in seconds; 0 deletes it immediately."},
+    {"ignoreStoreReadErrorWithClusterBreakingPotential", "boolean",
+     "Delete an object that cannot be read, without regard to its finalizers."},
+    {"orphanDependents", "boolean", "Deprecated; use propagationPolicy."},
     {"propagationPolicy", "string",
      "Garbage collection policy for dependents: Orphan, Background or Foreground."}};
+constexpr Parameter kContainer = {"container", "string",
+                                  "The container; optional if there is one."};
+constexpr Parameter kLogParameters[] = {
+    kContainer,
+    {"follow", "boolean", "Stream the log as it grows."},
+    {"insecureSkipTLSVerifyBackend", "boolean", "Do not verify the kubelet's certificate."},
+    {"limitBytes", "integer", "Maximum size of the response."},
+    {"previous", "boolean", "Return the log of the container's previous run."},
+    {"sinceSeconds", "integer", "Return only lines that are at most this old."},
+    {"tailLines", "integer", "Return only this many lines, from the end."},
+    {"timestamps", "boolean", "Begin each line with its time."}};
+// An attach has all but the first.
+constexpr Parameter kExecParameters[] = {{"command", "string", "One word of the command line."},
+                                         kContainer,
+                                         {"stderr", "boolean", "Connect standard error."},
+                                         {"stdin", "boolean", "Connect standard input."},
+                                         {"stdout", "boolean", "Connect standard output."},
+                                         {"tty", "boolean", "Allocate a terminal."}};
+constexpr Parameter kPortForwardParameters[] = {{"ports", "integer", "The ports to forward."}};
+constexpr Parameter kProxyParameters[] = {{"path", "string", "The path to request."}};
 
-// What varies between the operations of one path.
-struct Shape {
-  const char* method;       // "get"
-  const char* action;       // "list", as x-kubernetes-action says
-  std::string verb_name;    // "listAppsV1NamespacedDeployment"
-  std::string description;  // "List objects of kind Deployment"
-  std::string answer;       // definition
-  std::string body;         // definition, or empty
+constexpr char kStatusDefinition[] = "io.k8s.apimachinery.pkg.apis.meta.v1.Status";
+constexpr char kDeleteOptionsDefinition[] = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
+
+struct DocumentedVerb {
+  std::string_view verb;    // as in discovery
+  const char* method;       // in lower case
+  const char* action;       // x-kubernetes-action
+  const char* id;           // the first word of the operation ID
+  const char* description;  // followed by the kind
+};
+constexpr DocumentedVerb kListVerb = {"list", "get", "list", "list", "Lists or watches objects"};
+constexpr DocumentedVerb kCreateVerb = {"create", "post", "post", "create", "Creates an object"};
+constexpr DocumentedVerb kDeleteCollectionVerb = {"deletecollection", "delete", "deletecollection",
+                                                  "delete", "Deletes objects"};
+constexpr DocumentedVerb kItemVerbs[] = {
+    {"get", "get", "get", "read", "Reads an object"},
+    {"update", "put", "put", "replace", "Replaces an object"},
+    {"patch", "patch", "patch", "patch", "Patches an object"},
+    {"delete", "delete", "delete", "delete", "Deletes an object"}};
+
+// "flowcontrol.apiserver" gives "FlowcontrolApiserver".
+std::string UpperCamelCase(std::string_view text) {
+  std::string word;
+  bool starts_word = true;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_kept = word.empty() ? absl::ascii_isalpha(byte) : absl::ascii_isalnum(byte);
+    if (is_kept) word += starts_word ? absl::ascii_toupper(byte) : c;
+    starts_word = !is_kept;
+  }
+  return word;
+}
+
+std::string GroupWord(std::string_view group) {
+  if (group.ends_with(".k8s.io")) group.remove_suffix(std::string_view(".k8s.io").size());
+  return group.empty() ? "Core" : UpperCamelCase(group);
+}
+
+// What a path exchanges.
+struct Exchanged {
+  std::string group, version, kind;
+  std::string definition;  // empty: plain text
+  std::string id;          // the end of the operation IDs: "NamespacedPodStatus"
 };
 
-class Writer {
+class PathWriter {
  public:
-  Writer(const Resource& resource, const Schema& schema, Dialect dialect, Json& paths)
-      : resource_(resource), schema_(schema), dialect_(dialect), paths_(paths) {}
+  PathWriter(const Resource& resource, const Schema& schema, Dialect dialect, Json& paths)
+      : resource_(resource),
+        schema_(schema),
+        dialect_(dialect),
+        paths_(paths),
+        own_{resource.group, resource.version, resource.kind, resource.definition,
+             (resource.namespaced ? "Namespaced" : "") + resource.kind} {}
 
   void Write();
 
  private:
-  bool Has(const std::vector<std::string>& verbs, std::string_view verb) const {
-    return std::find(verbs.begin(), verbs.end(), verb) != verbs.end();
-  }
   Json QueryParameter(const Parameter& parameter) const;
-  Json PathParameter(const char* name, const char* description) const;
-  void Write(Json& path, const Shape& shape, std::initializer_list<Parameter> parameters,
-             std::string_view group, std::string_view version, std::string_view kind);
-  void WriteBody(Json& operation, const Shape& shape) const;
-  void WriteAnswers(Json& operation, const Shape& shape) const;
-  void WriteCollection(const std::string& path);
-  void WriteAllNamespaces(const std::string& path);
-  void WriteItem(const std::string& path);
+  void AddParameters(Json& owner, Parameters parameters) const;
+  // The entry of a path, with the parameters that its template names.
+  Json& PathItem(const std::string& path);
+  Json NewOperation(const Exchanged& what, const char* action, std::string_view verb,
+                    const std::string& description) const;
+  void AddBody(Json& operation, std::string_view definition, bool is_required) const;
+  void AddResponses(Json& operation, const std::string& definition,
+                    std::initializer_list<const char*> codes) const;
+  void WriteVerb(const std::string& path, const std::vector<std::string>& served,
+                 const DocumentedVerb& verb, Exchanged what);
+  void WriteConnect(const std::string& path, const Exchanged& what,
+                    std::initializer_list<const char*> methods, Parameters parameters);
   void WriteSubresource(const std::string& path, const Subresource& subresource);
-  void AddPathParameters(Json& path, bool with_name) const;
-  Shape MakeShape(const char* method, const char* action, const std::string& what,
-                  const std::string& answer, const std::string& body = "") const;
 
   const Resource& resource_;
   const Schema& schema_;
   const Dialect dialect_;
   Json& paths_;
+  const Exchanged own_;
 };
 
-// "coordination.k8s.io" → "Coordination": how operation ids name the group.
-std::string GroupWord(const Resource& resource) {
-  if (resource.group.empty()) return "Core";
-  std::string word = resource.group.substr(0, resource.group.find('.'));
-  word[0] = static_cast<char>(word[0] - 'a' + 'A');
-  return word;
-}
-
-Shape Writer::MakeShape(const char* method, const char* action, const std::string& what,
-                        const std::string& answer, const std::string& body) const {
-  Shape shape;
-  shape.method = method;
-  shape.action = action;
-  std::string version = resource_.version;
-  version[0] = 'V';
-  shape.verb_name = std::string(action) + GroupWord(resource_) + version +
-                    (resource_.namespaced ? "Namespaced" : "") + resource_.kind;
-  shape.description = what;
-  shape.answer = answer;
-  shape.body = body;
-  return shape;
-}
-
-Json Writer::QueryParameter(const Parameter& parameter) const {
+Json PathWriter::QueryParameter(const Parameter& parameter) const {
   Json json = {{"name", parameter.name}, {"in", "query"}, {"description", parameter.description}};
-  if (dialect_ == Dialect::kSwagger2) {
-    json["type"] = parameter.type;
-    json["uniqueItems"] = true;
-  } else {
-    json["schema"] = {{"type", parameter.type}, {"uniqueItems", true}};
-  }
+  Json& typed = dialect_ == Dialect::kSwagger2 ? json : json["schema"];
+  typed["type"] = parameter.type;
+  typed["uniqueItems"] = true;
   return json;
 }
 
-Json Writer::PathParameter(const char* name, const char* description) const {
-  Json json = QueryParameter({name, "string", description});
-  json["in"] = "path";
-  json["required"] = true;
-  return json;
+void PathWriter::AddParameters(Json& owner, Parameters parameters) const {
+  for (const Parameter& each : parameters) owner["parameters"].push_back(QueryParameter(each));
 }
 
-void Writer::AddPathParameters(Json& path, bool with_name) const {
-  Json parameters = Json::array();
-  if (with_name) parameters.push_back(PathParameter("name", "Name of the object."));
-  if (resource_.namespaced) {
-    parameters.push_back(PathParameter("namespace", "Namespace of the object."));
+Json& PathWriter::PathItem(const std::string& path) {
+  static constexpr Parameter kInPath[] = {{"name", "string", "Name of the object."},
+                                          {"namespace", "string", "Namespace of the object."},
+                                          {"path", "string", "The path to request."}};
+  Json& item = paths_[path];
+  if (!item.is_null()) return item;
+  item["parameters"] = Json::array();
+  for (const Parameter& each : kInPath) {
+    if (!Contains(path, StrCat("{", each.name, "}"))) continue;
+    Json parameter = QueryParameter(each);
+    parameter["in"] = "path";
+    parameter["required"] = true;
+    item["parameters"].push_back(std::move(parameter));
   }
-  parameters.push_back(QueryParameter(kPretty));
-  path["parameters"] = std::move(parameters);
+  return item;
 }
 
-void Writer::WriteBody(Json& operation, const Shape& shape) const {
-  const bool patch = std::string_view(shape.method) == "patch";
-  std::vector<std::string> patch_types = {"application/json-patch+json",
-                                          "application/merge-patch+json",
-                                          "application/apply-patch+yaml"};
-  // kubectl apply chooses its kind of patch by this list.
-  if (resource_.crd == nullptr)
-    patch_types.insert(patch_types.begin() + 2, "application/strategic-merge-patch+json");
-  if (dialect_ == Dialect::kSwagger2) {
-    operation["consumes"] = patch ? Json(patch_types) : Json::array({"*/*"});
-    if (shape.body.empty()) return;
-    operation["parameters"].push_back({{"name", "body"},
-                                       {"in", "body"},
-                                       {"required", true},
-                                       {"schema", SchemaReference(shape.body, dialect_)}});
-    return;
-  }
-  if (shape.body.empty()) return;
-  const Json content = {{"schema", SchemaReference(shape.body, dialect_)}};
-  Json& contents = operation["requestBody"]["content"];
-  if (!patch) {
-    contents["*/*"] = content;
-    return;
-  }
-  for (const std::string& type : patch_types) contents[type] = content;
-}
-
-void Writer::WriteAnswers(Json& operation, const Shape& shape) const {
-  const Json reference = SchemaReference(shape.answer, dialect_);
-  Json answer = {{"description", "OK"}};
-  if (dialect_ == Dialect::kSwagger2) {
-    answer["schema"] = reference;
-    operation["produces"] = {"application/json"};
-    operation["schemes"] = {"https"};
-  } else {
-    answer["content"]["application/json"]["schema"] = reference;
-  }
-  const std::string_view action = shape.action;
-  operation["responses"]["200"] = answer;
-  if (action == "post" || action == "put" || action == "patch") {
-    answer["description"] = "Created";
-    operation["responses"]["201"] = std::move(answer);
-  }
-}
-
-void Writer::Write(Json& path, const Shape& shape, std::initializer_list<Parameter> parameters,
-                   std::string_view group, std::string_view version, std::string_view kind) {
-  Json operation = {{"description", shape.description},
-                    {"operationId", shape.verb_name},
-                    {"tags", {GroupWord(resource_) + "_" + resource_.version}},
-                    {"x-kubernetes-action", shape.action},
+Json PathWriter::NewOperation(const Exchanged& what, const char* action, std::string_view verb,
+                              const std::string& description) const {
+  std::string group = GroupWord(resource_.group);
+  const std::string id = StrCat(verb, group, UpperCamelCase(resource_.version), what.id);
+  if (!group.empty()) group[0] = absl::ascii_tolower(static_cast<unsigned char>(group[0]));
+  Json operation = {{"description", description},
+                    {"operationId", id},
+                    {"tags", Json::array({group + "_" + resource_.version})},
+                    {"x-kubernetes-action", action},
                     {"x-kubernetes-group-version-kind",
-                     {{"group", group}, {"version", version}, {"kind", kind}}}};
-  for (const Parameter& parameter : parameters) {
-    operation["parameters"].push_back(QueryParameter(parameter));
+                     {{"group", what.group}, {"version", what.version}, {"kind", what.kind}}}};
+  if (dialect_ == Dialect::kSwagger2) {
+    operation["consumes"] = Json::array({"*/*"});
+    operation["schemes"] = Json::array({"https"});
   }
-  const std::string_view action = shape.action;
-  if (action == "list" || action == "deletecollection") {
-    for (const Parameter& parameter : kReadParameters) {
-      operation["parameters"].push_back(QueryParameter(parameter));
-    }
-  }
-  if (action == "delete" || action == "deletecollection") {
-    for (const Parameter& parameter : kDeleteParameters) {
-      operation["parameters"].push_back(QueryParameter(parameter));
-    }
-  }
-  WriteBody(operation, shape);
-  WriteAnswers(operation, shape);
-  path[shape.method] = std::move(operation);
+  return operation;
 }
 
-constexpr const char* kStatus = "io.k8s.apimachinery.pkg.apis.meta.v1.Status";
-constexpr const char* kDeleteOptions = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
-
-void Writer::WriteCollection(const std::string& name) {
-  Json path;
-  const std::string& kind = resource_.kind;
-  const std::string list = resource_.definition + "List";
-  const auto write = [&](const Shape& shape, std::initializer_list<Parameter> parameters) {
-    Write(path, shape, parameters, resource_.group, resource_.version, kind);
-  };
-  if (Has(resource_.verbs, "list")) {
-    write(MakeShape("get", "list", "Lists or watches objects of kind " + kind, list), {});
+void PathWriter::AddBody(Json& operation, std::string_view definition, bool is_required) const {
+  std::vector<std::string> types = {"*/*"};
+  if (definition == kPatchDefinition) {
+    types = {"application/json-patch+json", "application/merge-patch+json",
+             "application/apply-patch+yaml"};
+    // kubectl apply chooses its kind of patch by this list.
+    if (resource_.crd == nullptr)
+      types.insert(types.begin() + 2, "application/strategic-merge-patch+json");
   }
-  if (Has(resource_.verbs, "create")) {
-    write(MakeShape("post", "post", "Creates an object of kind " + kind, resource_.definition,
-                    resource_.definition),
-          {kDryRun, kFieldManager, kFieldValidation});
+  const Json schema = SchemaReference(definition, dialect_);
+  Json body = Json::object();
+  if (is_required) body["required"] = true;
+  if (dialect_ == Dialect::kSwagger2) {
+    operation["consumes"] = types;
+    body.update({{"name", "body"}, {"in", "body"}, {"schema", schema}});
+    operation["parameters"].push_back(std::move(body));
+    return;
   }
-  if (Has(resource_.verbs, "deletecollection")) {
-    Shape shape = MakeShape("delete", "deletecollection", "Deletes objects of kind " + kind,
-                            kStatus, kDeleteOptions);
-    write(shape, {kDryRun});
-  }
-  AddPathParameters(path, false);
-  paths_[name] = std::move(path);
+  for (const std::string& type : types) body["content"][type]["schema"] = schema;
+  operation["requestBody"] = std::move(body);
 }
 
-void Writer::WriteAllNamespaces(const std::string& name) {
-  Json path;
-  Shape shape = MakeShape("get", "list", "Lists or watches objects of kind " + resource_.kind,
-                          resource_.definition + "List");
-  const size_t at = shape.verb_name.find("Namespaced");
-  shape.verb_name.erase(at, std::string_view("Namespaced").size());
-  shape.verb_name += "ForAllNamespaces";
-  Write(path, shape, {}, resource_.group, resource_.version, resource_.kind);
-  path["parameters"] = Json::array({QueryParameter(kPretty)});
-  paths_[name] = std::move(path);
+void PathWriter::AddResponses(Json& operation, const std::string& definition,
+                              std::initializer_list<const char*> codes) const {
+  const Json schema =
+      definition.empty() ? Json{{"type", "string"}} : SchemaReference(definition, dialect_);
+  const char* type = definition.empty() ? "*/*" : "application/json";
+  if (dialect_ == Dialect::kSwagger2) operation["produces"] = Json::array({type});
+  for (const std::string_view code : codes) {
+    Json& response = operation["responses"][std::string(code)];
+    response["description"] = code == "200" ? "OK" : code == "201" ? "Created" : "Accepted";
+    (dialect_ == Dialect::kSwagger2 ? response : response["content"][type])["schema"] = schema;
+  }
+  operation["responses"]["401"]["description"] = "Unauthorized";
 }
 
-void Writer::WriteItem(const std::string& name) {
-  Json path;
-  const std::string& kind = resource_.kind;
-  const std::string& definition = resource_.definition;
-  const auto write = [&](const Shape& shape, std::initializer_list<Parameter> parameters) {
-    Write(path, shape, parameters, resource_.group, resource_.version, kind);
-  };
-  if (Has(resource_.verbs, "get")) {
-    write(MakeShape("get", "get", "Reads an object of kind " + kind, definition), {});
+void PathWriter::WriteVerb(const std::string& path, const std::vector<std::string>& served,
+                           const DocumentedVerb& verb, Exchanged what) {
+  if (std::ranges::find(served, verb.verb) == served.end()) return;
+  if (verb.verb == "deletecollection") what.id.insert(0, "Collection");
+  Json operation =
+      NewOperation(what, verb.action, verb.id, StrCat(verb.description, " of kind ", what.kind));
+  if (verb.verb == "get") {
+    AddResponses(operation, what.definition, {"200"});
+  } else if (verb.verb == "list") {
+    AddParameters(operation, kListParameters);
+    AddParameters(operation, kWatchParameters);
+    AddResponses(operation, ListDefinitionOf(resource_), {"200"});
+  } else if (verb.verb == "deletecollection") {
+    AddParameters(operation, kListParameters);
+    AddResponses(operation, kStatusDefinition, {"200"});
+  } else if (verb.verb == "delete") {
+    AddResponses(operation, resource_.answers_deleted ? what.definition : kStatusDefinition,
+                 {"200", "202"});
+  } else {
+    AddParameters(operation, kWriteParameters);
+    if (verb.verb == "patch") AddParameters(operation, kPatchParameters);
+    AddBody(operation, verb.verb == "patch" ? kPatchDefinition : what.definition, true);
+    AddResponses(operation, what.definition, {"200", "201"});
+    if (verb.verb == "create") AddResponses(operation, what.definition, {"202"});
   }
-  if (Has(resource_.verbs, "update")) {
-    write(MakeShape("put", "put", "Replaces an object of kind " + kind, definition, definition),
-          {kDryRun, kFieldManager, kFieldValidation});
+  if (verb.verb.starts_with("delete")) {
+    AddParameters(operation, kDeleteParameters);
+    AddBody(operation, kDeleteOptionsDefinition, false);
   }
-  if (Has(resource_.verbs, "patch")) {
-    write(MakeShape("patch", "patch", "Patches an object of kind " + kind, definition,
-                    std::string(kPatchDefinition)),
-          {kDryRun, kFieldManager, kFieldValidation, kForce});
-  }
-  if (Has(resource_.verbs, "delete")) {
-    write(MakeShape("delete", "delete", "Deletes an object of kind " + kind,
-                    resource_.answers_deleted ? definition : kStatus, kDeleteOptions),
-          {kDryRun});
-  }
-  AddPathParameters(path, true);
-  paths_[name] = std::move(path);
+  const bool is_new = !paths_.contains(path);
+  Json& item = PathItem(path);
+  if (is_new) AddParameters(item, {&kPretty, 1});
+  item[verb.method] = std::move(operation);
 }
 
-void Writer::WriteSubresource(const std::string& name, const Subresource& subresource) {
-  const bool own = subresource.kind.empty();
-  const std::string& group = own ? resource_.group : subresource.group;
-  const std::string& version = own ? resource_.version : subresource.version;
-  const std::string& kind = own ? resource_.kind : subresource.kind;
-  const Definition* exchanged = schema_.FindByKind(group, version, kind);
-  if (exchanged == nullptr) return;
-  Json path;
-  const auto write = [&](const char* verb, const char* method, const std::string& body,
-                         std::initializer_list<Parameter> parameters) {
-    if (!Has(subresource.verbs, verb)) return;
-    Shape shape = MakeShape(method, method, "The " + subresource.name + " of a " + resource_.kind,
-                            exchanged->name, body);
-    shape.verb_name += subresource.name;
-    Write(path, shape, parameters, group, version, kind);
-  };
-  write("get", "get", "", {});
-  write("create", "post", exchanged->name, {kDryRun, kFieldManager, kFieldValidation});
-  write("update", "put", exchanged->name, {kDryRun, kFieldManager, kFieldValidation});
-  write("patch", "patch", std::string(kPatchDefinition),
-        {kDryRun, kFieldManager, kFieldValidation, kForce});
-  AddPathParameters(path, true);
-  paths_[name] = std::move(path);
+void PathWriter::WriteConnect(const std::string& path, const Exchanged& what,
+                              std::initializer_list<const char*> methods, Parameters parameters) {
+  Json& item = PathItem(path);
+  AddParameters(item, parameters);
+  for (const char* method : methods) {
+    Exchanged named = what;
+    named.id.insert(0, UpperCamelCase(method));
+    item[method] = NewOperation(named, "connect", "connect", "Connects to a " + resource_.kind);
+    AddResponses(item[method], "", {"200"});
+  }
 }
 
-void Writer::Write() {
+void PathWriter::WriteSubresource(const std::string& path, const Subresource& subresource) {
+  using enum SubresourceHandler;
+  Exchanged what = own_;
+  what.id += UpperCamelCase(subresource.name);
+  if (!subresource.kind.empty()) {
+    const Definition* definition =
+        schema_.FindByKind(subresource.group, subresource.version, subresource.kind);
+    PINTLE_CHECK(definition != nullptr, "a subresource exchanges an unknown kind");
+    what = {subresource.group, subresource.version, subresource.kind, definition->name, what.id};
+  }
+  const SubresourceHandler handler = subresource.handler;
+  if (handler == kProxy) {
+    const auto methods = {"get", "post", "put", "patch", "delete", "head", "options"};
+    WriteConnect(path, what, methods, kProxyParameters);
+    what.id += "WithPath";
+    return WriteConnect(path + "/{path}", what, methods, kProxyParameters);
+  }
+  if (IsPodStream(handler)) {
+    return WriteConnect(path, what, {"get", "post"},
+                        handler == kPortForward
+                            ? Parameters(kPortForwardParameters)
+                            : Parameters(kExecParameters).subspan(handler == kAttach ? 1 : 0));
+  }
+  if (handler == kLog) what.definition.clear();
+  WriteVerb(path, subresource.verbs, kCreateVerb, what);
+  for (const DocumentedVerb& verb : kItemVerbs) WriteVerb(path, subresource.verbs, verb, what);
+  if (handler == kLog) AddParameters(PathItem(path), kLogParameters);
+}
+
+void PathWriter::Write() {
   const std::string base = "/" + GroupVersionPath(resource_) + "/";
   const std::string collection =
       base + (resource_.namespaced ? "namespaces/{namespace}/" : "") + resource_.plural;
-  WriteCollection(collection);
-  if (resource_.namespaced) WriteAllNamespaces(base + resource_.plural);
-  WriteItem(collection + "/{name}");
-  for (const Subresource& subresource : resource_.subresources) {
-    WriteSubresource(collection + "/{name}/" + subresource.name, subresource);
+  for (const DocumentedVerb& verb : {kListVerb, kCreateVerb, kDeleteCollectionVerb})
+    WriteVerb(collection, resource_.verbs, verb, own_);
+  if (resource_.namespaced) {
+    Exchanged all = own_;
+    all.id = resource_.kind + "ForAllNamespaces";
+    WriteVerb(base + resource_.plural, resource_.verbs, kListVerb, std::move(all));
   }
+  for (const DocumentedVerb& verb : kItemVerbs)
+    WriteVerb(collection + "/{name}", resource_.verbs, verb, own_);
+  for (const Subresource& subresource : resource_.subresources)
+    WriteSubresource(collection + "/{name}/" + subresource.name, subresource);
 }
 
 }  // namespace
@@ -322,7 +342,7 @@ std::string GroupVersionPath(const Resource& resource) {
 
 void AddResourcePaths(const Resource& resource, const Schema& schema, Dialect dialect,
                       Json& paths) {
-  Writer(resource, schema, dialect, paths).Write();
+  PathWriter(resource, schema, dialect, paths).Write();
 }
 
 }  // namespace pintle::server::kube

@@ -162,7 +162,8 @@ std::string EncodeOperation(const Json& operation) {
 
 std::string EncodePathItem(const Json& path) {
   static constexpr std::pair<const char*, uint32_t> kMethods[] = {
-      {"get", 2}, {"put", 3}, {"post", 4}, {"delete", 5}, {"patch", 8}};
+      {"get", 2},     {"put", 3},  {"post", 4}, {"delete", 5},
+      {"options", 6}, {"head", 7}, {"patch", 8}};
   std::string out;
   for (const auto& [method, field] : kMethods) {
     if (const auto it = path.find(method); it != path.end()) {

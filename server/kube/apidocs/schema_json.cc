@@ -14,6 +14,8 @@ constexpr std::string_view kIntOrStringDefinition =
 constexpr std::string_view kTimeDefinition = "io.k8s.apimachinery.pkg.apis.meta.v1.Time";
 constexpr std::string_view kMicroTimeDefinition = "io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime";
 constexpr std::string_view kRawExtension = "io.k8s.apimachinery.pkg.runtime.RawExtension";
+constexpr std::string_view kAnyJsonDefinition =
+    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSON";
 constexpr std::string_view kFieldsV1 = "io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1";
 
 Json Typed(const char* type, const char* format = nullptr) {
@@ -36,6 +38,8 @@ std::string_view ReferenceOf(const Field& field) {
     case FieldKind::kMicroTime:
       return kMicroTimeDefinition;
     case FieldKind::kRaw:
+      if (field.name == "default" || field.name == "enum" || field.name == "example")
+        return kAnyJsonDefinition;
       return field.name == "fieldsV1" ? kFieldsV1 : kRawExtension;
     default:
       return {};
@@ -61,30 +65,16 @@ Json ElementSchema(const Field& field, Dialect dialect) {
   }
 }
 
-void PublishValueRules(const FieldRules& rules, Json& schema) {
-  if (!rules.one_of.empty()) schema["enum"] = rules.one_of;
-  if (!rules.one_of.empty() && rules.or_empty) schema["enum"].push_back("");
-  if (rules.min) schema["minimum"] = rules.min->value;
-  if (rules.max) schema["maximum"] = rules.max->value;
-}
-
-// In OpenAPI 3 only: upstream's version 2 has no defaults or enums, and old clients validate by it.
-void PublishRules(const Field& field, Json& schema) {
-  if (field.default_value.is_primitive() && !field.default_value.is_null())
-    schema["default"] = field.default_value;
-  if (field.rules == nullptr) return;
-  const FieldRules& rules = *field.rules;
-  const bool is_list = field.shape == FieldShape::kList;
-  const bool is_string = field.shape == FieldShape::kSingle && field.kind == FieldKind::kString;
-  PublishValueRules(rules, is_list ? schema["items"] : schema);
-  if (rules.nonempty && (is_list || is_string)) schema[is_list ? "minItems" : "minLength"] = 1;
-  if (rules.max_size) schema[is_list ? "maxItems" : "maxLength"] = *rules.max_size;
-  if (!rules.format.empty()) schema["x-pintle-format"] = rules.format;
-  if (rules.immutable) schema["x-pintle-immutable"] = true;
+// Of the rules, only upstream's enums are published. The others have exceptions that JSON Schema
+// cannot express, such as a zero that gets the default, so validators would reject valid objects.
+void PublishEnum(const FieldRules& rules, Json& schema) {
+  schema["enum"] = rules.enum_values.empty() ? rules.one_of : rules.enum_values;
+  if (rules.enum_values.empty() && rules.or_empty) schema["enum"].push_back("");
 }
 
 Json FieldSchema(const Field& field, Dialect dialect) {
   Json schema = ElementSchema(field, dialect);
+  if (field.rules != nullptr && field.rules->is_enum) PublishEnum(*field.rules, schema);
   if (field.shape == FieldShape::kList) {
     schema = {{"type", "array"}, {"items", std::move(schema)}};
   } else if (field.shape == FieldShape::kMap) {
@@ -93,7 +83,9 @@ Json FieldSchema(const Field& field, Dialect dialect) {
     // OpenAPI 3 allows nothing beside a reference; the description needs the detour.
     schema = {{"allOf", Json::array({std::move(schema)})}};
   }
-  if (dialect == Dialect::kOpenApi3) PublishRules(field, schema);
+  if (dialect == Dialect::kOpenApi3 && field.default_value.is_primitive() &&
+      !field.default_value.is_null())
+    schema["default"] = field.default_value;
   if (!field.description.empty()) schema["description"] = field.description;
   if (!field.patch_strategy.empty()) schema["x-kubernetes-patch-strategy"] = field.patch_strategy;
   if (!field.merge_key.empty()) schema["x-kubernetes-patch-merge-key"] = field.merge_key;
@@ -126,6 +118,10 @@ Json SchemaReference(std::string_view definition, Dialect dialect) {
   return {{"$ref", std::move(target)}};
 }
 
+std::string ListDefinitionOf(const Resource& resource) {
+  return resource.definition.substr(0, resource.definition.rfind('.') + 1) + resource.ListKind();
+}
+
 Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json& group_versions) {
   if (definition.either) return {{"description", definition.description}};
   Json schema = {{"type", "object"}};
@@ -133,7 +129,9 @@ Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json&
   Json required = Json::array();
   for (const Field& field : definition.fields) {
     schema["properties"][field.name] = FieldSchema(field, dialect);
-    if (field.required) required.push_back(field.name);
+    if (field.rules == nullptr ? field.required
+                               : field.rules->published_as_required.value_or(field.required))
+      required.push_back(field.name);
   }
   if (!required.empty()) schema["required"] = std::move(required);
   if (!definition.map_type.empty()) schema["x-kubernetes-map-type"] = definition.map_type;
@@ -143,24 +141,31 @@ Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json&
   return schema;
 }
 
-Json ScalarSchemas() {
+Json ScalarSchemas(Dialect dialect) {
+  // Swagger 2.0 has no oneOf. Its clients know these two types by their name or format.
+  const auto either = [dialect](const char* one, const char* other) {
+    if (dialect == Dialect::kSwagger2) return Typed("string");
+    return Json{{"oneOf", Json::array({Typed(one), Typed(other)})}};
+  };
+  Json int_or_string = either("integer", "string");
+  int_or_string["format"] = "int-or-string";
   Json schemas;
   const auto add = [&schemas](std::string_view name, Json schema, const char* description) {
     schema["description"] = description;
     schemas[std::string(name)] = std::move(schema);
   };
-  add(kQuantity, Typed("string"),
+  add(kQuantity, either("string", "number"),
       "A number with a unit, exact to a billionth: 500m, 2, 1.5Gi, 1e3. Suffixes: n u m k M G T P "
       "E, Ki Mi Gi Ti Pi "
       "Ei, and decimal exponents.");
-  add(kIntOrStringDefinition, Typed("string", "int-or-string"),
+  add(kIntOrStringDefinition, std::move(int_or_string),
       "An integer, or a string such as 25% or a port name.");
   add(kTimeDefinition, Typed("string", "date-time"),
       "An RFC 3339 timestamp with second precision.");
   add(kMicroTimeDefinition, Typed("string", "date-time"),
       "An RFC 3339 timestamp with microsecond precision.");
-  // Without a type: a default or an enum's value in a custom resource's schema may be anything.
-  add(kRawExtension, Json::object(), "Arbitrary JSON, preserved as is.");
+  add(kAnyJsonDefinition, Json::object(), "Any JSON value.");
+  add(kRawExtension, Typed("object"), "An arbitrary object, preserved as is.");
   add(kFieldsV1, Typed("object"), "A set of fields, as a tree of their names.");
   add(kPatchDefinition, Typed("object"),
       "A patch, in the format given by the Content-Type header.");

@@ -19,6 +19,9 @@ inline constexpr std::string_view kPatchDefinition = "io.k8s.apimachinery.pkg.ap
 // {"$ref":"#/definitions/<name>"}, or components/schemas in OpenAPI 3.
 Json SchemaReference(std::string_view definition, Dialect dialect);
 
+// The name of the definition of the resource's lists.
+std::string ListDefinitionOf(const Resource& resource);
+
 // `group_versions` are those served, as [{group,version}…]: DeleteOptions and WatchEvent belong to
 // all of them.
 Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json& group_versions);
@@ -29,8 +32,8 @@ inline constexpr std::string_view kListMeta = "io.k8s.apimachinery.pkg.apis.meta
 // Adds the schemas of a custom resource and of its lists, by their names.
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas);
 
-// Times, quantities and the like, which are strings with a name of their own: name → schema.
-Json ScalarSchemas();
+// Times, quantities and the like, which are scalars with a name of their own: name → schema.
+Json ScalarSchemas(Dialect dialect);
 
 // Adds to `names` what the definition refers to, itself included.
 void CollectReferences(const Definition& definition, std::set<std::string>& names);

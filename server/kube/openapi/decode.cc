@@ -109,6 +109,7 @@ class Decoder {
   static std::string PathOf(const Step* step, bool only_fields);
 
   StrictProblems* problems_;
+  bool is_strict_ = true;  // unknown fields are reported
   const Step* step_ = nullptr;
 };
 
@@ -122,7 +123,8 @@ std::string Decoder::PathOf(const Step* step, bool only_fields) {
 }
 
 void Decoder::Unknown(const std::string& name) {
-  if (problems_ == nullptr || problems_->messages.size() >= kMaxStrictProblems) return;
+  if (!is_strict_ || problems_ == nullptr || problems_->messages.size() >= kMaxStrictProblems)
+    return;
   const Step step(step_, Step::Kind::kField, name);
   if (problems_->path.empty()) problems_->path = PathOf(step_, false);
   problems_->messages.push_back("unknown field \"" + PathOf(step_, false) + "\"");
@@ -136,6 +138,13 @@ absl::Status Decoder::Mismatch(const Definition& owner, const Field&, const Json
                                     PathOf(step_, true) + " of type " + wanted);
 }
 
+// Where a schema or a list of them belongs, upstream ignores a scalar or an empty list.
+bool IsNeither(const Field& field, const Json& value) {
+  return field.definition != nullptr && field.definition->either &&
+         field.shape == FieldShape::kSingle && field.definition->FindField("array") != nullptr &&
+         (value.is_primitive() || (value.is_array() && value.empty()));
+}
+
 absl::Status Decoder::Object(const Definition& definition, Json& object) {
   auto& members = object.get_ref<Json::object_t&>();
   if (const auto frozen = members.frozen(); frozen && Leaves(definition, *frozen))
@@ -144,7 +153,7 @@ absl::Status Decoder::Object(const Definition& definition, Json& object) {
     auto& [name, value] = *it;
     const Field* field = definition.FindField(name);
     if (field == nullptr) Unknown(name);
-    if (field == nullptr || value.is_null()) {
+    if (field == nullptr || value.is_null() || IsNeither(*field, value)) {
       it = members.erase(it);
       continue;
     }
@@ -212,7 +221,11 @@ absl::Status Decoder::Element(const Definition& owner, const Field& field, Json&
                                                      : value.is_array() ? "array"
                                                                         : "boolean");
     if (which == nullptr) return Mismatch(owner, field, value, GoElement(field));
-    return Member(owner, *which, value);
+    // Upstream's types parse these values on their own, and never strictly.
+    const bool was_strict = std::exchange(is_strict_, false);
+    const absl::Status status = Member(owner, *which, value);
+    is_strict_ = was_strict;
+    return status;
   }
   if (field.kind == FieldKind::kObject) {
     if (!value.is_object()) return Mismatch(owner, field, value, GoElement(field));

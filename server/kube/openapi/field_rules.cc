@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 
@@ -59,12 +60,9 @@ bool* FindRuleFlag(std::string_view name, FieldRules& rules) {
   return name == "unchecked" ? &rules.unchecked : nullptr;
 }
 
-}  // namespace
-
-absl::StatusOr<size_t> ParseFieldRule(std::span<const std::string> words, FieldRules& rules) {
-  const std::pair<std::string, std::string> rule =
-      absl::StrSplit(words[0], absl::MaxSplits('=', 1));
-  const auto& [name, value] = rule;
+absl::StatusOr<size_t> ParseEnforcedRule(std::span<const std::string> words,
+                                         const std::string& name, const std::string& value,
+                                         FieldRules& rules) {
   const bool has_detail = words.size() > 1 && words[1].starts_with('"');
   const std::string detail = has_detail ? words[1].substr(1, words[1].size() - 2) : "";
   PINTLE_ASSIGN_OR_RETURN(const bool known, ParseRuleWithDetail(name, value, detail, rules));
@@ -83,6 +81,27 @@ absl::StatusOr<size_t> ParseFieldRule(std::span<const std::string> words, FieldR
     return 0;
   }
   return 1;
+}
+
+}  // namespace
+
+absl::StatusOr<size_t> ParseFieldRule(std::span<const std::string> words, FieldRules& rules) {
+  const std::pair<std::string, std::string> rule =
+      absl::StrSplit(words[0], absl::MaxSplits('=', 1));
+  const auto& [name, value] = rule;
+  if (name == "enum") {
+    rules.is_enum = true;
+    if (!value.empty())
+      rules.enum_values = absl::StrSplit(absl::StrReplaceAll(value, {{"_", " "}}), ',');
+    return 1;
+  }
+  if (name == "required" && (value == "yes" || value == "no")) {
+    rules.published_as_required = value == "yes";
+    return 1;
+  }
+  PINTLE_ASSIGN_OR_RETURN(const size_t taken, ParseEnforcedRule(words, name, value, rules));
+  if (taken > 0) rules.is_enforced = true;
+  return taken;
 }
 
 }  // namespace pintle::server::kube

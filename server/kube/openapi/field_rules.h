@@ -1,5 +1,5 @@
 // FieldRules: what a line of a .schema file says about the values of its field. The rules are
-// enforced by resources/rule_walker.h and published by apidocs/schema_json.h.
+// enforced by resources/rule_walker.h.
 //
 // Attributes. A quoted text after a rule replaces the detail of its error.
 //   nonempty          absent, "", 0 and an empty list or map are a "Required value"
@@ -16,6 +16,10 @@
 //   warn=<name>       a check of resources/warnings.h, for the value or each item of a list
 //   nowarn            the warnings of the field's type do not apply here
 // oneof, min, max and format apply to each item of a list or value of a map.
+//
+// These only say what OpenAPI publishes (apidocs/schema_json.h), which is what upstream does:
+//   enum[=A,B]        the values of oneof, or these, in which '_' stands for a space
+//   required=yes|no   where that differs from '!'
 #pragma once
 
 #include <cstddef>
@@ -49,6 +53,11 @@ struct FieldRules {
   bool unchecked = false;
   std::string warning, warning_check;
   bool no_warnings = false;
+
+  bool is_enforced = false;  // false: it has only what follows
+  bool is_enum = false;
+  std::vector<std::string> enum_values;  // empty: those of one_of
+  std::optional<bool> published_as_required;
 };
 
 // Adds the rule that `words` start with. Returns how many words it took: 0 if it is no rule.

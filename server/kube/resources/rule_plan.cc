@@ -94,14 +94,16 @@ RulePlan::Check CheckOf(const Field& field) {
   return check;
 }
 
+bool HasChecks(const Field& field) { return field.rules != nullptr && field.rules->is_enforced; }
+
 void PlanChecks(RulePlans& plans) {
   const DefinitionSet with_rules = TypesWithField([](const Field& field, const auto& types) {
-    return field.rules != nullptr || LeadsTo(field, types);
+    return HasChecks(field) || LeadsTo(field, types);
   });
   for (auto& [type, plan] : plans) {
     for (const Field& field : type->fields) {
       const bool leads_on = LeadsTo(field, with_rules);
-      if (field.rules == nullptr && !leads_on) continue;
+      if (!HasChecks(field) && !leads_on) continue;
       RulePlan::Check& check = plan.checks.emplace_back(CheckOf(field));
       if (leads_on && !check.rules->unchecked) check.below = &plans.at(field.definition);
     }

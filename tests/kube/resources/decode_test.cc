@@ -118,6 +118,18 @@ TEST(DecodeObject, CutsOutAndReportsUnknownFields) {
     "spec": {"containers": [{"name": "c"}, {"name": "d"}]}})"));
 }
 
+TEST(DecodeObject, DropsUnknownKeywordsBelowItemsWithoutAReport) {
+  Json schema = Json::parse(R"({"items":{"properties":{"a":{"readOnly":true,"items":true}}},
+      "additionalProperties":{"type":"string","deprecated":true},"writeOnly":true})");
+  const Definition& type = *BuiltInSchema().Find(
+      "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps");
+  StrictProblems problems;
+  ASSERT_TRUE(DecodeObject(type, schema, &problems).ok());
+  EXPECT_EQ(schema, Json::parse(R"({"items":{"properties":{"a":{}}},
+      "additionalProperties":{"type":"string"}})"));
+  EXPECT_EQ(problems.messages, std::vector<std::string>{R"(unknown field "writeOnly")"});
+}
+
 TEST(ParseJsonBody, ReportsDuplicatesWithTheirPath) {
   StrictProblems problems;
   const auto json = ParseJsonBody(

@@ -62,9 +62,9 @@ TEST(OpenApiV2, TellsHowEachKindIsPatched) {
     const std::string base = (row.group.empty() ? "/api/" : "/apis/") + row.group_version() + "/";
     const std::string path =
         base + (row.namespaced ? "namespaces/{namespace}/" : "") + row.plural + "/{name}";
-    ASSERT_TRUE(document["paths"].contains(path)) << path;
     if (row.make_all != nullptr || row.is_review || row.kind == "Binding")
       continue;  // nothing is stored that could be patched
+    ASSERT_TRUE(document["paths"].contains(path)) << path;
     const Json& patch = document["paths"][path]["patch"];
     const Json kind = {{"group", row.group}, {"version", row.version}, {"kind", row.kind}};
     EXPECT_EQ(patch["x-kubernetes-group-version-kind"], kind);
@@ -208,6 +208,17 @@ TEST(OpenApiV3, DeclaresFieldValidation) {
   const Json document = Json::parse(Documents().V3("apis/apps/v1")->bytes);
   const Json& path = document["paths"]["/apis/apps/v1/namespaces/{namespace}/deployments/{name}"];
   EXPECT_TRUE(HasQueryParameter(path["patch"], "fieldValidation"));
+}
+
+TEST(OpenApiV3, AllowsNumbersAsPortsAndQuantities) {
+  const Json schemas = Json::parse(Documents().V3("api/v1")->bytes)["components"]["schemas"];
+  for (const auto& [name, types] :
+       {std::pair("util.intstr.IntOrString", R"([{"type":"integer"},{"type":"string"}])"),
+        std::pair("api.resource.Quantity", R"([{"type":"string"},{"type":"number"}])")}) {
+    const Json& schema = schemas[std::string("io.k8s.apimachinery.pkg.") + name];
+    EXPECT_EQ(schema["oneOf"], Json::parse(types));
+    EXPECT_FALSE(schema.contains("type"));
+  }
 }
 
 TEST(OpenApiDocuments, HashesTellBodiesApart) {

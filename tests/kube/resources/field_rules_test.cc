@@ -130,16 +130,19 @@ TEST(FieldRules, AHashCollisionGivesADeploymentItsDefaults) {
   EXPECT_EQ(object["spec"], Arrive("Deployment", old.dump())["spec"]);
 }
 
-TEST(FieldRules, ArePublishedInOpenApi3) {
-  const Definition& port = *BuiltInSchema().Find("io.k8s.api.core.v1.ContainerPort");
-  const Json fields = DefinitionSchema(port, Dialect::kOpenApi3, Json::array())["properties"];
-  EXPECT_EQ(fields["protocol"]["enum"], Json::array({"SCTP", "TCP", "UDP"}));
-  EXPECT_EQ(fields["protocol"]["default"], "TCP");
-  EXPECT_EQ(fields["containerPort"]["maximum"], 65535);
-  EXPECT_EQ(fields["name"]["x-pintle-format"], "port-name");
-  EXPECT_FALSE(
-      DefinitionSchema(port, Dialect::kSwagger2, Json::array())["properties"]["protocol"].contains(
-          "enum"));
+TEST(FieldRules, ArePublishedOnlyAsFarAsUpstreamsAre) {
+  const auto published = [](const std::string& name) {
+    return DefinitionSchema(*BuiltInSchema().Find("io.k8s.api." + name), Dialect::kOpenApi3,
+                            Json::array());
+  };
+  const Json port = published("core.v1.ContainerPort")["properties"];
+  EXPECT_EQ(port["protocol"]["enum"], Json::array({"SCTP", "TCP", "UDP"}));
+  EXPECT_EQ(port["protocol"]["default"], "TCP");
+  EXPECT_FALSE(port["containerPort"].contains("maximum"));
+  EXPECT_FALSE(published("rbac.v1.Subject")["properties"]["kind"].contains("enum"));
+  EXPECT_EQ(published("core.v1.NamespaceStatus")["properties"]["phase"]["enum"],
+            Json::array({"Active", "Terminating"}));
+  EXPECT_FALSE(published("networking.v1.NetworkPolicySpec").contains("required"));
 }
 
 TEST(StatusRules, OfJobs) {
