@@ -195,7 +195,6 @@ absl::Status SetKubeOptions(const Config& config, kube::KubeOptions& options) {
   options.kubelet = KubeletOptionsOf(config.api);
   options.runtime_config = config.api.runtime_config;
   options.request_timeout = config.api.request_timeout;
-  options.flow.meters_cpu = true;
   options.flow.uses_priorities = config.api.enable_priority_and_fairness;
   options.flow.seats = std::min<int64_t>(
       config.api.max_requests_inflight + config.api.max_mutating_requests_inflight, INT32_MAX);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/kube/authentication/authenticator.h"
 #include "server/kube/kube_face.h"
 #include "server/kube/resources/resource.h"
 #include "server/kube/storage/store_txn.h"
@@ -52,7 +53,9 @@ class Exchange final : public net::HttpExchange {
   }
   size_t unsent_bytes() const override { return unsent_; }
   void OnDrain(absl::AnyInvocable<void()> callback) override { on_drain_ = std::move(callback); }
-  void OnClose(absl::AnyInvocable<void()> callback) override { on_close_ = std::move(callback); }
+  void OnClose(absl::AnyInvocable<void()> callback) override {
+    on_close_.push_back(std::move(callback));
+  }
   void OnShutdown(absl::AnyInvocable<void()> callback) override { shut_down = std::move(callback); }
   net::Executor& executor() override { return executor_; }
   bool HasRoom(size_t answer_bytes) const override { return room.Has(answer_bytes); }
@@ -65,7 +68,7 @@ class Exchange final : public net::HttpExchange {
     if (on_drain_) on_drain_();
   }
   void Close() {
-    if (auto callback = std::exchange(on_close_, nullptr)) callback();
+    for (auto& callback : std::exchange(on_close_, {})) callback();
   }
 
   int status() const { return status_; }
@@ -98,7 +101,7 @@ class Exchange final : public net::HttpExchange {
   size_t unsent_ = 0;
   bool finished_ = false;
   absl::AnyInvocable<void()> on_drain_;
-  absl::AnyInvocable<void()> on_close_;
+  std::vector<absl::AnyInvocable<void()>> on_close_;
 };
 
 class Lines final : public AuditSink {
@@ -122,8 +125,9 @@ class FaceTest : public ::testing::Test {
     executor_.Run();
   }
 
-  void Start(KubeOptions options) {
-    auto face = KubeFace::Create(member_, std::move(options));
+  void Start(KubeOptions options, std::unique_ptr<Authenticator> authenticator = nullptr) {
+    options.flow.meters_cpu = false;  // real CPU time would decide what waits for the fake clock
+    auto face = KubeFace::Create(member_, std::move(options), std::move(authenticator));
     ASSERT_TRUE(face.ok()) << face.status();
     face_ = *std::move(face);
   }

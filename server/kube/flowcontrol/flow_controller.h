@@ -21,7 +21,7 @@ class FlowController {
     int64_t seats = 600;          // 0: no limit
     net::Account::Limits limits{};
     bool knows_users = false;  // false: everybody is an administrator
-    bool meters_cpu = false;   // true: heavy users queue last
+    bool meters_cpu = true;    // heavy users queue last
   };
 
   // `store` outlives this.

@@ -68,8 +68,8 @@ struct KubeOptions {
   std::vector<AuthorizerOptions> authorizers = {{AuthorizerOptions::Type::kNode},
                                                 {AuthorizerOptions::Type::kRbac}};
   bool has_own_roles = true;  // pintle:*, for the embedded controllers and the keyring
-  std::vector<std::string> runtime_config{};  // runtime_config.h
-  absl::Duration request_timeout{};           // 0: none
+  std::vector<std::string> runtime_config{};          // runtime_config.h
+  absl::Duration request_timeout = absl::Minutes(1);  // 0: none
   FlowController::Options flow{};
   size_t message_cache_bytes = size_t{112} << 20;
   size_t index_bytes = size_t{512} << 20;

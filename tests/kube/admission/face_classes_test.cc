@@ -121,6 +121,8 @@ TEST_F(ClassesTest, ClaimsAndIngressesGetTheNewestDefault) {
 }
 
 TEST_F(ClassesTest, NewObjectsAreMarkedWhereControllersTakeTheMarksOff) {
+  const Json by_default = Must(201, "POST", "/api/v1/nodes", {{"metadata", {{"name", "plain"}}}});
+  EXPECT_FALSE(by_default["spec"].contains("taints"));
   KubeOptions options;
   options.enabled_admission_plugins = {"StorageObjectInUseProtection", "TaintNodesByCondition"};
   Start(std::move(options));

@@ -40,10 +40,7 @@ class RbacTest : public FaceTest {
     options.now = options.monotonic_now = [this] { return now_; };
     options.authorization = Authorization::kRbac;
     Choose(options);
-    auto face =
-        KubeFace::Create(member_, std::move(options), std::make_unique<ToldAuthenticator>());
-    ASSERT_TRUE(face.ok()) << face.status();
-    face_ = *std::move(face);
+    Start(std::move(options), std::make_unique<ToldAuthenticator>());
   }
 
   // Further options of a test.

@@ -2,6 +2,7 @@
 #include "object/text.h"
 #include "server/admin/page.h"
 #include "server/kube/metrics/metric_family.h"
+#include "server/kube/metrics/recent_peak.h"
 #include "tests/kube/harness.h"
 
 namespace pintle::server::kube::testing {
@@ -34,7 +35,6 @@ TEST_F(FaceTest, MetricsCountRequestsWatchesAndObjects) {
            MapRequests(201, "All", "resource", "POST"), MapRequests(201, "", "resource", "POST"),
            MapRequests(409, "", "resource", "POST"), MapRequests(200, "", "resource", "APPLY"),
            MapRequests(200, "", "cluster", "LIST"), open_watches + "1\n",
-           R"(apiserver_current_inflight_requests{request_kind="mutating"} 0)",
            R"(apiserver_storage_objects{resource="namespaces"} 4)",
            R"(apiserver_watch_events_total{group="",resource="configmaps",version="v1"} 1)",
            R"(admission_duration_seconds_count{operation="CREATE",rejected="true",type="admit"} 1)",
@@ -46,6 +46,50 @@ TEST_F(FaceTest, MetricsCountRequestsWatchesAndObjects) {
   page = Do("GET", "/metrics")->body();
   EXPECT_THAT(page, HasSubstr(open_watches + "0\n"));
   EXPECT_THAT(page, HasSubstr(MapRequests(200, "", "namespace", "WATCH")));
+}
+
+TEST_F(FaceTest, MetricsCountTheAdmissionOfARepeatedAttemptOnce) {
+  const Json created = Must(201, "POST", kMaps, ConfigMap("a"));
+  Must(200, "PUT", StrCat(kMaps, "/a"), created);  // changes nothing, which takes a second attempt
+  EXPECT_THAT(Do("GET", "/metrics")->body(),
+              HasSubstr(R"(step_admission_duration_seconds_count{operation="UPDATE",)"
+                        R"(rejected="false",type="validate"} 1)"
+                        "\n"));
+}
+
+TEST_F(FaceTest, MetricsCountWhatKubeApiServerLeavesOutByItsCodeAlone) {
+  Must(404, "GET", "/api/v1/unknown");
+  Must(404, "GET", "/unknown");
+  Must(405, "PUT", kMaps, ConfigMap("a"));
+  Must(200, "GET", "/version");
+  const std::string page = Do("GET", "/metrics")->body();
+  for (const char* series : {R"({code="404"} 2)", R"({code="405"} 1)", R"({code="200"} 1)"})
+    EXPECT_THAT(page, HasSubstr(StrCat("pintle_api_other_requests_total", series, "\n")));
+  EXPECT_THAT(page, Not(HasSubstr("apiserver_request_total{")));
+}
+
+TEST_F(FaceTest, MetricsNameTheReleaseThatRemovedAVersion) {
+  KubeOptions options;
+  options.runtime_config = {"batch/v1beta1=true"};
+  Start(std::move(options));
+  Must(200, "GET", "/apis/batch/v1beta1/cronjobs");
+  EXPECT_THAT(Do("GET", "/metrics")->body(),
+              HasSubstr(R"(deprecated_apis{group="batch",removed_release="1.25",)"));
+}
+
+TEST(RecentPeak, IsTheMaximumOfThisSecondAndTheLast) {
+  const auto at = [](int milliseconds) {
+    return RecentPeak::Time(std::chrono::milliseconds(milliseconds));
+  };
+  RecentPeak requests;
+  requests.Add(5, at(10'100));
+  requests.Add(-4, at(10'200));
+  EXPECT_EQ(requests.Peak(at(10'300)), 5);
+  EXPECT_EQ(requests.Peak(at(11'900)), 5);
+  EXPECT_EQ(requests.Peak(at(12'000)), 1);
+  requests.Add(-1, at(20'000));
+  EXPECT_EQ(requests.Peak(at(20'500)), 1);
+  EXPECT_EQ(requests.Peak(at(22'000)), 0);
 }
 
 TEST(MetricFamily, HasABoundedNumberOfSeries) {
