@@ -24,6 +24,8 @@ pintle_process_test(sim_seeds_from_1 LABELS short NEEDS pintle-sim COMMAND pintl
 foreach(from 101 201 301)
   pintle_process_test(sim_seeds_from_${from} LABELS sim NEEDS pintle-sim COMMAND pintle-sim --seeds 100 --from ${from})
 endforeach()
+# These seeds keep production's sizes and intervals (settings.h).
+pintle_process_test(sim_default_options LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --seeds 12 --from 500)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 # The same seed in two processes.
 pintle_process_test(sim_same_seed_same_hash LABELS short NEEDS pintle-sim
