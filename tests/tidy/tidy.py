@@ -9,6 +9,7 @@ import os
 import subprocess
 import sys
 
+import option_rules
 import rules
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -44,6 +45,8 @@ def main():
         return 2
     paths = tracked()
     complaints = format_complaints(paths, fix="--fix" in sys.argv)
+    table = read(option_rules.TABLE)
+    flags = option_rules.member_flags(map(read, filter(option_rules.FLAG_TABLES.match, paths)))
     for path in paths:
         try:
             text = read(path)
@@ -51,6 +54,7 @@ def main():
             continue  # binary test data
         for rule in rules.RULES:
             complaints += rule(path, text)
+        complaints += option_rules.check_fixture_options(path, text, table, flags)
         complaints += rules.check_links(path, text, lambda p: os.path.exists(os.path.join(ROOT, p)))
     for module in MODULES:
         if not os.path.exists(os.path.join(ROOT, module, "README.md")):

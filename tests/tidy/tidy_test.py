@@ -5,6 +5,7 @@ import itertools
 import os
 import unittest
 
+import option_rules
 import rules
 
 
@@ -112,6 +113,19 @@ class RulesCanFail(unittest.TestCase):
         self.fails(rules.check_python, "tests/lib/x.py", "child.wait(5)")
         self.passes(rules.check_python, "tests/lib/x.py", "http.client.HTTPSConnection(host, timeout=DEADLINE)")
         self.passes(rules.check_python, "tests/e2e/api/test_x.py", "select.select([a], [], [], 0); ', '.join(names)")
+
+    def test_fixture_options(self):
+        flags = option_rules.member_flags(['      {"bcrypt-cost", "10",\n      DurationFlag("api-event-ttl", "1h",'])
+
+        def rule(path, text):
+            return option_rules.check_fixture_options(path, text, "| `--bcrypt-cost`, `wal` |", flags)
+        self.fails(rule, "tests/kube/harness.h", "options.event_ttl = absl::ZeroDuration();")
+        self.fails(rule, "tests/kv/store_fixture.h", "StoreOptions options_{.compaction_slice = 3};")
+        self.fails(rule, "tests/lib/cluster.py", 'extra = ("--api-event-ttl=1s",)')
+        self.fails(rule, "tests/lib/api_server.py", '["--api-flags-from=x", "--event-ttl=1s"]')
+        self.passes(rule, "tests/lib/cluster.py", '("--bcrypt-cost=4", "--json")')
+        self.passes(rule, "tests/sim/sim_member.cc", 'options.wal.sector_bytes = 512; options.data_dir = "d";')
+        self.passes(rule, "tests/e2e/api/test_events.py", '"--api-event-ttl=1s"')
 
     def test_links(self):
         self.assertTrue(rules.check_links("docs/a.md", "[x](../nowhere.md)", lambda p: False))
