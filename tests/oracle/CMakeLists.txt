@@ -12,6 +12,7 @@ pintle_process_test(oracle_store_1_20 LABELS kubernetes NEEDS pintle COMMAND ${h
 pintle_process_test(oracle_store_1_34 LABELS kubernetes NEEDS pintle COMMAND ${here}/stores)
 pintle_process_test(oracle_side_by_side LABELS kubernetes NEEDS pintle COMMAND ${here}/side_by_side)
 pintle_process_test(oracle_migration LABELS kubernetes NEEDS pintle COMMAND ${here}/migration)
+pintle_process_test(oracle_openapi LABELS kubernetes NEEDS pintle COMMAND ${here}/openapi)
 pintle_process_test(oracle_discovery LABELS kubernetes NEEDS pintle COMMAND ${here}/discovery)
 pintle_process_test(oracle_metrics LABELS oracle NEEDS pintle COMMAND ${here}/metrics)
 pintle_process_test(oracle_compression LABELS oracle NEEDS pintle COMMAND ${here}/compression)

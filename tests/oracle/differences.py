@@ -139,6 +139,61 @@ def reason_in_sweep(probe, difference):
                 reason_in_field(difference))
 
 
+# The same for a generated patch, given the stored object and the patch.
+KNOWN_IN_PATCHES = {
+    "Upstream panics on some malformed patches, which Pintle rejects, and on a test without a value, which means null.":
+        lambda stored, patch, difference: "upstream panicked" in difference.message and (both_reject(difference) or isinstance(
+            patch, list) and any(each["op"] == "test" and each.get("value") is None for each in patch)),
+    "metadata.generation: an empty list where there was none is no change. Upstream counts it in some kinds.":
+        lambda stored, patch, difference: (difference.path, difference.upstream, difference.pintle)
+        == (".metadata.generation", 2, 1) and re.search("WebhookConfiguration|NetworkPolicy", stored["kind"]),
+    "A template's ownerReferences are not validated, and Pintle does not print their empty strings.":
+        lambda stored, patch, difference: re.search(r"[tT]emplate.*\.ownerReferences|spec\.metadata\.ownerReferences",
+                                                    difference.path) and {difference.upstream, difference.pintle} <= {"", None, "EMPTY"},
+    "Upstream bug: $setElementOrder fails with 500 for an empty list that Go writes as null, such as a CSINode's drivers.":
+        lambda stored, patch, difference: statuses(difference)[0] == 500 and "received a %!s(<nil>)" in difference.message
+        and stored["kind"] == "CSINode" and stored["spec"]["drivers"] is None,
+    "If stored finalizers repeat, the order of upstream's result depends on the capacity of a Go slice.":
+        lambda stored, patch, difference: ".finalizers[" in difference.path and difference.upstream and difference.pintle
+        and re.search(r"'finalizers': \[[^\]]*('example.com/.')[^\]]*\1", str(stored)),
+    "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
+        lambda stored, patch, difference: stored["kind"] == "FlowSchema" and difference.path.startswith(".status.conditions"),
+    "Upstream rejects a duplicate node port with 500.":
+        lambda stored, patch, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
+}
+
+
+def reason_in_patch(kind, minor, stored, patch, difference):
+    return next((reason for reason, explains in KNOWN_IN_PATCHES.items() if explains(stored, patch, difference)),
+                reason_in_field(difference) or reason_in_release(kind, difference, minor))
+
+
+# The same for a dry run.
+KNOWN_IN_DRY_RUNS = {
+    "Each server issues tokens of its own.":
+        lambda kind, write, difference: write.subresource == "token" and re.search("token|audiences", difference.path),
+    "A review or a token request is not stored, and Pintle's response has no managedFields or creationTimestamp.":
+        lambda kind, write, difference: difference.aspect == "identity"
+        and (kind.endswith("Review") or write.subresource == "token"),
+    "Pintle's review repeats the spec, prints a false result, and lists each server's own rules in its own order.":
+        lambda kind, write, difference: difference.aspect == "stored" and (
+            kind == "SelfSubjectRulesReview" or (difference.path, difference.pintle) == (".status.authenticated", False)),
+    "Upstream bug: apply to the scale of a custom resource with several versions fails with 500.":
+        lambda kind, write, difference: kind in ("Widget", "Gadget")
+        and (write.subresource, write.verb, statuses(difference)[0]) == ("scale", "apply", 500),
+    "Pintle settles a CRD's status in the write itself, and upstream's controllers do so later.":
+        lambda kind, write, difference: kind == "CustomResourceDefinition" and ".status." in difference.path
+        and (difference.aspect == "real, dry" or write.verb != "create" or "observedGeneration" in difference.path),
+    "Upstream prints an empty continue token in a list of custom resources.":
+        lambda kind, write, difference: (difference.path, difference.upstream) == (".metadata.continue", ""),
+}
+
+
+def reason_in_dry_run(kind, write, difference, minor):
+    return next((reason for reason, explains in KNOWN_IN_DRY_RUNS.items() if explains(kind, write, difference)),
+                reason_in_field(difference) or reason_in_release(kind, difference, minor))
+
+
 # What a release after 1.34 changed: the release, the kinds, the field, the change, and a pattern for the difference as it is
 # printed. A row applies only to an older kube-apiserver.
 # A second pattern narrows it to the replayed requests that match.

@@ -68,6 +68,11 @@ def signing_request(directory):
     return encoded(pki.certificate_request("/CN=somebody", os.path.join(directory, "csr.key")))
 
 
+def ca_certificate(directory):
+    return pki.openssl("req", "-x509", "-subj", "/CN=ca", "-newkey", "ed25519", "-nodes", "-addext", "basicConstraints=CA:TRUE",
+                       "-keyout", os.path.join(directory, "bundle.key")).decode()
+
+
 def etcd_call(url, method, **fields):
     return Gateway(url).must("kv/" + method, {name: encoded(value) for name, value in fields.items()})
 
