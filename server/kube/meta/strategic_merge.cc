@@ -5,6 +5,7 @@
 // with. Elsewhere they stay in the result, and decoding reports them as unknown fields.
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <span>
 #include <string>
 #include <utility>
@@ -29,6 +30,8 @@ constexpr std::string_view kDeleteFromPrimitiveList = "$deleteFromPrimitiveList"
 constexpr size_t kMaxMergedBytes = size_t{8} << 20;
 // Up to this size, Go's stable sort is an insertion sort.
 constexpr size_t kMaxUnorderedItems = 20;
+// An error leaves out the items of a list or map that begin beyond this.
+constexpr size_t kMaxPrintedBytes = 4096;
 
 // Upstream has no reason and no better code than 500 for most patches that do not fit.
 StatusError Unfit(std::string message) {
@@ -37,14 +40,29 @@ StatusError Unfit(std::string message) {
   return error;
 }
 
+void AppendAsGoPrints(const Json& value, std::string& out) {
+  if (value.is_primitive()) {
+    out += value.is_string() ? value.get<std::string>() : value.is_null() ? "<nil>" : Dump(value);
+    return;
+  }
+  out += value.is_object() ? "map[" : "[";
+  for (auto it = value.begin(); it != value.end(); ++it) {
+    if (it != value.begin()) out += ' ';
+    if (out.size() > kMaxPrintedBytes) {
+      out += "...";
+      break;
+    }
+    if (value.is_object()) StrAppend(&out, it.key(), ":");
+    AppendAsGoPrints(*it, out);
+  }
+  out += ']';
+}
+
 // As Go's %v prints it.
 std::string PrintedByGo(const Json& value) {
-  if (value.is_string()) return value.get<std::string>();
-  if (value.is_primitive()) return value.is_null() ? "<nil>" : Dump(value);
-  std::vector<std::string> parts;
-  for (const auto& [name, each] : value.items())
-    parts.push_back((value.is_object() ? name + ":" : "") + PrintedByGo(each));
-  return StrCat(value.is_object() ? "map[" : "[", Join(parts, " "), "]");
+  std::string out;
+  AppendAsGoPrints(value, out);
+  return out;
 }
 
 StatusError Unexpected(std::string_view wanted, const Json& value) {
