@@ -101,7 +101,6 @@ class ReplicaNodeTest : public ::testing::Test {
     member.data_dir = absl::StrCat(folder_, "/", place);
     member.heartbeat_interval_ms = 50;
     member.election_timeout_ms = 500;
-    member.wal = {.first_segment_bytes = 1 << 16, .largest_segment_bytes = 1 << 20};
     options.host = host_;
     member.feature_level = feature_levels_[place];
     options.make_transport = [peers](net::EventLoop& loop) {
