@@ -27,6 +27,15 @@ bool HasService(const Methods& methods, std::string_view prefix) {
   return first != methods.end() && first->first.starts_with(prefix);
 }
 
+// Null: there is no such method.
+GrpcMethodStats* StatsOf(const GrpcRouter* router, const std::string& path) {
+  if (router == nullptr) return nullptr;
+  if (const auto unary = router->unary().find(path); unary != router->unary().end())
+    return unary->second.stats.get();
+  const auto stream = router->stream().find(path);
+  return stream == router->stream().end() ? nullptr : stream->second.stats.get();
+}
+
 }  // namespace
 
 absl::Status GrpcMethods::Unknown(std::string_view path) const {
@@ -56,6 +65,7 @@ void GrpcServerCall::Begin(bool over_limit) {
   unary_ = static_cast<const GrpcEntry<UnaryMethod>*>(request_->route);
   absl::Status status = unary_ != nullptr ? ReadTimeout() : ReadHead();
   if (status.ok() && over_limit) {
+    unserved_ = StatsOf(methods_.router, request_->path);
     status = absl::ResourceExhaustedError("too many concurrent calls on this connection");
   }
   if (status.ok() && unary_ == nullptr) status = FindMethod(request_->path);
@@ -109,7 +119,7 @@ void GrpcServerCall::OnDeadline() {
   const auto self = shared_from_this();
   if (stream_ == nullptr) return;
   if (ended_ || stream_->unsent_bytes() > 0) {
-    stats_.End(absl::StatusCode::kDeadlineExceeded);
+    EndStats(absl::StatusCode::kDeadlineExceeded);
     stream_->Reset(Http2Error::kCancel);  // the client does not read: a status would wait behind
                                           // the rest for ever
   } else {
@@ -147,7 +157,7 @@ void GrpcServerCall::Finish(const absl::Status& status) {
   assert(executor_.OnThread());
   if (ended_ || stream_ == nullptr) return;
   ended_ = true;
-  stats_.End(status.code());
+  EndStats(status.code());
   Http2Trailers trailers = StatusTrailers(status);
   if (stream_->head_sent()) return stream_->End(std::move(trailers));
   absl::InlinedVector<Http2Field, 4> fields(std::begin(kHead), std::end(kHead));
@@ -169,7 +179,7 @@ void GrpcServerCall::Reply(std::string&& message) {
     Queue(message.size() < kHttp2FrameBytes ? std::string(message) : std::move(message));
     stream_->End({{"grpc-status", "0"}});
   }
-  stats_.End(absl::StatusCode::kOk);
+  EndStats(absl::StatusCode::kOk);
 }
 
 void GrpcServerCall::ResumeRequests() {
@@ -229,11 +239,13 @@ void GrpcServerCall::OnMessage(std::string message) {
 void GrpcServerCall::CallUnaryWithRoom() {
   const auto call = [this] { CallUnary(std::exchange(unary_request_, {})); };
   if (HasRoom(0)) return call();
+  unserved_ = unary_->stats.get();
   OnRoom(0, call);
   StartDeadline();
 }
 
 void GrpcServerCall::CallUnary(std::string_view request) {
+  unserved_ = nullptr;
   stats_.Begin(*unary_->stats);
   stats_.Received(request.size());
   Invoke([&] { (*unary_)(request, SharedAs<GrpcServerCall>()); });
@@ -262,10 +274,16 @@ void GrpcServerCall::OnStreamClose() {
   Release();
 }
 
+// A call that overload has kept from its method is counted too, or no alert would see it fail.
+void GrpcServerCall::EndStats(absl::StatusCode code) {
+  if (unserved_ != nullptr) stats_.Begin(*std::exchange(unserved_, nullptr));
+  stats_.End(code);
+}
+
 // Lets go of the service's side: callbacks and handler hold this call, and would keep it for ever.
 void GrpcServerCall::Release() {
   ended_ = true;
-  stats_.End(absl::StatusCode::kCancelled);
+  EndStats(absl::StatusCode::kCancelled);
   RunAndDropCallbacks();
   handler_.reset();
   if (!undelivered_.empty()) std::string().swap(undelivered_);

@@ -78,6 +78,7 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   void StartDeadline();
   void Queue(std::string message);
   void SendHead();
+  void EndStats(absl::StatusCode code);
   void Release();
 
   std::shared_ptr<const PeerIdentity> peer_;
@@ -86,6 +87,7 @@ class GrpcServerCall final : public Http2Answer<GrpcCall> {
   GrpcDeframer deframer_;
   const GrpcEntry<UnaryMethod>* unary_ = nullptr;
   GrpcCallStats stats_{*this, trace()};
+  GrpcMethodStats* unserved_ = nullptr;  // of its method, while overload keeps it from that
   std::unique_ptr<GrpcStreamHandler> handler_;
   absl::Duration timeout_ = absl::InfiniteDuration();  // until the stream has been told
   std::string unary_request_;                          // before it is handed over

@@ -1,9 +1,9 @@
 // GrpcMethodStats: what has happened to the calls of one method; GrpcCallStats: one call's part in
 // it.
 //
-// Counted are calls that reached their method: not those that were refused by the transport. Any
-// thread; costs two readings of the clock per call and a few relaxed additions on the thread's own
-// cache line. Owner: the GrpcRouter.
+// Counted are calls that reached their method or were kept from it by overload; as in etcd, not
+// those whose head or message is malformed or too large. Any thread; costs two readings of the
+// clock per call and a few relaxed additions on the thread's own cache line. Owner: the GrpcRouter.
 #pragma once
 
 #include <array>

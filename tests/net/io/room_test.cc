@@ -37,7 +37,6 @@ class RoomTest : public ::testing::Test {
       stream->on_message = [call](std::string message) { call->Send(std::move(message)); };
       return stream;
     });
-    options_.max_concurrent_streams = UINT32_MAX;
   }
 
   // As its connection does; a stream that is open holds its call.
@@ -255,6 +254,9 @@ TEST_F(RoomTest, WhoWaitsIsToldWhenItsTimeIsOver) {
   for (int i = 0; i < 100; ++i) Read(60'000);
   EXPECT_EQ(calls_.size(), 100u);
   EXPECT_LT(handed_over, 20u);
+  const auto counted = router_.unary().at("/t.T/Big").stats->Read();
+  EXPECT_EQ(counted.started, 101u);
+  EXPECT_EQ(counted.handled[static_cast<size_t>(absl::StatusCode::kDeadlineExceeded)], 1u);
 }
 
 TEST_F(RoomTest, WorkThatWaitsEndsWithTheConnection) {
@@ -313,6 +315,8 @@ TEST_F(RoomTest, OpenStreamsAreBoundedByWhatTheyCost) {
     refused_at = i;
   }
   EXPECT_GT(refused_at, most * 9 / 10);
+  const auto counted = router_.stream().at("/t.T/Chat").stats->Read();
+  EXPECT_EQ(counted.handled[static_cast<size_t>(absl::StatusCode::kResourceExhausted)], 1u);
   Exchange(Frame(kRstStreamFrame, 0, 1, Fixed32(8)) + Frame(kRstStreamFrame, 0, 3, Fixed32(8)));
   const auto frames = Call(1, "/t.T/Echo", "again");
   EXPECT_EQ(Select(frames, kDataFrame, next_ - 2).size(), 1u);
