@@ -17,6 +17,7 @@ pintle_library(pintle_net
     http/http1_parser.cc
     http/http1_session.cc
     http/http_text.cc
+    http/inflate.cc
     http/websocket.cc
     http2/connection.cc
     http2/exchange.cc

@@ -109,7 +109,8 @@ void Connection::OnReady(Events events) {
   if (events.writable && std::exchange(writing_, false)) RequestFlush();
   readable_ = readable_ || events.readable;
   short_reads_ = short_reads_ || events.short_reads;
-  if (MayRead()) Read();
+  has_failed_ = has_failed_ || events.failed;
+  MayRead() ? Read() : StartRead();
 }
 
 bool Connection::MayRead() const {
@@ -117,7 +118,11 @@ bool Connection::MayRead() const {
 }
 
 void Connection::StartRead() {
-  if (!MayRead()) return;
+  if (!MayRead()) {
+    // A session that has paused may never read or write again, and so would never notice.
+    if (has_failed_ && !reads_on_after_failure_) Abort();
+    return;
+  }
   loop_.poller().Again(socket_);
   loop_.PollSoon();
 }
@@ -132,7 +137,7 @@ void Connection::Read() {
   streaming_ = std::cmp_equal(count, wanted);
   if (count == 0) {
     end_received_ = true;
-    if (lingering_) return CloseNow();
+    if (lingering_ || was_reset_) return CloseNow();
     session_->ReceiveEnd();
     return RequestFlush();
   }
@@ -190,6 +195,11 @@ size_t Connection::Send(std::string_view bytes) {
 
 size_t Connection::NoteSent(ssize_t count, size_t wanted) {
   if (count < 0 && errno != EINTR && errno != EAGAIN) {
+    if (reads_on_after_failure_ && !end_received_ && (errno == EPIPE || errno == ECONNRESET)) {
+      was_reset_ = was_reset_ || errno == ECONNRESET;
+      readable_ = short_reads_ = true;
+      return wanted;
+    }
     CloseNow();
     return 0;
   }

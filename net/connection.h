@@ -43,6 +43,9 @@ class Connection final : public SessionHost,
 
   // `on_closed` runs once, when the socket is closed and the session has been told.
   void Start(SessionFactory make_session, OnClosed on_closed);
+  // For a client. A server may respond and close before it has read the request, so when the socket
+  // fails, the session still gets what has arrived. Its output is then discarded.
+  void ReadOnAfterFailure() { reads_on_after_failure_ = true; }
   void Shutdown();  // lets the session finish
   void CloseNow();  // as Abort, at once; never from inside a session's call
 
@@ -84,6 +87,9 @@ class Connection final : public SessionHost,
   bool writing_ = false;      // waits until the socket is writable
   bool flush_requested_ = false;
   bool end_received_ = false;
+  bool has_failed_ = false;  // Pollable::Events
+  bool reads_on_after_failure_ = false;
+  bool was_reset_ = false;  // a write has taken that error, so a read sees a regular end
   bool lingering_ = false;
   bool aborting_ = false;
   bool closed_ = false;

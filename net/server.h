@@ -56,6 +56,7 @@ struct ServerOptions {
   size_t max_grpc_message_bytes = size_t{2} << 20;
   size_t max_http_body_bytes = kMostHttpBodyBytes;
   AnswerLargeBody answer_large_body;  // on any I/O thread
+  StreamsBody streams_body;           // likewise; may be empty
   size_t max_header_bytes = kMostHeadBytes;
   // Per connection; what their heads take is bounded too (http2/session.h). UINT32_MAX: any number.
   uint32_t max_concurrent_streams = 10000;

@@ -20,6 +20,11 @@ bool HappensWithChance(double chance) {
 
 }  // namespace
 
+void ServerWideOptions::Handle(HttpRequest request, std::shared_ptr<HttpExchange> exchange) {
+  if (request.path == "*" && request.method == "OPTIONS") return exchange->Respond(200, {}, "");
+  inner_.Handle(std::move(request), std::move(exchange));
+}
+
 void ServerSession::Receive(std::string_view bytes) {
   if (inner_ != nullptr) return inner_->Receive(bytes);
   if (over_) return;
@@ -75,6 +80,7 @@ std::unique_ptr<Session> ServerSession::MakeSession(bool http2) {
       Http1Session::Options{.max_header_bytes = options.max_header_bytes,
                             .max_body_bytes = options.max_http_body_bytes,
                             .answer_large_body = options.answer_large_body,
+                            .streams_body = options.streams_body,
                             .upload_queue = options.upload_queue,
                             .on_refused = on_refused});
 }
@@ -94,7 +100,7 @@ std::shared_ptr<Http2StreamUser> ServerSession::OnRequest(Http2Stream& stream, S
   auto exchange = std::make_shared<Http2Exchange>(stream, host, context_.http,
                                                   context_.options.max_http_body_bytes,
                                                   context_.options.answer_large_body);
-  exchange->Begin(over_limit);
+  exchange->Begin(over_limit, context_.options.streams_body);
   return exchange;
 }
 

@@ -21,6 +21,16 @@
 
 namespace pintle::net {
 
+// Responds to anybody's "OPTIONS *", as Go's servers do. Load balancers probe with it.
+class ServerWideOptions final : public HttpHandler {
+ public:
+  explicit ServerWideOptions(HttpHandler& inner) : inner_(inner) {}
+  void Handle(HttpRequest request, std::shared_ptr<HttpExchange> exchange) override;
+
+ private:
+  HttpHandler& inner_;
+};
+
 // What all connections of a server share. Immutable while they run, but for the count of refusals.
 struct ServerContext {
   ServerContext(ServerOptions server_options, const GrpcRouter* router, HttpHandler& http_handler)
@@ -32,7 +42,7 @@ struct ServerContext {
 
   const ServerOptions options;
   const GrpcMethods methods;
-  HttpHandler& http;
+  mutable ServerWideOptions http;
   mutable FewPerSecond refusals;
 };
 

@@ -2,13 +2,14 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "base/check.h"
 #include "net/http/http_text.h"
+#include "net/http/inflate.h"
 #include "net/io/concat.h"
 
 namespace pintle::net {
 namespace {
-
-constexpr size_t kMaxHeaderBytes = size_t{64} << 10;
 
 absl::Status MalformedResponse(std::string_view why) {
   return absl::UnavailableError(Concat("malformed HTTP response: ", why));
@@ -38,7 +39,11 @@ std::string SerializeHead(const HttpClientRequest& request, const std::string& a
     head += Concat("Connection: Upgrade\r\nUpgrade: ", SafeHeaderValue(request.upgrade), "\r\n");
   const bool takes_body =
       request.method != "GET" && request.method != "HEAD" && request.method != "DELETE";
-  if (takes_body || !request.body.empty()) {
+  if (request.accepts_gzip) head += "Accept-Encoding: gzip\r\n";
+  if (const std::optional<StreamedBody>& body = request.streamed_body) {
+    head += body->length ? Concat("Content-Length: ", *body->length, "\r\n")
+                         : "Transfer-Encoding: chunked\r\n";
+  } else if (takes_body || !request.body.empty()) {
     head += Concat("Content-Length: ", request.body.size(), "\r\n");
   }
   head += "\r\n";
@@ -64,11 +69,13 @@ void HttpClientCall::End(absl::Status status) {
   }
 }
 
-Http1ClientSession::Http1ClientSession(SessionHost& host, Owner& owner, size_t max_body_bytes)
+Http1ClientSession::Http1ClientSession(SessionHost& host, Owner& owner,
+                                       const HttpClientOptions& options)
     : host_(host),
       owner_(&owner),
-      max_body_bytes_(max_body_bytes),
-      parser_(Http1Parser::Kind::kResponses, kMaxHeaderBytes) {}
+      max_head_bytes_(options.max_head_bytes),
+      max_body_bytes_(options.max_body_bytes),
+      parser_(Http1Parser::Kind::kResponses, max_head_bytes_) {}
 
 void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::string& authority) {
   call_ = std::move(call);
@@ -76,6 +83,7 @@ void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::
   ++call_->attempts;
   answer_begun_ = false;
   interim_bytes_ = 0;
+  upload_ = call_->request.streamed_body;
   unsent_.Append(SerializeHead(call_->request, authority));
   unsent_.Append(reused_ ? call_->request.body
                          : std::move(call_->request.body));  // kept for a second attempt
@@ -85,8 +93,13 @@ void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::
 void Http1ClientSession::Forget() {
   owner_ = nullptr;
   TakeCall();
-  unsent_.Clear();
+  DropUnsent();
+}
+
+void Http1ClientSession::DropUnsent() {
   over_ = true;
+  unsent_.Clear();
+  written_.clear();
 }
 
 std::shared_ptr<HttpClientCall> Http1ClientSession::TakeCall() {
@@ -101,8 +114,23 @@ void Http1ClientSession::SetReadingPaused(bool paused) {
 }
 
 void Http1ClientSession::Write(std::string bytes) {
-  if (!switched_ || over_) return;
-  unsent_.Append(std::move(bytes));
+  if ((!switched_ && !upload_) || over_ || bytes.empty()) return;
+  if (upload_ && upload_->length) {
+    // The server would take the surplus for another request of ours.
+    PINTLE_CHECK(bytes.size() <= *upload_->length, "a body is longer than its length");
+    *upload_->length -= bytes.size();
+  } else if (upload_) {
+    bytes = Concat(ChunkHead(bytes.size()), bytes, "\r\n");
+  }
+  written_ += bytes;
+  host_.RequestFlush();
+}
+
+void Http1ClientSession::EndBody() {
+  const std::optional<StreamedBody> upload = std::exchange(upload_, std::nullopt);
+  if (!upload || over_) return;
+  PINTLE_CHECK(upload->length.value_or(0) == 0, "a body is shorter than its length");
+  if (!upload->length) written_ += kEndOfChunks;
   host_.RequestFlush();
 }
 
@@ -116,7 +144,7 @@ absl::Status Http1ClientSession::OnHead(Http1Head& head) {
     parser_.SkipBody();
   if (interim_) {
     interim_bytes_ += parser_.head_bytes();
-    if (interim_bytes_ > kMaxHeaderBytes) return MalformedResponse("too many 1xx responses");
+    if (interim_bytes_ > max_head_bytes_) return MalformedResponse("too many 1xx responses");
     return absl::OkStatus();
   }
   keep_alive_ = head.keep_alive && !parser_.body_ends_at_close();
@@ -137,14 +165,30 @@ absl::Status Http1ClientSession::OnBody(std::string_view piece) {
     if (call->callbacks.on_piece) call->callbacks.on_piece(piece);
     return absl::OkStatus();
   }
-  if (call->response.body.size() + piece.size() > max_body_bytes_) {
+  return Keep(*call, piece);
+}
+
+absl::Status Http1ClientSession::Keep(HttpClientCall& call, std::string_view piece) const {
+  if (call.response.body.size() + piece.size() > max_body_bytes_) {
     return absl::ResourceExhaustedError(
         Concat("the response is larger than ", max_body_bytes_, " bytes"));
   }
-  if (call->request.may_keep && !call->request.may_keep(piece.size()))
+  if (call.request.may_keep && !call.request.may_keep(piece.size()))
     return absl::ResourceExhaustedError("no memory is left for the response");
-  call->response.body.append(piece);
+  call.response.body.append(piece);
   return absl::OkStatus();
+}
+
+absl::Status Http1ClientSession::Decompress(HttpClientCall& call) const {
+  HttpClientResponse& response = call.response;
+  if (!call.request.accepts_gzip || response.body.empty() ||
+      !absl::EqualsIgnoreCase(std::string(response.headers.Get("content-encoding")), "gzip"))
+    return absl::OkStatus();
+  const std::string compressed = std::exchange(response.body, {});
+  absl::Status status = InflateInPieces(Compression::kGzip, compressed,
+                                        [&](std::string_view piece) { return Keep(call, piece); });
+  if (!absl::IsDataLoss(status)) return status;
+  return MalformedResponse(Concat("gzip: ", std::string(status.message())));
 }
 
 void Http1ClientSession::Receive(std::string_view bytes) {
@@ -189,7 +233,11 @@ void Http1ClientSession::ReceiveSwitched(std::string_view bytes) {
 
 void Http1ClientSession::Complete() {
   const std::shared_ptr<HttpClientCall> call = TakeCall();
-  if (!keep_alive_) {
+  // The server has not waited for the request, and may never read its rest.
+  if (upload_ || unsent_bytes() > 0) {
+    DropUnsent();
+    host_.Abort();
+  } else if (!keep_alive_) {
     over_ = true;
   } else {
     reused_ = true;
@@ -197,14 +245,13 @@ void Http1ClientSession::Complete() {
   }
   host_.RequestFlush();
   if (call != nullptr) {
-    call->End(absl::OkStatus());
+    call->End(Decompress(*call));
     call->callbacks = {};  // what they hold may hold the call
   }
 }
 
 void Http1ClientSession::Fail(absl::Status status) {
-  over_ = true;
-  unsent_.Clear();
+  DropUnsent();
   host_.RequestFlush();
   const std::shared_ptr<HttpClientCall> call = TakeCall();
   if (call == nullptr) return;
@@ -215,15 +262,16 @@ void Http1ClientSession::Fail(absl::Status status) {
 void Http1ClientSession::ReceiveEnd() {
   if (switched_) return Fail(absl::OkStatus());  // the regular end
   if (call_ != nullptr && parser_.body_ends_at_close()) return Complete();
-  over_ = true;
-  unsent_.Clear();
+  DropUnsent();
 }
 
 void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {
+  unsent_.Append(std::exchange(written_, {}));
   const bool took = unsent_.Take(out, limit_bytes) > 0;
-  if (!switched_ || !took || !unsent_.empty()) return;
+  if (!took || !unsent_.empty() || call_ == nullptr) return;
+  if (!switched_ && !call_->request.streamed_body) return;
   const std::shared_ptr<HttpClientCall> call = call_;
-  if (call != nullptr && !call->ended && call->callbacks.on_drain) call->callbacks.on_drain();
+  if (!call->ended && call->callbacks.on_drain) call->callbacks.on_drain();
 }
 
 void Http1ClientSession::Broken(std::string_view why) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -49,7 +50,7 @@ class Http1ClientSession final : public Session {
     virtual void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) = 0;
   };
 
-  Http1ClientSession(SessionHost& host, Owner& owner, size_t max_body_bytes);
+  Http1ClientSession(SessionHost& host, Owner& owner, const HttpClientOptions& options);
   ~Http1ClientSession() override { TakeCall(); }
   Http1ClientSession(const Http1ClientSession&) = delete;
   Http1ClientSession& operator=(const Http1ClientSession&) = delete;
@@ -57,14 +58,15 @@ class Http1ClientSession final : public Session {
   void Begin(std::shared_ptr<HttpClientCall> call, const std::string& authority);
   void Forget();  // the owner is gone or the call was let go: tell nobody, and close
   void SetReadingPaused(bool paused);
-  void Write(std::string bytes);  // dropped unless the protocol has been switched
-  size_t unsent_bytes() const { return unsent_.size(); }
+  void Write(std::string bytes);  // dropped unless a body streams or the protocol has been switched
+  void EndBody();
+  size_t unsent_bytes() const { return unsent_.size() + written_.size(); }
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
   void Produce(std::string& out, size_t limit_bytes) override;
   bool WantsRead() const override { return !reading_paused_; }
-  bool done() const override { return over_ && unsent_.empty(); }
+  bool done() const override { return over_ && unsent_bytes() == 0; }
   void Shutdown() override { over_ = true; }
   void Broken(std::string_view why) override;
   void Closed() override;
@@ -72,18 +74,23 @@ class Http1ClientSession final : public Session {
  private:
   absl::Status OnHead(Http1Head& head);
   absl::Status OnBody(std::string_view piece);
+  absl::Status Keep(HttpClientCall& call, std::string_view piece) const;
+  absl::Status Decompress(HttpClientCall& call) const;
   void Fail(absl::Status status);
   void Complete();
+  void DropUnsent();  // and be done
   void ReceiveSwitched(std::string_view bytes);
   std::shared_ptr<HttpClientCall> TakeCall();
 
   SessionHost& host_;
   Owner* owner_;
-  const size_t max_body_bytes_;
+  const size_t max_head_bytes_, max_body_bytes_;
   Http1Parser parser_;
   std::shared_ptr<HttpClientCall> call_;  // under way
   ByteQueue unsent_;
-  size_t interim_bytes_ = 0;  // of the 1xx responses to this request
+  std::string written_;  // follows unsent_; joined, since a tiny piece costs many times its size
+  std::optional<StreamedBody> upload_;  // what is still to be written of the request's body
+  size_t interim_bytes_ = 0;            // of the 1xx responses to this request
   bool interim_ = false;
   bool answer_begun_ = false;
   bool reused_ = false;

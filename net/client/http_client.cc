@@ -93,6 +93,9 @@ class CallHandle final : public HttpClient::StreamHandle {
   void Write(std::string bytes) override {
     if (call_.session != nullptr) call_.session->Write(std::move(bytes));
   }
+  void EndBody() override {
+    if (call_.session != nullptr) call_.session->EndBody();
+  }
   size_t unsent_bytes() const override {
     return call_.session == nullptr ? 0 : call_.session->unsent_bytes();
   }
@@ -165,6 +168,7 @@ void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<Socket> socket) {
     return Serve();
   }
   link->connection = std::make_shared<Connection>(loop, *std::move(socket), nullptr);
+  link->connection->ReadOnAfterFailure();
   link->connection->Start(
       [this, link](SessionHost& session_host) { return MakeOuterSession(link, session_host); },
       [weak = weak_from_this(), link] {
@@ -175,7 +179,7 @@ void HttpClient::Impl::OnDialed(Link* link, absl::StatusOr<Socket> socket) {
 
 std::unique_ptr<Session> HttpClient::Impl::MakeSession(Link* link, SessionHost& session_host) {
   const auto make = [this, link](SessionHost& inner_host) {
-    auto made = std::make_unique<Http1ClientSession>(inner_host, *this, options.max_body_bytes);
+    auto made = std::make_unique<Http1ClientSession>(inner_host, *this, options);
     link->session = made.get();
     return made;
   };
@@ -211,7 +215,8 @@ void HttpClient::Impl::OnIdle(Http1ClientSession& session) {
 void HttpClient::Impl::OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) {
   // The server closed an idle connection just as it was used again. Nothing was begun that a
   // repetition could double.
-  if (reused && call->attempts == 1 && IsIdempotent(call->request.method) && !closed) {
+  if (reused && call->attempts == 1 && IsIdempotent(call->request.method) &&
+      !call->request.streamed_body && !closed) {
     waiting.push_front(std::move(call));
     return;  // OnClosed follows and serves it
   }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,9 +36,12 @@ struct HttpProxy {
   bool operator==(const HttpProxy&) const = default;
 };
 
+inline constexpr size_t kDefaultResponseHeadBytes = size_t{64} << 10;
+
 struct HttpClientOptions {
   absl::Duration connect_timeout = absl::Seconds(5);
   size_t max_body_bytes = size_t{256} << 20;
+  size_t max_head_bytes = kDefaultResponseHeadBytes;
   int max_connections = 64;
   std::shared_ptr<TlsPolicy> tls;  // null: plain
   std::string server_name{};       // that the certificate must be for; empty: the host
@@ -55,6 +59,10 @@ struct HttpClientRequest {
       absl::Seconds(30);  // until the answer is whole; for Stream: until its head
   // Send only: asked before more of the response's body is kept. False: RESOURCE_EXHAUSTED.
   std::function<bool(size_t bytes)> may_keep{};
+  // Send only: asks for gzip, and decompresses it. The limits hold for both forms of the body.
+  bool accepts_gzip = false;
+  // Stream only, instead of `body`: StreamHandle::Write sends it, from the first on_drain on.
+  std::optional<StreamedBody> streamed_body{};
 };
 
 struct HttpClientResponse {
@@ -90,8 +98,10 @@ class HttpClient {
    public:
     // What was already read is still delivered.
     virtual void SetReadingPaused(bool paused) = 0;
-    // After a 101. The caller bounds unsent_bytes.
+    // A piece of a streamed body, or bytes after a 101. The caller bounds unsent_bytes.
     virtual void Write(std::string bytes) = 0;
+    // After the last piece. The end of the response discards what is unsent.
+    virtual void EndBody() = 0;
     virtual size_t unsent_bytes() const = 0;
   };
   [[nodiscard]] std::unique_ptr<StreamHandle> Stream(HttpClientRequest request,

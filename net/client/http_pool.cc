@@ -103,6 +103,7 @@ class HttpPool final : public LoopLocal {
           loop_, origin.host, origin.port,
           HttpClientOptions{.connect_timeout = absl::InfiniteDuration(),
                             .max_body_bytes = origin.max_body_bytes,
+                            .max_head_bytes = origin.max_head_bytes,
                             .tls = origin.tls,
                             .server_name = origin.server_name,
                             .proxy = origin.proxy});

@@ -30,6 +30,7 @@ struct HttpOrigin {
   std::shared_ptr<TlsPolicy> tls{};  // null: plain
   std::string server_name{};         // that the certificate must be for; empty: the host
   size_t max_body_bytes = 0;
+  size_t max_head_bytes = kDefaultResponseHeadBytes;
   bool keep_alive = true;  // false: a new connection for each request
   HttpProxy proxy{};
 

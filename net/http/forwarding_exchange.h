@@ -46,6 +46,7 @@ class ForwardingExchange : public HttpExchange {
     return inner_->SwitchProtocols(protocol, headers, std::move(on_bytes));
   }
   void UseBinaryMessages() override { inner_->UseBinaryMessages(); }
+  void ReadBody(BodyReader reader) override { inner_->ReadBody(std::move(reader)); }
   void SetReadingPaused(bool paused) override { inner_->SetReadingPaused(paused); }
   bool HasRoom(size_t answer_bytes) const override { return inner_->HasRoom(answer_bytes); }
   Reservation Reserve(size_t answer_bytes) override { return inner_->Reserve(answer_bytes); }

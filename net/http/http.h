@@ -4,7 +4,8 @@
 // Thread: handler, exchange and callbacks belong to the connection's I/O thread
 // (Exchange::executor()). An exchange is kept alive by shared_ptr; after the client went away its
 // calls do nothing and return false. Limits (net::ServerOptions): header bytes, body bytes (413
-// before the handler sees it), exchanges per connection, unsent response bytes per exchange.
+// before the handler sees it, unless the body streams), exchanges per connection, unsent response
+// bytes per exchange.
 #pragma once
 
 #include <cstddef>
@@ -65,16 +66,25 @@ class Headers {
   std::vector<std::pair<std::string, std::string>> fields_;
 };
 
+// A body that follows its head in pieces, and may have any size.
+struct StreamedBody {
+  std::optional<uint64_t> length;  // if it is known in advance
+};
+
 struct HttpRequest {
   std::string method;  // upper case
   std::string path;    // still percent-encoded, without query
   std::string query;   // without '?'
   Headers headers;
-  std::string body;                                        // whole
+  std::string body;                                        // whole, unless it streams
   std::string peer;                                        // "127.0.0.1:50123", for logs
   bool secure = false;                                     // came by TLS
   std::shared_ptr<const ClientCertificate> certificate{};  // that the client has shown; or null
+  std::optional<StreamedBody> streamed_body{};             // HttpExchange::ReadBody delivers it
 };
+
+// Whether a request that has a body goes to its handler at once, without waiting for that.
+using StreamsBody = std::function<bool(const HttpRequest& head)>;
 
 struct Account;  // net/io/budget.h
 
@@ -123,8 +133,16 @@ class HttpExchange : public Room {
   // False: that cannot be done here (HTTP/2), and the request is still to be answered.
   virtual bool SwitchProtocols(std::string_view protocol, const Headers& headers,
                                absl::AnyInvocable<void(std::string)> on_bytes);
-  // Stops or resumes reading after Upgrade or SwitchProtocols. What was already read is still
-  // delivered.
+  // Once, for a request with a streamed_body. Until then, the client is held back, and gets no
+  // "100 Continue". A body that breaks off ends in OnClose instead of `on_end`. The response may
+  // begin at any time, and its end discards the rest of the body.
+  struct BodyReader {
+    absl::AnyInvocable<void(std::string)> on_piece;
+    absl::AnyInvocable<void()> on_end;
+  };
+  virtual void ReadBody(BodyReader reader);
+  // Stops or resumes reading after Upgrade, SwitchProtocols or ReadBody. What was already read may
+  // still be delivered.
   virtual void SetReadingPaused(bool /*paused*/) {}
 };
 

@@ -1,23 +1,14 @@
 #include "net/http/http1_exchange.h"
 
 #include <cassert>
-#include <cstdio>
 #include <utility>
 
+#include "base/check.h"
 #include "net/http/http_text.h"
 #include "net/http/websocket.h"
 #include "net/io/concat.h"
 
 namespace pintle::net {
-namespace {
-
-std::string ChunkHead(size_t bytes) {
-  char text[24];
-  const int size = std::snprintf(text, sizeof(text), "%zx\r\n", bytes);
-  return {text, static_cast<size_t>(size)};
-}
-
-}  // namespace
 
 Http1Exchange::Http1Exchange(Http1Session& session, Executor& executor, const HttpRequest& request,
                              bool http_1_0)
@@ -109,7 +100,7 @@ void Http1Exchange::Finish() {
   assert(OnThread());
   if (session_ == nullptr || !started_) return;
   if (framing_ == Framing::kWebSocket) return session_->EndWebSocket(kWebSocketNormalClosure);
-  if (!head_only_ && framing_ == Framing::kChunks) session_->Queue("0\r\n\r\n");
+  if (!head_only_ && framing_ == Framing::kChunks) session_->Queue(kEndOfChunks);
   session_->ExchangeDone();
 }
 
@@ -132,10 +123,31 @@ bool Http1Exchange::SwitchProtocols(std::string_view protocol, const Headers& he
   return true;
 }
 
+void Http1Exchange::ReadBody(BodyReader reader) {
+  assert(OnThread());
+  if (session_ == nullptr) return;
+  PINTLE_CHECK(session_->upload_ == Http1Session::Upload::kHeld, "no body waits to be read");
+  on_message_ = std::move(reader.on_piece);
+  on_body_end_ = std::move(reader.on_end);
+  session_->upload_ = Http1Session::Upload::kStreaming;
+  if (session_->expects_continue_ && !started_) session_->SendContinue();
+  ResumeReading();
+}
+
 void Http1Exchange::SetReadingPaused(bool paused) {
   if (session_ == nullptr || !on_message_) return;
-  session_->reading_paused_ = paused;
-  if (!paused) session_->host_.RequestFlush();  // the host checks WantsRead after a flush
+  if (std::exchange(session_->reading_paused_, paused) && !paused) ResumeReading();
+}
+
+// A flush alone would not deliver the stashed bytes while the client does not read.
+void Http1Exchange::ResumeReading() {
+  session_->host_.RequestFlush();  // the host checks WantsRead after a flush
+  if (session_->stash_.empty()) return;
+  Post([this] {
+    if (session_ == nullptr) return;
+    session_->host_.RequestFlush();
+    session_->ParseStash();
+  });
 }
 
 void Http1Exchange::OnClose(absl::AnyInvocable<void()> callback) {
@@ -181,6 +193,10 @@ void Http1Exchange::Drained() {
 
 void Http1Exchange::Received(std::string message) {
   Invoke([&] { on_message_(std::move(message)); });
+}
+
+void Http1Exchange::ReceivedBodyEnd() {
+  Invoke([this] { on_body_end_(); });
 }
 
 void Http1Exchange::Detach() {

@@ -26,6 +26,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   void UseBinaryMessages() override { opcode_ = WebSocketOpcode::kBinary; }
   bool SwitchProtocols(std::string_view protocol, const Headers& headers,
                        absl::AnyInvocable<void(std::string)> on_bytes) override;
+  void ReadBody(BodyReader reader) override;
   void SetReadingPaused(bool paused) override;
   size_t unsent_bytes() const override {
     return session_ == nullptr ? 0 : session_->unsent_.size();
@@ -53,8 +54,9 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   void Drained();
   void NotifyShutdown();
   void LookAgain();                    // whether there is room now
-  void Received(std::string message);  // after an upgrade
-  void Detach();                       // answered, or the client is gone: OnClose runs
+  void Received(std::string message);  // after an upgrade, or of a streamed body
+  void ReceivedBodyEnd();
+  void Detach();  // answered, or the client is gone: OnClose runs
 
  private:
   enum class Framing { kChunks, kNone, kWebSocket };  // of what Write sends
@@ -62,6 +64,7 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   std::string Describe() const override { return description_; }
   void Fail() override;
   void QueueFrame(std::string_view payload, bool is_final);
+  void ResumeReading();
 
   Http1Session* session_;  // null once detached
   const std::string description_;
@@ -70,7 +73,8 @@ class Http1Exchange final : public HttpExchange, public GuardedExecutor {
   Framing framing_;
   WebSocketOpcode opcode_ = WebSocketOpcode::kText;
   bool mid_message_ = false;
-  absl::AnyInvocable<void(std::string)> on_message_;  // set after an upgrade
+  absl::AnyInvocable<void(std::string)> on_message_;  // set after an upgrade, and by ReadBody
+  absl::AnyInvocable<void()> on_body_end_;
   absl::AnyInvocable<void()> on_drain_;
   absl::AnyInvocable<void()> on_shutdown_;
   absl::AnyInvocable<void()> on_room_;

@@ -19,10 +19,11 @@ bool IsBlank(char c) { return c == ' ' || c == '\t'; }
 
 bool IsControl(char c) { return (static_cast<uint8_t>(c) < ' ' && c != '\t') || c == 0x7f; }
 
-bool IsHttpToken(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) {
+bool IsHttpToken(std::string_view text, bool allows_spaces = false) {
+  return !text.empty() && std::ranges::all_of(text, [allows_spaces](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           std::string_view("-!#$%&'*+.^_`|~").find(c) != std::string_view::npos;
+           std::string_view("-!#$%&'*+.^_`|~").find(c) != std::string_view::npos ||
+           (allows_spaces && c == ' ');
   });
 }
 
@@ -100,8 +101,9 @@ Http1Parser::Event Http1Parser::NextLine(std::string_view& bytes) {
   const std::string_view text = line.substr(0, line.size() - (line.ends_with('\r') ? 1 : 0));
   if ((had_return && !line.empty()) || std::ranges::any_of(text, IsControl))
     return Event::kMalformed;
-  if (is_complete && !has_return && (in_chunk_line() || state_ == State::kTrailers))
-    return Event::kMalformed;
+  const bool needs_return =
+      in_chunk_line() || (state_ == State::kTrailers && kind_ == Kind::kRequests);
+  if (is_complete && !has_return && needs_return) return Event::kMalformed;
   if (in_chunk_line()) {
     if (partial_line_.size() + line.size() > kMaxChunkLineBytes) return Event::kMalformed;
   } else if (head_bytes() + text.size() - (had_return ? 1 : 0) > max_head_bytes_) {
@@ -149,12 +151,13 @@ bool Http1Parser::ReadRequestLine(std::string_view line) {
 
 // "HTTP/1.1 200 OK". The reason and the space before it may be missing.
 bool Http1Parser::ReadStatusLine(std::string_view line) {
+  const size_t space = std::min(line.find(' '), line.size());
+  const std::string_view rest = WithoutBlanks(line.substr(space));
+  const std::string_view code = rest.substr(0, rest.find(' '));
   uint64_t status = 0;
-  if (line.size() < 12 || line[8] != ' ' || (line.size() > 12 && line[12] != ' ') ||
-      !ParseDigits(line.substr(9, 3), 10, status) || status < 100)
-    return false;
+  if (code.size() != 3 || !ParseDigits(code, 10, status) || status < 100) return false;
   head_.status = static_cast<int>(status);
-  return ParseHttpVersion(line.substr(0, 8), head_.version);
+  return ParseHttpVersion(line.substr(0, space), head_.version);
 }
 
 Http1Parser::Event Http1Parser::ReadField(std::string_view line) {
@@ -165,6 +168,8 @@ Http1Parser::Event Http1Parser::ReadField(std::string_view line) {
     value_.append(value_.empty() || more.empty() ? "" : " ").append(more);
     return Event::kNeedMore;
   }
+  // Go takes a response's field whose name has a space, but never finds it or passes it on.
+  if (kind_ == Kind::kResponses && name_.find(' ') != std::string::npos) name_.clear();
   if (!name_.empty() && state_ == State::kFields)
     head_.headers.Add(std::exchange(name_, {}), std::exchange(value_, {}));
   if (line.empty() && state_ == State::kTrailers) {
@@ -174,7 +179,8 @@ Http1Parser::Event Http1Parser::ReadField(std::string_view line) {
   if (line.empty()) return ChooseFraming() ? Event::kHead : Event::kMalformed;
 
   const size_t colon = line.find(':');
-  if (colon == std::string_view::npos || !IsHttpToken(line.substr(0, colon)))
+  if (colon == std::string_view::npos ||
+      !IsHttpToken(line.substr(0, colon), /*allows_spaces=*/kind_ == Kind::kResponses))
     return Event::kMalformed;
   name_ = line.substr(0, colon);
   absl::AsciiStrToLower(&name_);
@@ -184,33 +190,48 @@ Http1Parser::Event Http1Parser::ReadField(std::string_view line) {
 }
 
 bool Http1Parser::ChooseFraming() {
-  int framings = 0;
-  bool has_length = false, closes = false, keeps = head_.version >= 11;
+  int lengths = 0, codings = 0;
+  bool closes = false, keeps = head_.version >= 11;
   for (const auto& [name, value] : head_.headers.fields()) {
     if (name == "content-length") {
-      ++framings;
-      has_length = true;
+      if (++lengths > 1 && value != head_.headers.Get(name)) return false;
       if (!ParseDigits(value, 10, head_.content_length)) return false;
     } else if (name == "transfer-encoding") {
-      ++framings;
-      // A response is framed by its last coding. A request may have no other.
-      const size_t last = kind_ == Kind::kResponses ? value.rfind(',') + 1 : 0;
-      head_.chunked = HasToken(std::string_view(value).substr(last), "chunked") &&
-                      value.find(',', last) == std::string::npos;
-      if (kind_ == Kind::kRequests && (!head_.chunked || head_.version < 11)) return false;
+      ++codings;
+      if (head_.version < 11) continue;
+      if (codings > 1 || !absl::EqualsIgnoreCase(value, "chunked")) return false;
+      head_.chunked = true;
     } else if (name == "connection") {
       closes = closes || HasToken(value, "close");
       keeps = keeps || HasToken(value, "keep-alive");
     }
   }
   head_.keep_alive = keeps && !closes;
+  if (lengths + codings > 1 || (codings > 0 && !head_.chunked)) {
+    if (kind_ == Kind::kRequests) return false;
+    DropRedundantFraming();
+  }
   remaining_bytes_ = head_.content_length;
   if (head_.chunked) {
     state_ = State::kChunkSize;
   } else {
-    state_ = has_length || kind_ == Kind::kRequests ? State::kSizedBody : State::kUntilClose;
+    state_ = lengths > 0 || kind_ == Kind::kRequests ? State::kSizedBody : State::kUntilClose;
   }
-  return framings <= 1;
+  return true;
+}
+
+// Chunks win over a length, except in HTTP/1.0, which has none.
+void Http1Parser::DropRedundantFraming() {
+  // The sender may have meant the other framing, so what follows is not taken for a response.
+  if (head_.headers.Has("transfer-encoding")) head_.keep_alive = false;
+  if (head_.chunked) head_.content_length = 0;
+  bool wants_length = !head_.chunked;
+  const Headers received = std::exchange(head_.headers, {});
+  for (const auto& [name, value] : received.fields()) {
+    if (name == "transfer-encoding" && !head_.chunked) continue;
+    if (name == "content-length" && !std::exchange(wants_length, false)) continue;
+    head_.headers.Add(name, value);
+  }
 }
 
 bool Http1Parser::ReadChunkSize(std::string_view line) {

@@ -1,9 +1,10 @@
 // Http1Parser: splits the bytes of an HTTP/1.1 connection into messages (RFC 9112), for both ends.
 // Private to net/.
 //
-// It rejects whatever a proxy could frame differently: two lengths, a length beside a transfer
-// coding, and a chunk whose lines do not end with CRLF. Like Go's parser, it accepts a bare LF and
-// folded values in the head. Trailers are dropped. Why this is not a library:
+// In a request, it rejects whatever a proxy could frame differently: two lengths, a length beside a
+// transfer coding, and a chunk whose lines do not end with CRLF. It takes the responses that Go's
+// client takes, and leaves them only the one field that has framed them. Like Go's parser, it
+// accepts a bare LF and folded values in any head. Trailers are dropped. Why this is not a library:
 // docs/decisions/0002-dependencies.md.
 #pragma once
 
@@ -73,6 +74,7 @@ class Http1Parser {
   bool ReadStatusLine(std::string_view line);
   bool ReadChunkSize(std::string_view line);
   bool ChooseFraming();
+  void DropRedundantFraming();
   bool in_chunk_line() const { return state_ == State::kChunkSize || state_ == State::kChunkEnd; }
 
   const Kind kind_;

@@ -36,6 +36,12 @@ bool HasNoVisibleText(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c == ' ' || c == '\t'; });
 }
 
+// A client that offers h2c expects to be ignored.
+bool MaySwitchProtocols(const HttpRequest& request) {
+  const std::string_view upgrade = RequestedUpgrade(request);
+  return !upgrade.empty() && upgrade != "h2c";
+}
+
 }  // namespace
 
 Http1Session::Http1Session(SessionHost& host, HttpHandler& handler, Backlog& backlog,
@@ -68,15 +74,27 @@ int Http1Session::OnHead(Http1Head& head) {
   keep_alive_ = head.keep_alive;
   if (const int refused = CountHead(request_.headers); refused != 0) return refused;
   if (const int refused = CheckHead(head); refused != 0) return refused;
+  if (ShouldStreamBody(head)) {
+    upload_ = Upload::kHeld;
+    request_.streamed_body.emplace();
+    if (!head.chunked) request_.streamed_body->length = content_length_;
+  } else if (content_length_ > options_.max_body_bytes) {
+    return 413;
+  }
+  const std::string_view expect = http_1_0_ ? "" : request_.headers.Get("expect");
+  if (!expect.empty() && !HasToken(expect, "100-continue")) return 417;
+  expects_continue_ = !expect.empty() && (content_length_ > 0 || head.chunked);
+  if (upload_ == Upload::kHeld) return 0;
   phase_ = Phase::kBody;
   if (content_length_ > BacklogPart::kShareBytes) backlog_.Identify(request_);
-  const std::string_view expect = request_.headers.Get("expect");
-  if (!expect.empty() && !http_1_0_) {
-    if (!(absl::AsciiStrToLower(absl::string_view(expect.data(), expect.size())) == "100-continue"))
-      return 417;
-    if (content_length_ > 0 || head.chunked) Queue("HTTP/1.1 100 Continue\r\n\r\n");
-  }
+  if (expects_continue_) SendContinue();
   return 0;
+}
+
+// Not beside an upgrade, whose first bytes would have to be told from the body's last.
+bool Http1Session::ShouldStreamBody(const Http1Head& head) const {
+  return (content_length_ > 0 || head.chunked) && options_.streams_body &&
+         !MaySwitchProtocols(request_) && options_.streams_body(request_);
 }
 
 int Http1Session::CheckHead(const Http1Head& head) {
@@ -86,8 +104,7 @@ int Http1Session::CheckHead(const Http1Head& head) {
   if (!SetTarget(head.target)) return 400;
   int hosts = 0;
   for (const auto& [name, value] : request_.headers.fields()) hosts += name == "host" ? 1 : 0;
-  if (hosts > 1 || (hosts == 0 && !http_1_0_)) return 400;
-  return content_length_ > options_.max_body_bytes ? 413 : 0;
+  return hosts > 1 || (hosts == 0 && !http_1_0_) ? 400 : 0;
 }
 
 // Origin form "/path?query", absolute form "http://host/path?query", and "*".
@@ -133,17 +150,18 @@ void Http1Session::OnMessageComplete() {
   phase_ = Phase::kIdle;
   uploads_.Complete(kOnlyUpload);
   received_bytes_ += request_.body.size();
-  // What follows a rejected upgrade may be in the other protocol. A client that offers h2c expects
-  // to be ignored.
-  const std::string_view upgrade = RequestedUpgrade(request_);
-  keep_alive_ = keep_alive_ && !shutdown_ && (upgrade.empty() || upgrade == "h2c");
+  // What follows a rejected upgrade may be in the other protocol.
+  keep_alive_ = keep_alive_ && !shutdown_ && !MaySwitchProtocols(request_);
 }
 
 bool Http1Session::CanParse() const {
-  return exchange_ == nullptr && !closing_ && unsent_.size() < kMaxUnsentToParse;
+  if (closing_) return false;
+  if (upload_ != Upload::kNone) return upload_ == Upload::kStreaming && !reading_paused_;
+  return exchange_ == nullptr && unsent_.size() < kMaxUnsentToParse;
 }
 
-// Up to the end of the bytes or of the request, which is then dispatched.
+// Up to the end of the bytes or of the request, which is then dispatched; with a streamed body, up
+// to the end of the head.
 int Http1Session::ParseRequest(std::string_view& bytes) {
   int refused = 0;
   while (refused == 0) {
@@ -153,12 +171,13 @@ int Http1Session::ParseRequest(std::string_view& bytes) {
         if (phase_ == Phase::kBody) return CountHead(request_.headers);  // trailers count too
         phase_ = Phase::kHead;
         return CountHead(parser_.head().headers);
-      case Http1Parser::Event::kHead:
-        refused = OnHead(parser_.head());
-        break;
       case Http1Parser::Event::kBody:
         refused = OnBody(parser_.body());
         break;
+      case Http1Parser::Event::kHead:
+        refused = OnHead(parser_.head());
+        if (refused != 0 || upload_ == Upload::kNone) break;
+        [[fallthrough]];
       case Http1Parser::Event::kEnd:
         OnMessageComplete();
         Dispatch();
@@ -173,6 +192,32 @@ int Http1Session::ParseRequest(std::string_view& bytes) {
   return refused;
 }
 
+// Up to the end of the bytes or of the body, even if the handler pauses meanwhile.
+int Http1Session::ParseStreamedBody(std::string_view& bytes) {
+  const std::shared_ptr<Http1Exchange> exchange = exchange_;
+  while (!closing_) {
+    switch (parser_.Next(bytes)) {
+      case Http1Parser::Event::kNeedMore:
+        return CountHead({});  // for the trailers
+      case Http1Parser::Event::kBody:
+        received_bytes_ += parser_.body().size();
+        exchange->Received(std::string(parser_.body()));
+        break;
+      case Http1Parser::Event::kEnd:
+        upload_ = Upload::kNone;
+        reading_paused_ = false;
+        exchange->ReceivedBodyEnd();
+        return 0;
+      case Http1Parser::Event::kHeadTooLarge:
+        return 431;
+      case Http1Parser::Event::kHead:
+      case Http1Parser::Event::kMalformed:
+        return 400;
+    }
+  }
+  return 0;
+}
+
 void Http1Session::Parse(std::string_view bytes) {
   while (!bytes.empty()) {
     if (websocket_ != nullptr) return ReadWebSocket(bytes);
@@ -182,7 +227,8 @@ void Http1Session::Parse(std::string_view bytes) {
       if (!closing_) stash_.append(bytes);
       return;
     }
-    if (const int refused = ParseRequest(bytes); refused != 0) return Refuse(refused);
+    const int refused = upload_ == Upload::kNone ? ParseRequest(bytes) : ParseStreamedBody(bytes);
+    if (refused != 0) return Refuse(refused);
   }
   WatchTime();
 }
@@ -226,6 +272,11 @@ LargeBodyAnswer Http1Session::AnswerTo(int refused) const {
 
 void Http1Session::Refuse(int status) {
   keep_alive_ = false;
+  if (exchange_ != nullptr) {  // its streamed body is at fault
+    const bool has_response = exchange_->started();
+    ExchangeDone();
+    if (has_response) return;  // which stays incomplete
+  }
   LargeBodyAnswer answer = AnswerTo(status);
   Headers headers;
   headers.Add("content-type", std::move(answer.content_type));
@@ -358,6 +409,8 @@ void Http1Session::DropExchange() {
 }
 
 void Http1Session::SendHead(int status, const Headers& headers, std::string_view framing) {
+  // The rest of the body may never be read, and must not be taken for a request.
+  if (upload_ != Upload::kNone) keep_alive_ = false;
   std::string head = Concat("HTTP/1.1 ", status, " ", ReasonPhrase(status), "\r\n");
   for (const auto& [name, value] : headers.fields()) {
     if (IsSessionHeader(name) || HasNoVisibleText(name)) continue;
@@ -440,7 +493,7 @@ void Http1Session::ReadWebSocket(std::string_view bytes) {
 }
 
 void Http1Session::ExchangeDone() {
-  if (!keep_alive_) closing_ = true;
+  if (!keep_alive_ || upload_ != Upload::kNone) closing_ = true;
   reading_paused_ = false;
   uploads_.Remove(kOnlyUpload);
   const std::shared_ptr<Http1Exchange> exchange = std::move(exchange_);

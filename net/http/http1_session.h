@@ -8,7 +8,8 @@
 // WebSocket, its frames (websocket.h) take the connection. Refused by itself: 400 malformed
 // (Content-Length together with Transfer-Encoding, missing Host, …), 405 CONNECT, 408 too slow,
 // 413, 417, 431, 505. Reading goes on while an answer is under way, so that a client that leaves an
-// idle stream is noticed. Source: RFC 9112, RFC 9110.
+// idle stream is noticed. A streamed body is read only as fast as its handler takes it, and has no
+// deadline here. Source: RFC 9112, RFC 9110.
 #pragma once
 
 #include <cstddef>
@@ -39,6 +40,7 @@ class Http1Session final : public Session, private Uploads::Owner {
     size_t max_header_bytes = kMostHeadBytes;
     size_t max_body_bytes = kMostHttpBodyBytes;
     AnswerLargeBody answer_large_body;
+    StreamsBody streams_body{};                 // may be empty
     std::shared_ptr<UploadQueue> upload_queue;  // may be null
     absl::Duration head_timeout =
         absl::Seconds(10);  // from a request's first byte to its blank line
@@ -67,13 +69,18 @@ class Http1Session final : public Session, private Uploads::Owner {
  private:
   friend class Http1Exchange;
   enum class Phase { kIdle, kHead, kBody };
+  // Of a streamed body: it waits for ReadBody, or is on its way to the handler.
+  enum class Upload { kNone, kHeld, kStreaming };
 
   // These return the status with which the request is rejected, or 0.
   int ParseRequest(std::string_view& bytes);
+  int ParseStreamedBody(std::string_view& bytes);
   int OnHead(Http1Head& head);
   int OnBody(std::string_view piece);
   int CountHead(const Headers& headers);
   int CheckHead(const Http1Head& head);
+  bool ShouldStreamBody(const Http1Head& head) const;
+  void SendContinue() { Queue("HTTP/1.1 100 Continue\r\n\r\n"); }
   void OnMessageComplete();
 
   void OnUploadAdmitted(uint32_t /*id*/, size_t /*missing_bytes*/) override {
@@ -127,6 +134,8 @@ class Http1Session final : public Session, private Uploads::Owner {
   std::optional<std::string> accept_;        // its answer to a WebSocket's offer
   std::unique_ptr<WebSocketReader> websocket_;
   bool tunnel_ = false;  // after a 101 that leaves the bytes to the handler
+  Upload upload_ = Upload::kNone;
+  bool expects_continue_ = false;
   bool reading_paused_ = false;
   ByteQueue unsent_;
   size_t sent_bytes_ = 0;      // since the last Report

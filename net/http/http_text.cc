@@ -1,10 +1,12 @@
 #include "net/http/http_text.h"
 
+#include <cstdio>
 #include <ctime>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "net/io/concat.h"
 
 namespace pintle::net {
@@ -103,6 +105,12 @@ bool IsSessionHeader(std::string_view name) {
          name == "keep-alive" || name == "upgrade" || name == "date";
 }
 
+std::string ChunkHead(size_t bytes) {
+  char text[24];
+  const int size = std::snprintf(text, sizeof(text), "%zx\r\n", bytes);
+  return {text, static_cast<size_t>(size)};
+}
+
 std::string PlainErrorBody(int status) { return Concat(status, " ", ReasonPhrase(status)); }
 
 std::string HeadTooLarge(size_t most_bytes) {
@@ -126,6 +134,10 @@ bool HttpExchange::Upgrade(Headers, absl::AnyInvocable<void(std::string)>) { ret
 bool HttpExchange::SwitchProtocols(std::string_view, const Headers&,
                                    absl::AnyInvocable<void(std::string)>) {
   return false;
+}
+
+void HttpExchange::ReadBody(BodyReader /*reader*/) {
+  PINTLE_CHECK(false, "only a connection has a streamed body");
 }
 
 std::string_view RequestedUpgrade(const HttpRequest& request) {

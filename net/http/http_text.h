@@ -28,6 +28,10 @@ bool StatusForbidsBody(int status);
 // Connection, Content-Length, Transfer-Encoding, …: written by the session, never by a handler.
 bool IsSessionHeader(std::string_view lower_case_name);
 
+// The line before a chunk of that size, and what follows the last one.
+std::string ChunkHead(size_t bytes);
+inline constexpr char kEndOfChunks[] = "0\r\n\r\n";
+
 // A plain-text answer of our own, "404 Not Found".
 std::string PlainErrorBody(int status);
 

@@ -235,6 +235,7 @@ void Http2Connection::OnBlock(uint32_t id, bool last, std::shared_ptr<const Http
   if (stream == nullptr) return;  // over, or not wanted any more; read for the sake of the table
   const bool is_request = is_server_ && !std::exchange(stream->head_received_, true);
   if (is_server_ && !is_request && !last) return Reset(*stream, Http2Error::kProtocolError);
+  if (is_request) stream->has_body_ = !last;
   user_.OnHead(*stream, std::move(head));
   if (last && !stream->closed_) PeerEnd(*stream);
 }
@@ -421,6 +422,12 @@ void Http2Connection::SendHead(Stream& stream, std::span<const Http2Field> head,
   if (!last) return;
   stream.ending_ = true;
   last_heads_.push_back(stream.id_);
+}
+
+void Http2Connection::SendContinue(Stream& stream) {
+  if (stream.closed_ || stream.head_sent_) return;
+  const std::array<Http2Field, 1> head = {{{":status", "100"}}};
+  AppendBlock(queued_, stream.id_, writer_.Write(head), /*last=*/false);
 }
 
 void Http2Connection::Write(Stream& stream, std::string bytes) {

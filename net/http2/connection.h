@@ -66,6 +66,7 @@ class Http2Connection {
     uint32_t id() const { return id_; }
     bool closed() const { return closed_; }
     bool head_sent() const { return head_sent_; }
+    bool has_body() const { return has_body_; }  // its request did not end with the head
     bool peer_done() const { return peer_done_; }
     size_t unsent_bytes() const { return unsent_.size(); }
 
@@ -74,6 +75,7 @@ class Http2Connection {
 
     uint32_t id_ = 0;
     bool head_received_ = false;
+    bool has_body_ = false;
     bool head_sent_ = false;
     bool ending_ = false;     // nothing will be added
     bool own_done_ = false;   // END_STREAM has left
@@ -127,6 +129,8 @@ class Http2Connection {
   bool MayOpen() const { return streams_.size() < peer_max_streams_; }
   // An answer's head. `last`: nothing follows.
   void SendHead(Stream& stream, std::span<const Http2Field> head, bool last);
+  // "100 Continue", unless the response has begun.
+  void SendContinue(Stream& stream);
   void Write(Stream& stream, std::string bytes);
   void Write(Stream& stream, ByteQueue& bytes);           // all of them
   void End(Stream& stream, Http2Trailers trailers = {});  // after what was written

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "net/http/http_text.h"
 
 namespace pintle::net {
@@ -27,10 +28,18 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
   head_only_ = request_.method == "HEAD";
 }
 
-void Http2Exchange::Begin(bool over_limit) {
+void Http2Exchange::Begin(bool over_limit, const StreamsBody& streams_body) {
   if (over_limit) return Refuse(stream_->backlog().heads.http_status());
   if (request_.method == "CONNECT") return Refuse(405);
-  if (!stream_->peer_done()) stream_->SetDeadline(kBodyTimeout);
+  if (!stream_->has_body()) return;
+  if (head_->content_length != 0 && streams_body && streams_body(request_)) {
+    request_.streamed_body = StreamedBody{head_->content_length};
+    upload_ = std::make_unique<Upload>();
+    // Never at once, since the stream does not know its user before this returns.
+    return OnRoom(0, [this] { Dispatch(); });
+  }
+  stream_->SetDeadline(kBodyTimeout);
+  stream_->SendContinueIfExpected();
   if (head_->content_length.value_or(0) > BacklogPart::kShareBytes)
     stream_->backlog().Identify(request_);
 }
@@ -55,6 +64,7 @@ void Http2Exchange::Fail() {
 }
 
 void Http2Exchange::Refuse(int status) {
+  if (stream_ != nullptr && stream_->head_sent()) return Fail();
   std::string().swap(request_.body);
   Headers headers;
   headers.Add("content-type", "text/plain; charset=utf-8");
@@ -130,6 +140,39 @@ void Http2Exchange::Finish() {
   stream_->End({});
 }
 
+void Http2Exchange::ReadBody(BodyReader reader) {
+  assert(executor_.OnThread());
+  PINTLE_CHECK(upload_ != nullptr && !upload_->reader.on_piece, "no body waits to be read");
+  if (stream_ == nullptr) return;
+  upload_->reader = std::move(reader);
+  stream_->SendContinueIfExpected();
+  SetReadingPaused(false);
+}
+
+void Http2Exchange::SetReadingPaused(bool paused) {
+  if (upload_ == nullptr || !upload_->reader.on_end) return;
+  if (!std::exchange(upload_->is_paused, paused) || paused) return;
+  // Later, so that the handler is not entered twice.
+  Post([this] {
+    DeliverUpload();
+    if (stream_ != nullptr) stream_->DataConsumed();
+  });
+}
+
+// In slices, so that what the handler has no room for stays charged to the client.
+void Http2Exchange::DeliverUpload() {
+  constexpr size_t kSliceBytes = size_t{64} << 10;
+  Upload& upload = *upload_;
+  while (!ended_ && !upload.is_paused && !upload.unread.empty()) {
+    std::string slice = upload.unread.size() <= kSliceBytes ? std::exchange(upload.unread, {})
+                                                            : upload.unread.substr(0, kSliceBytes);
+    upload.unread.erase(0, slice.size());
+    Invoke([&] { upload.reader.on_piece(std::move(slice)); });
+  }
+  if (ended_ || !upload.is_complete || !upload.unread.empty()) return;
+  if (auto on_end = std::exchange(upload.reader.on_end, nullptr)) Invoke([&on_end] { on_end(); });
+}
+
 void Http2Exchange::OnShutdown(absl::AnyInvocable<void()> callback) {
   on_shutdown_ = std::move(callback);
   if (stream_ != nullptr && stream_->is_shutting_down()) OnSessionShutdown();
@@ -141,6 +184,10 @@ void Http2Exchange::OnSessionShutdown() {
 
 void Http2Exchange::OnStreamData(std::string_view bytes) {
   if (ended_) return;
+  if (upload_ != nullptr) {
+    upload_->unread.append(bytes);
+    return DeliverUpload();
+  }
   body_bytes_ += bytes.size();
   if (body_bytes_ > kReadOn * max_body_bytes_) return RefuseBody();
   if (body_bytes_ > max_body_bytes_) {
@@ -150,8 +197,17 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
   }
 }
 
+size_t Http2Exchange::held_bytes() const {
+  if (ended_) return 0;
+  return upload_ != nullptr ? upload_->unread.size() : request_.body.size();
+}
+
+bool Http2Exchange::WantsData() const {
+  return upload_ == nullptr || ended_ || (!upload_->is_paused && upload_->unread.empty());
+}
+
 size_t Http2Exchange::missing_bytes() const {
-  if (ended_ || body_bytes_ > max_body_bytes_) return 0;
+  if (ended_ || upload_ != nullptr || body_bytes_ > max_body_bytes_) return 0;
   // A body of unknown length counts as small until it is not.
   const uint64_t guess =
       body_bytes_ < BacklogPart::kShareBytes ? BacklogPart::kShareBytes : UINT64_MAX;
@@ -162,8 +218,12 @@ size_t Http2Exchange::missing_bytes() const {
 void Http2Exchange::OnStreamEnd() {
   if (stream_ != nullptr) stream_->ClearDeadline();
   if (ended_) return;
+  if (upload_ != nullptr) {
+    upload_->is_complete = true;
+    return DeliverUpload();
+  }
   if (body_bytes_ > max_body_bytes_) return RefuseBody();
-  const auto handle = [this] { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); };
+  const auto handle = [this] { Dispatch(); };
   if (HasRoom(0)) return Invoke(handle);
   OnRoom(0, handle);
 }
@@ -171,6 +231,7 @@ void Http2Exchange::OnStreamEnd() {
 void Http2Exchange::OnStreamClose() {
   stream_ = nullptr;
   ended_ = true;
+  if (upload_ != nullptr) *upload_ = {};
   RunAndDropCallbacks();
 }
 

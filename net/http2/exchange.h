@@ -15,13 +15,16 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler& handler, size_t max_body_bytes,
                 const AnswerLargeBody& answer_large_body);
 
-  void Begin(bool over_limit);
+  // `streams_body` may be empty.
+  void Begin(bool over_limit, const StreamsBody& streams_body);
 
   void Respond(int status, Headers headers, std::string body) override;
   void Start(int status, Headers headers) override;
   bool Write(std::string chunk) override;
   bool WritePieces(ByteQueue chunk) override;
   void Finish() override;
+  void ReadBody(BodyReader reader) override;
+  void SetReadingPaused(bool paused) override;
   void OnShutdown(absl::AnyInvocable<void()> callback) override;
   std::shared_ptr<Account> account() const override;
   void AssignConnection(const std::shared_ptr<Account>& account) override;
@@ -32,7 +35,8 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   void OnSessionShutdown() override;
   void OnStreamDeadline() override { Refuse(408); }
   void OnOverShare() override { Refuse(429); }
-  size_t held_bytes() const override { return ended_ ? 0 : request_.body.size(); }
+  size_t held_bytes() const override;
+  bool WantsData() const override;
   size_t missing_bytes() const override;
 
   // Bodies that are too large are read on, and forgotten, up to so many times their limit: clients
@@ -41,6 +45,17 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   static constexpr absl::Duration kBodyTimeout = absl::Seconds(60);  // as in HTTP/1
 
  private:
+  // A streamed body. The stream's window opens only as the handler takes it, and so bounds
+  // `unread`.
+  struct Upload {
+    std::string unread;
+    BodyReader reader;
+    bool is_paused = true;  // also before ReadBody
+    bool is_complete = false;
+  };
+
+  void Dispatch() { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); }
+  void DeliverUpload();
   std::string Describe() const override;
   void Fail() override;
   void Refuse(int status);
@@ -52,6 +67,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   const AnswerLargeBody& answer_large_body_;  // the server's
   const std::shared_ptr<const Http2Request> head_;
   HttpRequest request_;
+  std::unique_ptr<Upload> upload_;  // null unless the body streams
   absl::AnyInvocable<void()> on_shutdown_;
   uint64_t body_bytes_ = 0;  // received, kept or not
   bool head_only_ = false;

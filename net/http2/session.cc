@@ -160,6 +160,12 @@ void Http2Stream::SendHead(std::span<const Http2Field> fields, bool last) {
   session_.host_.RequestFlush();
 }
 
+void Http2Stream::SendContinueIfExpected() {
+  if (!HasToken(request_->headers.Get("expect"), "100-continue")) return;
+  session_.connection_.SendContinue(*this);
+  session_.host_.RequestFlush();
+}
+
 void Http2Stream::Write(std::string bytes) {
   const size_t before = unsent_bytes();
   session_.connection_.Write(*this, std::move(bytes));

@@ -135,6 +135,7 @@ class Http2Stream final : public Http2Connection::Stream, public base::Pooled<Ht
                  std::span<const Http2Field> trailers);
   // The head of the answer, with more to follow, or without (`last`).
   void SendHead(std::span<const Http2Field> fields, bool last);
+  void SendContinueIfExpected();
   void Write(std::string bytes);
   void Write(ByteQueue pieces);
   // What is written from here on is a whole answer: it takes room until it has left.

@@ -76,7 +76,8 @@ void Poller::Dispatch(std::chrono::nanoseconds limit) {
     if (const std::shared_ptr<Pollable> target = slot.target) {
       target->OnReady({.readable = (ready & (EPOLLIN | EPOLLRDHUP | kFailureEvents)) != 0,
                        .writable = (ready & (EPOLLOUT | kFailureEvents)) != 0,
-                       .short_reads = (ready & (EPOLLPRI | EPOLLRDHUP | kFailureEvents)) != 0});
+                       .short_reads = (ready & (EPOLLPRI | EPOLLRDHUP | kFailureEvents)) != 0,
+                       .failed = (ready & EPOLLERR) != 0});
     }
     if (turns % 4 == 0 && std::chrono::steady_clock::now() > until) return;
   }

@@ -22,6 +22,7 @@ class Pollable {
     bool writable = false;
     // The end, an error or an urgent mark is waiting. A read stops there, and no event follows.
     bool short_reads = false;
+    bool failed = false;  // by a reset or a timeout; never a false alarm
   };
 
   virtual ~Pollable() = default;

@@ -22,6 +22,7 @@ pintle_test(net_tests
     io/room_test.cc
     io/uploads_test.cc
     server_test.cc
+    streamed_body_test.cc
     test_support.cc
     tls/handshake_queue_test.cc
     tls/tls_test.cc

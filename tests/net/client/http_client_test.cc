@@ -11,6 +11,7 @@
 #include <mutex>
 #include <thread>
 
+#include "absl/strings/escaping.h"
 #include "tests/base/deadline.h"
 #include "tests/net/test_support.h"
 
@@ -328,6 +329,36 @@ TEST_F(HttpClientTest, BrokenAnswersAreUnavailable) {
   Connect(server.port);
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(Get("/").status().code(), absl::StatusCode::kUnavailable) << i;
+  }
+}
+
+TEST_F(HttpClientTest, LimitsWhatGzipExpandsTo) {
+  const std::string hundred_letters =
+      absl::HexStringToBytes("1f8b08000000000002034b4ca43d0000647a70af64000000");
+  ServeWith(
+      [&](const HttpRequest& request, const std::shared_ptr<HttpExchange>& exchange) {
+        Headers headers;
+        headers.Add("content-encoding", std::string(request.headers.Get("accept-encoding")));
+        exchange->Respond(200, headers,
+                          hundred_letters + (request.path == "/" ? "" : hundred_letters));
+      },
+      {.max_body_bytes = 199});
+  EXPECT_EQ(Send({.target = "/", .accepts_gzip = true})->body, std::string(100, 'a'));
+  EXPECT_TRUE(absl::IsResourceExhausted(Send({.target = "/twice", .accepts_gzip = true}).status()));
+  const auto may_keep = [](size_t bytes) { return bytes < 100; };
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      Send({.target = "/", .may_keep = may_keep, .accepts_gzip = true}).status()));
+}
+
+TEST_F(HttpClientTest, TakesAResponseThatDidNotWaitForTheRequest) {
+  constexpr size_t kRounds = 20;  // the reset races with our next write
+  ScriptedServer server(
+      std::vector<std::string>(kRounds, "HTTP/1.1 413 No\r\nContent-Length: 2\r\n\r\nno"));
+  Connect(server.port);
+  for (size_t i = 0; i < kRounds; ++i) {
+    const auto response = Send({.method = "PUT", .target = "/", .body = std::string(8 << 20, 'x')});
+    ASSERT_TRUE(response.ok()) << response.status();
+    EXPECT_EQ(response->body, "no");
   }
 }
 

@@ -123,14 +123,26 @@ TEST(Http1ParserTest, Responses) {
   EXPECT_EQ(
       ParsedResponses("HTTP/1.1 200 O K\r\nContent-Length: 1\r\n\r\naHTTP/1.0 404\r\n\r\nb\r\n"),
       "[200 content-length=1]a.[404 last]b\r\n…");
-  EXPECT_EQ(ParsedResponses("HTTP/1.1 200 \r\nTransfer-Encoding: identity\r\n\r\na"),
-            "[200 transfer-encoding=identity]a…");
-  EXPECT_EQ(ParsedResponses("HTTP/1.1 200 \r\nTransfer-Encoding: identity, chunked\r\n\r\n"
-                            "1\r\na\r\n0\r\n\r\n"),
-            "[200 transfer-encoding=identity, chunked]a.");
+  EXPECT_EQ(ParsedResponses("HTTP/1.1  200  OK\nA b: c\n d\nContent-Length : 1\nE: f\n\nab"),
+            "[200 e=f]ab…");
   for (const char* line :
        {"HTTP/1.1", "HTTP/1.1 20", "HTTP/1.1 2000", "HTTP/1.1 099", "SSH-2.0-OpenSSH"})
     EXPECT_EQ(ParsedResponses(Concat(line, "\r\n\r\n")), "malformed") << line;
+}
+
+TEST(Http1ParserTest, AResponseKeepsOnlyTheFieldThatFramesIt) {
+  const std::string length = "Content-Length: 1\r\n", chunked = "Transfer-Encoding: chunked\r\n";
+  EXPECT_EQ(ParsedResponses(Concat("HTTP/1.1 200\r\n", length, length, "\r\na")),
+            "[200 content-length=1]a.");
+  EXPECT_EQ(ParsedResponses(
+                Concat("HTTP/1.1 200\r\n", length, chunked, "\r\n2\r\nab\r\n0\r\nA: b\n\r\n")),
+            "[200 transfer-encoding=chunked last]ab.");
+  EXPECT_EQ(ParsedResponses(Concat("HTTP/1.0 200\r\n", chunked, length, "\r\na")),
+            "[200 content-length=1 last]a.");
+  for (const std::string& fields :
+       {length + "Content-Length: 2\r\n", chunked + "Content-Length: x\r\n", chunked + chunked,
+        std::string("Transfer-Encoding: gzip, chunked\r\n")})
+    EXPECT_EQ(ParsedResponses(Concat("HTTP/1.1 200\r\n", fields, "\r\n")), "malformed") << fields;
 }
 
 TEST(Http1ParserTest, PiecesDoNotMatterForDamagedInput) {
