@@ -4,12 +4,18 @@
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/document/plain_json.h"
 #include "server/kube/meta_pages.h"
+#include "server/kube/request/url_path.h"
 
 namespace pintle::server::kube {
 
 bool MetaPages::HandleIssuer(const net::HttpRequest& request, const Reply& reply) {
-  const bool about = request.path == "/.well-known/openid-configuration";
-  if (request.method != "GET" || (!about && request.path != "/openid/v1/jwks")) return false;
+  const std::string_view path = WithoutTrailingSlashes(request.path);
+  const bool about = path == "/.well-known/openid-configuration";
+  if (!about && path != "/openid/v1/jwks") return false;
+  if (request.method != "GET") {
+    reply.SendError(MethodNotAllowed());
+    return true;
+  }
   const std::shared_ptr<const TokenKeySet> keys = face_.tokens->keys().Current(face_.options.now());
   if (keys->checking.empty()) return false;
   const auto send = [&](std::string_view type, const Json& document) {

@@ -7,6 +7,7 @@
 
 #include "base/error_list.h"
 #include "base/status_macros.h"
+#include "net/io/guarded_executor.h"
 #include "object/text.h"
 #include "server/kube/admission/image_policy.h"
 #include "server/kube/admission/static_manifests.h"
@@ -19,6 +20,7 @@
 #include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/filters.h"
 #include "server/kube/handlers/filters/large_body.h"
+#include "server/kube/handlers/filters/resolve.h"
 #include "server/kube/meta/status_error.h"
 #include "server/kube/meta_pages.h"
 #include "server/kube/metrics/api_metrics.h"
@@ -117,6 +119,12 @@ class KubeFace::Impl final : public net::HttpHandler {
     options.answer_large_body = [this](const net::HttpRequest& request, uint64_t /*bytes*/) {
       RecordLargeBody(request);
       return AnswerToLargeBody();
+    };
+    options.streams_body = [this](const net::HttpRequest& head) {
+      bool is_relayed = false;
+      net::InvokeGuarded("routing a request's body",
+                         [&] { is_relayed = IsBodyRelayed(face_, head); });
+      return is_relayed;
     };
     options.account = face_.flow.AccountOf(User::Anonymous());
     if (face_.authenticator == nullptr) return;

@@ -1,11 +1,13 @@
 #include "server/kube/meta_pages.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "object/text.h"
 #include "server/crypto/digest.h"
 #include "server/kube/request/discovery.h"
+#include "server/kube/request/url_path.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -18,6 +20,15 @@ void SendAggregated(const net::HttpRequest& request, const Reply& reply, const s
   headers.Add("etag", etag);
   const bool is_known = Contains(request.headers.Get("if-none-match"), etag);
   reply.exchange->Respond(is_known ? 304 : 200, std::move(headers), is_known ? "" : json);
+}
+
+// Upstream serves its other pages to any method that is authorized.
+bool IsOnlyForGet(std::string_view path, const Registry& registry) {
+  return path == "/version" || path == "/api" ||
+         std::ranges::any_of(registry.resources(), [path](const Resource* each) {
+           return each->crd == nullptr &&
+                  path == StrCat(each->group.empty() ? "/api/" : "/apis/", each->group_version());
+         });
 }
 
 }  // namespace
@@ -43,9 +54,11 @@ std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const Sources& sour
 }
 
 bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& reply) {
-  if (request.method != "GET") return false;
-  std::string_view path = request.path;
-  if (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
+  const std::string_view path = WithoutTrailingSlashes(request.path);
+  if (request.method != "GET" && IsOnlyForGet(path, *face_.kinds.registry())) {
+    reply.SendError(MethodNotAllowed());
+    return true;
+  }
   Sources sources{face_.kinds.registry(), face_.apis.GroupVersions()};
   // A server of the past calls no other server.
   if (face_.options.is_read_only)
@@ -65,18 +78,18 @@ bool MetaPages::HandleDiscovery(const net::HttpRequest& request, const Reply& re
     version ? SendAggregated(request, reply, *version, document->json, document->etag)
             : reply.SendText(200, document->json);
   } else if (path == "/version") {
-    reply.Send(200, VersionDocument());
+    Reply{.exchange = reply.exchange, .warnings = reply.warnings}.Send(
+        200, VersionDocument());  // in JSON
   } else if (path == "/api/v1") {
     reply.Send(200, *ApiResources(table(), "", "v1"));
   } else if (path.starts_with("/apis/")) {
-    path.remove_prefix(6);
-    const size_t slash = path.find('/');
-    if (slash != std::string_view::npos && path.find('/', slash + 1) != std::string_view::npos)
-      return false;
+    const std::string_view rest = path.substr(6);
+    const size_t slash = rest.find('/');
+    if (slash == 0 || std::ranges::count(rest, '/') > 1) return false;
     const std::optional<Json> document =
         slash == std::string_view::npos
-            ? ApiGroup(table(), path)
-            : ApiResources(table(), path.substr(0, slash), path.substr(slash + 1));
+            ? ApiGroup(table(), rest)
+            : ApiResources(table(), rest.substr(0, slash), rest.substr(slash + 1));
     if (!document) return false;
     reply.Send(200, *document);
   } else {

@@ -60,7 +60,7 @@ const OpenApiDocuments::Body& OpenApiPages::Build(const RegistryPtr& registry,
 
 bool OpenApiPages::Handle(const CallPtr& call) {
   const net::HttpRequest& request = call->request;
-  if (request.method != "GET" || !request.path.starts_with("/openapi/")) return false;
+  if (!request.path.starts_with("/openapi/")) return false;
   RegistryPtr registry = face_.kinds.registry();
   const std::string_view group_version = GroupVersionIn(request.path);
   if (request.path != kV2Path && request.path != kV3Path &&

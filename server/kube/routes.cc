@@ -106,10 +106,14 @@ void Dispatch(const CallPtr& call) {
         BadRequest("this server shows the past: it is read-only, and calls no other server"));
   if (call->remote != nullptr) return DispatchRemote(call);
   if (call->refusal) return call->reply.SendError(*call->refusal);
+  const std::string& path = call->request.path;
   // An available API is not reported as stale just because this member has not checked it yet.
-  if (call->request.path == "/apis" && !call->face.options.is_read_only)
+  if ((path == "/apis" || path == "/apis/") && !call->face.options.is_read_only)
     return AwaitApiChecks(call, call->face.apis.Unchecked(), DispatchPage);
   if (!call->has_resource()) return DispatchPage(call);
+  // It was for an aggregated API when it arrived. No handler may take it for one without a body.
+  if (call->request.streamed_body && call->info.handler() != SubresourceHandler::kProxy)
+    return call->reply.SendError(TooManyRequests("The APIService has changed."));
   if (call->resource().is_review) return HandleReview(call);
   if (call->resource().make_all != nullptr) return HandleMade(call);
   if (call->info.handler() != SubresourceHandler::kNone) return DispatchSubresource(call);

@@ -32,8 +32,7 @@ std::string StatusText(std::string_view page, const Json& fields) {
 
 bool HandleStatusPage(const FaceContext& face, const net::HttpRequest& request,
                       const Reply& reply) {
-  if (request.method != "GET" || (request.path != "/statusz" && request.path != "/flagz"))
-    return false;
+  if (request.path != "/statusz" && request.path != "/flagz") return false;
   const bool is_flagz = request.path == "/flagz";
   const std::string kind = is_flagz ? "Flagz" : "Statusz";
   Json object = is_flagz ? Json{{"flags", face.options.flags}} : Statusz(face);

@@ -437,9 +437,6 @@ TOLERATED = [(title, re.compile(f"({path})$"), reason) for titles, path, reason 
     (["options of another kind"],
      r"^status|\.requestObject\.(kind|apiVersion)|\.response(Status|Object)\.(code|reason|details\.(kind|name))",
      "Pintle has always ignored the kind of a delete's body, where upstream responds 500"),
-    (["an encoded slash"],
-     r"^status|\.responseStatus\.(code|details|message|reason|status)|\.objectRef\.(resource|name|namespace)",
-     "in Pintle an escape never separates segments"),
 ) for title in titles]
 # Upstream copies a patch into the event as it is. If it is no JSON, the event cannot be encoded, and is lost.
 LOST_BY_UPSTREAM = ("apply in YAML", "a patch that is no JSON")

@@ -25,7 +25,7 @@ constexpr std::string_view kOffered =
     "application/json, application/yaml, application/vnd.kubernetes.protobuf";
 
 std::optional<Encoding> EncodingOf(std::string_view type) {
-  if (type == "application/json" || type == "application/*" || type == "*/*")
+  if (type == "application/json" || type == "application/*" || type == "*/*" || type == "*")
     return Encoding::kJson;
   if (type == "application/yaml") return Encoding::kYaml;
   if (type == kProtobufType) return Encoding::kProtobuf;
@@ -82,14 +82,22 @@ bool Serves(const MediaClause& clause, const Offer& offer, ResponseForm& form) {
   if (!encoding || !SetTransform(clause, form)) return false;
   if (form.transform == Transform::kTable && !offer.table) return false;
   form.encoding = *encoding;
+  form.pretty = form.pretty || clause.Parameter("pretty") == "1";
   if (form.encoding == Encoding::kYaml) return !offer.watch;  // nothing would part two events
   if (form.encoding == Encoding::kJson) return true;
   if (offer.text_only || form.transform == Transform::kTable) return false;
   return offer.protobuf || form.transform != Transform::kNone;
 }
 
+int WildcardsOf(const MediaClause& clause) {
+  return (clause.type.starts_with('*') ? 1 : 0) + (clause.type.ends_with('*') ? 1 : 0);
+}
+
 bool WantsPretty(const net::HttpRequest& request, const QueryParameters& query) {
-  if (query.Has("pretty")) return query.Flag("pretty");
+  // Unlike the other flags, this one is read by Go's strconv.ParseBool.
+  static constexpr std::string_view kTrue[] = {"1", "t", "T", "true", "True", "TRUE"};
+  if (const std::string_view value = query.Get("pretty"); !value.empty())
+    return std::ranges::count(kTrue, value) > 0;
   const std::string_view agent = request.headers.Get("user-agent");
   return agent.starts_with("curl") || agent.starts_with("Wget") || agent.starts_with("Mozilla/5.0");
 }
@@ -132,7 +140,8 @@ std::vector<MediaClause> ParseAccept(std::string_view accept) {
     clauses.push_back(std::move(clause));
   }
   std::stable_sort(clauses.begin(), clauses.end(), [](const MediaClause& a, const MediaClause& b) {
-    return a.quality > b.quality;
+    if (a.quality != b.quality) return a.quality > b.quality;
+    return WildcardsOf(a) < WildcardsOf(b);
   });
   return clauses;
 }

@@ -1,9 +1,9 @@
 // Media: what the client sent and wants back: JSON, YAML or protobuf, both ways.
 //
 // Which way back is the client's choice: the first clause of its Accept that can be served, by
-// quality, then in the order sent. Custom kinds have no protobuf form, tables neither, and YAML
-// cannot be streamed: then the next clause has its turn.
-// Pure functions; any thread.
+// quality, then a type before a wildcard, then in the order sent. Custom kinds have no protobuf
+// form, tables neither, and YAML cannot be streamed: then the next clause has its turn. Pure
+// functions; any thread.
 #pragma once
 
 #include <string>

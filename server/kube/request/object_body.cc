@@ -18,7 +18,9 @@ StatusError CannotBeHandled(const ExpectedType& type, std::string_view why) {
 
 Result<Done> CheckType(const ExpectedType& type, Json& body) {
   for (const char* name : {"kind", "apiVersion"}) {
-    if (body.contains(name) && !body[name].is_string())
+    // A built-in kind gets what is missing from the path, and null counts as missing.
+    const auto given = body.find(name);
+    if (given != body.end() && !given->is_string() && (!given->is_null() || type.shape != nullptr))
       return BadRequest(StrCat("the object provided is unrecognized (must be of type ", type.kind,
                                "): couldn't get version/kind; json parse error: ",
                                "json: cannot unmarshal into Go struct field .", name,
@@ -141,6 +143,7 @@ Result<Json> DecodeBody(const RequestInfo& info, const net::HttpRequest& request
         "application/json, application/yaml");
   StrictProblems problems;
   KUBE_ASSIGN_OR_RETURN(Json body, ParseBody(request, type.definition, &problems));
+  if (body.is_null() && type.shape == nullptr) body = Json::object();
   // Clients before 1.22 know no other version of it; the fields are the same.
   if (info.handler() == SubresourceHandler::kEviction &&
       StringAt(body, {"apiVersion"}) == "policy/v1beta1")

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "object/text.h"
+#include "server/kube/request/url_path.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -15,7 +16,7 @@ bool Lists(const std::vector<std::string>& verbs, std::string_view verb) {
 
 Result<std::vector<std::string>> Segments(std::string_view path) {
   std::vector<std::string> segments;
-  for (std::string_view piece : Split(path, '/')) {
+  for (std::string_view piece : Split(WithoutTrailingSlashes(path), '/')) {
     std::string decoded;
     if (!net::PercentDecode(piece, false, decoded))
       return BadRequest(StrCat("invalid URL escape ", Quoted(piece)));
@@ -25,7 +26,6 @@ Result<std::vector<std::string>> Segments(std::string_view path) {
     segments.push_back(std::move(decoded));
     if (segments.size() > kMaxSegments) return UnknownResource();
   }
-  if (!segments.empty() && segments.back().empty()) segments.pop_back();
   return segments;
 }
 
@@ -44,7 +44,6 @@ Result<Place> FindPlace(std::vector<std::string> segments) {
   if (segments[0] == "namespaces" && !namespaces_itself) {
     place.in_namespace = true;
     place.name_space = segments[1];
-    if (place.name_space.empty()) return UnknownResource();
     at = 2;
   }
   if (segments.size() - at > 3) return UnknownResource();
@@ -78,7 +77,8 @@ Result<Verb> FindVerb(const net::HttpRequest& request, const RequestInfo& info, 
   if (may_run_commands && request.method == "GET" && !watch_alias) return Verb::kCreate;
   if (is_proxy && request.method == "HEAD") return may_run_commands ? Verb::kCreate : Verb::kGet;
   if (is_proxy && request.method == "OPTIONS") return Verb::kNone;
-  if (request.method == "GET") {
+  // Upstream takes a HEAD only for custom resources.
+  if (request.method == "GET" || (request.method == "HEAD" && info.resource->shape != nullptr)) {
     if (watch_alias) return Verb::kWatch;
     if (!collection) return Verb::kGet;
     return info.query.Flag("watch") ? Verb::kWatch : Verb::kList;
@@ -190,7 +190,8 @@ Result<RequestInfo> ParseResourceRequest(const Registry& registry, std::string_v
   }
   if (!proxy_path.empty() && info.handler() != SubresourceHandler::kProxy) return UnknownResource();
   info.proxy_path = proxy_path;
-  const bool scoped = !info.resource->namespaced || place.in_namespace;
+  // Clients pass an empty namespace, "namespaces//pods", to list those of all.
+  const bool scoped = !info.resource->namespaced || !info.name_space.empty();
   if (!scoped && !info.name.empty()) return UnknownResource();
   // Bindings and reviews have no objects to name.
   if (!info.name.empty() && info.resource->verbs.size() == 1 &&

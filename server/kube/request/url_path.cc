@@ -28,4 +28,9 @@ std::optional<std::string> CleanUrlPath(std::string_view path) {
   return clean.empty() ? "/" : clean;
 }
 
+std::string_view WithoutTrailingSlashes(std::string_view path) {
+  while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
+  return path;
+}
+
 }  // namespace pintle::server::kube

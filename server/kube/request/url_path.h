@@ -1,4 +1,4 @@
-// URL paths for requests to other servers. Pure; any thread.
+// URL paths. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -10,5 +10,8 @@ namespace pintle::server::kube {
 // As Go does it: decoded, cleaned like a file path and encoded again, so "//a/../b/" is "/b".
 // nullopt: an invalid escape.
 std::optional<std::string> CleanUrlPath(std::string_view path);
+
+// "/apis/" is "/apis", as generated clients write it. "/" stays.
+std::string_view WithoutTrailingSlashes(std::string_view path);
 
 }  // namespace pintle::server::kube

@@ -92,6 +92,8 @@ Result<WriteOptions> ParseDeleteOptions(const RequestInfo& info, const net::Http
   KUBE_ASSIGN_OR_RETURN(options.sent, request.body.empty()
                                           ? DeleteOptionsInQuery(info)
                                           : ParseBody(request, DeleteOptionsType(), nullptr));
+  // Generated clients send the options that their caller has left out as `null`.
+  if (options.sent.is_null()) options.sent = Json::object();
   KUBE_ASSIGN_OR_RETURN(options.deletion, DeleteOptionsOf(options.sent));
   options.dry_run = options.deletion.dry_run;
   return options;

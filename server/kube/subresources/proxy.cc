@@ -26,7 +26,7 @@ class ApplicationPolicy final : public RelayPolicy {
 
   Result<Body> OnHead(int /*status*/, net::Headers& headers) override {
     const net::Headers forwarded = ForwardedHeaders(headers, Cookies::kKeep);
-    const std::string length(headers.Has("transfer-encoding") ? "" : headers.Get("content-length"));
+    const std::string length(headers.Get("content-length"));
     headers = {};
     // One Location, as upstream: the client chooses how long the prefix is.
     for (const auto& [name, value] : forwarded.fields()) {

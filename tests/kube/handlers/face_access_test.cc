@@ -45,6 +45,7 @@ TEST_F(FaceTest, WhoShowsNothingIsAnonymous) {
 
 // One spelling, one thing: what is decided on is what is done.
 TEST_F(FaceTest, AnEscapedSlashIsNoPartOfAName) {
+  Must(200, "GET", "/api/v1/namespaces/default%2Fconfigmaps");
   Must(404, "GET", "/api/v1/namespaces/default%2Fsecrets/configmaps/x");
   Must(404, "GET", "/api/v1/namespaces/default/configmaps/..%2Fx");
   Must(404, "GET", "/api/v1/namespaces/%2e%2e/configmaps/x");

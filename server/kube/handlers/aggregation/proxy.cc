@@ -21,7 +21,7 @@ Result<std::string> UnambiguousTarget(const net::HttpRequest& request) {
   if (!path.ends_with('/')) path += '/';
   if (Contains(path, "//") || Contains(path, "/./") || Contains(path, "/../"))
     return BadRequest(R"(the path may not have an empty, "." or ".." segment)");
-  std::string target = absl::StrReplaceAll(request.path, {{"%2F", "/"}, {"%2f", "/"}});
+  std::string target = request.path;
   if (!request.query.empty()) StrAppend(&target, "?", request.query);
   return absl::StrReplaceAll(target, {{"#", "%23"}, {";", "%3B"}});
 }

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
+#include "object/text.h"
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/request_labels.h"
 #include "server/kube/handlers/settle.h"
@@ -21,7 +23,7 @@ bool SplitApiPath(std::string_view path, ApiPath& api) {
   if (path.starts_with("/apis/")) {
     path.remove_prefix(6);
     const size_t slash = path.find('/');
-    if (slash == std::string_view::npos) return false;
+    if (slash == 0 || slash == std::string_view::npos) return false;
     api.group = path.substr(0, slash);
     path.remove_prefix(slash + 1);
   } else if (path.starts_with("/api/")) {
@@ -34,7 +36,7 @@ bool SplitApiPath(std::string_view path, ApiPath& api) {
     return false;
   api.version = path.substr(0, slash);
   api.rest = path.substr(slash + 1);
-  return !api.rest.empty();
+  return api.rest.find_first_not_of('/') != std::string_view::npos;
 }
 
 bool IsHealthPath(std::string_view path) {
@@ -93,13 +95,15 @@ Attributes ResolveTarget(Call& call) {
 
 }  // namespace
 
-// Only characters that need no escape (RFC 3986, section 6.2.2.2), so the segments stay the same.
+// Apart from slashes, only characters that need no escape (RFC 3986, section 6.2.2.2), so that
+// whoever decodes the path afterwards finds the same segments.
 void NormalizePath(net::HttpRequest& request) {
   const std::string& path = request.path;
+  if (path.find('%') == std::string::npos) return;
+  absl::StrReplaceAll({{"%2F", "/"}, {"%2f", "/"}}, &request.path);
   ApiPath api;
   std::string normal, decoded;
-  if (path.find('%') == std::string::npos ||
-      (SplitApiPath(path, api) && path.find('%') >= path.size() - api.rest.size()) ||
+  if ((SplitApiPath(path, api) && path.find('%') >= path.size() - api.rest.size()) ||
       !net::PercentDecode(path, /*plus_is_space=*/false, decoded))
     return;
   for (size_t at = 0; const char each : decoded) {
@@ -110,6 +114,19 @@ void NormalizePath(net::HttpRequest& request) {
     at += length;
   }
   request.path = std::move(normal);
+}
+
+bool IsBodyRelayed(FaceContext& face, const net::HttpRequest& head) {
+  // Some HTTP/2 clients end a GET with an empty frame, and few backends expect chunks with a GET.
+  if ((head.method == "GET" || head.method == "HEAD") && !head.headers.Has("content-length"))
+    return false;
+  if (face.apis.Find(head.path) != nullptr) return true;
+  ApiPath path;
+  if (!Contains(head.path, "/proxy") || !SplitApiPath(head.path, path)) return false;
+  const RegistryPtr registry = face.kinds.registry();
+  const Result<RequestInfo> info =
+      ParseResourceRequest(*registry, path.group, path.version, path.rest, head);
+  return info.ok() && info->handler() == SubresourceHandler::kProxy;
 }
 
 void Resolve(const PassPtr& pass) {

@@ -5,8 +5,13 @@
 
 namespace pintle::server::kube {
 
-// Once, before the filters: "/%68ealthz" is "/healthz".
+// Once, before the filters: "/%68ealthz" is "/healthz". Upstream routes by the decoded path, so
+// "%2F" separates segments.
 void NormalizePath(net::HttpRequest& request);
+
+// Whether the request seems to be for a proxy or an aggregated API, to which its body can stream.
+// It grants nothing: the request still passes all filters.
+bool IsBodyRelayed(FaceContext& face, const net::HttpRequest& head);
 
 // The only place that parses the path: sets the call's resource, remote API or refusal, and the
 // attributes that go with it.

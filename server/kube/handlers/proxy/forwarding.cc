@@ -72,7 +72,9 @@ net::HttpClientRequest ForwardedRequest(const net::HttpRequest& request, Cookies
   forwarded.headers.Add("x-forwarded-proto", request.secure ? "https" : "http");
   forwarded.headers.Add("x-forwarded-for", request.peer.substr(0, request.peer.rfind(':')));
   forwarded.body = request.body;
-  forwarded.timeout = absl::Minutes(1);
+  forwarded.streamed_body = request.streamed_body;
+  // An upload takes as long as its client does. The request's own deadline still applies.
+  forwarded.timeout = request.streamed_body ? absl::InfiniteDuration() : absl::Minutes(1);
   // After h2c the client could send any request with this member's identity.
   const std::string_view upgrade = net::RequestedUpgrade(request);
   if (!Contains(Lower(upgrade), "h2c")) forwarded.upgrade = upgrade;

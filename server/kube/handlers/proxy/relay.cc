@@ -1,5 +1,7 @@
 #include "server/kube/handlers/proxy/relay.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "net/io/backlog.h"
@@ -13,6 +15,8 @@ namespace {
 
 constexpr size_t kRelayWindowBytes = size_t{64} << 10;  // unsent, in each direction
 constexpr size_t kRelayBytes = size_t{64} << 10;        // its connection, with TLS and buffers
+// Of a streamed body: the window, the piece that overruns it, and what the socket has refused.
+constexpr uint64_t kRelayUploadBytes = 3 * kRelayWindowBytes;
 constexpr absl::Duration kRelayConnectTimeout = absl::Seconds(10);
 constexpr absl::Duration kRelayFlushTimeout = absl::Seconds(10);
 
@@ -44,9 +48,11 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   RelayedRequest& operator=(const RelayedRequest&) = delete;
 
   void Start(const net::HttpOrigin& backend, net::HttpClientRequest request) {
+    has_unread_body_ = request.streamed_body.has_value();
     client_ = std::make_unique<net::HttpClient>(
         exchange().executor(), backend.host, backend.port,
         net::HttpClientOptions{.connect_timeout = kRelayConnectTimeout,
+                               .max_head_bytes = backend.max_head_bytes,
                                .max_connections = 1,
                                .tls = backend.tls,
                                .server_name = backend.server_name,
@@ -135,7 +141,9 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
 
   void OnBackendDrain() {
     if (state_ == State::kEnded) return Release();
-    exchange().SetReadingPaused(false);
+    if (!std::exchange(has_unread_body_, false)) return exchange().SetReadingPaused(false);
+    exchange().ReadBody({.on_piece = Weak(&RelayedRequest::OnClientBytes),
+                         .on_end = Weak(&RelayedRequest::OnClientBodyEnd)});
   }
 
   // --- From the client
@@ -144,6 +152,10 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     if (state_ == State::kEnded) return;
     stream_->Write(std::move(bytes));
     if (stream_->unsent_bytes() >= kRelayWindowBytes) exchange().SetReadingPaused(true);
+  }
+
+  void OnClientBodyEnd() {
+    if (state_ != State::kEnded) stream_->EndBody();
   }
 
   void OnClientDrain() {
@@ -183,6 +195,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   std::unique_ptr<net::HttpClient::StreamHandle> stream_;
   std::unique_ptr<net::Executor::Timer> flush_timer_;
   State state_ = State::kWaiting;
+  bool has_unread_body_ = false;
   int status_ = 0;
   net::Headers headers_;
   std::string collected_;
@@ -212,7 +225,11 @@ void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequ
            std::unique_ptr<RelayPolicy> policy) {
   const FaceContext& face = call.face;
   const Reply& reply = call.reply;
-  if (const Result<Done> held = call.ticket->Hold(kRelayBytes + request.body.size()); !held.ok())
+  const size_t body_bytes =
+      request.streamed_body
+          ? std::min(request.streamed_body->length.value_or(UINT64_MAX), kRelayUploadBytes)
+          : request.body.size();
+  if (const Result<Done> held = call.ticket->Hold(kRelayBytes + body_bytes); !held.ok())
     return reply.SendError(held.error());
   const std::shared_ptr<net::ConnectionBound>& bound = face.options.connections;
   if (bound != nullptr && !bound->Take())

@@ -2,7 +2,8 @@
 // copies bytes both ways without reading them, so SPDY and WebSocket need no code here.
 //
 // Each relay has a connection of its own, closed when the response ends: a client never gets to
-// send a second request with this member's identity. The slower side pauses the faster one.
+// send a second request with this member's identity. The slower side pauses the faster one, also
+// while a request's body streams. That is read only once the backend has accepted the connection.
 // Thread: the exchange's. Limits: the connection and the buffers are charged to the user.
 #pragma once
 
