@@ -11,6 +11,7 @@
 #include "server/kube/meta/status_error.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/webhook/environment_proxy.h"
+#include "server/kube/webhook/redirect.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -18,10 +19,6 @@ namespace {
 constexpr int kMaxProviderRedirects = 10;
 constexpr size_t kMaxProviderDocumentBytes = size_t{1} << 20;
 constexpr absl::Duration kProviderTimeout = absl::Seconds(10);
-
-bool IsRedirectStatus(int status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
 
 class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
  public:
@@ -45,6 +42,7 @@ class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
     request.target = parsed->path;
     request.headers.Add("accept", "application/json");
     request.headers.Add("user-agent", "pintle");
+    request.accepts_gzip = true;
     request.timeout =
         kProviderTimeout - absl::FromChrono(std::chrono::steady_clock::now() - started_);
     net::SendPooled(
@@ -53,6 +51,7 @@ class DocumentFetch : public std::enable_shared_from_this<DocumentFetch> {
          .port = parsed->port,
          .tls = route_.tls,
          .max_body_bytes = kMaxProviderDocumentBytes,
+         .max_head_bytes = net::kMostHeadBytes,
          .keep_alive = false,
          .proxy = route_.proxy.is_set() ? route_.proxy
                                         : ProxyFromEnvironment(parsed->host, parsed->port)},

@@ -128,6 +128,7 @@ Result<Done> OpenLog(const Call& call, const StoreView& view) {
   net::HttpClientRequest request;
   request.target = StrCat("/containerLogs/", net::PercentEncode(info.name_space), "/",
                           net::PercentEncode(info.name), "/", net::PercentEncode(container), query);
+  request.headers.Add("user-agent", kApiServerUserAgent);
   request.timeout = absl::Minutes(1);
   auto policy = std::make_unique<LogPolicy>(
       call, StrCat("https://", kubelet.host, ":", kubelet.port, request.target));

@@ -1,6 +1,7 @@
 #include "server/kube/webhook/callee_client.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "server/kube/meta/random.h"
 #include "server/kube/openapi/json_limits.h"
 #include "server/kube/openapi/json_write.h"
+#include "server/kube/request/media.h"
 #include "server/kube/request/url_path.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
@@ -85,7 +87,8 @@ absl::StatusOr<net::HttpOrigin> OriginOfService(const Callee& callee, bool route
       .host = StringAt(service, {"spec", is_external ? "externalName" : "clusterIP"}),
       .port = static_cast<uint16_t>(callee.service_port),
       .server_name = name,
-      .max_body_bytes = CalleeClient::kMostAnswerBytes};
+      .max_body_bytes = CalleeClient::kMostAnswerBytes,
+      .max_head_bytes = net::kMostHeadBytes};
   if (routes_to_endpoints && !is_external)
     PINTLE_RETURN_IF_ERROR(ChooseEndpoint(service, view, origin));
   if (origin.host.empty() || origin.host == "None")
@@ -102,6 +105,14 @@ absl::StatusOr<std::string> WebhookTarget(std::string_view written, absl::Durati
                 "s");
 }
 
+// Upstream goes by the first character, and ignores the Content-Type.
+Json ParseReview(std::string_view body) {
+  Json review = ParseBoundedJson(body);
+  if (review.is_object() || Trim(body).starts_with('{')) return review;
+  Result<Json> yaml = ParseYaml(body, nullptr);
+  return yaml.ok() ? *std::move(yaml) : Json();
+}
+
 absl::StatusOr<Json> AnswerOf(const std::string& url,
                               const absl::StatusOr<net::HttpClientResponse>& response) {
   const auto failed = [&url](absl::StatusCode code, std::string_view why) {
@@ -116,7 +127,7 @@ absl::StatusOr<Json> AnswerOf(const std::string& url,
                          response->status == 400 || response->status == 422
                              ? ": the server rejected our request"
                              : ""));
-  Json answer = ParseBoundedJson(response->body);
+  Json answer = ParseReview(response->body);
   if (!answer.is_object())
     return failed(absl::StatusCode::kUnavailable, "the response is not a JSON object");
   return answer;
@@ -133,60 +144,126 @@ bool IsTransient(const absl::StatusOr<net::HttpClientResponse>& response) {
          (status >= 500 && (status != 503 || response->headers.Has("retry-after")));
 }
 
-absl::Duration RetryAfterOf(const absl::StatusOr<net::HttpClientResponse>& response) {
+std::optional<absl::Duration> RetryAfterOf(const net::HttpClientResponse& response) {
   int64_t seconds = 0;
-  const bool is_given =
-      response.ok() && ParseInteger(response->headers.Get("retry-after"), seconds);
-  return is_given && seconds > 0 ? absl::Seconds(seconds) : absl::ZeroDuration();
-}
-
-// Only these two repeat a POST.
-std::string RedirectOf(const absl::StatusOr<net::HttpClientResponse>& response) {
-  const bool repeats = response.ok() && (response->status == 307 || response->status == 308);
-  return repeats ? std::string(response->headers.Get("location")) : "";
-}
-
-net::CancelRequest PostReview(const Callee& callee, absl::StatusOr<CalleeClient::Destination> to,
-                              absl::Duration timeout, std::string question, net::Executor& executor,
-                              std::function<bool(size_t)> may_keep, CalleeClient::ReviewDone done) {
-  const absl::StatusOr<std::string> target =
-      to.ok() ? WebhookTarget(to->path, timeout) : to.status();
-  if (!target.ok()) {
-    done({target.status()});
-    return [] {};
-  }
-  net::HttpClientRequest request{.method = "POST",
-                                 .target = *target,
-                                 .body = std::move(question),
-                                 .timeout = timeout,
-                                 .may_keep = std::move(may_keep)};
-  request.headers.Add("host", to->authority);
-  request.headers.Add("content-type", "application/json");
-  request.headers.Add("accept", "application/json");
-  if (const std::string token = callee.token == nullptr ? "" : callee.token->Current();
-      !token.empty())
-    request.headers.Add("authorization", "Bearer " + token);
-  std::string url =
-      StrCat(to->origin.tls == nullptr ? "http://" : "https://", to->authority, *target);
-  return net::SendPooled(
-      executor, std::move(to->origin), std::move(request),
-      [url = std::move(url),
-       done = std::move(done)](const absl::StatusOr<net::HttpClientResponse>& response) mutable {
-        done({AnswerOf(url, response), IsTransient(response), RedirectOf(response),
-              RetryAfterOf(response), response.ok() && response->status / 100 == 2});
-      });
+  if ((response.status != 429 && response.status < 500) ||
+      !ParseInteger(response.headers.Get("retry-after"), seconds))
+    return std::nullopt;
+  return absl::Seconds(std::max<int64_t>(seconds, 0));
 }
 
 }  // namespace
 
-struct CalleeClient::Review {
-  Callee callee;
-  std::string question;
-  absl::Time deadline;
-  std::shared_ptr<net::Executor> executor;
-  std::function<bool(size_t)> may_keep;
-  ReviewDone done;
-  int redirects = 0;
+// One call, with its redirects and the repetitions that the callee asks for, within one timeout.
+class CalleeClient::Review : public std::enable_shared_from_this<Review> {
+ public:
+  struct Question {
+    Callee callee;
+    std::string body;
+    absl::Duration timeout;
+    std::string_view user_agent = kApiServerUserAgent;
+    std::function<bool(size_t)> may_keep{};
+  };
+
+  static net::CancelRequest Start(CalleeClient& client, Question question,
+                                  absl::StatusOr<Destination> to, net::Executor& executor,
+                                  ReviewDone done) {
+    const auto review =
+        std::make_shared<Review>(client, std::move(question), executor, std::move(done));
+    review->Send(std::move(to), review->question_.timeout);
+    return [weak = std::weak_ptr(review)] {
+      if (const std::shared_ptr<Review> self = weak.lock()) self->Cancel();
+    };
+  }
+
+  Review(CalleeClient& client, Question question, net::Executor& executor, ReviewDone done)
+      : client_(client),
+        question_(std::move(question)),
+        deadline_(base::MonotonicNow() + question_.timeout),
+        executor_(executor.Share()),
+        done_(std::move(done)) {}
+
+ private:
+  static constexpr int kMaxRedirects = 10, kMaxRepetitions = 10;
+
+  void Cancel() {
+    timer_.reset();
+    cancel_();
+  }
+
+  void Send(absl::StatusOr<Destination> to, absl::Duration timeout) {
+    if (!to.ok()) return done_({to.status()});
+    to_ = *std::move(to);
+    // A Location is taken as it is: servers redirect to add the slash that cleaning would remove.
+    const absl::StatusOr<std::string> target =
+        redirects_ == 0 ? WebhookTarget(to_.path, timeout) : to_.path.substr(0, to_.path.find('#'));
+    if (!target.ok()) return done_({target.status()});
+    net::HttpClientRequest request{.method = is_get_ ? "GET" : "POST",
+                                   .target = *target,
+                                   .body = is_get_ ? "" : question_.body,
+                                   .timeout = timeout,
+                                   .may_keep = question_.may_keep,
+                                   .accepts_gzip = true};
+    request.headers.Add("host", to_.authority);
+    request.headers.Add("user-agent", std::string(question_.user_agent));
+    if (!is_get_) request.headers.Add("content-type", "application/json");
+    request.headers.Add("accept", "application/json, */*");
+    const std::shared_ptr<WebhookToken>& source = question_.callee.token;
+    if (const std::string token = source == nullptr ? "" : source->Current(); !token.empty())
+      request.headers.Add("authorization", "Bearer " + token);
+    cancel_ = net::SendPooled(*executor_, to_.origin, std::move(request),
+                              [self = shared_from_this(), url = UrlOf(*target)](
+                                  const absl::StatusOr<net::HttpClientResponse>& response) {
+                                if (response.ok() && self->Continues(*response)) return;
+                                self->done_({AnswerOf(url, response), IsTransient(response),
+                                             response.ok() && response->status / 100 == 2});
+                              });
+  }
+
+  // Whether the response has led to another request.
+  bool Continues(const net::HttpClientResponse& response) {
+    const absl::Duration left = deadline_ - base::MonotonicNow();
+    const std::string location(response.headers.Get("location"));
+    if (IsRedirectStatus(response.status) && !location.empty()) {
+      if (++redirects_ > kMaxRedirects || left <= absl::ZeroDuration()) return false;
+      is_get_ = is_get_ || response.status < 307;  // only 307 and 308 repeat a POST
+      Send(Redirect(location), left);
+      return true;
+    }
+    const std::optional<absl::Duration> delay = RetryAfterOf(response);
+    if (!delay || *delay >= left || ++repetitions_ > kMaxRepetitions) return false;
+    timer_ = executor_->After(
+        *delay, [self = shared_from_this(), rest = left - *delay] { self->Send(self->to_, rest); });
+    return true;
+  }
+
+  absl::StatusOr<Destination> Redirect(const std::string& location) {
+    Callee& callee = question_.callee;
+    // A workload must not lead the call out of its proxy, into the control plane's network.
+    if (callee.url.empty()) callee.proxy = client_.egress_.cluster;
+    callee.url = UrlOf(to_.path);
+    callee = Redirected(callee, location);
+    absl::StatusOr<Destination> there = client_.ResolveUrl(callee, /*shows_certificate=*/false);
+    if (there.ok() &&
+        (there->authority == to_.authority || there->authority + ":443" == to_.authority))
+      there->origin = to_.origin;  // a Service's
+    return there;
+  }
+
+  std::string UrlOf(std::string_view target) const {
+    return StrCat(to_.origin.tls == nullptr ? "http://" : "https://", to_.authority, target);
+  }
+
+  CalleeClient& client_;
+  Question question_;
+  const absl::Time deadline_;
+  const std::shared_ptr<net::Executor> executor_;
+  ReviewDone done_;
+  Destination to_;
+  net::CancelRequest cancel_ = [] {};
+  std::unique_ptr<net::Executor::Timer> timer_;
+  bool is_get_ = false;
+  int redirects_ = 0, repetitions_ = 0;
 };
 
 absl::StatusOr<std::shared_ptr<net::TlsPolicy>> CalleeClient::PolicyFor(const Callee& callee,
@@ -238,7 +315,8 @@ absl::StatusOr<CalleeClient::Destination> CalleeClient::ResolveUrl(const Callee&
   net::HttpOrigin origin{.host = url->host,
                          .port = url->port,
                          .server_name = callee.server_name.empty() ? url->host : callee.server_name,
-                         .max_body_bytes = kMostAnswerBytes};
+                         .max_body_bytes = kMostAnswerBytes,
+                         .max_head_bytes = net::kMostHeadBytes};
   if (url->is_secure) {
     PINTLE_ASSIGN_OR_RETURN(origin.tls, PolicyFor(callee, shows_certificate));
     origin.proxy = ProxyFromEnvironment(url->host, url->port);
@@ -257,6 +335,8 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
   absl::StatusOr<Destination> to = Resolve(callee, shows_certificate, view);
   if (!to.ok()) return done(to.status());
   if (request.target.empty()) request.target = to->path;
+  request.headers.Add("user-agent", kApiServerUserAgent);
+  request.accepts_gzip = true;
   // An old connection would hide from an availability check that new ones fail.
   to->origin.keep_alive = false;
   net::SendPooled(executor, std::move(to->origin), std::move(request), std::move(done));
@@ -265,54 +345,30 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
 void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
                        const StoreView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
-  const auto review = std::make_shared<Review>(
-      Review{callee, Dump(question), base::MonotonicNow() + timeout, executor.Share(),
-             std::move(may_keep), [done = std::move(done)](ReviewResponse response) mutable {
-               done(std::move(response.review));
-             }});
-  PostAndFollow(review, Resolve(callee, /*shows_certificate=*/false, view), timeout);
-}
-
-void CalleeClient::PostAndFollow(const std::shared_ptr<Review>& review,
-                                 const absl::StatusOr<Destination>& to, absl::Duration timeout) {
-  constexpr int kMaxRedirects = 10;
-  const auto follow = [this, review, to](ReviewResponse response) {
-    const absl::Duration left = review->deadline - base::MonotonicNow();
-    const std::string& location = response.redirect;
-    if (location.empty() || ++review->redirects > kMaxRedirects || left <= absl::ZeroDuration())
-      return review->done(std::move(response));
-    const char* const scheme = to->origin.tls == nullptr ? "http://" : "https://";
-    Callee& next = review->callee;
-    // A workload must not lead the call out of its proxy, into the control plane's network.
-    if (next.url.empty()) next.proxy = egress_.cluster;
-    next.url = StrCat(scheme, to->authority, to->path);
-    next = Redirected(next, location);
-    absl::StatusOr<Destination> there = ResolveUrl(next, /*shows_certificate=*/false);
-    if (there.ok() &&
-        (there->authority == to->authority || there->authority + ":443" == to->authority))
-      there->origin = to->origin;  // a Service's
-    PostAndFollow(review, there, left);
-  };
-  PostReview(review->callee, to, timeout, review->question, *review->executor, review->may_keep,
-             follow);
+  // Upstream's User-Agent, also for conversions.
+  Review::Start(*this,
+                {callee, Dump(question), timeout, "kube-apiserver-admission", std::move(may_keep)},
+                Resolve(callee, /*shows_certificate=*/false, view), executor,
+                [done = std::move(done)](ReviewResponse response) mutable {
+                  done(std::move(response.review));
+                });
 }
 
 net::CancelRequest CalleeClient::Ask(const Callee& callee, absl::Duration timeout,
                                      const Json& question, net::Executor& executor,
                                      ReviewDone done) {
-  return PostReview(callee, ResolveUrl(callee, /*shows_certificate=*/false), timeout,
-                    Dump(question), executor, nullptr, std::move(done));
+  return Review::Start(*this, {callee, Dump(question), timeout},
+                       ResolveUrl(callee, /*shows_certificate=*/false), executor, std::move(done));
 }
 
 void CalleeClient::Post(const Callee& callee, absl::Duration timeout, std::string body,
                         net::Executor& executor,
                         absl::AnyInvocable<void(const absl::Status&)> done) {
-  const auto review = std::make_shared<Review>(
-      Review{callee, std::move(body), base::MonotonicNow() + timeout, executor.Share(), nullptr,
-             [done = std::move(done)](const ReviewResponse& response) mutable {
-               done(response.is_accepted ? absl::OkStatus() : response.review.status());
-             }});
-  PostAndFollow(review, ResolveUrl(callee, /*shows_certificate=*/false), timeout);
+  Review::Start(*this, {callee, std::move(body), timeout},
+                ResolveUrl(callee, /*shows_certificate=*/false), executor,
+                [done = std::move(done)](const ReviewResponse& response) mutable {
+                  done(response.is_accepted ? absl::OkStatus() : response.review.status());
+                });
 }
 
 }  // namespace pintle::server::kube

@@ -1,8 +1,9 @@
-// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. Ask follows a 307 or
-// 308, and reuses connections; they belong to the caller's thread (net/client/http_pool.h).
+// CalleeClient: asks whom the configuration of a cluster names, over HTTPS. As client-go, Ask and
+// Post follow redirects, obey Retry-After, take gzip and YAML, and reuse connections; those belong
+// to the caller's thread (net/client/http_pool.h).
 //
 // Owner: FaceContext. Threads: any; an answer comes on the thread of the executor that was given.
-// Limits: answers of kMostAnswerBytes; the caller's timeout.
+// Limits: answers of kMostAnswerBytes, with heads of net::kMostHeadBytes; the caller's timeout.
 #pragma once
 
 #include <functional>
@@ -29,6 +30,9 @@ namespace pintle::server::kube {
 // The request then gets 429 whatever the failure policy, or a client could skip a webhook by
 // causing load.
 inline bool IsOverload(const absl::Status& call) { return absl::IsResourceExhausted(call); }
+
+// For this server's own requests. Firewalls commonly reject a request without a User-Agent.
+inline constexpr char kApiServerUserAgent[] = "kube-apiserver";
 
 class CalleeClient {
  public:
@@ -57,9 +61,7 @@ class CalleeClient {
   struct ReviewResponse {
     absl::StatusOr<Json> review;
     bool is_transient = false;  // it has failed in a way that is worth a retry
-    std::string redirect{};     // where to repeat it
-    absl::Duration retry_after{};
-    bool is_accepted = false;  // by its status, whatever its body
+    bool is_accepted = false;   // by its status, whatever its body
   };
   using ReviewDone = absl::AnyInvocable<void(ReviewResponse)>;
   net::CancelRequest Ask(const Callee& callee, absl::Duration timeout, const Json& question,
@@ -84,11 +86,8 @@ class CalleeClient {
                                       const StoreView& view);
 
  private:
-  struct Review;
+  class Review;
 
-  // Follows redirects until the review's deadline.
-  void PostAndFollow(const std::shared_ptr<Review>& review, const absl::StatusOr<Destination>& to,
-                     absl::Duration timeout);
   absl::StatusOr<Destination> ResolveUrl(const Callee& callee, bool shows_certificate);
   absl::StatusOr<std::shared_ptr<net::TlsPolicy>> PolicyFor(const Callee& callee,
                                                             bool shows_certificate);

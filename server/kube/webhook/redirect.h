@@ -10,6 +10,11 @@
 
 namespace pintle::server::kube {
 
+// Those that Go's client follows.
+inline bool IsRedirectStatus(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
 inline Callee Redirected(Callee callee, const std::string& location) {
   const std::optional<HttpsUrl> from = HttpsUrl::Parse(callee.url, callee.allows_http);
   callee.url = ResolveLocation(callee.url, location);

@@ -12,15 +12,14 @@
 #include "server/kube/openapi/decode.h"
 #include "server/kube/openapi/json_write.h"
 #include "server/kube/openapi/schema.h"
-#include "server/kube/webhook/redirect.h"
 #include "server/kube/webhook/waiter.h"
 
 namespace pintle::server::kube {
 
-// One review, with its retries and redirects, on the loop of the request that asked first.
+// One review, with its retries, on the loop of the request that asked first.
 class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall> {
  public:
-  static constexpr int kMaxAttempts = 5, kMaxRedirects = 10;
+  static constexpr int kMaxAttempts = 5;
 
   SharedCall(std::shared_ptr<ReviewWebhook> webhook, const Json& spec, std::string cache_key,
              net::Executor& executor, std::shared_ptr<void> share)
@@ -39,8 +38,9 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
 
   void Attempt() {
     ++attempts_;
-    redirects_ = 0;
-    Send(webhook_->options_.callee);
+    cancel_ = webhook_->client_.Ask(
+        webhook_->options_.callee, webhook_->options_.timeout, review_, *executor_,
+        [self = shared_from_this()](const auto& response) { self->OnResponse(response); });
   }
 
   const std::string key;
@@ -60,24 +60,8 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
     });
   }
 
-  void Send(const Callee& callee) {
-    cancel_ = webhook_->client_.Ask(callee, webhook_->options_.timeout, review_, *executor_,
-                                    [self = shared_from_this(), callee](const auto& response) {
-                                      self->OnResponse(callee, response);
-                                    });
-  }
-
-  void OnResponse(const Callee& callee, const CalleeClient::ReviewResponse& response) {
+  void OnResponse(const CalleeClient::ReviewResponse& response) {
     if (is_abandoned_) return;
-    if (!response.redirect.empty() && ++redirects_ <= kMaxRedirects)
-      return Send(Redirected(callee, response.redirect));
-    // As client-go, beside the attempts.
-    if (response.is_transient && response.retry_after > absl::ZeroDuration() &&
-        (asked_delays_ += response.retry_after) < webhook_->options_.timeout) {
-      timer_ = executor_->After(response.retry_after,
-                                [self = shared_from_this(), callee] { self->Send(callee); });
-      return;
-    }
     if (!response.is_transient || attempts_ == kMaxAttempts)
       return webhook_->Finish(*this, response.review);
     const absl::Duration jitter = delay_ * static_cast<int64_t>(RandomBelow(200)) / 1000;
@@ -92,8 +76,8 @@ class ReviewWebhook::SharedCall : public std::enable_shared_from_this<SharedCall
   std::unique_ptr<net::Executor::Timer> timer_, check_timer_;
   net::CancelRequest cancel_ = [] {};
   bool is_abandoned_ = false;
-  absl::Duration delay_, asked_delays_;
-  int attempts_ = 0, redirects_ = 0;
+  absl::Duration delay_;
+  int attempts_ = 0;
 };
 
 std::optional<Json> ReviewWebhook::Cached(const Json& spec) {
