@@ -15,4 +15,6 @@ pintle_process_test(oracle_migration LABELS kubernetes NEEDS pintle COMMAND ${he
 pintle_process_test(oracle_openapi LABELS kubernetes NEEDS pintle COMMAND ${here}/openapi)
 pintle_process_test(oracle_discovery LABELS kubernetes NEEDS pintle COMMAND ${here}/discovery)
 pintle_process_test(oracle_metrics LABELS oracle NEEDS pintle COMMAND ${here}/metrics)
+pintle_process_test(oracle_raw_http LABELS oracle NEEDS pintle COMMAND ${here}/raw_http)
+pintle_process_test(oracle_raw_http_recorded LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/raw_http_test.py)
 pintle_process_test(oracle_compression LABELS oracle NEEDS pintle COMMAND ${here}/compression)

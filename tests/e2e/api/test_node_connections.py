@@ -2,19 +2,21 @@
 Expected requests and statuses are those of kube-apiserver 1.34. test_nodes.py has the real kubelet."""
 
 import base64
+import concurrent.futures
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import queue
-import select
 import socket
 import ssl
+import struct
 import threading
 import unittest
 
 from cluster import CONTROLLER_MANAGER
-from tests.lib import machines
+from tests.lib import http2, machines, metrics
 from tests.lib.api import BINDINGS, CORE
 from tests.lib.cluster import Cluster
 from tests.lib.deadline import DEADLINE, wait_for
@@ -33,6 +35,8 @@ WEBSOCKET = {
     "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
 }
 SWITCHED = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n"
+DONE = b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndone"
+THINGS = "/apis/example.com/v1/things"
 MIB = 1 << 20
 # A send that takes this long counts as blocked. If it was only slow, less has been sent, which no test minds.
 BLOCKED_SECONDS = 2
@@ -49,6 +53,14 @@ class Peer:
         self.line = self.file.readline().decode().strip()
         self.headers = http.client.parse_headers(self.file)
         return self
+
+    def read_body(self):
+        if self.headers["Content-Length"]:
+            return self.file.read(int(self.headers["Content-Length"]))
+        chunks = []
+        while size := int(self.file.readline(), 16):
+            chunks.append(self.file.read(size + 2)[:-2])
+        return b"".join(chunks)
 
     def send(self, data):
         self.socket.sendall(data)
@@ -300,8 +312,10 @@ class NodeConnections(unittest.TestCase):
             self.assertEqual(status, 403, path)
             self.assertIn("cannot create resource", body)
 
-    def test_upgrades_reach_an_aggregated_api(self):
+    def aggregate(self):
+        """Registers an aggregated API, and returns the function that accepts the next request for its things."""
         self.create(CORE + "/services", "outside", spec={"type": "ExternalName", "externalName": "localhost"})
+        self.addCleanup(self.api.delete, CORE + "/services/outside")
         listener = socket.create_server(("127.0.0.1", 0))
         listener.settimeout(DEADLINE)
         self.addCleanup(listener.close)
@@ -311,14 +325,113 @@ class NodeConnections(unittest.TestCase):
             "insecureSkipTLSVerify": True,
             "service": {"namespace": "default", "name": "outside", "port": listener.getsockname()[1]}})
         self.addCleanup(self.api.delete, api_services + "/v1.example.com")
-        client = self.ask("GET", "/apis/example.com/v1/things/a/console", SPDY)
-        while True:  # the availability check comes here, too
-            with contextlib.closing(Peer(self.kubelet.tls.wrap_socket(listener.accept()[0], server_side=True))) as server:
-                if server.read_head().headers["Upgrade"]:
+
+        def accept():
+            while True:
+                server = Peer(self.kubelet.tls.wrap_socket(listener.accept()[0], server_side=True))
+                self.addCleanup(server.close)
+                server.socket.settimeout(DEADLINE)
+                if THINGS in server.read_head().line:
                     self.assertEqual(server.headers["X-Remote-User"], "admin")
-                    server.send(SWITCHED + b"hello")
-                    break
+                    return server
+                server.close()  # the availability check comes here, too
+        return accept
+
+    def upload_targets(self):
+        """For an aggregated API and the proxies: a path, and the function that accepts its request."""
+        proxies = [(PODS + "a/proxy/", lambda: self.accept(self.app)),
+                   ("/api/v1/nodes/a/proxy/", lambda: self.accept(self.kubelet))]
+        return [(THINGS, self.aggregate()), *(proxies if ISOLATED else [])]
+
+    def test_upgrades_reach_an_aggregated_api(self):
+        accept = self.aggregate()
+        client = self.ask("GET", THINGS + "/a/console", SPDY)
+        with contextlib.closing(accept()) as server:
+            server.send(SWITCHED + b"hello")
         self.assertEqual(client.read_head().file.read(), b"hello")
+
+    def test_an_upload_waits_for_its_backend_and_arrives_whole(self):
+        size = 300 * MIB  # more than the member's memory for requests
+        for path, accept in self.upload_targets():
+            with self.subTest(path):
+                client = self.ask("PUT", path, {"Content-Length": size})
+                server = accept()
+                self.assertEqual(server.headers["Content-Length"], str(size))
+                client.send(bytes(MIB))
+                self.assertEqual(server.file.read(MIB), bytes(MIB))
+                self.assertLess(sent := MIB + client.send_until_blocked(), 64 * MIB)
+                with concurrent.futures.ThreadPoolExecutor() as pool:
+                    received = pool.submit(lambda file=server.file: sum(len(file.read(MIB)) for _ in range(size // MIB - 1)))
+                    for at in range(sent, size, MIB):
+                        client.send(bytes(min(MIB, size - at)))
+                    self.assertEqual(received.result(), size - MIB)
+                server.send(DONE)
+                self.assertEqual(self.response(client)[:2], (200, "done"))
+
+    def test_chunks_pass_both_ways_before_either_side_ends(self):
+        for path, accept in self.upload_targets():
+            with self.subTest(path):
+                client = self.ask("POST", path, {"Transfer-Encoding": "chunked", "Expect": "100-continue"})
+                server = accept()
+                self.assertEqual(client.read_head().line, "HTTP/1.1 100 Continue")
+                server.send(b"HTTP/1.1 200 OK\r\nContent-Length: 99\r\nTransfer-Encoding: chunked\r\n\r\n")
+                self.assertEqual((server.headers["Transfer-Encoding"], client.read_head().headers["Content-Length"]),
+                                 ("chunked", None))
+                for chunk in (b"1\r\na\r\n", b"1\r\nb\r\n", b"0\r\n\r\n"):
+                    for sender, receiver in ((client, server), (server, client)):
+                        sender.send(chunk)
+                        self.assertEqual(receiver.file.read(len(chunk)), chunk)
+
+    def test_an_upload_streams_over_http2(self):
+        piece, size = bytes(16384), 8 * MIB
+        for (path, accept), length in itertools.product(self.upload_targets(), ([], [("content-length", str(size))])):
+            with (self.subTest(path, length=length), concurrent.futures.ThreadPoolExecutor() as pool,
+                  http2.Connection(self.cluster.layout["api"][0], tls=client_tls()) as client):
+                client.send(http2.frame(http2.HEADERS, http2.END_HEADERS, 1, http2.head(
+                    path, [("authorization", "Bearer admin"), *length], content_type="a/b")))
+                server = accept()
+                received = pool.submit(server.read_body)
+                window, frames = MIB, client.frames()  # the stream's; the connection's is larger, and opens at once
+                for _ in range(size // len(piece)):
+                    while window < len(piece):
+                        kind, _, stream, payload = next(frames)
+                        window += int.from_bytes(payload) if (kind, stream) == (http2.WINDOW_UPDATE, 1) else 0
+                    client.send(http2.frame(http2.DATA, 0, 1, piece))
+                    window -= len(piece)
+                client.send(http2.frame(http2.DATA, http2.END_STREAM, 1))
+                self.assertEqual(len(received.result()), size)
+                server.send(DONE)
+                self.assertTrue(client.answer(1).endswith(b"done"))
+
+    def test_a_backend_may_respond_without_reading_the_upload(self):
+        for (path, accept), closes in itertools.product(self.upload_targets(), (False, True)):
+            with self.subTest(path, closes=closes):
+                client = self.ask("PUT", path, {"Content-Length": 1 << 40})
+                server = accept()
+                client.send_until_blocked()
+                server.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # a reset discards what is unsent
+                server.send(DONE)
+                if closes:
+                    server.close()
+                status, body, headers = self.response(client)
+                self.assertEqual((status, body, headers["Connection"]), (200, "done", "close"))
+
+    def test_an_upload_that_breaks_off_does_not_look_complete(self):
+        for path, accept in self.upload_targets():
+            with self.subTest(path):
+                client = self.ask("POST", path, {"Transfer-Encoding": "chunked"}, after=b"1\r\na\r\n")
+                server = accept()
+                self.assertEqual(server.file.read(6), b"1\r\na\r\n")
+                client.close()
+                self.assertEqual(server.file.read(), b"")
+
+    def test_an_upload_is_authorized_before_it_is_read_and_objects_keep_their_limit(self):
+        large = {"Content-Length": 4 * MIB, "Expect": "100-continue"}
+        for path, _ in self.upload_targets():
+            for token, status in (("jane", "403"), ("wrong", "401")):
+                self.assertIn(status, self.ask("POST", path, large, token).read_head().line, path)
+        for path in (CORE + "/configmaps/proxy", CORE + "/services/proxy", "/apis/apps/v1/namespaces/proxy/deployments/a"):
+            self.assertIn("413", self.ask("PUT", path, large).read_head().line, path)
 
     @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
     def test_proxies(self):
@@ -360,16 +473,19 @@ class NodeConnections(unittest.TestCase):
             self.assertEqual(self.response(self.ask("GET", path))[0], status, path)
 
     @unittest.skipUnless(ISOLATED, "needs root, for a network namespace")
-    def test_request_bodies_that_backends_do_not_read_are_bounded(self):
-        def upload():
-            return self.ask("POST", PODS + "a/proxy/", {"Content-Length": 3 * MIB}, after=bytes(3 * MIB))
+    def test_a_blocked_upload_ends_when_its_client_is_gone(self):
+        def proxied():
+            page = metrics.Metrics(self.api.response("GET", "/metrics").text)
+            return page.total("apiserver_longrunning_requests", subresource="proxy")
 
-        for _ in range(128 // 3):
-            client = upload()
-            if self.app.listener not in select.select([self.app.listener, client.socket], [], [], DEADLINE)[0]:
-                break
-            self.accept(self.app)
-        self.assertEqual(self.response(client)[0], 429)
+        wait_for("the end of earlier requests", lambda: proxied() == 0)
+        client = self.ask("POST", PODS + "a/proxy/", {"Content-Length": 1 << 40})
+        self.accept(self.app)
+        client.send_until_blocked()
+        self.assertEqual(proxied(), 1)
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.close()
+        wait_for("the end of the request", lambda: proxied() == 0)
 
     def test_the_join_command_prepares_the_cluster(self):
         def token():
