@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fault_point.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/storage/fatal.h"
 #include "tests/base/rounds.h"
@@ -205,9 +206,18 @@ TEST(ClusterOfReplicas, AFollowerThatWasAwayForLongGetsASnapshot) {
 // No snapshot can be sent before that, so a follower could never catch up without the entries.
 TEST(ClusterOfReplicas, ARestartDropsNoEntryBeforeTheMembersAreRecorded) {
   VirtualCluster cluster(22, TinyLog());
+  // Waiting writes get ahead of the record of the members, which then reaches no follower.
+  for (size_t i = 0; i < 10 * VirtualCluster::kMembers; ++i)
+    cluster.Put(i % VirtualCluster::kMembers);
+  static VirtualCluster* to_cut = nullptr;
+  to_cut = &cluster;
+  base::SetFaultListener([](const char* point) {
+    if (std::string_view(point) != "member.first_members_proposed") return;
+    for (size_t place = 0; place < VirtualCluster::kMembers; ++place) to_cut->CutOff(place);
+  });
   const size_t leader = cluster.RunUntilLeader();
-  for (int i = 0; i < 10; ++i) cluster.Put(leader);
   cluster.Run(0);
+  base::SetFaultListener(nullptr);
   VirtualMember& member = cluster.member(leader);
   ASSERT_GT(member.applied_index(), raft::Index(10));
   ASSERT_FALSE(member.store().GetMeta(kConfStateMeta).has_value());
@@ -215,6 +225,7 @@ TEST(ClusterOfReplicas, ARestartDropsNoEntryBeforeTheMembersAreRecorded) {
   cluster.Crash(leader);
   member.Start();
   EXPECT_EQ(member.replica().log().FirstIndex(), raft::Index(1));
+  cluster.Heal();
   cluster.Run(100);
   cluster.CheckAgreement();
 }
