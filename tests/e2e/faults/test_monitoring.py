@@ -28,7 +28,8 @@ class LostQuorum(ClusterTest):
     def setUp(self):
         self.api = self.cluster.api()
         self.api.create(CORE + "/serviceaccounts", {"metadata": {"name": "prometheus"}})
-        self.api.create(BINDINGS, {"metadata": {"name": "prometheus"}, "roleRef": {"kind": "ClusterRole", "name": "system:monitoring"},
+        self.api.create(BINDINGS, {"metadata": {"name": "prometheus"},
+                                   "roleRef": {"kind": "ClusterRole", "name": "system:monitoring"},
                                    "subjects": [{"kind": "ServiceAccount", "namespace": "default", "name": "prometheus"}]})
         token = self.api.create(CORE + "/serviceaccounts/prometheus/token", {"spec": {}})["status"]["token"]
         self.prometheus = Api(self.api.url, token=token)
@@ -54,7 +55,8 @@ class LostQuorum(ClusterTest):
             self.assertGreater(grew("apiserver_request_total", code=status, **labels), 0, request)
             self.assertGreater(grew("apiserver_request_sli_duration_seconds_count", **labels), 0, request)
         # Once each, with the first scrape.
-        self.assertEqual(grew("apiserver_request_total") + grew("pintle_api_other_requests_total"), len(REQUESTS) + len(STRANGE) + 1)
+        self.assertEqual(grew("apiserver_request_total") + grew("pintle_api_other_requests_total"),
+                         len(REQUESTS) + len(STRANGE) + 1)
         self.assertEqual([series for series in after if "strange" in series.lower()], [])
 
         checks = self.scrape("/metrics/slis")
