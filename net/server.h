@@ -59,7 +59,7 @@ struct ServerOptions {
   StreamsBody streams_body;           // likewise; may be empty
   size_t max_header_bytes = kMostHeadBytes;
   // Per connection; what their heads take is bounded too (http2/session.h). UINT32_MAX: any number.
-  uint32_t max_concurrent_streams = 10000;
+  uint32_t max_concurrent_streams = UINT32_MAX;
   // Null: one of this server's own, of 10,000.
   std::shared_ptr<ConnectionBound> connections;
   // What connections are charged to until a handler assigns them to their client's account.
