@@ -193,6 +193,9 @@ std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::
     if (IntAt(object, {"metadata", "generation"}, 1) == 1 && !HasDefaultStatus(*shape))
       crd->unedited_since = create_revision;
   }
+  // An object that was written in a version with another schema lacks the stored one's defaults.
+  if (std::ranges::any_of(crd->shapes, [&](const auto& each) { return each.second != shape; }))
+    crd->unedited_since = INT64_MAX;
   return crd;
 }
 

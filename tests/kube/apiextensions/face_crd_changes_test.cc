@@ -153,6 +153,18 @@ TEST_F(CrdChangeTest, ADryRunLosesWhatTheStorageVersionLoses) {
   EXPECT_EQ(Must(201, "POST", "/apis/example.com/v2/boxes", box)["spec"], dry["spec"]);
 }
 
+TEST_F(CrdChangeTest, AnObjectOfAnotherVersionGetsTheDefaultsOfTheStoredOne) {
+  Json crd = Crd(R"({"filled":{"type":"string","default":"x"}})");
+  Json newer = Crd(R"({"other":{"type":"string"}})")["spec"]["versions"][0];
+  newer.update({{"name", "v2"}, {"storage", false}});
+  crd["spec"]["versions"].push_back(newer);
+  Define(crd);
+  Must(201, "POST", "/apis/example.com/v2/boxes",
+       Json::parse(R"({"apiVersion":"example.com/v2","kind":"Box","metadata":{"name":"b"},
+         "spec":{}})"));
+  EXPECT_EQ(Must(200, "GET", kBox)["spec"], Json::parse(R"({"filled":"x"})"));
+}
+
 TEST_F(CrdChangeTest, APatchMayNotRemoveTheResourceVersion) {
   Define(Crd(R"({"a":{"type":"string"}})"));
   ApplyBox(R"({"a":"1"})");
