@@ -170,6 +170,10 @@ def reason_in_patch(kind, minor, stored, patch, difference):
 
 # The same for a dry run.
 KNOWN_IN_DRY_RUNS = {
+    "Upstream bug: without a conversion webhook, it drops managedFields or fails an apply if one version lacks a field.":
+        lambda kind, write, difference: kind == "Gadget" and (
+            (difference.aspect, difference.upstream) == ("identity", ("managedFields", False))
+            or statuses(difference)[0] == 500 and "field not declared in schema" in difference.message),
     "Each server issues tokens of its own.":
         lambda kind, write, difference: write.subresource == "token" and re.search("token|audiences", difference.path),
     "A review or a token request is not stored, and Pintle's response has no managedFields or creationTimestamp.":

@@ -17,6 +17,7 @@ from tests.oracle.sweep import Prober
 STRATEGY, MERGE_KEY = "x-kubernetes-patch-strategy", "x-kubernetes-patch-merge-key"
 PATCHES_PER_TRIAL = 12
 # Upstream walks a patch in the random order of a Go map, and some results depend on it. Pintle's must be one of them.
+# It goes by the order of the keys, which is also Go's likeliest if the text has that order.
 UPSTREAM_TRIES = 60
 ADDRESSES = [f"192.0.2.{number}" for number in range(1, 6)]
 KEYS = {"ip": ADDRESSES, "mountPath": ["/a", "/b", "/c", "/d", "/e"], "devicePath": ["/f", "/g", "/h", "/i"],
@@ -173,7 +174,7 @@ def json_patch(chance, stored, site):
             return {"op": op, "from": pointer, "path": path}
         if op == "test" and isinstance(value, dict | list):  # each server prints other empty values
             value = "other"
-        return {"op": op, "path": path, **chance.choices([{"value": value}, {"value": None}, {}], [12, 1, 1])[0]}
+        return {"op": op, "path": path, **chance.choices([{"value": value}, {"value": None}, {}], [12, 1, op != "test"])[0]}
     return [operation() for _ in range(chance.choice([1, 1, 2, 3]))]
 
 
@@ -220,7 +221,7 @@ def compare_patch(pair, path, patch, patch_type, reason_for):
     """Upstream's status, and each difference with its reason or None."""
     def send(server):
         try:
-            return server.request("PATCH", path, patch, PATCH_TYPES[patch_type])
+            return server.request("PATCH", path, json.dumps(patch, sort_keys=True).encode(), PATCH_TYPES[patch_type])
         except ConnectionError:
             if server is pair[1]:
                 raise

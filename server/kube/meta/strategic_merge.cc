@@ -213,6 +213,12 @@ Result<KeyedItems> InOrder(KeyedItems items, const KeyPositions& wanted,
   }
   std::ranges::stable_sort(listed, {}, &PlacedItem::wanted);
   KUBE_RETURN_IF_ERROR(SortAsStored(others));
+  // Upstream sorts a deletion last, if one has remained in a list that the patch itself has added.
+  for (std::vector<PlacedItem>* part : {&listed, &others}) {
+    std::ranges::stable_partition(*part, [](const PlacedItem& each) {
+      return MergeKeyOf(each.item->value, kPatch) != R"("delete")";
+    });
+  }
   KeyedItems ordered;
   ordered.reserve(items.size());
   for (size_t i = 0, j = 0; i < others.size() || j < listed.size();) {
@@ -376,11 +382,13 @@ Result<Done> Merger::MergeField(Json& original, const std::string& key, Json val
   if (deletes) {
     KUBE_ASSIGN_OR_RETURN(name, ListNameOf(key, kDeleteFromPrimitiveList, "primitive"));
   }
-  if (target.is_stored && value.is_object()) AddEmbeddedStruct(original, target.Find(name));
+  const Field* const stored_field = target.is_stored ? target.Find(name) : nullptr;
+  if (value.is_object()) AddEmbeddedStruct(original, stored_field);
   const auto old = original.find(name);
-  // Upstream stores no empty list, so there the patch's list is a new value.
-  const bool is_new = old == original.end() || !HaveSameGoType(*old, value) ||
-                      (target.is_stored && old->is_array() && old->empty());
+  // Where Pintle stores an empty list, which is only a required one, upstream has null.
+  const bool is_new =
+      old == original.end() || !HaveSameGoType(*old, value) ||
+      (stored_field != nullptr && stored_field->required && old->is_array() && old->empty());
   if (value.is_null() || is_new) {
     if (deletes && !value.is_null()) return Done{};
     RemoveNullMembers(value);
