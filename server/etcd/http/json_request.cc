@@ -16,6 +16,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/bounded_json.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
@@ -32,7 +33,7 @@ using google::protobuf::Message;
 std::string Unquoted(std::string_view token) {
   if (token.find('\\') == std::string_view::npos)
     return std::string(token.substr(1, token.size() - 2));
-  return nlohmann::json::parse(token).get<std::string>();
+  return base::ParseJson(token).get<std::string>();
 }
 
 // The decimal digits, with their sign, of a JSON number that is an integer of at most 20 digits.

@@ -11,6 +11,7 @@ from pathlib import Path
 from tests.e2e.migration.migrated_members import Machine, value
 from tests.lib.deadline import wait_for
 from tests.lib.etcd_servers import ServerTest, tools_of
+from tests.lib.member import is_ready
 from tests.lib.processes import free_ports, main, run
 
 AS_NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
@@ -27,8 +28,10 @@ class BackupSidecar(ServerTest):
     def start_sidecar(self, volume, then="true"):
         """It has `volume` at /mnt, and sees no temporary directory: other tests may be migrating theirs."""
         hidden = os.path.dirname(self.folder)
-        script = f'mount --bind "$1" /mnt && mount -t tmpfs none "$2" && cp "$3" "$2/etcdbrctl" && {then} && exec "$2/etcdbrctl" 600'
-        sidecar = subprocess.Popen(["unshare", "--mount", "sh", "-c", script, "sh", volume, hidden, shutil.which("sleep")], cwd="/")
+        script = f'mount --bind "$1" /mnt && mount -t tmpfs none "$2" && cp "$3" "$2/etcdbrctl" && {then}'
+        script += ' && exec "$2/etcdbrctl" 600'
+        sidecar = subprocess.Popen(["unshare", "--mount", "sh", "-c", script, "sh", volume, hidden, shutil.which("sleep")],
+                                   cwd="/")
         self.addCleanup(sidecar.wait)
         self.addCleanup(sidecar.kill)
         wait_for("the sidecar", lambda: Path(f"/proc/{sidecar.pid}/comm").read_text(encoding="ascii") == "etcdbrctl\n")
@@ -74,6 +77,13 @@ class BackupSidecar(ServerTest):
         run("chown", "-R", "65534:65534", self.folder)
         self.start_sidecar(self.folder)
         self.assertIn("cannot be examined", run(*command, check=False).stderr)
+        # The same data, on a file system that the sidecar has not mounted.
+        script = 'cp -a "$1" "$2" && mount -t tmpfs -o uid=65534,mode=700 none "$1" && cp -a "$2/member" "$1" && shift 2'
+        self.machine.pintle.process.arguments = [
+            "unshare", "--mount", "sh", "-c", script + ' && exec "$@"', "sh", self.machine.data_dir, self.path("copy"), *command]
+        self.machine.pintle.process.start()
+        wait_for("the migration", lambda: is_ready(self.machine.pintle.url))
+        self.assertEqual(value(self.machine.pintle), "old")
 
 
 if __name__ == "__main__":

@@ -113,7 +113,8 @@ class StartTimeout(MembersTest):
         for i in range(30):
             leader.gateway.put(f"key{i}", bytes(1000000))
         notify, variable = self.notifications()
-        learner.start(*self.add_learner(leader, learner), env=with_disk(PINTLE_DISK_IS_SLOW=self.directory, **variable), wait=False)
+        learner.start(*self.add_learner(leader, learner), env=with_disk(PINTLE_DISK_IS_SLOW=self.directory, **variable),
+                      wait=False)
         self.assertIn(b"EXTEND_TIMEOUT_USEC=300000000\n", list(iter(lambda: notify.recv(200), b"READY=1")))
 
 
@@ -170,7 +171,8 @@ class Stop(MembersTest):
                 time.sleep(WEBHOOK_SECONDS)
             return {**body, "response": {"uid": body["request"]["uid"], "allowed": True, "warnings": ["reviewed"]}}
         server.pages["/"] = review
-        hook = {"admissionReviewVersions": ["v1"], "sideEffects": "None", "clientConfig": {"url": server.url, "caBundle": server.bundle()},
+        hook = {"admissionReviewVersions": ["v1"], "sideEffects": "None",
+                "clientConfig": {"url": server.url, "caBundle": server.bundle()},
                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}]}
         member.api.create("/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
                           {"metadata": {"name": "slow"}, "webhooks": [{"name": f"h{i}.example.com", **hook} for i in range(3)]})
