@@ -89,6 +89,7 @@ struct ApiConfig {
   std::map<std::string, std::string> host_paths;  // of its manifest's mounts
   bool rbac_implies_node = true;
   bool expects_controllers = true;
+  absl::Duration webhook_start_wait;
   std::map<std::string, bool> admission_defaults;  // where they differ from a member's
 
   std::map<std::string, std::string> given_flags;  // without api-, for /flagz

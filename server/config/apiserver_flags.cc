@@ -109,7 +109,12 @@ void SetImpliedSettings(Use use, Config& config) {
                             {"StorageObjectInUseProtection", has_upstream_controllers},
                             {"TaintNodesByCondition", has_upstream_controllers}};
   api.expects_controllers = use != Use::kEnvtest;
-  if (use != Use::kMember) return;
+  if (use != Use::kMember) {
+    // Suites start a webhook and do not wait for it, as kube-apiserver is too slow to get there
+    // first.
+    api.webhook_start_wait = absl::Milliseconds(100);
+    return;
+  }
   api.is_from_kube_apiserver = true;
   api.runtime_config = {"api/beta=false"};
   config.service_cluster_ip_range = "10.0.0.0/24";

@@ -66,7 +66,7 @@ class KubeFace::Impl final : public net::HttpHandler {
               admission,
               WebhookSet(*store_),
               CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
-                           options.routes_to_endpoints, options.egress),
+                           options.routes_to_endpoints, options.egress, options.webhook_start_wait),
               PolicySet(*store_),
               RemoteApis(*store_),
               std::move(nodes),

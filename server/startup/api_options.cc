@@ -184,6 +184,7 @@ void AddApiFiles(const Config& config, const std::unique_ptr<kube::KubeFace>& fa
 absl::Status SetKubeOptions(const Config& config, kube::KubeOptions& options) {
   options.is_implied = HasImpliedApi(config);
   options.warns_of_missing_controllers = config.api.expects_controllers;
+  options.webhook_start_wait = config.api.webhook_start_wait;
   options.service_cluster_ip_range = config.service_cluster_ip_range;
   options.service_range_is_explicit = config.service_range_is_explicit;
   options.service_node_port_range = config.service_node_port_range;

@@ -79,8 +79,9 @@ struct KubeOptions {
   bool records_authors = false;              // in the log, for the archive
   // For the past: it serves only what is stored, has no background tasks and calls no other server.
   bool is_read_only = false;
-  bool is_implied = false;           // by a keyring, and not asked for (storage/store_owner.h)
-  bool routes_to_endpoints = false;  // callee_client.h
+  bool is_implied = false;              // by a keyring, and not asked for (storage/store_owner.h)
+  bool routes_to_endpoints = false;     // callee_client.h
+  absl::Duration webhook_start_wait{};  // likewise
   std::map<std::string, std::string> flags{};  // for /flagz
   absl::Duration bookmark_interval = absl::Minutes(1);
   // Watches without timeoutSeconds end between one and two of these.

@@ -20,6 +20,7 @@ struct Callee {
   int64_t service_port = 443;
   std::string authorities;             // PEM; empty: the machine's own
   bool takes_any_certificate = false;  // insecureSkipTLSVerify
+  bool is_optional = false;            // failurePolicy: Ignore
 
   // Only a kubeconfig has these (kubeconfig.h).
   bool allows_http = false;

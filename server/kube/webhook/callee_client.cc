@@ -211,13 +211,14 @@ class CalleeClient::Review : public std::enable_shared_from_this<Review> {
     const std::shared_ptr<WebhookToken>& source = question_.callee.token;
     if (const std::string token = source == nullptr ? "" : source->Current(); !token.empty())
       request.headers.Add("authorization", "Bearer " + token);
-    cancel_ = net::SendPooled(*executor_, to_.origin, std::move(request),
-                              [self = shared_from_this(), url = UrlOf(*target)](
-                                  const absl::StatusOr<net::HttpClientResponse>& response) {
-                                if (response.ok() && self->Continues(*response)) return;
-                                self->done_({AnswerOf(url, response), IsTransient(response),
-                                             response.ok() && response->status / 100 == 2});
-                              });
+    cancel_ = net::SendPooled(
+        *executor_, to_.origin, std::move(request),
+        [self = shared_from_this(),
+         url = UrlOf(*target)](const absl::StatusOr<net::HttpClientResponse>& response) {
+          if (response.ok() ? self->Continues(*response) : self->Redials(response.status())) return;
+          self->done_({AnswerOf(url, response), IsTransient(response),
+                       response.ok() && response->status / 100 == 2});
+        });
   }
 
   // Whether the response has led to another request.
@@ -232,9 +233,24 @@ class CalleeClient::Review : public std::enable_shared_from_this<Review> {
     }
     const std::optional<absl::Duration> delay = RetryAfterOf(response);
     if (!delay || *delay >= left || ++repetitions_ > kMaxRepetitions) return false;
-    timer_ = executor_->After(
-        *delay, [self = shared_from_this(), rest = left - *delay] { self->Send(self->to_, rest); });
+    SendAfter(*delay, left);
     return true;
+  }
+
+  // Whether the callee gets more time to start listening. It has not seen the request.
+  bool Redials(const absl::Status& failure) {
+    constexpr absl::Duration kInterval = absl::Milliseconds(5);
+    const absl::Duration left = deadline_ - base::MonotonicNow();
+    if (question_.callee.is_optional || question_.timeout - left >= client_.start_wait_ ||
+        kInterval >= left || !Contains(std::string(failure.message()), "connection refused"))
+      return false;
+    SendAfter(kInterval, left);
+    return true;
+  }
+
+  void SendAfter(absl::Duration delay, absl::Duration left) {
+    timer_ = executor_->After(
+        delay, [self = shared_from_this(), rest = left - delay] { self->Send(self->to_, rest); });
   }
 
   absl::StatusOr<Destination> Redirect(const std::string& location) {

@@ -40,12 +40,16 @@ class CalleeClient {
 
   // What is shown to those that Resolve is told to show it to: two files, or none.
   // `routes_to_endpoints`: a Service is called at one of its endpoints, not at its cluster IP.
+  // `start_wait`: how long a webhook that is not optional may refuse connections before a call
+  // fails.
   explicit CalleeClient(std::string certificate_file = {}, std::string key_file = {},
-                        bool routes_to_endpoints = false, EgressSelector egress = {})
+                        bool routes_to_endpoints = false, EgressSelector egress = {},
+                        absl::Duration start_wait = {})
       : certificate_file_(std::move(certificate_file)),
         key_file_(std::move(key_file)),
         routes_to_endpoints_(routes_to_endpoints),
-        egress_(std::move(egress)) {}
+        egress_(std::move(egress)),
+        start_wait_(start_wait) {}
 
   // Before the first call. Every call then fails.
   void Isolate() { is_isolated_ = true; }
@@ -95,6 +99,7 @@ class CalleeClient {
   const std::string certificate_file_, key_file_;
   const bool routes_to_endpoints_;
   const EgressSelector egress_;
+  const absl::Duration start_wait_;
   bool is_isolated_ = false;
   base::Mutex mutex_;
   std::map<std::string, std::shared_ptr<net::TlsPolicy>> policies_ ABSL_GUARDED_BY(mutex_);

@@ -1,19 +1,24 @@
 """`pintle envtest`: its two programs, started as controller-runtime's envtest starts them, and the simulated pods."""
 
+import concurrent.futures
 import os
+import select
 import shutil
 import signal
+import socket
 import tempfile
+import time
 import unittest
 
 from tests.e2e.api.envtest_plane import ControlPlane
 from tests.lib.api import CORE
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.etcd import Gateway, encoded
-from tests.lib.processes import main, pintle, run, temporary_directory
+from tests.lib.processes import free_ports, main, pintle, run, temporary_directory
 
 CONTAINERS = [{"name": "main", "image": "app:1"}]
 POD = {"metadata": {"name": "p"}, "spec": {"containers": CONTAINERS}}
+WEBHOOK_START_WAIT = 0.1  # seconds; the wait is the subject
 UNRECONCILED = {
     "/apis/batch/v1/namespaces/default/jobs": {
         "metadata": {"name": "j"}, "spec": {"template": {"spec": {"restartPolicy": "Never", "containers": CONTAINERS}}}},
@@ -100,6 +105,34 @@ class ProgramsTest(EnvtestCase):
         for path, body in UNRECONCILED.items():
             response = self.api.response("POST", path, body)
             self.assertEqual((response.status, response.headers.get("warning")), (201, None))
+
+    def test_a_webhook_gets_a_moment_to_start(self):
+        self.start()
+        port, = free_ports(1)
+        hook = {"name": "hook.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+                "clientConfig": {"url": f"https://127.0.0.1:{port}/"},
+                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}]}
+        self.api.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {**named("a"), "webhooks": [hook]})
+
+        def failure():
+            return self.api.request("POST", CORE + "/secrets?dryRun=All", named("a"))[1].get("message", "")
+
+        wait_for("the webhook to be called", failure)
+        began = time.monotonic()
+        self.assertIn("connection refused", failure())
+        self.assertGreaterEqual(time.monotonic() - began, WEBHOOK_START_WAIT)
+
+        def reaches_a_late_listener():
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                call = pool.submit(failure)
+                time.sleep(WEBHOOK_START_WAIT / 3)
+                with socket.create_server(("127.0.0.1", port)) as listener:
+                    while not call.done():
+                        if select.select([listener], [], [], WEBHOOK_START_WAIT)[0]:
+                            listener.accept()[0].close()
+                return "connection refused" not in call.result()
+
+        wait_for("a call to outlast the webhook's start", reaches_a_late_listener)
 
     def test_data_is_etcds_and_survives_restarts(self):
         self.start()
