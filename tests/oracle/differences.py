@@ -148,8 +148,11 @@ KNOWN_IN_PATCHES = {
         lambda stored, patch, difference: (difference.path, difference.upstream, difference.pintle)
         == (".metadata.generation", 2, 1) and re.search("WebhookConfiguration|NetworkPolicy", stored["kind"]),
     "A template's ownerReferences are not validated, and Pintle does not print their empty strings.":
-        lambda stored, patch, difference: re.search(r"[tT]emplate.*\.ownerReferences|spec\.metadata\.ownerReferences",
-                                                    difference.path) and {difference.upstream, difference.pintle} <= {"", None, "EMPTY"},
+        lambda stored, patch, difference: re.search(r".\.metadata\.ownerReferences", difference.path)
+        and {difference.upstream, difference.pintle} <= {"", None, "EMPTY"},
+    "An empty list is no list. Upstream forbids it in the metadata of a ResourceClaimTemplate's claim.":
+        lambda stored, patch, difference: statuses(difference) == (422, 200)
+        and re.search(r"invalid: spec\.metadata\.\w+: Forbidden: cannot be set$", difference.message),
     "Upstream bug: $setElementOrder fails with 500 for an empty list that Go writes as null, such as a CSINode's drivers.":
         lambda stored, patch, difference: statuses(difference)[0] == 500 and "received a %!s(<nil>)" in difference.message
         and stored["kind"] == "CSINode" and stored["spec"]["drivers"] is None,

@@ -66,8 +66,8 @@ class Write:
         body = self.body(server) if callable(self.body) else self.body
         if dry_run and self.method == "DELETE" and body:  # options in a body replace those of the query
             return server.request(self.method, self.path, {**body, "dryRun": ["All"]})
-        return server.request(self.method, self.path + "&dryRun=All" * dry_run, None if self.method == "DELETE" and not body else body,
-                              self.content_type)
+        body = None if self.method == "DELETE" and not body else body
+        return server.request(self.method, self.path + "&dryRun=All" * dry_run, body, self.content_type)
 
 
 def set_up(server):
@@ -79,6 +79,8 @@ def set_up(server):
                     "status": {}, "scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}}}
     server.request("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
     server.request("POST", f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts", {"metadata": {"name": "default"}})
+    # Pintle stores its signing key with the first token, even that of a dry run.
+    server.request("POST", f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/default/token", {"spec": {}})
     server.request("POST", CRDS, {"metadata": {"name": "gadgets.gadgets.example.com"}, "spec": {
         "group": "gadgets.example.com", "scope": "Namespaced", "names": {"plural": "gadgets", "kind": "Gadget"},
         "versions": [version(*each) for each in GADGET_FIELDS.items()]}})

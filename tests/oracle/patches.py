@@ -154,7 +154,8 @@ def without_directives(value):
 def pointers(value, pointer=""):
     """(JSON pointer, value) of what both servers have alike, which excludes the nulls that Go writes."""
     for key, each in value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ():
-        if each is not None and key not in (*comparison.OWN_FIELDS, "generation", "clusterIP", "clusterIPs"):
+        is_own = key in (*comparison.OWN_FIELDS, "generation", "clusterIP", "clusterIPs") or str(key).endswith("controller-uid")
+        if each is not None and not is_own:
             below = f"{pointer}/{str(key).replace('~', '~0').replace('/', '~1')}"
             yield below, each
             yield from pointers(each, below)

@@ -353,6 +353,9 @@ Result<Done> Merger::MergeOrderedList(Json& original, Json& patch, const std::st
   KUBE_RETURN_IF_ERROR(CheckElementOrder(changes, order, rule.merge_key));
   if (!was_there && !is_patched) return Done{};
   KUBE_RETURN_IF_ERROR(CheckItemTypes(before, changes));
+  for (const Json& item : before) {
+    if (MergeKeyOf(item, rule.merge_key).empty()) return LacksMergeKey(item, rule.merge_key);
+  }
   MergedList merged;
   if (was_there && is_patched && rule.merge_list) {
     KUBE_ASSIGN_OR_RETURN(merged,
@@ -360,7 +363,6 @@ Result<Done> Merger::MergeOrderedList(Json& original, Json& patch, const std::st
   } else {
     if (!was_there) DropPatchDirectives(changes);
     merged.items = WithKeys(std::move(before), rule.merge_key);
-    KUBE_RETURN_IF_ERROR(RequireKeys(merged.items, rule.merge_key));
     merged.positions = KeyPositions(merged.items);
     if (is_patched) merged.items = WithKeys(std::move(changes), rule.merge_key);
   }

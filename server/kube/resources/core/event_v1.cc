@@ -26,6 +26,10 @@ constexpr EventMember kEventMembers[] = {{"involvedObject", "regarding"},
 
 void EventFromStored(Json& event) {
   for (const EventMember& member : kEventMembers) RenameMember(event, member.core, member.newer);
+  // Only the core version prints these when they are empty.
+  for (const char* name : {"reportingController", "reportingInstance"}) {
+    if (StringAt(event, {name}).empty()) event.erase(name);
+  }
 }
 
 void EventToStored(Json& event) {
