@@ -50,12 +50,14 @@ def stores(field):
     return lambda difference: difference.aspect == "stored" and re.search(field, difference.path)
 
 
-# Differences in single fields, in the sweep and in sequences.
+# Differences in single fields, in the sweep, in sequences, in patches and in dry runs.
 KNOWN_FIELDS = {
     "Since 1.35, a device may consume counters that another slice of its pool defines.":
         accepts(r"consumesCounters\[\d+\]\.counterSet: .*must reference a counterSet defined in the ResourceSlice"),
     "Pintle leaves out the currentAverageValue of 0 that upstream adds to a utilization.": stores(r"\.currentAverageValue$"),
     "Each server dates a device's taint by its own clock.": stores(r"devices\[\d+\]\.taints\[\d+\]\.timeAdded$"),
+    "Upstream rejects a duplicate node port with 500.":
+        lambda difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
     "Upstream fails with 500 when it looks up a runtimeClassName that is no name.":
         lambda difference: statuses(difference)[0] == 500 and re.search("RuntimeClass|runtimeClassName", difference.message),
 }
@@ -107,8 +109,6 @@ KNOWN_IN_SEQUENCES = {
     "With a conversion webhook, upstream also forgets who owns the labels or annotations once the last one is gone.":
         lambda write, difference: write.kind == "Widget" and difference.upstream == []
         and difference.pintle in (["/f:metadata/f:labels"], ["/f:metadata/f:annotations"]),
-    "Upstream rejects a duplicate node port with 500.":
-        lambda write, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
     "Pintle keeps the empty name of an allocatedResourcesStatus.":
         lambda write, difference: ".allocatedResourcesStatus" in difference.path and difference.pintle == "",
     "Upstream bug: an apply that gives up all the metadata it owned fails with 500 if the CRD has a conversion webhook.":
@@ -161,8 +161,6 @@ KNOWN_IN_PATCHES = {
         and re.search(r"'finalizers': \[[^\]]*('example.com/.')[^\]]*\1", str(stored)),
     "Both mark a FlowSchema whose priority level does not exist as Dangling, each in its own time.":
         lambda stored, patch, difference: stored["kind"] == "FlowSchema" and difference.path.startswith(".status.conditions"),
-    "Upstream rejects a duplicate node port with 500.":
-        lambda stored, patch, difference: statuses(difference) == (500, 422) and "duplicate nodePort" in difference.message,
 }
 
 
