@@ -112,7 +112,8 @@ class ProgramsTest(EnvtestCase):
         hook = {"name": "hook.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
                 "clientConfig": {"url": f"https://127.0.0.1:{port}/"},
                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}]}
-        self.api.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {**named("a"), "webhooks": [hook]})
+        self.api.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+                        {**named("a"), "webhooks": [hook]})
 
         def failure():
             return self.api.request("POST", CORE + "/secrets?dryRun=All", named("a"))[1].get("message", "")

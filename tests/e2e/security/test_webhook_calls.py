@@ -1,11 +1,13 @@
 """How webhooks are called: URLs, connections and errors. The expected URLs are those of kube-apiserver 1.34."""
 
 import contextlib
+import json
 import signal
+import socket
+import struct
 import subprocess
 import tempfile
 import threading
-from concurrent.futures import ThreadPoolExecutor
 
 from tests.lib.cluster import ClusterTest
 from tests.lib.deadline import wait_for
@@ -16,7 +18,13 @@ CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigu
 LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
 SHORT_TIMEOUT = 1  # for a webhook that hangs
 SLOW_WEBHOOK_SECONDS = 1.5  # longer than a stop takes without a request in flight
-STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a webhook's timeout
+STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a call whose client has left
+DRY_RUN = "/api/v1/namespaces/default/configmaps?dryRun=All"
+RESET_ON_CLOSE = struct.pack("ii", 1, 0)
+
+
+def config_map(size):
+    return {"metadata": {"name": "a"}, "data": {"a": "x" * size}}
 
 
 class WebhookCalls(ClusterTest):
@@ -54,8 +62,7 @@ class WebhookCalls(ClusterTest):
             "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}]}]}))
 
     def create(self, size=0):
-        return self.request("POST", "/api/v1/namespaces/default/configmaps?dryRun=All",
-                            {"metadata": {"name": "a"}, "data": {"a": "x" * size}})
+        return self.request("POST", DRY_RUN, config_map(size))
 
     def connections(self):
         return len(set(self.calls))  # a handler serves one connection
@@ -137,12 +144,14 @@ class WebhookCalls(ClusterTest):
         self.server.pages["/"] = self.hang
         member = self.cluster.members[0]
         self.addCleanup(self.cluster.restart, 0)
-        with ThreadPoolExecutor() as pool:
+        with contextlib.ExitStack() as clients:
             for size in (0, 0, 100_000):
-                pool.submit(self.create, size)
+                client = clients.enter_context(self.cluster.api().connect())
+                client.raw.request("POST", DRY_RUN, json.dumps(config_map(size)), {"Content-Type": "application/json"})
+                client.raw.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
             wait_for("three calls in flight", lambda: len(self.calls) == 6)
-            member.send(signal.SIGTERM)
-            self.assertIn(member.child.wait(STOP_SECONDS), (0, -signal.SIGTERM), member.log_tail())
+        member.send(signal.SIGTERM)
+        self.assertIn(member.child.wait(STOP_SECONDS), (0, -signal.SIGTERM), member.log_tail())
 
 
 if __name__ == "__main__":

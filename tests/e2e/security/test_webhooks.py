@@ -12,13 +12,12 @@ from typing import Any
 
 from tests.lib.api import CORE
 from tests.lib.cluster import ClusterTest
-from tests.lib.deadline import DEADLINE
+from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.https_server import HttpsServer
 from tests.lib.processes import free_ports, main
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1/{}webhookconfigurations"
 LONGEST_TIMEOUT = 30  # that the API accepts for a webhook
-STOP_SECONDS = LONGEST_TIMEOUT - 5  # a member must not wait for a webhook's timeout
 SHORT_TIMEOUT, LATE_SECONDS = 1, 9  # a slow webhook responds after its own timeout, but before the default of 10 s
 
 Answer = Callable[[dict], dict]
@@ -182,7 +181,7 @@ class Webhooks(ClusterTest):
         used = self.api.get(limited + "/resourcequotas/q")["status"]["used"]
         self.assertEqual(used, {"configmaps": "2", "secrets": "4"})
 
-    def test_a_member_stops_cleanly_while_writes_wait_for_a_webhook(self) -> None:
+    def test_a_stopping_member_finishes_the_writes_that_wait_for_a_webhook(self) -> None:
         entered, stopped = threading.Semaphore(0), threading.Event()
 
         def hang(_: dict) -> dict:
@@ -196,14 +195,18 @@ class Webhooks(ClusterTest):
         self.configure("Mutating", "/hang", ["*"], hang,
                        rules=[{"operations": ["*"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["services"]}])
         with ThreadPoolExecutor() as pool:
-            pool.submit(self.api.request, "POST", services, service("first"))
+            created = pool.submit(self.api.request, "POST", services, service("first"))
             self.assertTrue(entered.acquire(timeout=DEADLINE))
             # A JSON patch runs on a worker thread.
-            pool.submit(self.api.request, "PATCH", services + "/there", [{"op": "add", "path": "/metadata/labels", "value": {}}],
-                        {"Content-Type": "application/json-patch+json"})
+            patched = pool.submit(self.api.request, "PATCH", services + "/there",
+                                  [{"op": "add", "path": "/metadata/labels", "value": {"a": "b"}}],
+                                  {"Content-Type": "application/json-patch+json"})
             self.assertTrue(entered.acquire(timeout=DEADLINE))
             member.send(signal.SIGTERM)
-            self.assertEqual(member.child.wait(STOP_SECONDS), -signal.SIGTERM)
+            wait_for("the API's port to close", lambda: self.api.status("/livez") == 0)
+            stopped.set()
+            self.assertEqual((created.result()[0], patched.result()[0]), (201, 200))
+            self.assertEqual(member.child.wait(DEADLINE), -signal.SIGTERM)
 
     def test_a_service_stands_for_its_address(self) -> None:
         self.api.create(CORE + "/services", service("hooks", type="ExternalName", externalName="localhost"))
