@@ -263,6 +263,8 @@ void Http1ClientSession::ReceiveEnd() {
   if (switched_) return Fail(absl::OkStatus());  // the regular end
   if (call_ != nullptr && parser_.body_ends_at_close()) return Complete();
   DropUnsent();
+  // A regular close would wait for a blocked write, which the server may never read.
+  if (call_ != nullptr) host_.Abort();
 }
 
 void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {

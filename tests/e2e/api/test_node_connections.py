@@ -416,6 +416,15 @@ class NodeConnections(unittest.TestCase):
                 status, body, headers = self.response(client)
                 self.assertEqual((status, body, headers["Connection"]), (200, "done", "close"))
 
+    def test_a_blocked_upload_ends_when_its_backend_stops_sending(self):
+        for path, accept in self.upload_targets():
+            with self.subTest(path):
+                client = self.ask("PUT", path, {"Content-Length": 1 << 40})
+                server = accept()
+                client.send_until_blocked()
+                server.socket.shutdown(socket.SHUT_WR)
+                self.assertEqual(self.response(client)[0], 503)
+
     def test_an_upload_that_breaks_off_does_not_look_complete(self):
         for path, accept in self.upload_targets():
             with self.subTest(path):
