@@ -34,8 +34,7 @@ bool IsOnlyForGet(std::string_view path, const Registry& registry) {
 }  // namespace
 
 bool MetaPages::Handle(const CallPtr& call) {
-  return HandleDiscovery(call->request, call->reply) || openapi_.Handle(call) ||
-         HandleIssuer(call->request, call->reply);
+  return HandleDiscovery(call->request, call->reply) || openapi_.Handle(call) || HandleIssuer(call);
 }
 
 std::shared_ptr<const MetaPages::Document> MetaPages::Cached(const Sources& sources,

@@ -41,7 +41,7 @@ class MetaPages {
   std::shared_ptr<const Document> Cached(const Sources& sources, const std::string& name,
                                          absl::FunctionRef<Json()> make);
   bool HandleDiscovery(const net::HttpRequest& request, const Reply& reply);
-  bool HandleIssuer(const net::HttpRequest& request, const Reply& reply);  // authentication/
+  bool HandleIssuer(const CallPtr& call);  // issuer_pages.cc
 
   FaceContext& face_;
   base::Mutex mutex_;

@@ -11,6 +11,10 @@ Result<OperationPtr> MakeBinding(Call& call);
 Result<OperationPtr> MakeEviction(Call& call);
 Result<OperationPtr> MakeTokenRequest(Call& call);
 
+// Stores a new generated signing key, unless a young one exists by then. Then calls `next`, or
+// fails the request.
+void RenewTokenKeys(const CallPtr& call, absl::AnyInvocable<void()> next);
+
 void HandleScaleGet(CallPtr call);
 void HandlePodLog(CallPtr call);
 void HandlePodStream(CallPtr call);  // exec, attach, portforward

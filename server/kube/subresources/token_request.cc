@@ -150,32 +150,17 @@ void SendToken(const CallPtr& call, Json request) {
   });
 }
 
-void RenewKeysAndSendToken(const CallPtr& call, Json request);
-
 // If another request renews the keys first, the guard breaks and the next plan finds its key.
-void CommitKeysAndSendToken(const CallPtr& call, const Result<WritePlan>& renewal, Json request) {
+void CommitTokenKeys(const CallPtr& call, const Result<WritePlan>& renewal,
+                     absl::AnyInvocable<void()> next) {
   if (!renewal.ok()) return call->reply.SendError(renewal.error());
-  if (renewal->txn.empty()) return SendToken(call, std::move(request));
+  if (renewal->txn.empty()) return next();
   Await<absl::StatusOr<Committed>>(
       call, Wait::kCommit,
       [&](auto resume) { call->face.store.Commit(renewal->txn, std::move(resume)); },
-      [call, request = std::move(request)](const absl::StatusOr<Committed>& outcome) mutable {
+      [call, next = std::move(next)](const absl::StatusOr<Committed>& outcome) mutable {
         if (!outcome.ok()) return call->Fail(FromMember(outcome.status(), /*was_write=*/true));
-        if (!outcome->succeeded) return RenewKeysAndSendToken(call, std::move(request));
-        SendToken(call, std::move(request));
-      });
-}
-
-// Generating a key can take seconds.
-void RenewKeysAndSendToken(const CallPtr& call, Json request) {
-  const auto renewal = std::make_shared<Result<WritePlan>>(WritePlan{});
-  AwaitWorker(
-      call, nullptr,
-      [&face = call->face, &plan = *renewal] {
-        plan = face.tokens->keys().PlanRenewal(face.store.view(), face.options.now());
-      },
-      [call, renewal, request = std::move(request)]() mutable {
-        CommitKeysAndSendToken(call, *renewal, std::move(request));
+        outcome->succeeded ? next() : RenewTokenKeys(call, std::move(next));
       });
 }
 
@@ -201,13 +186,28 @@ class TokenOperation final : public PostedOperation {
 
   void Respond(const CallPtr& call, WritePlan plan) override {
     if (call->face.tokens == nullptr) return call->reply.SendError(NotIssued());
-    if (call->face.tokens->keys().WantsRenewal(call->now()))
-      return RenewKeysAndSendToken(call, std::move(plan.object));
-    SendToken(call, std::move(plan.object));
+    auto send = [call, request = std::move(plan.object)]() mutable {
+      SendToken(call, std::move(request));
+    };
+    if (!call->face.tokens->keys().WantsRenewal(call->now())) return send();
+    RenewTokenKeys(call, std::move(send));
   }
 };
 
 }  // namespace
+
+// Generating a key can take seconds.
+void RenewTokenKeys(const CallPtr& call, absl::AnyInvocable<void()> next) {
+  const auto renewal = std::make_shared<Result<WritePlan>>(WritePlan{});
+  AwaitWorker(
+      call, nullptr,
+      [&face = call->face, &plan = *renewal] {
+        plan = face.tokens->keys().PlanRenewal(face.store.view(), face.options.now());
+      },
+      [call, renewal, next = std::move(next)]() mutable {
+        CommitTokenKeys(call, *renewal, std::move(next));
+      });
+}
 
 Result<OperationPtr> MakeTokenRequest(Call& call) { return MakePosted<TokenOperation>(call); }
 

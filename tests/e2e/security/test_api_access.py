@@ -1,5 +1,6 @@
 """Who may ask the Kubernetes API what, with TLS everywhere, as deploy/up starts it: real clients, and bad input of all sorts."""
 
+import base64
 import concurrent.futures
 import json
 import os
@@ -135,6 +136,19 @@ class Access(AccessTest):
             self.assertEqual(self.client().status(path), 200, path)
         for path in ("/", "/api", "/apis", "/api/v1", "/openapi/v2", "/metrics", "/api/v1/namespaces", "/openid/v1/jwks"):
             self.assertEqual(self.client().status(path), 403, path)
+
+
+class BeforeTheFirstToken(AccessTest):
+    def test_every_member_publishes_the_key_that_will_sign_it(self) -> None:
+        members = [self.cluster.api(member) for member in range(3)]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            published = list(pool.map(lambda api: api.get("/openid/v1/jwks"), members))
+        self.assertEqual(published, [published[0]] * 3)
+        self.assertIn("jwks_uri", members[0].get("/.well-known/openid-configuration"))
+        members[0].create(CORE + "/serviceaccounts", {"metadata": {"name": "first"}})
+        token = members[0].create(CORE + "/serviceaccounts/first/token", {"spec": {}})["status"]["token"]
+        header = json.loads(base64.urlsafe_b64decode(token.split(".")[0] + "=="))
+        self.assertEqual([key["kid"] for key in published[0]["keys"]], [header["kid"]])
 
 
 class Provided(AccessTest):
