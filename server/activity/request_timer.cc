@@ -100,8 +100,15 @@ void RequestTimer::Account(const OpenWait& wait, Clock::time_point resumed, Cloc
 
 Nanoseconds RequestTimer::TimeInQueues(Clock::time_point now) {
   const base::MutexLock lock(mutex_);
-  const auto* const oldest = std::ranges::find(open_, Cause::kQueue, &OpenWait::cause);
-  return oldest == open_.end() ? queued_ : queued_ + (now - oldest->begun);
+  // A request that waits for its client to read is queued behind that client's other responses.
+  const auto* const oldest = std::ranges::find_if(open_, [](const OpenWait& wait) {
+    return wait.cause == Cause::kQueue || wait.cause == Cause::kClient;
+  });
+  Nanoseconds time = oldest == open_.end() ? queued_ : queued_ + (now - oldest->begun);
+  for (const auto& share : shares_) {
+    if (share.cause == Cause::kClient) time += share.time;
+  }
+  return time;
 }
 
 TimeShares RequestTimer::Finish(Clock::time_point begun, Clock::time_point now) {

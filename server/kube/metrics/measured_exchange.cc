@@ -225,6 +225,11 @@ void MeasuredExchange::RecordOutcome(int status, Clock::time_point now) {
     status = is_throttled_ ? 429 : 504;
     is_terminated_ = true;
   }
+  // A queue for a seat would have rejected it by now. A user's own queues do not, so the request
+  // times out instead, which is no more the server's error.
+  if (status == 504 && is_terminated_ && is_throttled_ &&
+      timer_.TimeInQueues(now) > (now - start_) / 4)
+    status = 429;
   if (status == 429 && (is_terminated_ || stage_ != Stage::kExecuting)) {
     RecordTermination(labels_of_request(), status);
     return RecordRequest(labels_of_request(), status, std::nullopt);
@@ -242,12 +247,13 @@ void MeasuredExchange::RecordOutcome(int status, Clock::time_point now) {
 }
 
 bool MeasuredExchange::IsInRequestTotal(int status) const {
-  if (stage_ != Stage::kExecuting) {
-    // Anybody can make a request of their own time out, and must not raise an alert with that.
-    const bool is_known = requester_ != nullptr && !IsAnonymous(*requester_);
-    return status >= 500 && (is_known || !is_terminated_);
-  }
-  if (labels_.target == Target::kDiscovery) return status >= 500;
+  const bool is_executing = stage_ == Stage::kExecuting;
+  // Anybody can make a request of their own time out, even an authorized probe, and must not raise
+  // an alert with that. Only access to a resource shows that an anonymous client is trusted.
+  const bool is_trusted = (requester_ != nullptr && !IsAnonymous(*requester_)) ||
+                          (is_executing && labels_.target == Target::kResource);
+  if (is_terminated_ && !is_trusted) return false;
+  if (!is_executing || labels_.target == Target::kDiscovery) return status >= 500;
   return status != 0 && (labels_.target == Target::kResource || labels_.target == Target::kPage);
 }
 

@@ -9,17 +9,19 @@ from tests.lib.metrics import Metrics
 from tests.lib.processes import main
 
 MAPS = CORE + "/configmaps"
+IMPATIENT = ("GET", CORE + "/secrets?timeout=200ms")  # ends before the member gives up, with 503
 # Each request, and the labels under which it is counted.
 REQUESTS = [
     (("GET", MAPS + "/a"), {"resource": "configmaps", "verb": "GET", "scope": "resource"}),
     (("GET", MAPS), {"resource": "configmaps", "verb": "LIST", "scope": "namespace"}),
     (("POST", MAPS, {"metadata": {"name": "a"}}), {"resource": "configmaps", "verb": "POST", "scope": "resource"}),
     (("GET", "/apis/unknown.example/v1/things"), {"resource": "", "verb": "LIST", "scope": "cluster"}),
+    (IMPATIENT, {"resource": "secrets", "verb": "LIST"}),
     (("GET", "/readyz"), {"subresource": "/readyz", "verb": "GET"})]
 # What a client without credentials may choose freely.
 STRANGE = [("GET", "/strange"), ("STRANGE", MAPS), ("GET", "/api/v1/strange/strange/strange"), ("GET", "/apis/strange/strange/x"),
            ("GET", MAPS + "/strange/strange"), ("POST", MAPS + "?dryRun=strange"), ("GET", "/readyz/strange"),
-           ("GET", "/openapi/v3/strange?timeout=1ns")]
+           ("GET", "/openapi/v3/strange?timeout=1ns"), ("GET", "/healthz?timeout=1ns")]
 
 
 class LostQuorum(ClusterTest):
@@ -54,6 +56,8 @@ class LostQuorum(ClusterTest):
             self.assertGreaterEqual(status, 500, request)
             self.assertGreater(grew("apiserver_request_total", code=status, **labels), 0, request)
             self.assertGreater(grew("apiserver_request_sli_duration_seconds_count", **labels), 0, request)
+        self.assertEqual(grew("apiserver_request_total", resource="secrets", code=504), 1, "the request's own timeout applies")
+        self.assertEqual(grew("apiserver_request_total", subresource="/healthz"), 0, "a stranger's timeout raises no alert")
         # Once each, with the first scrape.
         self.assertEqual(grew("apiserver_request_total") + grew("pintle_api_other_requests_total"),
                          len(REQUESTS) + len(STRANGE) + 1)

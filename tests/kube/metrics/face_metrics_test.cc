@@ -1,4 +1,7 @@
 // Labels and texts are those that kube-apiserver 1.34 gives for the same requests.
+#include <chrono>
+#include <thread>
+
 #include "object/text.h"
 #include "server/admin/page.h"
 #include "server/kube/metrics/metric_family.h"
@@ -66,6 +69,23 @@ TEST_F(FaceTest, MetricsCountWhatKubeApiServerLeavesOutByItsCodeAlone) {
   for (const char* series : {R"({code="404"} 2)", R"({code="405"} 1)", R"({code="200"} 1)"})
     EXPECT_THAT(page, HasSubstr(StrCat("pintle_api_other_requests_total", series, "\n")));
   EXPECT_THAT(page, Not(HasSubstr("apiserver_request_total{")));
+}
+
+TEST_F(FaceTest, MetricsCountTheTimeoutOfAThrottledRequestAsARejection) {
+  Must(200, "GET", kPods);
+  const auto unread = std::make_shared<Exchange>(executor_);
+  unread->room.bytes = 0;
+  const auto begun = std::chrono::steady_clock::now();
+  BeginOn(unread, "GET", StrCat(kMaps, "?timeout=1s"));
+  executor_.Run();
+  // The metrics use the real clock, by which the request must spend most of its life waiting.
+  std::this_thread::sleep_for(2 * (std::chrono::steady_clock::now() - begun));
+  executor_.Advance(absl::Seconds(1));
+  EXPECT_EQ(unread->status(), 504);
+  unread->room.Give();
+  const std::string page = Do("GET", "/metrics")->body();
+  EXPECT_THAT(page, HasSubstr(MapRequests(429, "", "namespace", "LIST")));
+  EXPECT_THAT(page, Not(HasSubstr(R"(code="504")")));
 }
 
 TEST_F(FaceTest, MetricsNameTheReleaseThatRemovedAVersion) {

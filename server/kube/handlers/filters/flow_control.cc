@@ -143,6 +143,19 @@ void HoldBody(const PassPtr& pass) {
   call.body_charge->TryAdd(call.request.body.capacity()) ? Continue(pass) : call.Fail(Overloaded());
 }
 
+void LimitWaitBeforeAdmit(const CallPtr& call) {
+  const absl::Duration timeout = TimeoutOf(call->face, call->request);
+  if (call->ticket != nullptr || timeout == absl::ZeroDuration() || IsLongRunning(call->attributes))
+    return;
+  // This is not noted as a termination, which for an unknown user would not be a server error.
+  auto timer = call->executor().After(timeout, [weak = std::weak_ptr(call)] {
+    const CallPtr waiting = weak.lock();
+    if (waiting != nullptr && waiting->ticket == nullptr) waiting->Fail(RequestOutOfTime());
+  });
+  // The exchange owns the timer, because the call may end on another thread.
+  call->reply.exchange->OnClose([timer = std::move(timer)]() mutable { timer.reset(); });
+}
+
 void Admit(const PassPtr& pass) {
   Call& call = *pass->call;
   if (call.ticket != nullptr) return Continue(pass);

@@ -11,6 +11,8 @@ namespace pintle::server::kube {
 
 // Charges a large body to its connection, since authentication may have to wait.
 void HoldBody(const PassPtr& pass);
+// Applies the request's timeout to a wait that precedes Admit.
+void LimitWaitBeforeAdmit(const CallPtr& call);
 // Gives the call its ticket and its deadline; before authorization, as upstream.
 void Admit(const PassPtr& pass);
 // Charges the call's CPU time to its user from here on. A heavy user's call queues last.

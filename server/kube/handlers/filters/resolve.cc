@@ -146,6 +146,7 @@ void AwaitServing(const PassPtr& pass) {
   Store& store = pass->call->face.store;
   const std::optional<replica::Access> access = AccessOf(*pass->call);
   if (!access || store.Serves(*access)) return Continue(pass);
+  LimitWaitBeforeAdmit(pass->call);
   Await<absl::Status>(
       pass->call, {Wait::kFilter, Cause::kCluster},
       [&](auto resume) { store.WhenServing(*access, std::move(resume)); },
