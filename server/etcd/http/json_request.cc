@@ -156,20 +156,22 @@ const FieldDescriptor* FieldNamed(const Descriptor& type, const std::string& nam
   return nullptr;
 }
 
-// An unknown field may be of a later release. But a comparison that lacks a field is still valid,
-// and then guards a write with another condition, so a misspelt name is an error there.
+// An unknown field may be of a later release. But a transaction or a comparison that lacks a field
+// is still valid, and then writes under another condition, so a misspelt name is an error there.
 absl::Status CheckUnknownField(const Descriptor& type, const std::string& name) {
-  if (&type != etcdserverpb::Compare::descriptor()) return absl::OkStatus();
+  const bool is_compare = &type == etcdserverpb::Compare::descriptor();
+  if (!is_compare && &type != etcdserverpb::TxnRequest::descriptor()) return absl::OkStatus();
   const auto letters = [](std::string text) {
     std::erase_if(text, [](char c) { return c == '_' || c == '-'; });
     return absl::AsciiStrToLower(text);
   };
   const std::string given = letters(name);
-  bool is_near = given == letters(std::string(type.oneof_decl(0)->name()));
+  bool is_near = is_compare && given == letters(std::string(type.oneof_decl(0)->name()));
   for (int i = 0; i < type.field_count(); ++i)
     is_near = is_near || given == letters(std::string(type.field(i)->name()));
   if (!is_near) return absl::OkStatus();
-  return absl::InvalidArgumentError("proto: Compare has no field " + QuoteJson(name.substr(0, 40)));
+  return absl::InvalidArgumentError(
+      absl::StrCat("proto: ", type.name(), " has no field ", QuoteJson(name.substr(0, 40))));
 }
 
 // etcd ignores the operand of another target, and compares with zero.
