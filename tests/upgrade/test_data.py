@@ -230,6 +230,9 @@ class DataTest(unittest.TestCase):
                 self.assertIn("a member is running", downgrade(data_dir).stderr)
                 started = pintle("member", "run", f"--data-dir={data_dir}", check=False)
                 self.assertIn("format-3 is locked", started.stderr)
+            os.makedirs(data_dir + "/moved/member")
+            self.assertIn("found no member's data", downgrade(data_dir).stderr)
+            os.removedirs(data_dir + "/moved/member")
             for _ in range(2):
                 self.assertEqual(downgrade(data_dir).returncode, 0)
                 self.assertEqual(os.listdir(data_dir), [])

@@ -17,6 +17,7 @@
 #include "server/cli/host/data_files.h"
 #include "server/conversion/conversion.h"
 #include "server/storage/disk_reserve.h"
+#include "server/storage/foreign_files.h"
 #include "server/storage/set_aside.h"
 
 namespace pintle::server::cli {
@@ -71,11 +72,13 @@ absl::Status ConvertBack(storage::FileSystem& files, const std::string& data_dir
 
 // As a member leaves it that has never joined, also after an earlier downgrade.
 bool IsUnusedDataDir(const std::string& directory) {
-  const auto names = storage::MakePosixFileSystem()->List(directory);
+  const auto files = storage::MakePosixFileSystem();
+  auto names = files->List(directory);
   if (!names.ok()) return false;
-  // The guard shows that the path is right, whatever an installer keeps there.
-  return std::ranges::count(*names, storage::kFormatGuard) > 0 ||
-         std::ranges::all_of(*names, storage::IsIgnoredEntry);
+  // The guard shows that the path is right, even if an installer keeps files there.
+  const bool has_guard = std::ranges::count(*names, storage::kFormatGuard) > 0;
+  std::erase_if(*names, storage::IsIgnoredEntry);
+  return names->empty() || (has_guard && storage::CheckAreForeign(*files, directory, *names).ok());
 }
 
 }  // namespace
