@@ -48,6 +48,9 @@ absl::Status CheckAreForeign(FileSystem& files, const std::string& directory,
   std::deque<std::pair<std::string, int>> pending;  // paths from `directory`, and their depths
   for (const std::string& name : names) {
     if (IsReservedEntry(files, directory, name)) return refuse(kData, name, ")");
+    // A migrated member's data may be on a disk that is not mounted.
+    if ("/" + name == kMigratedPath && !files.Exists(directory + kMigratedPath))
+      return refuse("a link that may lead to missing or misplaced data (", name, ")");
     pending.emplace_back(name, 1);
   }
   for (size_t seen = 0; !pending.empty(); pending.pop_front()) {
