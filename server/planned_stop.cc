@@ -19,6 +19,9 @@ namespace {
 constexpr absl::Duration kRequestsFinishBy = absl::Seconds(75);
 // For uploads and downloads that no handler knows of. A stream of logs may never end.
 constexpr absl::Duration kTransfersFinishWithin = absl::Seconds(4);
+constexpr absl::Duration kTransfersMayPause = absl::Milliseconds(250);
+// A read can be repeated elsewhere, so a client that no longer takes its list must not hold a stop.
+constexpr absl::Duration kReadsMayPause = absl::Seconds(4);
 constexpr absl::Duration kLeavesServiceWithin = absl::Milliseconds(500);
 
 void WaitWhile(const std::function<bool()>& holds, absl::Duration limit) {
@@ -44,24 +47,23 @@ bool HasCallsInFlight(const net::GrpcRouter& router) {
   });
 }
 
-// Tells a slow upload or download, which no handler knows of, from a client that hangs.
+// Tells a slow upload or download from a client that hangs.
 class TransferWatch {
  public:
   explicit TransferWatch(const net::Server& server) : server_(server) {}
 
-  bool AreMoving() {
+  // For how long no byte has moved.
+  absl::Duration Pause() {
     const net::Server::Counters counters = server_.counters();
     const uint64_t bytes = counters.bytes_received + counters.bytes_sent;
     if (std::exchange(bytes_, bytes) != bytes) moved_at_ = base::MonotonicNow();
-    return base::MonotonicNow() - moved_at_ < kLongestPause;
+    return base::MonotonicNow() - moved_at_;
   }
 
  private:
-  static constexpr absl::Duration kLongestPause = absl::Milliseconds(250);
-
   const net::Server& server_;
   uint64_t bytes_ = 0;
-  absl::Time moved_at_ = absl::InfinitePast();
+  absl::Time moved_at_ = base::MonotonicNow();
 };
 
 // Or pods would be sent here until the announcement's lease expires. The write is repeated,
@@ -113,9 +115,11 @@ void DrainMember(const Config& config, replica::ReplicaNode& node, net::Server* 
   WaitWhile(
       [&] {
         if (is_cut_off() || api->counters().connections_open == 0) return false;
-        if (face->HasRequestsInFlight()) return true;
+        const absl::Duration pause = transfers.Pause();
+        if (face->HasWritesInFlight() || (face->HasRequestsInFlight() && pause < kReadsMayPause))
+          return true;
         // After a dispersal, the last clients to arrive may still be in their handshake.
-        return (is_gradual || transfers.AreMoving()) &&
+        return (is_gradual || pause < kTransfersMayPause) &&
                base::MonotonicNow() - drained < kTransfersFinishWithin;
       },
       std::max(limit, kTransfersFinishWithin));

@@ -273,6 +273,8 @@ bool KubeFace::IsInService() const { return IsAnnounced(impl_->face()); }
 
 bool KubeFace::HasRequestsInFlight() const { return impl_->face().metrics->HasRequestsInFlight(); }
 
+bool KubeFace::HasWritesInFlight() const { return impl_->face().metrics->HasWritesInFlight(); }
+
 const EgressSelector& KubeFace::egress() const { return impl_->face().options.egress; }
 
 const ResponseTotals& KubeFace::response_totals() const { return impl_->face().metrics->totals(); }

@@ -59,6 +59,7 @@ class KubeFace : public net::HttpHandler {
   void BeginStop();
   bool IsInService() const;          // false once that is committed
   bool HasRequestsInFlight() const;  // other than long-running ones
+  bool HasWritesInFlight() const;
   // Once no more requests come: sends the audit events that wait for a webhook.
   void FlushAudit(absl::Duration timeout);
   const EgressSelector& egress() const;

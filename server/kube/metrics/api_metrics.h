@@ -23,6 +23,9 @@ class ApiMetrics {
 
   const ResponseTotals& totals() const { return totals_; }
   bool HasRequestsInFlight() const { return queued_.count() > 0 || executing_.count() > 0; }
+  bool HasWritesInFlight() const {
+    return queued_.mutating.count() > 0 || executing_.mutating.count() > 0;
+  }
   void RecordClientCertificate(absl::Duration remaining);
   void RecordDeprecatedUse(const Resource& resource, std::string_view subresource);
   void RecordUnavailableApi(std::string_view name, std::string_view reason);

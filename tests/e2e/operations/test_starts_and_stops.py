@@ -22,6 +22,7 @@ SERVING = http2.message(b"\x08\x01")
 NOBODY = 65534
 # The subjects: longer than a stop waits for anything but accepted requests.
 WEBHOOK_SECONDS, SYNC_SECONDS = 3, 2.5
+STOP_SECONDS = 60  # less than a stop may wait for a write
 FILES = ("config", "name", ".profile", "pintle.yaml", "certs/ca.crt")
 
 
@@ -158,6 +159,13 @@ class InstallersFiles(MembersTest):
         done = pintle(*member.command("--data-dir=" + self.directory)[1:], check=False)
         self.assertIn("misplaced data (m.etcd/member)", done.stderr)
 
+    def test_a_link_to_migrated_data_on_a_missing_disk_is_refused(self):
+        member = self.member()
+        os.mkdir(member.data_dir)
+        os.symlink(self.directory + "/unmounted/pintle", member.data_dir + "/pintle")
+        self.assertIn("misplaced data (pintle)", pintle(*member.command()[1:], check=False).stderr)
+        self.assertEqual(os.listdir(member.data_dir), ["pintle"])
+
 
 class Stop(MembersTest):
     def test_a_write_passes_several_slow_webhooks(self):
@@ -182,6 +190,19 @@ class Stop(MembersTest):
         self.assertTrue(asked.wait(DEADLINE))
         member.stop()
         self.assertEqual(write.result()["metadata"]["name"], "a")
+
+    def test_a_list_that_nobody_reads_is_given_up(self):
+        member = self.member(api=True).start("--api-request-timeout=1h")  # so that only the stop can end the list
+        for i in range(12):
+            member.api.create(CORE + "/configmaps", {"metadata": {"name": f"c{i}"}, "data": {"a": "x" * 900000}})
+        client = self.enterContext(socket.socket())
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        client.settimeout(DEADLINE)
+        client.connect(("127.0.0.1", member.api_port))
+        client.sendall(b"GET /api/v1/configmaps HTTP/1.1\r\nHost: x\r\n\r\n")
+        self.assertEqual(client.recv(12), b"HTTP/1.1 200")
+        member.process.send(signal.SIGTERM)
+        self.assertEqual(member.process.child.wait(STOP_SECONDS), -signal.SIGTERM)
 
     def test_a_put_outlasts_a_slow_sync_and_a_waiting_lock_is_given_up(self):
         hangs = Path(self.directory, "hangs")
