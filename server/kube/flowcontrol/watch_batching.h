@@ -1,10 +1,10 @@
 // WatchBatching: decides whether a watch sends its events at once, or collects them first.
 //
 // Most of an event's cost is the write to the socket, so batches pay when many connections get many
-// events. Only that counts as load, and only once it has lasted: no burst and no single client,
-// such as a test suite, has to wait. Under load, all watches wait for the clock's next multiple of
-// kWindow, so that a later event of one resource does not get ahead of an earlier one of another.
-// Threads: any. The counts are approximate at the turn of a second.
+// events. Only that counts as load, and only once it has lasted. A burst never does, and neither
+// does a client with a few connections, such as a test suite. Under load, all watches wait for the
+// clock's next multiple of kWindow, so that a later event of one resource does not get ahead of an
+// earlier one of another. Threads: any. The counts are approximate at the turn of a second.
 #pragma once
 
 #include <atomic>
