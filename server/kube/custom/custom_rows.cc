@@ -127,19 +127,20 @@ void AddSubresources(const Json& version, Resource& row) {
     };
   }
   const Json& scale = At(subresources, {"scale"});
-  std::optional<JsonPath> wanted = JsonPath::Parse(StringAt(scale, {"specReplicasPath"}));
-  std::optional<JsonPath> present = JsonPath::Parse(StringAt(scale, {"statusReplicasPath"}));
+  std::optional<JsonPath> wanted = JsonPath::OfNames(StringAt(scale, {"specReplicasPath"}));
+  std::optional<JsonPath> present = JsonPath::OfNames(StringAt(scale, {"statusReplicasPath"}));
   if (!scale.is_object() || !wanted || !present) return;
   row.subresources.push_back(ScaleSubresource());
-  const std::optional<JsonPath> selector = JsonPath::Parse(StringAt(scale, {"labelSelectorPath"}));
-  const bool has_selector = !StringAt(scale, {"labelSelectorPath"}).empty();
+  const std::optional<JsonPath> selector =
+      JsonPath::OfNames(StringAt(scale, {"labelSelectorPath"}));
   row.scale.wanted = [path = *wanted](const Json& object) { return path.First(object); };
   row.scale.present = [path = *std::move(present)](const Json& object) {
     return path.First(object);
   };
-  row.scale.selector = [selector, has_selector](const Json& object) {
+  row.scale.selector = [selector](const Json& object) {
+    if (!selector) return std::string();
     const Json& text = selector->First(object);
-    return has_selector && text.is_string() ? text.get<std::string>() : std::string();
+    return text.is_string() ? text.get<std::string>() : std::string();
   };
   row.scale.set = [path = *std::move(wanted)](Json& object, int64_t replicas) {
     path.Set(object, replicas);
@@ -235,8 +236,8 @@ void AddValidation(const Json& version, Resource& row) {
       ValidateReplicas((*count)(object), old == nullptr ? Json() : (*count)(*old),
                        StringAt(paths, {name}), errors);
     const std::string at = StringAt(paths, {"labelSelectorPath"});
-    const std::optional<JsonPath> path = JsonPath::Parse(at);
-    if (at.empty() || !path) return;
+    const std::optional<JsonPath> path = JsonPath::OfNames(at);
+    if (!path) return;
     if (const Json& selector = path->First(object);
         !selector.is_null() && !selector.is_string() &&
         (old == nullptr || selector != path->First(*old)))

@@ -274,6 +274,14 @@ std::optional<JsonPath> JsonPath::Parse(std::string_view text) {
   return Parser().Template(text, path.steps_) ? std::optional(std::move(path)) : std::nullopt;
 }
 
+std::optional<JsonPath> JsonPath::OfNames(std::string_view text) {
+  if (!text.starts_with('.') || std::ranges::count(text, '.') > kMostPathSteps) return std::nullopt;
+  JsonPath path;
+  for (const std::string_view name : Split(text.substr(1), '.'))
+    path.steps_.push_back({.name = std::string(name)});
+  return path;
+}
+
 std::vector<const Json*> JsonPath::Find(const Json& object) const {
   std::vector<const Json*> found = {&object};
   if (!Evaluator().Follow(steps_, found)) found.clear();

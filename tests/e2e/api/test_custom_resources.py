@@ -93,6 +93,24 @@ class CustomResources(ClusterTest):
         self.api.create(BACKUPS, backup("b", copies=10, target="s3://x"))
         self.api.delete(BACKUPS + "/b")
 
+    def test_only_a_dot_has_a_meaning_in_the_paths_of_scale(self):
+        for number, name in enumerate(("$n", "a b", "n[0]", "n[")):
+            group = f"scale{number}.example.com"
+            paths = {"specReplicasPath": f".spec.{name}", "statusReplicasPath": f".status.{name}",
+                     "labelSelectorPath": f".status.pods.{name}"}
+            self.api.create(CRDS, {"metadata": {"name": f"pools.{group}"}, "spec": {
+                "group": group, "scope": "Cluster", "names": {"plural": "pools", "kind": "Pool"},
+                "versions": [{"name": "v1", "served": True, "storage": True, "subresources": {"scale": paths},
+                              "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}})
+            pools = f"/apis/{group}/v1/pools"
+            self.api.wait_for(pools)
+            self.api.create(pools, {"apiVersion": f"{group}/v1", "kind": "Pool", "metadata": {"name": "p"}, "spec": {name: 2},
+                                    "status": {name: 1, "pods": {name: "a=b"}}})
+            scale = self.api.get(pools + "/p/scale")
+            self.assertEqual((scale["spec"], scale["status"]), ({"replicas": 2}, {"replicas": 1, "selector": "a=b"}))
+            self.api.patch(pools + "/p/scale", {"spec": {"replicas": 5}})
+            self.assertEqual(self.api.get(pools + "/p")["spec"], {name: 5})
+
     def test_a_deleted_definition_takes_its_objects_along(self):
         other = DEFINITION.replace("backups", "copies").replace("Backup", "Copy").replace("[bk]", "[cp]")
         copies = BACKUPS.replace("backups", "copies")
