@@ -218,6 +218,13 @@ def store(pair, drawer, kind, site, name, csr):
     return path, comparison.compare_statuses("created", *(write(server, body) for server in pair))
 
 
+def compare_finalizers(*responses):
+    """Apart from their order, in which a difference may be tolerated."""
+    theirs, ours = (sorted(str(value) for path, value in comparison.leaves(each.json) if ".finalizers[" in path)
+                    for each in responses)
+    return [comparison.Difference("finalizers", theirs, ours)] if theirs != ours and all(each.ok for each in responses) else []
+
+
 def compare_patch(pair, path, patch, patch_type, reason_for):
     """Upstream's status, and each difference with its reason or None."""
     def send(server):
@@ -230,7 +237,8 @@ def compare_patch(pair, path, patch, patch_type, reason_for):
     ours = send(pair[1])
     for _ in range(UPSTREAM_TRIES if "$" in json.dumps(patch) else 1):
         theirs = send(pair[0])
-        found = [(each, reason_for(patch, each)) for each in comparison.compare_responses(theirs, ours)]
+        found = [(each, reason_for(patch, each))
+                 for each in comparison.compare_responses(theirs, ours) + compare_finalizers(theirs, ours)]
         if all(reason for _, reason in found):
             break
     return theirs.status, found
