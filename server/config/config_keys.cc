@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "base/edit_distance.h"
 #include "object/text.h"
 
 namespace pintle::server {
@@ -28,7 +29,7 @@ std::vector<std::string> WordsOfKey(std::string_view name) {
 
 size_t KeyDistance(const std::string& letters, std::string_view known) {
   const auto distance_to = [&letters](std::string_view name) {
-    return EditDistance(letters, Join(WordsOfKey(name), ""), kFarKeyDistance);
+    return base::EditDistance(letters, Join(WordsOfKey(name), ""), kFarKeyDistance);
   };
   // A single word such as "enabled" says too little to be taken for "api-enabled".
   const bool may_lack_prefix = known.starts_with("api-") && Contains(known.substr(4), "-");
@@ -70,7 +71,7 @@ bool IsNearOwnFlag(std::string_view name) {
   for (const std::string& word : words) {
     for (const std::string_view own :
          {"admission", "apiserver", "archive", "audit", "encryption", "keyring", "oidc"}) {
-      if (word == own || (own.size() > 5 && EditDistance(word, own, 2) < 2)) return true;
+      if (word == own || (own.size() > 5 && base::EditDistance(word, own, 2) < 2)) return true;
     }
   }
   return MisspellsOwnFlag(name);

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
-#include <numeric>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/edit_distance.h"
 
 namespace pintle::server {
 namespace {
@@ -62,31 +62,13 @@ const Flag* FindFlag(std::string_view name) {
   return found == index.end() ? nullptr : found->second;
 }
 
-size_t EditDistance(std::string_view from, std::string_view to, size_t most) {
-  if (from.size() >= to.size() + most || to.size() >= from.size() + most) return most;
-  std::vector<size_t> row(to.size() + 1), above(row), two_above(row);
-  std::iota(row.begin(), row.end(), size_t{0});
-  for (size_t i = 1; i <= from.size(); ++i) {
-    two_above.swap(above);
-    above.swap(row);
-    row[0] = i;
-    for (size_t j = 1; j <= to.size(); ++j) {
-      const size_t changed = above[j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1);
-      row[j] = std::min({changed, above[j] + 1, row[j - 1] + 1});
-      if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
-        row[j] = std::min(row[j], two_above[j - 2] + 1);
-    }
-  }
-  return std::min(row.back(), most);
-}
-
 std::string_view NearestName(std::string_view name, const std::vector<std::string_view>& names) {
   // A letter that is missing, too many or wrong, or two.
   const size_t most = name.size() < 8 ? 1 : 2;
   std::string_view nearest;
   size_t least = most + 1;
   for (const std::string_view candidate : names) {
-    const size_t steps = EditDistance(name, candidate, least);
+    const size_t steps = base::EditDistance(name, candidate, least);
     if (steps >= least) continue;
     least = steps;
     nearest = candidate;

@@ -38,8 +38,6 @@ const std::vector<Flag>& Flags();
 // By any of its spellings; null: there is none.
 const Flag* FindFlag(std::string_view name);
 
-// How many letters have to be added, left out, changed or swapped; at most `most`.
-size_t EditDistance(std::string_view from, std::string_view to, size_t most);
 // The one that a misspelt name was meant to be; null: none is near.
 const Flag* NearestFlag(std::string_view name);
 // The same among `names`; empty: none is near.

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
 #include "base/check.h"
+#include "base/edit_distance.h"
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/http/gateway_json.h"
@@ -168,7 +169,8 @@ absl::Status CheckUnknownField(const Descriptor& type, const std::string& name) 
   const std::string given = letters(name);
   bool is_near = is_compare && given == letters(std::string(type.oneof_decl(0)->name()));
   for (int i = 0; i < type.field_count(); ++i)
-    is_near = is_near || given == letters(std::string(type.field(i)->name()));
+    is_near =
+        is_near || base::EditDistance(given, letters(std::string(type.field(i)->name())), 2) < 2;
   if (!is_near) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("proto: ", type.name(), " has no field ", QuoteJson(name.substr(0, 40))));

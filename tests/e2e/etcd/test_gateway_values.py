@@ -71,6 +71,8 @@ AMBIGUOUS = {
                        '"target_union":{"version":5}'),
     "mod_revision": compared('"version":5,"mod_revision":0'),
     "Compare": txn('{"Compare":[{"key":"eA==","version":7}],"success":[{"request_put":{"key":"cQ=="}}]}'),
+    "reslut": compared('"reslut":"GREATER"'),
+    "compares": txn('{"compares":[{"key":"eA==","version":7}],"success":[{"request_put":{"key":"cQ=="}}]}'),
     "compare": txn('{"compare":[null]}'),
     "success": txn('{"success":[null]}'),
     "request_range": txn('{"success":[{"request_put":{"key":"cQ=="},"request_range":{"key":"YQ=="}}]}'),
