@@ -39,6 +39,10 @@ bool IsReservedEntry(FileSystem& files, const std::string& directory, const std:
           name.starts_with("before-rollback"));
 }
 
+bool IsLinkToMissingData(FileSystem& files, const std::string& directory, const std::string& name) {
+  return "/" + name == kMigratedPath && !files.Exists(directory + kMigratedPath);
+}
+
 absl::Status CheckAreForeign(FileSystem& files, const std::string& directory,
                              const std::vector<std::string>& names) {
   const auto refuse = [&](const auto&... what) {
@@ -48,8 +52,7 @@ absl::Status CheckAreForeign(FileSystem& files, const std::string& directory,
   std::deque<std::pair<std::string, int>> pending;  // paths from `directory`, and their depths
   for (const std::string& name : names) {
     if (IsReservedEntry(files, directory, name)) return refuse(kData, name, ")");
-    // A migrated member's data may be on a disk that is not mounted.
-    if ("/" + name == kMigratedPath && !files.Exists(directory + kMigratedPath))
+    if (IsLinkToMissingData(files, directory, name))
       return refuse("a link that may lead to missing or misplaced data (", name, ")");
     pending.emplace_back(name, 1);
   }

@@ -20,6 +20,9 @@ inline constexpr int kMaxForeignDepth = 4;
 // Whether Pintle or etcd keeps data in that entry of a data or WAL directory, or marks it with it.
 bool IsReservedEntry(FileSystem& files, const std::string& directory, const std::string& name);
 
+// Whether that entry is a broken link to a migrated member's data, whose disk may not be mounted.
+bool IsLinkToMissingData(FileSystem& files, const std::string& directory, const std::string& name);
+
 // FAILED_PRECONDITION, which names a path: one of these entries of `directory` is reserved, holds
 // what looks like a member's data, or cannot be examined.
 absl::Status CheckAreForeign(FileSystem& files, const std::string& directory,

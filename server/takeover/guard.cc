@@ -5,6 +5,7 @@
 #include "base/status_macros.h"
 #include "server/backup/guard_file.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/storage/foreign_files.h"
 #include "server/takeover/origin.h"
 
 namespace pintle::server::takeover {
@@ -59,6 +60,10 @@ absl::Status Guard::BeforeAppend(storage::FileSystem& files, raft::Index base,
 absl::Status RemoveMigratedGuard(storage::FileSystem& files, const std::string& data_dir) {
   const std::string path = data_dir + storage::kFencePath;
   if (!backup::IsGuardFile(files, path)) return absl::OkStatus();
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(data_dir));
+  for (const std::string& name : names) {
+    if (storage::IsLinkToMissingData(files, data_dir, name)) return absl::OkStatus();
+  }
   PINTLE_RETURN_IF_ERROR(files.Remove(path));
   return files.SyncFolder(data_dir);
 }

@@ -165,6 +165,9 @@ class InstallersFiles(MembersTest):
         os.symlink(self.directory + "/unmounted/pintle", member.data_dir + "/pintle")
         self.assertIn("misplaced data (pintle)", pintle(*member.command()[1:], check=False).stderr)
         self.assertEqual(os.listdir(member.data_dir), ["pintle"])
+        open(member.data_dir + "/proxy", "w").close()  # the guard that keeps etcd from starting empty
+        self.assertIn("misplaced data", pintle(*member.command()[1:], check=False).stderr)
+        self.assertEqual(sorted(os.listdir(member.data_dir)), ["pintle", "proxy"])
 
 
 class Stop(MembersTest):
