@@ -215,7 +215,7 @@ Result<KeyedItems> InOrder(KeyedItems items, const KeyPositions& wanted,
   KUBE_RETURN_IF_ERROR(SortAsStored(others));
   // Upstream sorts a deletion last, if one has remained in a list that the patch itself has added.
   for (std::vector<PlacedItem>* part : {&listed, &others}) {
-    std::ranges::stable_partition(*part, [](const PlacedItem& each) {
+    std::stable_partition(part->begin(), part->end(), [](const PlacedItem& each) {
       return MergeKeyOf(each.item->value, kPatch) != R"("delete")";
     });
   }
