@@ -68,6 +68,12 @@ class DataTest(unittest.TestCase):
         for listed in (*then["objects"].values(), *now["objects"].values()):
             for item in listed.get("items", ()):
                 item.update({"apiVersion": listed["apiVersion"], "kind": listed["kind"].removesuffix("List")} | item)
+        # They also printed an empty reporter in events.k8s.io, which kube-apiserver omits.
+        for path, answer in then["objects"].items():
+            for event in answer.get("items", [answer]) if path.startswith("/apis/events.k8s.io/") else ():
+                for name in ("reportingController", "reportingInstance"):
+                    if event.get(name) == "":
+                        del event[name]
         if now != then:
             self.fail(first_difference(then, now))
 
