@@ -126,15 +126,15 @@ class SnapshotFiles(EtcdTest):
                 self.refused(device)
 
     def test_a_data_dir_that_is_a_link(self):
-        """What is behind it is not touched when there is something."""
+        """What is behind it is not touched when it may be a member's data."""
         full = self.path("full")
-        os.mkdir(full)
-        self.path("full/mine", b"x")
+        os.makedirs(full + "/member")
+        self.path("full/member/mine", b"x")
         os.symlink(full, self.path("restored"))
         status, err, _ = run_limited(BINARY, "snapshot", "restore", self.path("f", self.good),
                                      "--data-dir=" + self.path("restored"))
         self.assertEqual(status, 1, err)
-        self.assertEqual(os.listdir(full), ["mine"])
+        self.assertEqual((os.listdir(full), os.listdir(full + "/member")), (["member"], ["mine"]))
 
     def metas(self, edit):
         """Both meta pages with another content and the right checksum."""
