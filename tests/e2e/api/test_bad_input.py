@@ -67,9 +67,9 @@ class RefusesToStart(unittest.TestCase):
         self.assertEqual(sorted(os.listdir(os.path.join(self.data, "member"))), before)
         shutil.rmtree(self.data)
         os.makedirs(self.data)
-        with open(os.path.join(self.data, "holiday.jpg"), "wb") as f:
+        with open(os.path.join(self.data, "0000000000000000-0000000000000000.wal"), "wb") as f:
             f.write(b"x")
-        self.refused(self.run_member(), "holiday.jpg")
+        self.refused(self.run_member(), "0000000000000000-0000000000000000.wal")
 
     def test_data_dir_that_cannot_be_made(self):
         with open(self.data, "w", encoding="utf-8") as f:
