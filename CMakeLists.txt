@@ -1,4 +1,4 @@
-# Pintle: a library per top-level directory, named pintle_<directory> (server has four); no globbing, so that the listing is the truth.
+# Pintle: a library per top-level directory, named pintle_<directory> (base, object and server have more); no globbing, so that the listing is the truth.
 # tests/tidy checks the includes (ARCHITECTURE.md, "Source layout and include rules").
 cmake_minimum_required(VERSION 3.25)
 project(pintle VERSION 1.2.0 LANGUAGES C CXX)
@@ -29,12 +29,12 @@ enable_testing()
 # Ninja starts units in this order. The largest come first, so that no core is idle at the end.
 add_subdirectory(proto)  # the server waits for its headers
 add_subdirectory(server)
+add_subdirectory(object)
 add_subdirectory(client)
 add_subdirectory(net)
 add_subdirectory(kv)
 add_subdirectory(raft)
 add_subdirectory(watch)
-add_subdirectory(object)
 add_subdirectory(base)
 pintle_program(pintle COLD server/main.cc DEPS pintle_server)
 if(PINTLE_PROFILE STREQUAL "generate")

@@ -4,3 +4,4 @@ pintle_library(pintle_base
   DEPS absl::status absl::statusor absl::strings absl::any_invocable absl::time pintle_xxhash fmt::fmt
     nlohmann_json::nlohmann_json
   PRIVATE_DEPS absl::int128 spdlog::spdlog)
+add_subdirectory(crypto)

@@ -53,7 +53,7 @@ include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${CMAKE_BINARY_DIR}/PintleConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/PintleConfig.cmake ${CMAKE_BINARY_DIR}/PintleConfigVersion.cmake DESTINATION lib/cmake/Pintle COMPONENT client)
 
-# Gives clang-tidy the example's compile command. tests/package/test_client.py builds it as a user does.
+# Gives clang-tidy the example's compile command. tests/release/package/test_client.py builds it as a user does.
 add_executable(site_controller EXCLUDE_FROM_ALL deploy/examples/site-controller/main.cc)
 target_include_directories(site_controller PRIVATE ${CMAKE_BINARY_DIR}/include)
 target_link_libraries(site_controller PRIVATE pintle_client)

@@ -18,7 +18,7 @@ endfunction()
 # Optimized, a test's own code takes twice as long to compile and saves nothing when it runs.
 set(PINTLE_TEST_FLAGS -O0 "SHELL:-U _FORTIFY_SOURCE")
 if(NOT PINTLE_SANITIZER STREQUAL "")
-  list(APPEND PINTLE_TEST_FLAGS -DPINTLE_SANITIZED)  # tests/base/rounds.h
+  list(APPEND PINTLE_TEST_FLAGS -DPINTLE_SANITIZED)  # tests/unit/base/rounds.h
 endif()
 
 # pintle_compile_as_test(<target>): for code that uses GoogleTest. Tests run in the repository's root, which they find as
@@ -38,7 +38,7 @@ if(TARGET test_headers)
 endif()
 
 if(PINTLE_SANITIZER STREQUAL "")
-  pintle_join(files unlisted_threads ${CMAKE_SOURCE_DIR}/tests/base/unlisted_threads.cc)
+  pintle_join(files unlisted_threads ${CMAKE_SOURCE_DIR}/tests/unit/base/unlisted_threads.cc)
   add_library(unlisted_threads OBJECT ${files})
   pintle_compile_as_test(unlisted_threads)
   target_link_libraries(unlisted_threads PUBLIC ${CMAKE_DL_LIBS})

@@ -10,7 +10,6 @@ pintle_library(pintle_member
 
 # etcd's API, files and metrics.
 add_subdirectory(activity)
-add_subdirectory(crypto)
 add_subdirectory(backup)
 add_subdirectory(conversion)
 add_subdirectory(offline)
@@ -18,7 +17,7 @@ add_subdirectory(takeover)
 add_subdirectory(etcd)
 add_subdirectory(admin)
 pintle_library(pintle_etcd
-  DEPS pintle_member nlohmann_json::nlohmann_json prometheus-cpp::core
+  DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json prometheus-cpp::core
   PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
 
 # The archive of all writes.
@@ -32,8 +31,8 @@ pintle_library(pintle_health DEPS pintle_archive)
 # The Kubernetes API.
 add_subdirectory(kube)
 pintle_library(pintle_kube
-  DEPS pintle_etcd pintle_object absl::btree absl::random_random PkgConfig::RE2 simdjson::simdjson
-  PRIVATE_DEPS pintle_commit pintle_definitions PkgConfig::ISAL)
+  DEPS pintle_etcd pintle_model absl::btree absl::random_random
+  PRIVATE_DEPS pintle_commit PkgConfig::ISAL)
 
 # The process: web UI, configuration, startup and commands.
 add_subdirectory(page)

@@ -1,8 +1,6 @@
 include(process_tests.cmake)
 
-# One test program per source folder, mirroring the tree; tests/README.md says what belongs where.
-foreach(folder base object raft kv watch net crypto keyring storage backup archive conversion takeover replica etcd kube server inspect client bench history sim fuzz tidy differential oracle judge surface e2e upgrade cost package nodes)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+# tests/README.md says what belongs where.
+foreach(directory unit lib/checker sim fuzz tidy upstream e2e release cost)
+  add_subdirectory(${directory})
 endforeach()

@@ -25,9 +25,9 @@ case $scope in
     "${packaging[@]}" "${node_tools[@]}" "${test_tools[@]}" libbenchmark-dev
     clang-format clang-tidy-22 clang libclang-rt-dev valgrind patch mypy procps strace
     chromium-headless-shell  # tests/e2e/web_ui/test_page.py
-    python3-grpcio python3-yaml  # tests/e2e/security/grpc_peers.py, tests/judge
-    mmdebstrap openssh-client zsh  # tests/package
-    "$llhttp" libyaml-cpp-dev  # the earlier releases that tests/upgrade builds
+    python3-grpcio python3-yaml  # tests/e2e/security/grpc_peers.py, tests/upstream/components
+    mmdebstrap openssh-client zsh  # tests/release/package
+    "$llhttp" libyaml-cpp-dev  # the earlier releases that tests/release/upgrade builds
   ) ;;
 esac
 

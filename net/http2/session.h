@@ -1,7 +1,7 @@
 // Http2Session: the server's end of one HTTP/2 connection: who answers which stream, and how much
 // may wait. Bytes in, bytes out. Private to net/.
 //
-// Each of its rules has a test in tests/net.
+// Each of its rules has a test in tests/unit/net.
 //
 // Users are told of drained, closed and admitted streams outside the connection's own calls, so
 // that they may do to any stream what they like.

@@ -10,18 +10,18 @@
 
 #include <string_view>
 
+#include "base/crypto/openssl_pointer.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
-#include "net/tls/openssl_pointer.h"
 #include "net/tls/tls_checks.h"
 #include "net/tls/tls_policy.h"
 
 namespace pintle::net {
 namespace {
 
-using Key = OpensslPointer<EVP_PKEY, EVP_PKEY_free>;
-using Certificate = OpensslPointer<X509, X509_free>;
-using Bio = OpensslPointer<BIO, BIO_free>;
+using Key = crypto::OpensslPointer<EVP_PKEY, EVP_PKEY_free>;
+using Certificate = crypto::OpensslPointer<X509, X509_free>;
+using Bio = crypto::OpensslPointer<BIO, BIO_free>;
 
 Bio Reader(const std::string& text) {
   return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));

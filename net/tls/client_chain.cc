@@ -11,7 +11,7 @@
 namespace pintle::net {
 namespace {
 
-using StoreContextPtr = OpensslPointer<X509_STORE_CTX, X509_STORE_CTX_free>;
+using StoreContextPtr = crypto::OpensslPointer<X509_STORE_CTX, X509_STORE_CTX_free>;
 
 // Null: out of memory.
 StoreContextPtr ClientCheck(const SSL_CTX* cas, X509* leaf, STACK_OF(X509) * sent) {

@@ -5,8 +5,8 @@
 
 #include <utility>
 
+#include "base/crypto/openssl_pointer.h"
 #include "net/tls/client_chain.h"
-#include "net/tls/openssl_pointer.h"
 #include "net/tls/tls_checks.h"
 
 namespace pintle::net {
@@ -24,9 +24,9 @@ std::string CertificateToDer(const X509* certificate) {
   return der;
 }
 
-OpensslPointer<X509, X509_free> CertificateFromDer(const std::string& der) {
+crypto::OpensslPointer<X509, X509_free> CertificateFromDer(const std::string& der) {
   const auto* in = reinterpret_cast<const unsigned char*>(der.data());
-  OpensslPointer<X509, X509_free> certificate(d2i_X509(nullptr, &in, std::ssize(der)));
+  crypto::OpensslPointer<X509, X509_free> certificate(d2i_X509(nullptr, &in, std::ssize(der)));
   ERR_clear_error();
   return certificate;
 }
@@ -48,10 +48,10 @@ std::shared_ptr<const ClientCertificate> RestoreCertificate(const SavedCertifica
   const TlsOptions& options = policy->options();
   if (!options.ask_for_certificate && !options.client_cert_auth && options.trusted_ca_file.empty())
     return nullptr;
-  OpensslPointer<STACK_OF(X509), FreeCertificateStack> sent(sk_X509_new_null());
+  crypto::OpensslPointer<STACK_OF(X509), FreeCertificateStack> sent(sk_X509_new_null());
   if (sent == nullptr || saved.chain.empty()) return nullptr;
   for (const std::string& der : saved.chain) {
-    OpensslPointer<X509, X509_free> parsed = CertificateFromDer(der);
+    crypto::OpensslPointer<X509, X509_free> parsed = CertificateFromDer(der);
     if (parsed == nullptr || sk_X509_push(sent.get(), parsed.get()) <= 0) return nullptr;
     static_cast<void>(parsed.release());  // the stack owns it
   }

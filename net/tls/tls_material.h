@@ -12,12 +12,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "net/tls/openssl_pointer.h"
+#include "base/crypto/openssl_pointer.h"
 #include "net/tls/tls_policy.h"
 
 namespace pintle::net {
 
-using SslContextPtr = OpensslPointer<SSL_CTX, SSL_CTX_free>;
+using SslContextPtr = crypto::OpensslPointer<SSL_CTX, SSL_CTX_free>;
 
 struct TlsMaterial {
   TlsOptions options;

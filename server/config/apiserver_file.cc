@@ -9,11 +9,11 @@
 #include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/yaml.h"
 #include "server/config/default_host.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 
 namespace pintle::server {

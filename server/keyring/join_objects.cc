@@ -5,10 +5,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/crypto/public_keys.h"
+#include "base/crypto/signed_token.h"
 #include "base/status_macros.h"
 #include "object/release.h"
-#include "server/crypto/public_keys.h"
-#include "server/crypto/signed_token.h"
 
 namespace pintle::server::keyring {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
+#include "base/crypto/sealed.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
-#include "server/crypto/sealed.h"
 
 namespace pintle::server::keyring {
 namespace {

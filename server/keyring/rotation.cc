@@ -5,8 +5,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/crypto/digest.h"
 #include "base/status_macros.h"
-#include "server/crypto/digest.h"
 
 namespace pintle::server::keyring {
 

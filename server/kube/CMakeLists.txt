@@ -1,13 +1,3 @@
-# The façade: kinds (resources), their shapes (openapi) and documents (apidocs), and the machinery over both.
-add_subdirectory(document)
-add_subdirectory(formats)
-add_subdirectory(openapi)
-add_subdirectory(cel)
-add_subdirectory(resources)
-add_subdirectory(apidocs)
-add_subdirectory(custom)
-add_subdirectory(ownership)
-
 # gitCommit of /version: zeros outside a checkout. A new commit re-runs CMake, and compiles only this file.
 execute_process(COMMAND git rev-parse HEAD --git-path logs/HEAD WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
   OUTPUT_VARIABLE git_output ERROR_QUIET)
@@ -32,20 +22,20 @@ pintle_library(pintle_commit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc
 pintle_sources(pintle_kube
   SOURCES
     admission/admission.cc
-    admission/plugin_times.cc
     admission/admission_request.cc
-    admission/announce_rule.cc
-    admission/default_tolerations.cc
-    admission/first_marks.cc
     admission/large_rules.cc
-    admission/namespace_lifecycle.cc
-    admission/node_restriction.cc
+    admission/plugin_times.cc
     admission/plugins.cc
-    admission/pod_accounts.cc
-    admission/pod_classes.cc
-    admission/quotas.cc
+    admission/plugins/announce_rule.cc
+    admission/plugins/default_tolerations.cc
+    admission/plugins/first_marks.cc
+    admission/plugins/namespace_lifecycle.cc
+    admission/plugins/node_restriction.cc
+    admission/plugins/pod_accounts.cc
+    admission/plugins/pod_classes.cc
+    admission/plugins/topology_labels.cc
+    admission/quota/quotas.cc
     admission/steps.cc
-    admission/topology_labels.cc
     authentication/request_authenticator.cc
     authentication/service_account_tokens.cc
     authentication/static_tokens.cc
@@ -57,6 +47,7 @@ pintle_sources(pintle_kube
     authorization/rbac_authorizer.cc
     authorization/rbac_index.cc
     authorization/role_rules.cc
+    filters.cc
     flowcontrol/cpu_history.cc
     flowcontrol/fair_semaphore.cc
     flowcontrol/flow_controller.cc
@@ -67,7 +58,6 @@ pintle_sources(pintle_kube
     flowcontrol/ticket.cc
     flowcontrol/user_shares.cc
     flowcontrol/watch_batching.cc
-    filters.cc
     handlers/access.cc
     handlers/await.cc
     handlers/filters/authentication.cc
@@ -94,9 +84,7 @@ pintle_sources(pintle_kube
     handlers/write/update.cc
     kube_face.cc
     meta/object_meta.cc
-    meta/patch.cc
     meta/random.cc
-    meta/strategic_merge.cc
     metrics/api_metrics.cc
     metrics/measured_exchange.cc
     metrics/metric_family.cc
@@ -153,45 +141,38 @@ pintle_sources(pintle_kube
     subresources/binding.cc
   COLD
     admission/admission_config.cc
-    admission/node_pod_certificates.cc
-    admission/static_manifests.cc
-    audit/audit_webhook.cc
-    registry/pod_certificates.cc
-    storage/encryption/kms_envelope.cc
-    storage/encryption/kms_plugin.cc
-    storage/feature_levels.cc
-    storage/store_owner.cc
-    webhook/egress_selector.cc
     admission/amounts.cc
-    admission/certificate_requests.cc
-    admission/claim_resize.cc
-    admission/default_classes.cc
     admission/event_rate.cc
     admission/expression_input.cc
-    admission/external_ips.cc
-    admission/image_policy.cc
-    admission/limit_ranger.cc
-    admission/limited_resources.cc
     admission/matched_version.cc
-    admission/node_tokens.cc
-    admission/owner_permissions.cc
-    admission/pod_placement.cc
-    admission/pod_resize_checks.cc
-    admission/pod_security.cc
+    admission/plugins/certificate_requests.cc
+    admission/plugins/claim_resize.cc
+    admission/plugins/default_classes.cc
+    admission/plugins/external_ips.cc
+    admission/plugins/image_policy.cc
+    admission/plugins/limit_ranger.cc
+    admission/plugins/node_pod_certificates.cc
+    admission/plugins/node_tokens.cc
+    admission/plugins/owner_permissions.cc
+    admission/plugins/pod_placement.cc
+    admission/plugins/pod_resize_checks.cc
+    admission/plugins/pod_security.cc
+    admission/plugins/pod_tolerations.cc
+    admission/plugins/privileged.cc
+    admission/plugins/pull_policy.cc
     admission/pod_standards.cc
     admission/pod_standards_baseline.cc
     admission/pod_standards_restricted.cc
-    admission/pod_tolerations.cc
     admission/policy/policy.cc
     admission/policy/policy_mutation.cc
     admission/policy/policy_review.cc
     admission/policy/policy_set.cc
-    admission/privileged.cc
-    admission/pull_policy.cc
-    admission/quota_count.cc
-    admission/quota_claims.cc
-    admission/quota_pods.cc
-    admission/quota_usage.cc
+    admission/quota/limited_resources.cc
+    admission/quota/quota_claims.cc
+    admission/quota/quota_count.cc
+    admission/quota/quota_pods.cc
+    admission/quota/quota_usage.cc
+    admission/static_manifests.cc
     admission/webhook/admission_review.cc
     admission/webhook/webhook.cc
     admission/webhook/webhook_set.cc
@@ -213,6 +194,7 @@ pintle_sources(pintle_kube
     audit/audit.cc
     audit/audit_body.cc
     audit/audit_policy.cc
+    audit/audit_webhook.cc
     authentication/authentication_config.cc
     authentication/bootstrap_tokens.cc
     authentication/claim_expressions.cc
@@ -253,8 +235,7 @@ pintle_sources(pintle_kube
     handlers/write/delete_collection.cc
     health_pages.cc
     issuer_pages.cc
-    meta/json_patch.cc
-    meta/status_error.cc
+    meta/member_error.cc
     meta/user.cc
     meta_pages.cc
     openapi_pages.cc
@@ -262,6 +243,7 @@ pintle_sources(pintle_kube
     registry/claim_access.cc
     registry/escalation.cc
     registry/param_access.cc
+    registry/pod_certificates.cc
     request/config_object.cc
     request/discovery.cc
     request/group_versions.cc
@@ -269,11 +251,14 @@ pintle_sources(pintle_kube
     request/runtime_config.cc
     request/websocket.cc
     request/yaml.cc
-    request/yaml_writer.cc
     status_pages.cc
     storage/encryption/encryption_config.cc
+    storage/encryption/kms_envelope.cc
+    storage/encryption/kms_plugin.cc
+    storage/feature_levels.cc
     storage/older_releases.cc
     storage/server_leases.cc
+    storage/store_owner.cc
     storage/stored_versions.cc
     subresources/backends.cc
     subresources/connect.cc
@@ -286,6 +271,7 @@ pintle_sources(pintle_kube
     webhook/call_shares.cc
     webhook/callee.cc
     webhook/callee_client.cc
+    webhook/egress_selector.cc
     webhook/environment_proxy.cc
     webhook/kubeconfig.cc
     webhook/review_webhook.cc

@@ -1,8 +1,8 @@
 // What others need to check tokens of service accounts: who issues them, and the public keys
 // (OpenID Connect discovery).
+#include "object/model/document/plain_json.h"
 #include "object/text.h"
 #include "server/kube/authentication/service_account_tokens.h"
-#include "server/kube/document/plain_json.h"
 #include "server/kube/meta_pages.h"
 #include "server/kube/request/url_path.h"
 #include "server/kube/subresources/subresources.h"

@@ -8,7 +8,7 @@
 // Owner: the server, for as long as it listens. Threads: Handle() on any I/O thread, concurrently
 // for different exchanges; an exchange's work stays on its own thread (net/http/http.h). Order of
 // destruction: first the HTTP server (no more Handle), then the member (no more callbacks), then
-// this. Limits: bodies by net (413), JSON depth (openapi/decode.h), continue tokens, selectors and
+// this. Limits: bodies by net (413), JSON depth (codec/decode.h), continue tokens, selectors and
 // patch operations here. Errors are answered as Kubernetes Status objects (status_error.h).
 // Source: kubernetes.io/docs/reference/using-api/api-concepts, and what kube-apiserver does.
 #pragma once

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/crypto/digest.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
 #include "server/kube/request/discovery.h"
 #include "server/kube/request/url_path.h"
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "object/model/apidocs/operations.h"
 #include "object/text.h"
-#include "server/kube/apidocs/operations.h"
 #include "server/kube/handlers/await.h"
 
 namespace pintle::server::kube {

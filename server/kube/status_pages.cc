@@ -3,10 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "object/model/document/json_write.h"
 #include "object/release.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/sealed.h"
 #include "net/tls/saved_certificate.h"
-#include "server/crypto/digest.h"
-#include "server/crypto/sealed.h"
 
 namespace pintle::server::page {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/check.h"
-#include "server/crypto/digest.h"
+#include "base/crypto/digest.h"
 
 namespace pintle::server::page {
 namespace {

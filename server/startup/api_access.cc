@@ -8,11 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/crypto/pem_certificates.h"
 #include "base/error_list.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/config/api_urls.h"
-#include "server/crypto/pem_certificates.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/audit/audit_webhook.h"
 #include "server/kube/authentication/authentication_config.h"

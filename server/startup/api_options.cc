@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/crypto/public_keys.h"
 #include "base/error_list.h"
 #include "base/line_ends.h"
 #include "base/small_file.h"
@@ -12,7 +13,6 @@
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
 #include "server/config/default_host.h"
-#include "server/crypto/public_keys.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"

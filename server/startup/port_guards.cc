@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/crypto/pem_certificates.h"
 #include "base/error_list.h"
 #include "base/text_file.h"
 #include "server/config/api_urls.h"
-#include "server/crypto/pem_certificates.h"
 #include "server/keyring/member_certificates.h"
 
 namespace pintle::server {

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "base/crypto/digest.h"
 #include "base/monotonic_clock.h"
 #include "base/small_file.h"
-#include "server/crypto/digest.h"
 #include "server/logging/logging.h"
 
 namespace pintle::server {

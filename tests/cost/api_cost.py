@@ -8,9 +8,9 @@ import os
 import shutil
 from collections.abc import Callable, Iterator
 
-import generator as fleet
+from bench.lib import generator as fleet
 from cluster import ClusterError, clean_up_on_signals
-from control_plane import ControlPlane, sandbox
+from bench.lib.control_plane import ControlPlane, sandbox
 from tests.cost.callgrind import Profile
 from tests.cost.cluster_cost import CALLGRIND, PATIENT, control
 from tests.cost.json_writes import JsonClient

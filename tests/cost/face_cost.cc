@@ -14,7 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "tests/kube/harness.h"
+#include "tests/unit/server/kube/harness.h"
 
 namespace pintle::server::kube::testing {
 namespace {

@@ -4,8 +4,8 @@ import json
 import time
 from typing import Any
 
-from api_connection import ApiConnection
-from control_plane import ControlPlane
+from bench.lib.api_connection import ApiConnection
+from bench.lib.control_plane import ControlPlane
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"

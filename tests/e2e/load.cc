@@ -1,5 +1,5 @@
 // The clients of the fault tests: several at once, each asking members at random, and watches on
-// everything; all that they were told goes to a file in the text form of tests/history/trace.h.
+// everything; all that they were told goes to a file in the text form of tests/lib/checker/trace.h.
 //
 // A client has one call under way: a put, a guarded put, a delete, a linearizable or a serializable
 // read of one of a few keys. As etcd's own client does, and no more: a call that surely never
@@ -32,7 +32,7 @@
 #include "bench/load/messages.h"
 #include "net/client/grpc_client.h"
 #include "net/server.h"
-#include "tests/history/trace.h"
+#include "tests/lib/checker/trace.h"
 
 namespace pintle::tests {
 namespace {

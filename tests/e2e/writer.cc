@@ -23,7 +23,7 @@
 #include "bench/load/messages.h"
 #include "net/client/grpc_client.h"
 #include "net/server.h"
-#include "tests/base/deadline.h"
+#include "tests/unit/base/deadline.h"
 
 namespace pintle::tests {
 namespace {

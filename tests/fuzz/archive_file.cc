@@ -12,7 +12,7 @@
 #include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/fold.h"
 #include "server/archive/writer/run_group.h"
-#include "tests/archive/memory_bucket.h"
+#include "tests/unit/server/archive/memory_bucket.h"
 
 namespace archive = pintle::server::archive;
 

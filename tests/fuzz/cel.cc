@@ -4,15 +4,17 @@
 #include <fstream>
 #include <string>
 
-#include "server/kube/cel/utf8.h"
-#include "server/kube/resources/structural/object_validation.h"
-#include "server/kube/resources/structural/schema_validation.h"
+#include "object/model/cel/utf8.h"
+#include "object/model/kinds/structural/object_validation.h"
+#include "object/model/kinds/structural/schema_validation.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 namespace {
 
 void Run(const std::string& rule) {
-  static const Json& subject = *new Json(Json::parse(std::ifstream("tests/oracle/cel_self.json")));
+  static const Json& subject =
+      *new Json(Json::parse(std::ifstream("tests/upstream/apiserver/cel_self.json")));
   if (!cel::IsValidUtf8(rule)) return;  // no request can carry it
   Json schema = subject["schema"];
   schema["x-kubernetes-validations"] = {{{"rule", rule}}};

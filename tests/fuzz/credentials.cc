@@ -8,17 +8,17 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "net/tls/openssl_pointer.h"
+#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/public_keys.h"
 #include "net/tls/tls_checks.h"
-#include "server/crypto/public_keys.h"
 #include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/authentication/jwt.h"
 #include "server/kube/authentication/static_tokens.h"
 
 namespace {
 
-using pintle::net::OpensslPointer;
-namespace crypto = pintle::server::crypto;
+using pintle::crypto::OpensslPointer;
+namespace crypto = pintle::crypto;
 namespace kube = pintle::server::kube;
 
 const absl::Time kNow = absl::UnixEpoch() + absl::Seconds(1'700'000'000);

@@ -11,8 +11,8 @@
 #include "base/check.h"
 #include "server/takeover/etcd_entry.h"
 #include "tests/fuzz/edits.h"
-#include "tests/storage/memory_file_system.h"
-#include "tests/takeover/etcd_log.h"
+#include "tests/unit/server/storage/memory_file_system.h"
+#include "tests/unit/server/takeover/etcd_log.h"
 
 namespace pintle::server::takeover {
 namespace {

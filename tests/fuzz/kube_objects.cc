@@ -22,9 +22,10 @@
 
 #include "absl/strings/escaping.h"
 #include "base/check.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/codec/transcoder.h"
 #include "object/times.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/transcoder.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "tests/etcd/harness.h"
+#include "tests/unit/server/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "tests/kv/request_oracle.h"
+#include "tests/unit/kv/request_oracle.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 1) return 0;

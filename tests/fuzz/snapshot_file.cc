@@ -13,7 +13,7 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
 #include "tests/fuzz/edits.h"
-#include "tests/storage/memory_file_system.h"
+#include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::backup {
 namespace {

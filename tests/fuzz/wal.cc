@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 #include "tests/fuzz/edits.h"
-#include "tests/storage/memory_file_system.h"
+#include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::storage {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/archive/memory_bucket.h"
+#include "tests/unit/server/archive/memory_bucket.h"
 
 namespace pintle::sim {
 

@@ -13,8 +13,8 @@
 #include "absl/time/time.h"
 #include "server/archive/format/archive_files.h"
 #include "server/archive/format/names.h"
-#include "tests/archive/memory_bucket.h"
 #include "tests/sim/random.h"
+#include "tests/unit/server/archive/memory_bucket.h"
 
 namespace pintle::sim {
 

@@ -15,10 +15,10 @@
 #include "base/status_macros.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/archive/writer/archiver.h"
-#include "tests/archive/memory_bucket.h"
 #include "tests/sim/archive_checks.h"
 #include "tests/sim/archive_client.h"
 #include "tests/sim/scripted_cluster.h"
+#include "tests/unit/server/archive/memory_bucket.h"
 
 namespace pintle::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/settings.h"

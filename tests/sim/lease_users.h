@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/settings.h"

@@ -21,7 +21,7 @@
 #include "server/replica/member/member.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/storage/log/wal_recovery.h"
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/changed_values.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/event_queue.h"

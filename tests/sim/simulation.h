@@ -22,7 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/auditor.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/event_queue.h"

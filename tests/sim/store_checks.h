@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 #include "kv/backend.h"
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/settings.h"

@@ -12,7 +12,7 @@
 #include <memory>
 #include <vector>
 
-#include "tests/history/history.h"
+#include "tests/lib/checker/history.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/settings.h"

@@ -20,8 +20,8 @@ PATTERNS = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values
 FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
-TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/judge/fetch-go",
-         "tests/nodes/systemctl", "tests/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
+TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/upstream/components/fetch-go",
+         "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
 
 
 @functools.cache

@@ -5,9 +5,10 @@ import re
 TABLE = "tests/README.md"
 FLAG_TABLES = re.compile(r"server/config/flag_table\w*\.cc$")
 # What builds members and servers for many tests. A single test's options are its subject.
-FIXTURES = re.compile(r"deploy/cluster\.py$|tests/(lib/\w+\.py|e2e/(\w+/)?(?!test_|etcdctl_)\w+\.py|oracle/servers\.py|"
-                      r"differential/run|surface/pair\.py|[\w/]*(harness|fixture)\.h|fuzz/(request|kube_api/main)\.cc|"
-                      r"replica/virtual_member\.cc|sim/sim_member\.cc)$")
+FIXTURES = re.compile(r"deploy/cluster\.py$|tests/(lib/(?!kube_apiserver)\w+\.py|e2e/(\w+/)?(?!test_|etcdctl_)\w+\.py|"
+                      r"upstream/(apiserver/servers\.py|etcd_grpc/run|etcd_http/pair\.py)|"
+                      r"[\w/]*(harness|fixture)\.h|fuzz/(request|kube_api/main)\.cc|"
+                      r"unit/server/replica/virtual_member\.cc|sim/sim_member\.cc)$")
 # These say who and where a member is, or what it is given to work with. They have no default that a test could keep.
 IDENTITY = re.compile(r"(^|[-_.])(urls?|dir|files?|id|name|port|address|issuer|keyring|archive|feed|from|config|path|now)$|"
                       r"^(initial-cluster.*|controllers|authorization|version|help)$")

@@ -22,7 +22,7 @@ MAY_INCLUDE = [
     ("proto/", ["proto/"]),
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
     ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
-    ("server/archive/", ["base/", "kv/", "server/storage/", "server/replica/", "server/crypto/", "server/archive/"]),
+    ("server/archive/", ["base/", "kv/", "server/storage/", "server/replica/", "server/archive/"]),
     ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
                           "server/takeover/", "server/offline/", "net/io/listen.h", "net/tls/"]),
     ("server/offline/", ["base/", "kv/", "server/storage/", "server/replica/", "server/conversion/", "server/offline/"]),
@@ -34,34 +34,26 @@ MAY_INCLUDE = [
                          "net/tls/tls_policy.h",
                          "server/storage/", "server/replica/"]),
     ("server/activity/", ["base/", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),
-    ("server/crypto/", ["base/", "net/tls/openssl_pointer.h", "server/crypto/"]),
-    ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/", "server/crypto/",
+    ("server/etcd/", ["base/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/backup/",
                       "server/activity/", "server/etcd/"]),
-    # Pure functions of objects: no store and no network.
-    ("server/kube/resources/apiserver/", ["base/", "object/", "server/kube/", "server/crypto/pem_certificates.h"]),
-    ("server/kube/resources/core/", ["base/", "object/", "server/kube/", "server/crypto/key_pair.h"]),
-    ("server/kube/resources/auth/", ["base/", "object/", "server/kube/", "server/crypto/certificate_request.h",
-                                     "server/crypto/pem_certificates.h"]),
-    *((f"server/kube/{pure}/", ["base/", "object/", "server/kube/"])
-      for pure in ("document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership")),
-    ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/crypto/", "server/replica/", "server/kube/",
+    ("server/kube/", ["base/", "object/", "kv/", "watch/", "proto/", "net/", "server/replica/", "server/kube/",
                       "server/activity/", "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
     ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h",
                         "kv/mvcc/alarm_set.h", "server/offline/stopped_member.h", "server/archive/report.h"]),
-    ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/crypto/", "server/health/", "server/replica/", "server/page/",
+    ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/health/", "server/replica/", "server/page/",
                       "server/activity/", "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
-    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/document/", "server/kube/request/",
+    ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/meta/model.h", "server/kube/request/",
                         "server/kube/authentication/options.h", "server/kube/authentication/claims.h",
                         "server/kube/audit/audit_policy.h", "server/kube/audit/audit_webhook_options.h",
                         "server/kube/authorization/authorization_config.h"]),
     ("server/logging/", ["base/", "net/", "server/config/", "server/logging/", "server/kube/audit/audit.h"]),
     ("server/startup/", ["base/", "kv/", "raft/", "net/", "server/config/", "server/logging/", "server/startup/",
                          "server/archive/", "server/conversion/", "server/keyring/", "server/kube/", "server/replica/", "server/offline/",
-                         "server/storage/", "server/takeover/", "server/crypto/public_keys.h", "server/backup/progress.h",
-                         "server/activity/", "server/admin/page.h", "server/crypto/digest.h", "server/crypto/pem_certificates.h"]),
+                         "server/storage/", "server/takeover/", "server/backup/progress.h",
+                         "server/activity/", "server/admin/page.h"]),
     ("server/cli/controllers/", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
@@ -77,10 +69,13 @@ MAY_INCLUDE = [
 # Every layer is one directory, so no two directories include each other.
 LAYERS = {
     "kv/": [".", "auth", "record", "index", "hash", "mvcc"],
+    "base/": [".", "crypto"],
+    "object/": [".", "model"],
+    "object/model/": ["document", "formats", "schema", "codec", "cel", "kinds", "apidocs", "custom", "ownership", "patch"],
     "net/": ["io", "tls", "http", "http2", "grpc", ".", "client"],
     "client/controllers/": ["framework", "deployment", "replicaset", "disruption", "endpoints", "garbagecollector",
                             "namespace", "nodelifecycle", "scheduler", "simulated", "."],
-    "server/": ["storage", "replica", "activity", "crypto", "backup", "archive", "conversion", "offline", "takeover", "etcd",
+    "server/": ["storage", "replica", "activity", "backup", "archive", "conversion", "offline", "takeover", "etcd",
                 "health", "admin", "kube", "page", "keyring", "config", "logging", "startup", ".", "cli"],
     "server/replica/": [".", "codec", "membership", "peers", "core", "cluster", "timelines", "store", "recovery", "space",
                         "integrity", "damage", "snapshots", "requests", "leases", "apply", "workers", "member"],
@@ -89,15 +84,14 @@ LAYERS = {
                     "undo", "upgrade", "salvage", "certs", "controllers", "envtest", "."],
     "server/cli/migrate/": ["etcd", "api", "."],
     # After k8s.io/apiserver.
-    "server/kube/": ["document", "formats", "openapi", "cel", "resources", "apidocs", "custom", "ownership", "meta",
-                     "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
+    "server/kube/": ["meta", "request", "storage", "selection", "response", "metrics", "allocator", "apiextensions", "webhook",
                      "authentication", "authorization", "flowcontrol", "audit", "admission", "registry", "handlers",
                      "subresources", "controlplane", "."],
-    "server/kube/admission/": [".", "webhook", "policy"],
-    "server/kube/cel/": [".", "library", "program"],
+    "server/kube/admission/": [".", "quota", "plugins", "webhook", "policy"],
+    "object/model/cel/": [".", "library", "program"],
     "server/kube/handlers/": [".", "filters", "proxy", "aggregation", "write"],
     "server/kube/storage/": ["encryption", "."],
-    "server/kube/resources/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
+    "object/model/kinds/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
 WIRING = ("kv/store.cc", "server/main.cc")  # they put an implementation behind a public API
@@ -105,21 +99,25 @@ WIRING = ("kv/store.cc", "server/main.cc")  # they put an implementation behind 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",
                      "server::cli", "server::archive")
+# These libraries are no part of the one in the directory above them, and have a namespace of their own.
+LIBRARY_NAMESPACES = {"base/crypto/": "pintle::crypto", "object/model/": "pintle::model"}
+# The installed client library is built from these directories, and must not need those libraries.
+INSTALLED = ("client/", "net/")
 
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
     (re.compile(r"^(asio|nghttp2/|openssl/(?!sha))"),
-     ("net/", "tests/net/", "server/replica/member/replica_loop", "server/replica/peers/",
-      "server/backup/sha256", "tests/replica/peer_transport_test", "tests/replica/peer_stream_test",
-      "server/main.cc", "server/server.cc", "server/crypto/", "tests/etcd/auth_jwt_test", "tests/fuzz/credentials")),
-    (re.compile(r"^openssl/sha"), ("net/", "tests/net/", "server/replica/membership/member_ids")),
+     ("net/", "tests/unit/net/", "server/replica/member/replica_loop", "server/replica/peers/",
+      "server/backup/sha256", "tests/unit/server/replica/peer_transport_test", "tests/unit/server/replica/peer_stream_test",
+      "server/main.cc", "server/server.cc", "base/crypto/", "tests/unit/server/etcd/auth_jwt_test", "tests/fuzz/credentials")),
+    (re.compile(r"^openssl/sha"), ("net/", "tests/unit/net/", "server/replica/membership/member_ids")),
     (re.compile(r"^(curl/|expat|zstd)"), ("server/archive/",)),
     (re.compile(r"^isa-l/"), ("server/kube/response/gzip_encoder.cc",)),
     (re.compile(r"^spdlog/"), ("base/log.cc", "server/logging/", "server/cli/", "tests/")),
     (re.compile(r"^CLI/"), ("server/cli/", "bench/", "tests/")),
     (re.compile(r"^leveldb/"), ("server/storage/", "server/conversion/", "tests/")),
     (re.compile(r"^google/protobuf|\.pb\.h$"), ("server/", "client/", "bench/", "tests/", "proto/")),
-    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.")),
+    (re.compile(r"^(nlohmann|simdjson)"), ("server/", "client/", "bench/", "tests/", "object/", "base/bounded_json.", "base/crypto/")),
 ]
 
 # What would let a clock, chance or a thread into the deterministic core.
@@ -167,9 +165,9 @@ def check_layers(path, text):
         return []
     roots = tuple(dict.fromkeys(p.split("/")[0] + "/" for p, _ in MAY_INCLUDE))
     out = []
-    is_codec = re.match(r"server/kube/(document/frozen_text|openapi/json_(write|limits))\.", path)
-    if path.startswith("server/kube/") and not is_codec and re.search(r"(\.|->)dump\(", text):
-        out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (server/kube/openapi/json_write.h)")
+    is_codec = re.match(r"object/model/document/(frozen_text|json_write|json_limits)\.", path)
+    if path.startswith(("server/kube/", "object/model/")) and not is_codec and re.search(r"(\.|->)dump\(", text):
+        out.append(f"{path}: dump() throws on invalid UTF-8: use Dump (object/model/document/json_write.h)")
     if path.startswith(("server/", "client/", "object/")) and not is_codec and re.search(r'[Jj]son::parse\((?!R?")', text):
         out.append(f"{path}: json::parse has no depth limit: use base::ParseJson (base/bounded_json.h), "
                    "or ParseJsonText in the API server")
@@ -178,6 +176,8 @@ def check_layers(path, text):
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")
+        if path.startswith(INSTALLED) and inc.startswith(tuple(LIBRARY_NAMESPACES)) and inc != "base/crypto/openssl_pointer.h":
+            out.append(f"{path}: may not include {inc}, which is not installed with the client library")
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):
                 out.append(f"{path}: {inc} is confined to {', '.join(where)}")
@@ -282,8 +282,9 @@ def check_namespace(path, text):
         return []
     folder = "::".join(["pintle"] + path.split("/")[:-1])
     shared = [f"pintle::{part}" for part in SHARED_NAMESPACES if folder.startswith(f"pintle::{part}::")]
-    if folder.startswith("pintle::server::kube::cel::"):
-        shared.append("pintle::server::kube::cel")
+    for directory, namespace in LIBRARY_NAMESPACES.items():
+        if path.startswith(directory):
+            folder = namespace
     if folder in [f"pintle::server::{part}" for part in ("config", "logging", "migration", "startup")]:
         shared.append("pintle::server")
     without_declarations = re.sub(r"^namespace [\w:]+ \{\n(class \w+;\n)+\}", "", text, flags=re.M)

@@ -20,6 +20,13 @@ class RulesCanFail(unittest.TestCase):
     def passes(self, rule, path, text):
         self.assertEqual(rule(path, text), [])
 
+    def test_the_object_model_stands_alone(self):
+        self.fails(rules.check_layers, "object/model/kinds/x.cc", '#include "server/kube/meta/user.h"')
+        self.fails(rules.check_layers, "client/x.cc", '#include "object/model/document/json.h"')
+        self.fails(rules.check_inner_layers, "object/x.cc", '#include "object/model/document/json.h"')
+        self.fails(rules.check_namespace, "object/model/kinds/x.cc", "namespace pintle::server::kube {")
+        self.passes(rules.check_namespace, "object/model/cel/library/x.cc", "namespace pintle::model::cel {")
+
     def test_kube_seams(self):
         for path, text in (("admission/x.cc", '#include "server/replica/local_member.h"'),
                            ("registry/x.h", "void F(const kv::ReadView& view);"),
@@ -119,8 +126,8 @@ class RulesCanFail(unittest.TestCase):
 
         def rule(path, text):
             return option_rules.check_fixture_options(path, text, "| `--bcrypt-cost`, `wal` |", flags)
-        self.fails(rule, "tests/kube/harness.h", "options.event_ttl = absl::ZeroDuration();")
-        self.fails(rule, "tests/kv/store_fixture.h", "StoreOptions options_{.compaction_slice = 3};")
+        self.fails(rule, "tests/unit/server/kube/harness.h", "options.event_ttl = absl::ZeroDuration();")
+        self.fails(rule, "tests/unit/kv/store_fixture.h", "StoreOptions options_{.compaction_slice = 3};")
         self.fails(rule, "tests/lib/cluster.py", 'extra = ("--api-event-ttl=1s",)')
         self.fails(rule, "tests/lib/api_server.py", '["--api-flags-from=x", "--event-ttl=1s"]')
         self.passes(rule, "tests/lib/cluster.py", '("--bcrypt-cost=4", "--json")')

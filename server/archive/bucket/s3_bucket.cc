@@ -10,9 +10,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/crypto/digest.h"
 #include "base/status_macros.h"
 #include "server/archive/bucket/s3_client.h"
-#include "server/crypto/digest.h"
 
 namespace pintle::server::archive {
 namespace {

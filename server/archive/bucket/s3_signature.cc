@@ -4,9 +4,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/hmac.h"
 #include "base/percent.h"
-#include "server/crypto/digest.h"
-#include "server/crypto/hmac.h"
 
 namespace pintle::server::archive {
 namespace {

@@ -12,9 +12,9 @@
 #include "base/advice.h"
 #include "base/byte_codec.h"
 #include "base/check.h"
+#include "base/crypto/sealed.h"
 #include "base/hash64.h"
 #include "base/status_macros.h"
-#include "server/crypto/sealed.h"
 
 namespace pintle::server::archive {
 namespace {

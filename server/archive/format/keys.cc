@@ -3,10 +3,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/sealed.h"
 #include "base/status_macros.h"
 #include "server/archive/setting_lines.h"
-#include "server/crypto/digest.h"
-#include "server/crypto/sealed.h"
 
 namespace pintle::server::archive {
 

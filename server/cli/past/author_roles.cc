@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 #include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::cli {

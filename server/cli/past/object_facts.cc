@@ -8,8 +8,8 @@
 #include "absl/status/statusor.h"
 #include "base/hash64.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_decoder.h"
 
 namespace pintle::server::cli {

@@ -6,8 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "object/model/kinds/resource.h"
 #include "object/text.h"
-#include "server/kube/resources/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::cli {
 namespace {

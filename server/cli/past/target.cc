@@ -12,8 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/advice.h"
+#include "object/model/kinds/resource.h"
 #include "server/cli/inspect/printable.h"
-#include "server/kube/resources/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -11,8 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "object/dotted_path.h"
+#include "object/model/kinds/resource.h"
 #include "object/text.h"
-#include "server/kube/resources/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::cli {
 namespace {

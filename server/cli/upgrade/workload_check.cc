@@ -8,13 +8,13 @@
 #include "base/percent.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/kinds/apps/template_check.h"
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/core/terminal.h"
 #include "server/health/finding.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/apps/template_check.h"
 
 namespace pintle::server::cli {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/crypto/signed_token.h"
 #include "base/go_duration.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
-#include "server/crypto/signed_token.h"
 
 namespace pintle::server::etcd {
 namespace {

@@ -6,13 +6,13 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/pod/pod_parts.h"
 #include "object/names.h"
 #include "object/text.h"
 #include "server/kube/admission/static_manifests.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/resources/pod/pod_parts.h"
 #include "server/kube/webhook/kubeconfig.h"
 
 namespace pintle::server::kube {

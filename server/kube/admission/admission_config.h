@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "object/model/document/json.h"
 #include "server/kube/admission/pod_standards.h"
-#include "server/kube/document/json.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/kubeconfig.h"
 #include "server/kube/webhook/review_webhook_options.h"

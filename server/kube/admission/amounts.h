@@ -5,8 +5,9 @@
 #include <map>
 #include <string>
 
+#include "object/model/kinds/resource.h"
 #include "object/quantity.h"
-#include "server/kube/resources/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/admission/plugins.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

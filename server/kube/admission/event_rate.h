@@ -8,8 +8,8 @@
 
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/admission/admission_config.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/request/request.h"
 
 namespace pintle::server::kube {

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

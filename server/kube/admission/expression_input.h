@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "object/model/cel/library/authorizer.h"
+#include "object/model/kinds/apiserver/admission_expressions.h"
 #include "server/kube/admission/admission_request.h"
 #include "server/kube/admission/matched_version.h"
-#include "server/kube/cel/library/authorizer.h"
-#include "server/kube/resources/apiserver/admission_expressions.h"
 
 namespace pintle::server::kube {
 

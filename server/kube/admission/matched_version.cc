@@ -2,12 +2,12 @@
 
 #include <utility>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/structural/custom_shape.h"
+#include "object/model/ownership/managers.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/ownership/managers.h"
-#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {

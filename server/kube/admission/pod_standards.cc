@@ -1,7 +1,7 @@
 #include "server/kube/admission/pod_standards.h"
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/admission/pod_standards.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

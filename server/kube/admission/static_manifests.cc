@@ -9,13 +9,13 @@
 #include "absl/status/status.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
 #include "server/kube/admission/admission_request.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/decode.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

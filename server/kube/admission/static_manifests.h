@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/kube/document/json.h"
+#include "object/model/document/json.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -2,8 +2,9 @@
 
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/crypto/certificate_request.h"
+#include "base/crypto/certificate_request.h"
 #include "server/kube/admission/admission.h"
 
 namespace pintle::server::kube {

@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "base/log.h"
+#include "object/model/document/path.h"
 #include "server/kube/allocator/ip_records.h"
-#include "server/kube/document/path.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

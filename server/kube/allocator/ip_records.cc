@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/allocator/service_ranges.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "object/model/formats/ip_address.h"
 #include "server/kube/allocator/range_allocation.h"
-#include "server/kube/formats/ip_address.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

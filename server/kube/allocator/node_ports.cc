@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/stored_form.h"
 

@@ -9,7 +9,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "object/model/formats/ip_address.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/allocator/node_ports.h"
-#include "server/kube/formats/ip_address.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/resources/resource.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
 

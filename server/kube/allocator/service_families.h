@@ -5,9 +5,10 @@
 
 #include <vector>
 
-#include "server/kube/formats/ip_address.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/formats/ip_address.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

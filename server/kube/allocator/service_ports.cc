@@ -4,11 +4,11 @@
 #include <optional>
 #include <set>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/core/service_network.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/core/service_network.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/read_range.h"
 

@@ -9,8 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/kube/formats/ip_address.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/formats/ip_address.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <functional>
 
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/structural/custom_shape.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/needs.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/structural/custom_shape.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

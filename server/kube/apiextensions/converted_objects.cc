@@ -1,8 +1,8 @@
 #include "server/kube/apiextensions/converted_objects.h"
 
 #include "base/hash64.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
-#include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/cache_slot.h"
 
 namespace pintle::server::kube {

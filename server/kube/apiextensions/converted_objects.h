@@ -11,7 +11,8 @@
 #include "absl/functional/any_invocable.h"
 #include "base/mutex.h"
 #include "kv/record/value_cache.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/custom/custom_rows.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "server/kube/apiextensions/definition_cleanup.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/apiextensions/name_retry.h"
-#include "server/kube/custom/custom_rows.h"
-#include "server/kube/document/path.h"
-#include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/feature_levels.h"
 #include "server/kube/storage/stored_form.h"
 

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/apiextensions/definition_status.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/stored_form.h"
 

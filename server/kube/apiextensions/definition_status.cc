@@ -5,12 +5,12 @@
 #include <string>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/apiserver/webhook_client.h"
+#include "object/model/kinds/status_error.h"
+#include "object/model/kinds/structural/schema_validation.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/resources/apiserver/webhook_client.h"
-#include "server/kube/resources/structural/schema_validation.h"
 
 namespace pintle::server::kube {
 namespace {

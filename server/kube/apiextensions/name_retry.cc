@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
+#include "object/model/document/path.h"
 #include "server/kube/apiextensions/definition_status.h"
-#include "server/kube/document/path.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/stored_form.h"
 

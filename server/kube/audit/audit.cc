@@ -6,16 +6,16 @@
 #include "base/address.h"
 #include "net/http/forwarding_exchange.h"
 #include "net/io/budget.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/ip_address.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/audit/audit_body.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/flowcontrol/ticket.h"
-#include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/json_write.h"
+#include "object/model/kinds/resource.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 namespace {

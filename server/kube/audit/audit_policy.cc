@@ -4,10 +4,10 @@
 #include <iterator>
 
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/names.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 
 namespace pintle::server::kube {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "object/model/document/json.h"
 #include "server/kube/authorization/attributes.h"
-#include "server/kube/document/json.h"
 
 namespace pintle::server::kube {
 

@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "net/client/http_pool.h"
 #include "net/server.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 #include "server/replica/clock.h"
 
 namespace pintle::server::kube {

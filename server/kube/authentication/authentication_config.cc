@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/https_url.h"
 #include "object/names.h"
 #include "object/text.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/https_url.h"
 #include "server/kube/request/config_object.h"
 
 namespace pintle::server::kube {

@@ -11,8 +11,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "net/http/http.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/authentication/options.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

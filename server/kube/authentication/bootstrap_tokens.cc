@@ -6,11 +6,11 @@
 #include <set>
 #include <string>
 
+#include "base/crypto/digest.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/times.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/times.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/storage/stored_form.h"
 

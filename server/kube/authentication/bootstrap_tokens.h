@@ -5,7 +5,8 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/storage/store_view.h"
 

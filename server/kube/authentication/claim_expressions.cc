@@ -6,10 +6,10 @@
 #include <tuple>
 
 #include "base/status_macros.h"
+#include "object/model/cel/json_values.h"
+#include "object/model/cel/parser.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/cel/json_values.h"
-#include "server/kube/cel/parser.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/kube/cel/program/program.h"
-#include "server/kube/document/json.h"
+#include "object/model/cel/program/program.h"
+#include "object/model/document/json.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

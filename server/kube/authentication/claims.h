@@ -4,9 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/meta/user.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/claim_expressions.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/authentication/options.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

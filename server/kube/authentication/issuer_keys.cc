@@ -3,17 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/crypto/digest.h"
+#include "base/crypto/public_keys.h"
 #include "base/log.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/https_url.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
-#include "server/crypto/public_keys.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/provider_document.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/https_url.h"
 
 namespace pintle::server::kube {
 namespace {

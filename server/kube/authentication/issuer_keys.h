@@ -18,9 +18,9 @@
 #include "base/mutex.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/authentication/jwt.h"
 #include "server/kube/authentication/provider_document.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/webhook/call_shares.h"
 #include "server/kube/webhook/waiter.h"
 

@@ -6,8 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "server/crypto/signed_token.h"
-#include "server/kube/document/plain_json.h"
+#include "base/crypto/signed_token.h"
+#include "object/model/document/plain_json.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

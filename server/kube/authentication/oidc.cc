@@ -2,14 +2,14 @@
 
 #include <utility>
 
+#include "base/crypto/digest.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/id_token_claims.h"
 #include "server/kube/authentication/provider_document.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "net/client/http_pool.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/formats/https_url.h"
+#include "object/model/kinds/status_error.h"
 #include "object/text.h"
-#include "server/kube/formats/https_url.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/webhook/environment_proxy.h"
 #include "server/kube/webhook/redirect.h"
 

@@ -11,7 +11,8 @@
 #include "net/client/http_client.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -4,14 +4,15 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/crypto/signed_token.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "object/text.h"
-#include "server/crypto/signed_token.h"
 #include "server/kube/authentication/bootstrap_tokens.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authentication/front_proxy.h"
 #include "server/kube/authentication/id_token_claims.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/needs.h"
 #include "server/kube/request/websocket.h"
 

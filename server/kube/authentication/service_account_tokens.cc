@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/crypto/digest.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/crypto/digest.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/needs.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"

@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/crypto/digest.h"
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/sealed.h"
 #include "base/status_macros.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
-#include "server/crypto/sealed.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

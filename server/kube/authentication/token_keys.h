@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/crypto/public_keys.h"
+#include "base/crypto/public_keys.h"
 #include "server/kube/authentication/options.h"
 #include "server/kube/storage/write_plan.h"
 

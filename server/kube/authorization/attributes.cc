@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "object/model/document/selectors.h"
 #include "object/text.h"
-#include "server/kube/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/model/cel/program/program.h"
+#include "object/model/document/path.h"
 #include "object/names.h"
 #include "object/text.h"
-#include "server/kube/cel/program/program.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/kubeconfig.h"
 

@@ -10,11 +10,11 @@
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/review_webhook_options.h"
 
-namespace pintle::server::kube {
-
-namespace cel {
+namespace pintle::model::cel {
 class Program;
 }
+
+namespace pintle::server::kube {
 
 struct AuthorizerOptions {
   enum class Type { kNode, kRbac, kWebhook, kAlwaysAllow, kAlwaysDeny };
@@ -22,7 +22,7 @@ struct AuthorizerOptions {
 
   ReviewWebhookOptions webhook{};
   bool denies_on_failure = false;
-  std::vector<std::shared_ptr<const cel::Program>> match_conditions{};
+  std::vector<std::shared_ptr<const model::cel::Program>> match_conditions{};
 };
 
 // "Node", "RBAC", "Webhook", "AlwaysAllow" or "AlwaysDeny".

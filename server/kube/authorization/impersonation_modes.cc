@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,11 +4,11 @@
 #include <span>
 
 #include "absl/strings/str_replace.h"
+#include "object/model/document/path.h"
+#include "object/model/document/selectors.h"
 #include "object/text.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/document/path.h"
-#include "server/kube/document/selectors.h"
 #include "server/kube/meta/object_meta.h"
 
 namespace pintle::server::kube {

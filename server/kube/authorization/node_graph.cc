@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 #include "server/kube/meta/needs.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/stored_form.h"

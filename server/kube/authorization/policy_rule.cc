@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/status_error.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {
 namespace {

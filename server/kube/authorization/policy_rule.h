@@ -4,9 +4,9 @@
 
 #include <string>
 
+#include "object/model/kinds/resource.h"
 #include "server/kube/authorization/attributes.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "object/json_selectors.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/status_error.h"
 #include "object/text.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/document/path.h"
-#include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -13,10 +13,10 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "object/model/kinds/resource.h"
 #include "server/kube/authorization/attributes.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/role_rules.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

@@ -2,12 +2,12 @@
 
 #include <utility>
 
-#include "server/crypto/digest.h"
-#include "server/kube/cel/program/program.h"
-#include "server/kube/document/path.h"
-#include "server/kube/document/selectors.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/other_version.h"
+#include "base/crypto/digest.h"
+#include "object/model/cel/program/program.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/document/selectors.h"
+#include "object/model/kinds/other_version.h"
 
 namespace pintle::server::kube {
 namespace {

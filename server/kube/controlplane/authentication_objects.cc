@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "net/tls/certificates.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/storage/server_leases.h"
 

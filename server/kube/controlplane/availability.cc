@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/json_limits.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/aggregation/proxy.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/api_metrics.h"
-#include "server/kube/openapi/json_limits.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/request/resource_discovery.h"
 #include "server/kube/storage/server_leases.h"

@@ -9,6 +9,7 @@
 #include "server/kube/controlplane/authentication_objects.h"
 #include "server/kube/controlplane/face_addresses.h"
 #include "server/kube/controlplane/flow_keeper.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
 

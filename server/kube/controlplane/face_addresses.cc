@@ -6,10 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/validation.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/server_leases.h"
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/apiserver/flow_defaults.h"
+#include "object/model/kinds/typed_equal.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
-#include "server/kube/resources/apiserver/flow_defaults.h"
-#include "server/kube/resources/typed_equal.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/server_leases.h"
 

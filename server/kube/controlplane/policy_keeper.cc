@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/typed_equal.h"
 #include "server/kube/admission/steps.h"
 #include "server/kube/authorization/default_policy.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/server_write.h"
-#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "net/io/guarded_executor.h"
-#include "server/kube/admission/quota_count.h"
-#include "server/kube/admission/quotas.h"
+#include "server/kube/admission/quota/quota_count.h"
+#include "server/kube/admission/quota/quotas.h"
 
 namespace pintle::server::kube {
 namespace {

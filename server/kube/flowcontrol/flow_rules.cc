@@ -5,11 +5,11 @@
 #include <tuple>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/apiserver/flow_defaults.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/metrics/metric_family.h"
-#include "server/kube/resources/apiserver/flow_defaults.h"
 
 namespace pintle::server::kube {
 namespace {

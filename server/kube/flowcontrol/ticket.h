@@ -12,11 +12,11 @@
 #include "absl/time/time.h"
 #include "net/http/http.h"
 #include "net/io/budget.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/flowcontrol/flow_metrics.h"
 #include "server/kube/flowcontrol/flow_rules.h"
 #include "server/kube/flowcontrol/last_queue.h"
 #include "server/kube/flowcontrol/user_shares.h"
-#include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {
 

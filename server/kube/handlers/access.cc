@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/kube/meta/member_error.h"
+
 namespace pintle::server::kube {
 
 Decision DecideNow(FaceContext& face, const Attributes& attributes) {

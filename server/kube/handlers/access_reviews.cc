@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "server/kube/authentication/claims.h"
 #include "server/kube/authorization/node_authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/access.h"
 #include "server/kube/handlers/reviews.h"
 #include "server/kube/request/object_body.h"

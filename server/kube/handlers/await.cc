@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "object/model/document/json_limits.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/metrics/measured_exchange.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/apiserver/webhook_client.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/resources/apiserver/webhook_client.h"
 
 namespace pintle::server::kube {
 namespace {

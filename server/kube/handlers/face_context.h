@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "object/model/schema/schema.h"
 #include "object/text.h"
 #include "server/kube/admission/large_rules.h"
 #include "server/kube/admission/plugins.h"
@@ -27,7 +28,6 @@
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
 #include "server/kube/handlers/unreconciled.h"
-#include "server/kube/openapi/schema.h"
 #include "server/kube/response/message_cache.h"
 #include "server/kube/response/shared_events.h"
 #include "server/kube/storage/shared_leases.h"

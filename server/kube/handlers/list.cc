@@ -16,6 +16,7 @@
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/response/list_body.h"
 #include "server/kube/storage/encryption/encryption.h"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
-#include "server/kube/document/selectors.h"
+#include "object/model/document/selectors.h"
 #include "server/kube/handlers/call.h"
 
 namespace pintle::server::kube {

@@ -1,8 +1,8 @@
 #include "server/kube/handlers/node_clients.h"
 
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

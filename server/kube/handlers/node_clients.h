@@ -9,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "net/client/http_pool.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/handlers/options.h"
-#include "server/kube/meta/status_error.h"
 
 namespace pintle::server::kube {
 

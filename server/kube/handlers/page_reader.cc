@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "kv/errors.h"
-#include "server/kube/document/selectors.h"
+#include "object/model/document/selectors.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/settle.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/selection/index_set.h"
 #include "server/kube/storage/encryption/encryption.h"
 

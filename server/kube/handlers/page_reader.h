@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "server/kube/document/selectors.h"
+#include "object/model/document/selectors.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/selected_page.h"

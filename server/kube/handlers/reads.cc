@@ -6,6 +6,7 @@
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/settle.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {

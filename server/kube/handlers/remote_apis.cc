@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

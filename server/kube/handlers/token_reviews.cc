@@ -1,8 +1,8 @@
 // Who asks, and whose a token is, asked by POST.
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/reviews.h"
 #include "server/kube/handlers/settle.h"
 

@@ -1,8 +1,8 @@
 #include "server/kube/handlers/unreconciled.h"
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

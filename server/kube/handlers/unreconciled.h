@@ -8,7 +8,8 @@
 #include <string>
 
 #include "net/http/http.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/storage/store_view.h"
 
 namespace pintle::server::kube {

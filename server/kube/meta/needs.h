@@ -15,7 +15,8 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -4,13 +4,13 @@
 #include <set>
 #include <vector>
 
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/typed_equal.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {

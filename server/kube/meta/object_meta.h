@@ -1,5 +1,5 @@
 // ObjectMeta: the life of metadata through creates and updates. Pure functions over objects; any
-// thread. Checks of syntax (names, labels, owner references) are the rows' (resources/validation.h,
+// thread. Checks of syntax (names, labels, owner references) are the rows' (kinds/validation.h,
 // ValidateObjectMeta).
 #pragma once
 
@@ -7,7 +7,8 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -3,9 +3,9 @@
 #include <set>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/admin/page.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/discovery.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/storage/stored_form.h"
@@ -15,7 +15,7 @@ namespace {
 
 std::string_view BoolLabel(bool value) { return value ? "true" : "false"; }
 
-// Of the versions in resources/older_versions.cc, which kube-apiserver no longer serves.
+// Of the versions in kinds/older_versions.cc, which kube-apiserver no longer serves.
 std::string_view RemovedRelease(const Resource& resource) {
   if (resource.crd != nullptr || !Contains(resource.version, "beta")) return "";
   if (resource.group == "storage.k8s.io") return "1.27";

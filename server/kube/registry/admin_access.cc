@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "server/kube/document/path.h"
-#include "server/kube/resources/field_error.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

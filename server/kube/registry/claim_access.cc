@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/typed_equal.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/needs.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {

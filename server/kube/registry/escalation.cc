@@ -3,13 +3,13 @@
 #include <memory>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/typed_equal.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
 #include "server/kube/authorization/policy_rule.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/needs.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/typed_equal.h"
 
 namespace pintle::server::kube {
 namespace {

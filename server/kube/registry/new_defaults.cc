@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/resources/apps/stored_template.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/apps/stored_template.h"
 
 namespace pintle::server::kube {
 namespace {

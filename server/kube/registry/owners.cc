@@ -3,15 +3,15 @@
 #include <optional>
 #include <utility>
 
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/structural/custom_shape.h"
+#include "object/model/ownership/creator.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/ownership/creator.h"
 #include "server/kube/request/object_body.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "server/kube/ownership/managers.h"
+#include "object/model/ownership/managers.h"
 #include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {

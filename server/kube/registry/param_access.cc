@@ -3,11 +3,11 @@
 #include <optional>
 #include <string>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -1,3 +1,6 @@
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/pod/pod_annotations.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
 #include "server/kube/admission/admission.h"
 #include "server/kube/admission/static_manifests.h"
@@ -9,9 +12,6 @@
 #include "server/kube/registry/param_access.h"
 #include "server/kube/registry/plans.h"
 #include "server/kube/request/object_body.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/pod/pod_annotations.h"
-#include "server/kube/resources/validation.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/apiextensions/definition_status.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/plans.h"
 

@@ -3,17 +3,17 @@
 #include <string>
 #include <utility>
 
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
-#include "server/kube/admission/node_restriction.h"
-#include "server/kube/admission/quotas.h"
+#include "server/kube/admission/plugins/node_restriction.h"
+#include "server/kube/admission/quota/quotas.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/allocator/service_ports.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/plans.h"
-#include "server/kube/resources/structural/custom_shape.h"
 #include "server/kube/storage/conforming_values.h"
 #include "server/kube/storage/unknown_fields.h"
 

@@ -1,10 +1,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/update_errors.h"
 #include "object/text.h"
 #include "server/kube/allocator/service_addresses.h"
 #include "server/kube/apiextensions/definition_status.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/admin_access.h"
 #include "server/kube/registry/claim_access.h"
@@ -14,8 +16,6 @@
 #include "server/kube/registry/plans.h"
 #include "server/kube/registry/pod_certificates.h"
 #include "server/kube/request/object_body.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/update_errors.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/document/path.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "server/kube/admission/steps.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
 

@@ -10,10 +10,10 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "object/yaml.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/decode.h"
 
 namespace pintle::server::kube {
 namespace {

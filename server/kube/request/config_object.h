@@ -9,14 +9,15 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/kube/document/json.h"
+#include "object/model/document/json.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 
 struct ConfigType {
   std::string_view kind;
   std::string_view api_versions;  // separated by spaces; empty: the file does not name its type
-  std::string_view schema;        // types as in openapi/schema_parser.h, one of them named `kind`
+  std::string_view schema;        // types as in schema/schema_parser.h, one of them named `kind`
   bool is_lenient = false;        // an unknown field is only logged, as upstream does for this kind
 };
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "object/model/formats/version_rank.h"
 #include "object/text.h"
-#include "server/kube/formats/version_rank.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/json_limits.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {
 namespace {

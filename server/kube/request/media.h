@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/decode.h"
+#include "object/model/codec/decode.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/request.h"
 
 namespace pintle::server::kube {

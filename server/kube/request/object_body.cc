@@ -1,10 +1,10 @@
 #include "server/kube/request/object_body.h"
 
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {

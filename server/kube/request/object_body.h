@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/openapi/schema.h"
+#include "object/model/kinds/structural/values.h"
+#include "object/model/schema/schema.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
 #include "server/kube/request/write_options.h"
-#include "server/kube/resources/structural/values.h"
 
 namespace pintle::server::kube {
 

@@ -10,9 +10,9 @@
 #include <tuple>
 #include <vector>
 
-#include "server/kube/apidocs/document.h"
+#include "object/model/apidocs/document.h"
+#include "object/model/kinds/resource.h"
 #include "server/kube/meta/needs.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

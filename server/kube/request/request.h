@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "net/http/http.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/meta/user.h"
 #include "server/kube/request/registry.h"
 #include "server/kube/request/write_options.h"

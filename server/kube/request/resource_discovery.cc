@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 
 namespace pintle::server::kube {
 namespace {

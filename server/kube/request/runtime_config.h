@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -1,13 +1,13 @@
 #include "server/kube/request/write_options.h"
 
 #include "absl/strings/str_format.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/schema/schema.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/schema.h"
 #include "server/kube/request/media.h"
 #include "server/kube/request/request.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

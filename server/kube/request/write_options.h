@@ -7,7 +7,8 @@
 #include <string>
 
 #include "net/http/http.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/byte_codec.h"
+#include "object/model/codec/protobuf_objects.h"
 #include "object/text.h"
-#include "server/kube/openapi/protobuf_objects.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "base/byte_codec.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/codec/transcoder.h"
+#include "object/model/codec/yaml_writer.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_scan.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_scan.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/transcoder.h"
-#include "server/kube/request/yaml_writer.h"
 #include "server/kube/response/object_messages.h"
 #include "server/kube/response/object_text.h"
 #include "server/kube/response/table.h"

@@ -17,9 +17,9 @@
 #include "absl/time/time.h"
 #include "kv/types.h"
 #include "net/io/byte_queue.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 #include "server/kube/response/message_cache.h"
 #include "server/kube/selection/selected_page.h"
 

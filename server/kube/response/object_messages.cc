@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/hash64.h"
+#include "object/model/codec/protobuf_objects.h"
 #include "object/text.h"
-#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/storage/cache_slot.h"
 
 namespace pintle::server::kube {

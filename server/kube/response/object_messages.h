@@ -11,11 +11,11 @@
 #include <string_view>
 
 #include "kv/types.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/transcoder.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/codec/transcoder.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 #include "server/kube/response/message_cache.h"
 #include "server/kube/response/object_text.h"
 #include "server/kube/selection/selected_page.h"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "object/model/document/json_scan.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_scan.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {

@@ -8,9 +8,9 @@
 
 #include "absl/time/time.h"
 #include "kv/types.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

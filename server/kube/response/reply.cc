@@ -1,10 +1,10 @@
 #include "server/kube/response/reply.h"
 
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/codec/yaml_writer.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_scan.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_scan.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/request/yaml_writer.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "net/http/http.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/media.h"
 
 namespace pintle::server::kube {

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "absl/time/time.h"
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/request/media.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

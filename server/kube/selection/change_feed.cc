@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
-#include "server/kube/document/selectors.h"
+#include "object/model/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/cleanup/cleanup.h"
 #include "kv/errors.h"
 #include "net/io/guarded_executor.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

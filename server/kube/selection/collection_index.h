@@ -18,7 +18,7 @@
 #include "absl/status/status.h"
 #include "base/mutex.h"
 #include "net/io/executor.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
 #include "server/kube/selection/change_feed.h"
 #include "server/kube/selection/edge_table.h"
 #include "server/kube/selection/object_table.h"

@@ -4,8 +4,8 @@
 
 #include "base/monotonic_clock.h"
 #include "kv/errors.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
-#include "server/kube/resources/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 

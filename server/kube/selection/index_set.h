@@ -10,7 +10,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
 #include "server/kube/selection/collection_index.h"
 
 namespace pintle::server::kube {

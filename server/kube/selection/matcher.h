@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "kv/types.h"
-#include "server/kube/document/selectors.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/json_projection.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/document/json_projection.h"
+#include "object/model/document/selectors.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/selection/selector_values.h"
 
 namespace pintle::server::kube {

@@ -4,7 +4,7 @@
 #include <queue>
 #include <utility>
 
-#include "server/kube/document/selectors.h"
+#include "object/model/document/selectors.h"
 
 namespace pintle::server::kube {
 namespace {

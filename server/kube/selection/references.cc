@@ -4,9 +4,9 @@
 #include <map>
 
 #include "absl/functional/function_ref.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/pod/pod_spec.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/resources/pod/pod_spec.h"
 
 namespace pintle::server::kube {
 namespace {

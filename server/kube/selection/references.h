@@ -8,8 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "server/kube/openapi/json_projection.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/document/json_projection.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

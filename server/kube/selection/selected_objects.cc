@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "object/json_selectors.h"
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 #include "server/kube/storage/read_range.h"
 
 namespace pintle::server::kube {

@@ -5,6 +5,7 @@
 
 #include "kv/errors.h"
 #include "object/text.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

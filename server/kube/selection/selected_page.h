@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/object_table.h"
 #include "server/kube/storage/store_view.h"

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {

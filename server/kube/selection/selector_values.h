@@ -13,9 +13,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "kv/types.h"
-#include "server/kube/document/selectors.h"
-#include "server/kube/openapi/json_projection.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/document/json_projection.h"
+#include "object/model/document/selectors.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

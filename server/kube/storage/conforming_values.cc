@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "absl/hash/hash.h"
-#include "server/kube/resources/structural/custom_shape.h"
+#include "object/model/kinds/structural/custom_shape.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,7 +7,8 @@
 
 #include <string_view>
 
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -4,10 +4,10 @@
 #include <string_view>
 
 #include "absl/strings/ascii.h"
+#include "object/model/document/path.h"
+#include "object/model/schema/schema.h"
 #include "object/release.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/schema.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "server/kube/document/json.h"
+#include "object/model/document/json.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

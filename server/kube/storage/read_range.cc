@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/kube/meta/member_error.h"
+
 namespace pintle::server::kube {
 
 Result<std::vector<Stored>> ReadRange(const StoreView& view, const Resource& resource,

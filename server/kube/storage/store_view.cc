@@ -1,6 +1,7 @@
 #include "server/kube/storage/store_view.h"
 
 #include "base/status_macros.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/needs.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"

@@ -8,7 +8,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "server/kube/document/json.h"
+#include "object/model/document/json.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

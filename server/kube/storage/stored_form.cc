@@ -2,8 +2,9 @@
 
 #include <utility>
 
+#include "object/model/codec/protobuf_objects.h"
 #include "object/text.h"
-#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/storage/conforming_values.h"
 
 namespace pintle::server::kube {

@@ -14,10 +14,10 @@
 #include <string_view>
 
 #include "kv/types.h"
-#include "server/kube/meta/status_error.h"
-#include "server/kube/openapi/json_projection.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/document/json_projection.h"
+#include "object/model/document/json_write.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/check.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/other_version.h"
+#include "object/model/schema/definition_texts.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/definition_texts.h"
-#include "server/kube/resources/other_version.h"
 
 namespace pintle::server::kube {
 namespace {

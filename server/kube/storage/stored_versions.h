@@ -4,8 +4,9 @@
 
 #include <string_view>
 
-#include "server/kube/document/json.h"
-#include "server/kube/openapi/schema.h"
+#include "object/model/document/json.h"
+#include "object/model/schema/schema.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "object/model/codec/decode.h"
 #include "object/text.h"
-#include "server/kube/openapi/decode.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -4,9 +4,10 @@
 
 #include <string>
 
-#include "server/kube/document/json.h"
-#include "server/kube/openapi/protobuf_objects.h"
-#include "server/kube/openapi/schema.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/json.h"
+#include "object/model/schema/schema.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

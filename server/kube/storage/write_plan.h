@@ -4,7 +4,8 @@
 
 #include <cstdint>
 
-#include "server/kube/meta/status_error.h"
+#include "object/model/kinds/status_error.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/storage/store_txn.h"
 
 namespace pintle::server::kube {

@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/document/path.h"
+#include "object/model/formats/ip_address.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/ip_address.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/meta/random.h"
 

@@ -2,12 +2,12 @@
 // second is refused.
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/validation.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "object/json_selectors.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/storage/read_range.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"

@@ -5,14 +5,15 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/times.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "object/times.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/times.h"
 #include "server/kube/handlers/proxy/relay.h"
 #include "server/kube/handlers/settle.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/request/websocket.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/subresources/backends.h"
 #include "server/kube/subresources/subresources.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 #include "server/kube/handlers/proxy/relay.h"
 #include "server/kube/subresources/backends.h"

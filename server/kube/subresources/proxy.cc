@@ -3,8 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/proxy/forwarding.h"
 #include "server/kube/handlers/proxy/links.h"
 #include "server/kube/handlers/proxy/relay.h"

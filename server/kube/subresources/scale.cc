@@ -4,16 +4,16 @@
 #include <tuple>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
+#include "object/model/kinds/row_parts.h"
+#include "object/model/kinds/validation.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/request/registry.h"
-#include "server/kube/resources/field_error.h"
-#include "server/kube/resources/row_parts.h"
-#include "server/kube/resources/validation.h"
 #include "server/kube/response/table.h"
 #include "server/kube/subresources/subresources.h"
 

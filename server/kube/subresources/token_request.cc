@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "object/times.h"
 #include "server/kube/authentication/service_account_tokens.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/settle.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/resources/field_error.h"
 #include "server/kube/subresources/posted_operation.h"
 #include "server/kube/subresources/subresources.h"
 

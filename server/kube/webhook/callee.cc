@@ -1,6 +1,6 @@
 #include "server/kube/webhook/callee.h"
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "net/client/http_client.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 

@@ -19,7 +19,7 @@
 #include "net/client/http_pool.h"
 #include "net/io/executor.h"
 #include "net/tls/tls_policy.h"
-#include "server/kube/formats/https_url.h"
+#include "object/model/formats/https_url.h"
 #include "server/kube/storage/store_view.h"
 #include "server/kube/webhook/callee.h"
 #include "server/kube/webhook/egress_selector.h"

@@ -7,9 +7,9 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
+#include "object/model/formats/https_url.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/formats/https_url.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,9 +8,10 @@
 #include "absl/strings/escaping.h"
 #include "base/log.h"
 #include "net/http/http.h"
+#include "object/model/formats/ip_address.h"
+#include "object/model/formats/url.h"
 #include "object/text.h"
-#include "server/kube/formats/ip_address.h"
-#include "server/kube/formats/url.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -7,8 +7,8 @@
 #include "net/tls/memory_file.h"
 #include "net/tls/tls_policy.h"
 #include "object/kubeconfig.h"
+#include "object/model/formats/https_url.h"
 #include "object/text.h"
-#include "server/kube/formats/https_url.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/webhook/webhook_token.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "server/kube/formats/https_url.h"
+#include "object/model/formats/https_url.h"
 #include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {

@@ -6,12 +6,12 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "net/io/guarded_executor.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
+#include "object/model/schema/schema.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/random.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/schema.h"
 #include "server/kube/webhook/waiter.h"
 
 namespace pintle::server::kube {

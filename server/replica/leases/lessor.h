@@ -13,7 +13,8 @@
 // applied (Undone). What is asked before costs nothing.
 //
 // Time is passed in, so that tests need no clock. Threads: any; one mutex. Costs: a renewal O(1); a
-// look for what is due O(log n) for each lease that is. Memory: tests/replica/lessor_test.cc.
+// look for what is due O(log n) for each lease that is. Memory:
+// tests/unit/server/replica/lessor_test.cc.
 #pragma once
 
 #include <cstdint>

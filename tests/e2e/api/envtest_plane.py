@@ -8,7 +8,7 @@ import signal
 import tempfile
 import time
 
-from kube_apiserver import required_flags
+from tests.lib.kube_apiserver import required_flags
 from tests.lib import http1
 from tests.lib.api import CORE, Api
 from tests.lib.deadline import DEADLINE

@@ -7,7 +7,7 @@ import tempfile
 from tests.lib.cluster import ClusterTest
 from tests.lib.processes import BUILD, KUBECTL, ROOT, main, run
 
-# These run on the host. Sections that manage services or reach other machines belong to tests/package/guides.
+# These run on the host. Sections that manage services or reach other machines belong to tests/release/package/guides.
 SECTIONS = (("operations", "Check the cluster's health"), ("operations", "No space"), ("backup", "Take a backup"),
             ("kubernetes-api", None), ("web-ui", None))
 

@@ -1,5 +1,5 @@
 """Connections as kube-apiserver has them: one client for each resource, each with one watch that is
-mostly idle, and a ping every now and then. What it asks over them: tests/etcd/apiserver_test.cc."""
+mostly idle, and a ping every now and then. What it asks over them: tests/unit/server/etcd/apiserver_test.cc."""
 
 import struct
 import time

@@ -34,7 +34,7 @@ class MaintenanceTest(Operator):
     extra = ("--quota-backend-bytes=50000",)
 
     def test_1_hashkv(self):
-        # That the figures are etcd's is tests/kv/hash/kv_hash_test.cc's to show.
+        # That the figures are etcd's is tests/unit/kv/hash/kv_hash_test.cc's to show.
         for key, value in (("a", "1"), ("b", "2"), ("a", "3")):
             self.etcdctl("put", key, value)
         self.etcdctl("del", "b")

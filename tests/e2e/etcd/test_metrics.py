@@ -153,7 +153,7 @@ class Metrics(EtcdTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.tools = run(os.path.join(ROOT, "deploy", "fetch-prometheus")).stdout.strip()
+        cls.tools = run(os.path.join(ROOT, "tests", "lib", "fetch-prometheus")).stdout.strip()
 
     def page(self, member):
         response = http1.get(self.cluster.client_url(member) + "/metrics")

@@ -1,5 +1,5 @@
 """Members are killed, frozen and restarted under clients whose whole history is checked: no acknowledged write lost, no
-stale linearizable read, no gap in a watch (tests/history)."""
+stale linearizable read, no gap in a watch (tests/lib/checker)."""
 
 import random
 import signal

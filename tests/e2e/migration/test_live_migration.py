@@ -1,5 +1,5 @@
 """`pintle migrate` on running etcd members under load, with the history checked. etcd and Pintle are plain processes here;
-tests/nodes has them as systemd units and static pods."""
+tests/upstream/nodes has them as systemd units and static pods."""
 
 import json
 import os

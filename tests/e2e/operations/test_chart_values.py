@@ -4,7 +4,7 @@ import json
 import unittest
 
 from tests.lib.processes import ROOT, main, run
-from tests.nodes.real_nodes import conda
+from tests.upstream.nodes.real_nodes import conda
 
 
 def render(values):

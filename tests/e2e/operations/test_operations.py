@@ -1,5 +1,5 @@
 """`pintle status`, `member` and `snapshot` on members with keyrings, a wal-dir and etcd authentication, started by hand.
-tests/package/guides runs the same commands under systemd."""
+tests/release/package/guides runs the same commands under systemd."""
 
 import json
 import os

@@ -7,9 +7,9 @@ from dataclasses import dataclass, replace
 from tests.e2e.overload.counted_member import TENANT, compact
 from tests.lib.api import CRDS, box_crd
 from tests.lib.deadline import wait_for
-from tests.oracle.kinds import NAME, Kind
-from tests.oracle.samples import swept_kinds
-from tests.oracle.sweep import Prober
+from tests.upstream.apiserver.kinds import NAME, Kind
+from tests.upstream.apiserver.samples import swept_kinds
+from tests.upstream.apiserver.sweep import Prober
 
 # Bytes of a body. A small one is just too small for a write to move to a worker. A large one, with the managedFields that
 # it gets, is about the most that can be stored.
@@ -97,7 +97,7 @@ class Resource:
 
 
 def discover(admin):
-    """Also the reviews, and a custom resource. Fails for a stored resource of which tests/oracle has no sample."""
+    """Also the reviews, and a custom resource. Fails for a stored resource of which tests/upstream/apiserver has no sample."""
     crd = box_crd()
     crd["spec"]["versions"][0].update(
         schema={"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},

@@ -1,5 +1,5 @@
 """The audit log has the event of every request that was answered, after kill -9 and across rotations, and no body that the
-policy excludes. tests/oracle/audit_events.py compares the events themselves with kube-apiserver's."""
+policy excludes. tests/upstream/apiserver/audit_events.py compares the events themselves with kube-apiserver's."""
 
 import base64
 import collections

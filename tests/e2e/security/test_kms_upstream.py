@@ -8,7 +8,7 @@ import json
 import os
 from pathlib import Path
 
-import kube_apiserver
+from tests.lib import kube_apiserver
 from tests.e2e.security.grpc_peers import KmsPlugin
 from tests.e2e.undo.archived_cluster import ArchivedClusterTest, put
 from tests.lib.api import CORE, Api

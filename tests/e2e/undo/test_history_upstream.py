@@ -4,7 +4,7 @@ import contextlib
 import json
 from pathlib import Path
 
-import kube_apiserver
+from tests.lib import kube_apiserver
 from tests.e2e.undo.archived_cluster import ArchivedClusterTest, StoreAlone, put
 from tests.e2e.undo.undo_cluster import ENCRYPTION, item
 from tests.lib.processes import KUBECTL, main, run

@@ -4,7 +4,7 @@ import contextlib
 import json
 from pathlib import Path
 
-import kube_apiserver
+from tests.lib import kube_apiserver
 from tests.e2e.undo.archived_cluster import ArchivedClusterTest, StoreAlone, put, run_pintle
 from tests.e2e.undo.undo_cluster import NO_WAIT, POD, UndoTest, advised, item, path_of, run_advice
 from tests.lib.deadline import wait_for

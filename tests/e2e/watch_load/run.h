@@ -12,7 +12,7 @@
 
 #include "net/client/grpc_client.h"
 #include "proto/etcd/rpc.pb.h"
-#include "tests/history/watch_history.h"
+#include "tests/lib/checker/watch_history.h"
 
 namespace pintle::tests {
 

@@ -11,7 +11,7 @@
 #include "object/text.h"
 #include "tests/fuzz/kube_api/cost.h"
 #include "tests/fuzz/kube_api/requests.h"
-#include "tests/kube/harness.h"
+#include "tests/unit/server/kube/harness.h"
 
 namespace pintle::server::kube::fuzz {
 namespace {

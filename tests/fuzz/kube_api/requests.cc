@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/request/media.h"
 
 namespace pintle::server::kube::fuzz {

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <limits>
 
+#include "object/model/document/json_limits.h"
 #include "object/text.h"
-#include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube::fuzz {
 namespace {

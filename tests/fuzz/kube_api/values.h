@@ -7,8 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "server/kube/openapi/schema.h"
-#include "server/kube/resources/resource.h"
+#include "object/model/kinds/resource.h"
+#include "object/model/schema/schema.h"
+#include "server/kube/meta/model.h"
 
 namespace pintle::server::kube::fuzz {
 

@@ -9,12 +9,12 @@
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/tls/memory_file.h"
+#include "object/model/codec/yaml_writer.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 #include "server/cli/client/client.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/json_limits.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/request/media.h"
-#include "server/kube/request/yaml_writer.h"
 #include "server/kube/webhook/kubeconfig.h"
 
 namespace pintle::server::cli {

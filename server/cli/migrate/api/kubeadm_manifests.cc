@@ -7,11 +7,11 @@
 #include "absl/time/clock.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
+#include "object/model/codec/yaml_writer.h"
+#include "object/model/document/path.h"
 #include "object/times.h"
 #include "server/cli/host/static_pod.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
-#include "server/kube/request/yaml_writer.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {

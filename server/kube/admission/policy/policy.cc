@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/kube/document/path.h"
+#include "object/model/document/path.h"
 
 namespace pintle::server::kube {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "object/model/kinds/resource.h"
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/write_matcher.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 

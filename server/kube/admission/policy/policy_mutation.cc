@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/cel/json_values.h"
+#include "object/model/codec/decode.h"
+#include "object/model/document/path.h"
+#include "object/model/ownership/merge.h"
+#include "object/model/patch/patch.h"
 #include "object/text.h"
-#include "server/kube/cel/json_values.h"
-#include "server/kube/document/path.h"
-#include "server/kube/meta/patch.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/ownership/merge.h"
 
 namespace pintle::server::kube {
 namespace {

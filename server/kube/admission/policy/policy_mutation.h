@@ -1,8 +1,8 @@
 // What one mutation of a MutatingAdmissionPolicy makes of an object. Pure; any thread.
 #pragma once
 
-#include "server/kube/cel/budget.h"
-#include "server/kube/cel/value.h"
+#include "object/model/cel/budget.h"
+#include "object/model/cel/value.h"
 #include "server/kube/request/object_body.h"
 
 namespace pintle::server::kube {

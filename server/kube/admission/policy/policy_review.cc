@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "object/model/document/json_write.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/admission/policy/policy_mutation.h"
 #include "server/kube/admission/webhook/admission_review.h"
-#include "server/kube/document/path.h"
 #include "server/kube/meta/needs.h"
-#include "server/kube/openapi/json_write.h"
 #include "server/kube/request/object_body.h"
 #include "server/kube/request/registry.h"
 #include "server/kube/selection/selected_objects.h"

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "object/model/document/json_limits.h"
+#include "object/model/document/path.h"
+#include "object/model/patch/patch.h"
 #include "object/text.h"
 #include "server/kube/authentication/claims.h"
-#include "server/kube/document/path.h"
-#include "server/kube/meta/patch.h"
-#include "server/kube/openapi/json_limits.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <variant>
 
+#include "object/model/kinds/status_error.h"
 #include "server/kube/admission/webhook/webhook.h"
-#include "server/kube/meta/status_error.h"
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "server/kube/document/path.h"
-#include "server/kube/resources/apiserver/webhook_client.h"
+#include "object/model/document/path.h"
+#include "object/model/kinds/apiserver/webhook_client.h"
 
 namespace pintle::server::kube {
 

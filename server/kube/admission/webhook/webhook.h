@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "object/model/kinds/apiserver/admission_expressions.h"
+#include "object/model/kinds/resource.h"
 #include "server/kube/admission/webhook/write_matcher.h"
-#include "server/kube/resources/apiserver/admission_expressions.h"
-#include "server/kube/resources/resource.h"
 #include "server/kube/webhook/callee.h"
 
 namespace pintle::server::kube {

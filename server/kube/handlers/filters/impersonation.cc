@@ -6,6 +6,7 @@
 #include "object/text.h"
 #include "server/kube/authorization/impersonation_modes.h"
 #include "server/kube/handlers/access.h"
+#include "server/kube/meta/member_error.h"
 
 namespace pintle::server::kube {
 namespace {

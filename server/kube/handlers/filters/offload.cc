@@ -7,7 +7,7 @@
 
 #include "net/io/guarded_executor.h"
 #include "object/text.h"
-#include "server/kube/admission/quota_usage.h"
+#include "server/kube/admission/quota/quota_usage.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/metrics/measured_exchange.h"
 

@@ -10,6 +10,7 @@
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/filters/request_labels.h"
 #include "server/kube/handlers/settle.h"
+#include "server/kube/meta/member_error.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -8,13 +8,13 @@
 #include <variant>
 #include <vector>
 
+#include "object/model/document/path.h"
+#include "object/model/patch/patch.h"
 #include "object/text.h"
 #include "server/kube/admission/expression_input.h"
 #include "server/kube/admission/webhook/admission_review.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/filters/flow_control.h"
 #include "server/kube/handlers/settle.h"
-#include "server/kube/meta/patch.h"
 #include "server/kube/meta/random.h"
 #include "server/kube/metrics/api_metrics.h"
 #include "server/kube/metrics/measured_exchange.h"

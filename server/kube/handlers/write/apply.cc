@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "object/model/document/path.h"
+#include "object/model/ownership/merge.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/ownership/merge.h"
 #include "server/kube/registry/new_defaults.h"
 #include "server/kube/registry/owners.h"
 

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "object/model/codec/decode.h"
+#include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/meta/object_meta.h"
-#include "server/kube/openapi/decode.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

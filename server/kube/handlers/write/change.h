@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "object/model/patch/patch.h"
 #include "server/kube/handlers/write/apply.h"
-#include "server/kube/meta/patch.h"
 #include "server/kube/registry/plans.h"
 
 namespace pintle::server::kube {

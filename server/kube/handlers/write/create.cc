@@ -2,8 +2,8 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/registry/owners.h"

@@ -1,8 +1,8 @@
 // Delete of one object.
+#include "object/model/document/path.h"
+#include "object/model/kinds/field_error.h"
 #include "server/kube/authorization/authorizer.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/write/operation.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

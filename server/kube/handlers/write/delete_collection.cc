@@ -5,15 +5,16 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/document/json_write.h"
+#include "object/model/kinds/field_error.h"
 #include "server/kube/handlers/await.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
 #include "server/kube/handlers/request_body.h"
 #include "server/kube/handlers/write/pipeline.h"
+#include "server/kube/meta/member_error.h"
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/metrics/measured_exchange.h"
-#include "server/kube/openapi/json_write.h"
-#include "server/kube/resources/field_error.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
-#include "server/kube/openapi/protobuf_objects.h"
 #include "server/kube/response/object_messages.h"
 
 namespace pintle::server::kube {

@@ -2,8 +2,8 @@
 #include <string>
 #include <utility>
 
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/document/path.h"
 #include "server/kube/handlers/write/change.h"
 #include "server/kube/handlers/write/operation.h"
 #include "server/kube/meta/object_meta.h"

@@ -6,8 +6,8 @@
 #include <future>
 #include <utility>
 
+#include "object/model/kinds/resource.h"
 #include "object/text.h"
-#include "server/kube/resources/resource.h"
 
 namespace pintle::server::kube {
 namespace {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/crypto/digest.h"
 #include "base/go_duration.h"
 #include "base/status_macros.h"
+#include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/crypto/digest.h"
-#include "server/kube/document/path.h"
 #include "server/kube/request/config_object.h"
 #include "server/kube/storage/encryption/encryption.h"
 

@@ -2,10 +2,10 @@
 
 #include "absl/status/status.h"
 #include "base/byte_codec.h"
+#include "base/crypto/value_cipher.h"
 #include "base/status_macros.h"
 #include "object/names.h"
 #include "object/text.h"
-#include "server/crypto/value_cipher.h"
 
 namespace pintle::server::kube {
 namespace {

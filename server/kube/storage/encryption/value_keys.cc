@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "object/model/codec/protobuf_objects.h"
 #include "object/text.h"
-#include "server/kube/openapi/protobuf_objects.h"
+#include "server/kube/meta/model.h"
 #include "server/kube/storage/encryption/kms_plugin.h"
 #include "server/kube/storage/encryption/sealed.h"
 #include "server/kube/storage/encryption/transformations.h"

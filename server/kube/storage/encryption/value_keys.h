@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/crypto/value_cipher.h"
+#include "base/crypto/value_cipher.h"
 
 namespace pintle::server::kube {
 

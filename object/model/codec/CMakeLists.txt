@@ -1,0 +1,12 @@
+pintle_sources(pintle_model
+  SOURCES
+    base64.cc
+    decode.cc
+    json_text.cc
+    protobuf_decode.cc
+    protobuf_encode.cc
+    transcoder.cc
+    wire_text.cc
+  COLD
+    yaml_writer.cc
+    problem_order.cc)

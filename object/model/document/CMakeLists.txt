@@ -1,0 +1,13 @@
+pintle_sources(pintle_model
+  SOURCES
+    field_selector.cc
+    frozen_text.cc
+    json.cc
+    label_selector.cc
+    path.cc
+    json_limits.cc
+    json_projection.cc
+    json_scan.cc
+    json_write.cc
+  COLD
+    json_repair.cc)

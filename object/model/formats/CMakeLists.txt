@@ -1,0 +1,9 @@
+pintle_sources(pintle_model
+  SOURCES
+    ip_address.cc
+  COLD
+    https_url.cc
+    string_formats.cc
+    times.cc
+    url.cc
+    version_rank.cc)

@@ -1,0 +1,44 @@
+#include "object/model/document/path.h"
+#include "object/model/kinds/kinds.h"
+#include "object/model/kinds/row_parts.h"
+
+namespace pintle::model {
+namespace {
+
+// Their feature gate is off, so only a Lease that has them keeps them.
+void DropCoordinatedElection(Json& lease, const Json& old) {
+  for (const char* name : {"strategy", "preferredHolder"}) {
+    if (At(lease, {"spec"}).contains(name) && !At(old, {"spec"}).contains(name))
+      lease["spec"].erase(name);
+  }
+}
+
+std::vector<Json> LeaseCells(const Json& object, absl::Time now) {
+  return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "holderIdentity"}),
+          ObjectAge(object, now)};
+}
+
+}  // namespace
+
+Resource LeaseRow() {
+  Resource row;
+  row.group = "coordination.k8s.io";
+  row.version = "v1";
+  row.plural = "leases";
+  row.singular = "lease";
+  row.kind = "Lease";
+  row.verbs = AllVerbs();
+  row.storage_prefix = "/registry/leases";
+  row.definition = "io.k8s.api.coordination.v1.Lease";
+  row.create_on_update = true;
+  row.unconditional_update = false;
+  row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };
+  row.prepare_for_create = [](Json& lease, absl::Time) { DropCoordinatedElection(lease, nullptr); };
+  row.prepare_for_update = DropCoordinatedElection;
+  row.columns = {
+      NameColumn(), {"Holder", "string", "", "Identity of the lease holder.", 0}, AgeColumn()};
+  row.row = LeaseCells;
+  return row;
+}
+
+}  // namespace pintle::model

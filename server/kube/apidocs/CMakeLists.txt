@@ -1,7 +1,0 @@
-pintle_sources(pintle_kube
-  COLD
-    custom_schema_json.cc
-    document.cc
-    operations.cc
-    protobuf_document.cc
-    schema_json.cc)

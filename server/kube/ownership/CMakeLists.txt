@@ -1,8 +1,0 @@
-pintle_sources(pintle_kube
-  SOURCES
-    creator.cc
-    field_set.cc
-    fields.cc
-    managers.cc
-    merge.cc
-    value_type.cc)

@@ -1,0 +1,2 @@
+add_subdirectory(upgrade)
+add_subdirectory(package)

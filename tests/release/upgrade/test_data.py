@@ -1,0 +1,283 @@
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../../python" "$0" "$@"'
+"""Data-dirs that released versions have left (data/<commit>, by make_data) open with this one: every answer is the one that was
+written down then, again after a restart, by when this version has written the files; and they can be written to."""
+
+import fcntl
+import glob
+import json
+import lzma
+import os
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+from tests.lib.member import Member
+from tests.lib.processes import (
+    BINARY,
+    main,
+    pintle,
+    run,
+    temporary_directory,
+)
+from tests.release.upgrade import kept, released
+from tests.release.upgrade.kept import ROOT_USER, KeptCluster, encoded, first_difference, member
+
+
+def downgrade(data_dir: str) -> subprocess.CompletedProcess[str]:
+    return pintle("downgrade", "--data-dir", data_dir, check=False)
+
+
+def format_of(data_dir: str) -> str:
+    with open(data_dir + "/member/identity", encoding="ascii") as file:
+        return file.read().splitlines()[1]
+
+
+class DataTest(unittest.TestCase):
+    def unpack(self, commit: str, name: str) -> tuple[str, dict[str, Any]]:
+        """The folder with its files, and what was answered."""
+        folder = temporary_directory(self.addCleanup)
+        path = os.path.join(kept.DATA, commit, name)
+        shutil.unpack_archive(path + ".tar.xz", folder)
+        with lzma.open(path + ".json.xz", "rt", encoding="utf-8") as file:
+            told = json.load(file)
+        # These follow the running members' ports or gain the rules of a newer Kubernetes, and a GET is always current.
+        # The lists cover them at the old revision.
+        objects = told.get("content", {}).get("objects", {})
+        reconciled = re.compile("/default/endpoint(slice)?s/kubernetes|/clusterroles/system:|"
+                                "/role(binding)?s/system::leader-locking-")
+        for path in list(filter(reconciled.search, objects)):
+            del objects[path]
+        return folder, told
+
+    def cluster(self, folder: str, size: int, *flags: str) -> KeptCluster:
+        cluster = KeptCluster(folder, size, extra=flags)
+        self.addCleanup(cluster.stop)
+        return cluster
+
+    def compare(self, then: dict[str, Any], now: dict[str, Any]) -> None:
+        # The order of fields is nobody's promise.
+        then, now = ({**content, "objects": {path: json.loads(text) for path, text in content["objects"].items()}}
+                     for content in (then, now))
+        # Releases left out the type of a custom resource in a list.
+        for listed in (*then["objects"].values(), *now["objects"].values()):
+            for item in listed.get("items", ()):
+                item.update({"apiVersion": listed["apiVersion"], "kind": listed["kind"].removesuffix("List")} | item)
+        # They also printed an empty reporter in events.k8s.io, which kube-apiserver omits.
+        for path, answer in then["objects"].items():
+            for event in answer.get("items", [answer]) if path.startswith("/apis/events.k8s.io/") else ():
+                for name in ("reportingController", "reportingInstance"):
+                    if event.get(name) == "":
+                        del event[name]
+        if now != then:
+            self.fail(first_difference(then, now))
+
+    def compare_members(self, cluster: KeptCluster, told: dict[str, Any], user: tuple[str, str] | None) -> None:
+        for i in range(cluster.size):
+            one = member(cluster, i, user)
+            self.assertEqual(one.ask("maintenance/status")["header"]["member_id"], told["ids"][i])
+            self.compare(told["content"], one.content(told["content"]["revision"], told["content"]["objects"]))
+            # Neither prolonged, which only the written remainder prevents, nor cut short.
+            left = one.remaining(kept.CHECKPOINTED_LEASE)
+            self.assertLessEqual(left, kept.CHECKPOINTED_TTL - kept.CHECKPOINT_SECONDS)
+            self.assertGreater(left, kept.CHECKPOINTED_TTL // 2)
+
+    def check_permissions(self, cluster: KeptCluster) -> None:
+        """Passwords and permissions from then hold, too."""
+        ann = member(cluster, 0, ("ann", "ann's own"))
+        ann.put("leased/new", "by ann")
+        ann.ask("kv/range", key=encoded("old/1"))
+        with self.assertRaisesRegex(AssertionError, "permission denied"):
+            ann.put("old/1", "by ann")
+        with self.assertRaisesRegex(AssertionError, "invalid user ID or password"):
+            member(cluster, 0, ("ann", "pass word"))
+
+    def check_data_dirs(self, commit: str, name: str) -> None:
+        folder, told = self.unpack(commit, name)
+        user = ROOT_USER if told["content"]["auth"].get("enabled") else None
+        cluster = self.cluster(folder, len(told["ids"]), *([kept.token_flag(folder)] if user else []))
+        for _ in range(2):
+            cluster.start()
+            self.compare_members(cluster, told, user)
+            for process in cluster.members:
+                self.assertTrue(process.stop(), process.log_tail())
+        cluster.start()
+        one = member(cluster, 0, user)
+        self.assertGreater(one.put("new", "write", lease=kept.CHECKPOINTED_LEASE), told["content"]["revision"])
+        if not user:
+            one.ask("auth/enable")
+        self.check_permissions(cluster)
+
+    def check_backup(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "three")
+        for i in range(3):
+            shutil.rmtree(os.path.join(folder, f"m{i + 1}.etcd"))
+        cluster = self.cluster(folder, 1)
+        pintle("snapshot", "restore", os.path.join(folder, kept.BACKUP), "--data-dir=" + cluster.data_dir(0),
+               *(a for a in cluster.member_arguments(0) if a.startswith(("--name", "--initial"))))
+        cluster.start()
+        now = member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"])
+        its_own = {key: now[key] for key in ("cluster", "members")}
+        self.compare({**told["content"], **its_own}, now)
+
+    def twice(self, cluster: KeptCluster) -> Iterator[kept.Member]:
+        """On the release's files, then on those that this version has written."""
+        for _ in range(2):
+            cluster.stop()
+            cluster.start()
+            yield member(cluster, 0)
+
+    def check_indexed(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "indexed")
+        self.assertTrue(glob.glob(folder + "/m1.etcd/member/store-*/index"))
+        for one in self.twice(self.cluster(folder, 1)):
+            self.assertEqual({revision: one.sample(int(revision)) for revision in told}, told)
+        self.assertTrue(os.path.isfile(folder + "/m1.etcd/member/snap"), "the guard against etcd")
+
+    def check_migrated(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "migrated")
+        cluster = self.cluster(folder, 1)
+        # Without the API nothing new is written, so the guard must come from the release's own writes.
+        process = cluster.members[0]
+        process.arguments = [a for a in process.arguments if not a.startswith("--api-")]
+        for one in self.twice(cluster):
+            self.assertTrue(os.path.isfile(folder + "/m1.etcd/proxy"), "the guard against etcd")
+            now = one.content(told["content"]["revision"], [])
+            if "name" not in told["content"]["members"][0]:  # recorded before the member had published these two
+                for field in ("name", "clientURLs"):
+                    now["members"][0].pop(field, None)
+            self.compare(told["content"], now)
+        member(cluster, 0).ask("auth/enable")
+        self.check_permissions(cluster)
+
+    def check_encrypted(self, commit: str) -> None:
+        folder, told = self.unpack(commit, "encrypted")
+        content = told["content"]
+        for one in self.twice(self.cluster(folder, 1, "--api-encryption-provider-config=" + kept.ENCRYPTION)):
+            self.compare(content, one.content(content["revision"], content["objects"]))
+        stored = one.pairs_at(content["revision"])
+        for provider in ("aescbc", "secretbox", "aesgcm"):
+            self.assertTrue(stored["/registry/secrets/default/" + provider]["value"].startswith("k8s:enc:" + provider))
+            self.assertIn(encoded("under " + provider), one.object_text(f"{kept.SECRETS}/{provider}"))
+        self.assertEqual([one.create(kept.WIDGETS, kept.widget("new", size)) for size in (11, 10)], [422, 201])
+
+    def for_every_release(self, check: Callable[..., None], *arguments: str, since: str = released.RELEASES[0],
+                          until: str = "9b2948c") -> None:
+        for commit in released.RELEASES[released.RELEASES.index(since):released.RELEASES.index(until) + 1]:
+            with self.subTest(commit):
+                check(commit, *arguments)
+
+    def test_a_member_alone(self) -> None:
+        self.for_every_release(self.check_data_dirs, "single", until="e7457e30")
+
+    def test_three_members(self) -> None:
+        self.for_every_release(self.check_data_dirs, "three")
+
+    def test_backup(self) -> None:
+        self.for_every_release(self.check_backup)
+
+    def test_index_file(self) -> None:
+        self.for_every_release(self.check_indexed, since="e2d60fe", until="e7457e30")
+
+    def test_migrated_from_etcd(self) -> None:
+        self.for_every_release(self.check_migrated, since="e2d60fe")
+
+    def test_crds_and_encrypted_secrets(self) -> None:
+        self.for_every_release(self.check_encrypted, since="e2d60fe")
+
+    def test_downgrade_and_upgrade_again(self) -> None:
+        folder, told = self.unpack("9b2948c", "migrated")
+        cluster = self.cluster(folder, 1)
+        data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
+        arguments = cluster.members[0].arguments
+        arguments[:] = [word for each in arguments for word in ([each, "member", "run"] if each == BINARY else [each])]
+        cluster.start()
+        self.assertTrue(os.path.exists(data_dir + "/format-3"))
+        self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
+        member(cluster, 0).put("new", "only in the WAL")
+        self.assertIn("a member is running", downgrade(data_dir).stderr)
+        self.assertIn("found no member's data", downgrade(folder).stderr)
+        cluster.members[0].stop(signal.SIGKILL)
+        self.assertEqual(format_of(own), "format 3")
+        owner = 12345 if os.getuid() == 0 else os.getuid()
+        run("chown", "-R", owner, data_dir)
+        for _ in range(2):
+            self.assertEqual(downgrade(data_dir).returncode, 0)
+            self.assertEqual((format_of(own), len(glob.glob(own + "/member/store-*/CURRENT"))), ("format 2", 1))
+            self.assertFalse(os.path.exists(data_dir + "/format-3"))
+        self.assertEqual({os.stat(path).st_uid for path in glob.glob(own + "/**", recursive=True)}, {owner})
+        for command in (["inspect", "store", own], ["rollback", "--dry-run", "--data-dir", data_dir]):
+            pintle(*command)
+        self.assertEqual(format_of(own), "format 2")
+        cluster.start()
+        self.assertEqual(member(cluster, 0).content(told["content"]["revision"], [])["history"], told["content"]["history"])
+        self.assertEqual(member(cluster, 0).pairs_at(0)["new"]["value"], "only in the WAL")
+
+    def corrupt_store(self, data_dir: str) -> None:
+        tables = glob.glob(data_dir + "/member/store-*/*.ldb")
+        self.assertTrue(tables)
+        for path in tables:
+            with open(path, "r+b") as file:
+                file.write(b"garbage")
+
+    def test_downgrade_of_a_member_that_never_joined(self) -> None:
+        with tempfile.TemporaryDirectory() as data_dir:
+            self.assertIn("found no member's data", downgrade(data_dir + "/mistyped").stderr)
+            os.mkdir(data_dir + "/foreign")
+            self.assertIn("found no member's data", downgrade(data_dir).stderr)
+            os.rmdir(data_dir + "/foreign")
+            with open(data_dir + "/format-3", "w", encoding="ascii") as guard:
+                fcntl.flock(guard, fcntl.LOCK_EX)  # as `pintle member run` does
+                self.assertIn("a member is running", downgrade(data_dir).stderr)
+                started = pintle("member", "run", f"--data-dir={data_dir}", check=False)
+                self.assertIn("format-3 is locked", started.stderr)
+            os.makedirs(data_dir + "/moved/member")
+            self.assertIn("found no member's data", downgrade(data_dir).stderr)
+            os.removedirs(data_dir + "/moved/member")
+            for _ in range(2):
+                self.assertEqual(downgrade(data_dir).returncode, 0)
+                self.assertEqual(os.listdir(data_dir), [])
+
+    def test_downgrade_of_a_single_member_whose_wal_is_unreadable(self) -> None:
+        one = Member(temporary_directory(self.addCleanup))
+        self.addCleanup(one.stop)
+        wal = Path(one.directory, "wal")
+        one.start(f"--wal-dir={wal}").stop()
+        one.start(f"--wal-dir={wal}")
+        for value in ("only in the WAL", "later", "last"):
+            one.gateway.put("key", value)
+        one.stop(signal.SIGKILL)
+        for segment in wal.glob("*.wal"):
+            segment.write_bytes(segment.read_bytes().replace(b"only in", b"Only in"))
+        self.assertIn("the only voter's WAL is corrupt", downgrade(one.data_dir).stderr)
+        self.assertEqual(format_of(one.data_dir), "format 3")
+        shutil.rmtree(wal)
+        (wal / "lost+found").mkdir(parents=True)
+        self.assertIn("only the store was checked", downgrade(one.data_dir).stderr)
+
+    def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
+        folder, told = self.unpack("9b2948c", "three")
+        cluster = self.cluster(folder, 3)
+        self.corrupt_store(cluster.data_dir(0))
+        cluster.start()
+        self.assertIn("rebuilding the store", cluster.members[0].log_tail(1000))
+        self.assertEqual(format_of(cluster.data_dir(0)), "format 3")
+        self.compare(told["content"], member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"]))
+
+    def test_a_corrupt_store_of_a_single_member_is_kept(self) -> None:
+        cluster = self.cluster(self.unpack("ecc4a477", "indexed")[0], 1)
+        self.corrupt_store(cluster.data_dir(0))
+        before = sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*"))
+        with self.assertRaisesRegex(AssertionError, "the store in .* is corrupt"):
+            cluster.start()
+        self.assertEqual(sorted(glob.glob(cluster.data_dir(0) + "/member/store-*/*")), before)
+        self.assertEqual(format_of(cluster.data_dir(0)), "format 2")
+
+
+if __name__ == "__main__":
+    main()

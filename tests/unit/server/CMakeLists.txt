@@ -1,0 +1,20 @@
+add_subdirectory(keyring)
+add_subdirectory(storage)
+add_subdirectory(backup)
+add_subdirectory(archive)
+add_subdirectory(conversion)
+add_subdirectory(takeover)
+add_subdirectory(replica)
+add_subdirectory(etcd)
+add_subdirectory(kube)
+add_subdirectory(cli)
+
+pintle_test(server_tests SOURCES apiserver_flags_test.cc config_test.cc controllers_main_test.cc defaults_test.cc file_limits_test.cc http_access_test.cc logging_test.cc
+  memory_limits_test.cc operations_test.cc
+  DEPS pintle_server nlohmann_json::nlohmann_json spdlog::spdlog)
+pintle_test(metrics_test SOURCES metrics_test.cc
+  DEPS pintle_etcd)
+pintle_test(page_test SOURCES cluster_sign_ins_test.cc page_test.cc
+  DEPS pintle_server)
+pintle_test(activity_test THREADED activity_test.cc
+  DEPS pintle_etcd)

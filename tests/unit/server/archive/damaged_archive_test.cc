@@ -1,0 +1,799 @@
+// The readers on archives with bad files, several series and wrong clocks, against a model.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/advice.h"
+#include "base/status_macros.h"
+#include "kv/auth/auth_record.h"
+#include "server/archive/reader/replay.h"
+#include "tests/unit/base/rounds.h"
+#include "tests/unit/server/archive/memory_bucket.h"
+
+namespace pintle::server::archive {
+namespace {
+
+using testing::HasSubstr;
+
+// A random history, and the files that members would write of it.
+class ModelArchive {
+ public:
+  using State = std::map<std::string, std::string>;
+  static constexpr int64_t kLast = 60;
+  static constexpr char kOne[] = "1-00000001";
+  static constexpr char kTwo[] = "1-00000002";
+
+  explicit ModelArchive(uint64_t seed = 1) : random_(seed) { Diverge(1); }
+
+  static absl::Time TrueTime(int64_t revision) {
+    return absl::FromUnixSeconds(1'800'000'000 + 20 * revision);
+  }
+  int64_t Between(int64_t low, int64_t high) {
+    return low + static_cast<int64_t>(random_() % (high - low + 1));
+  }
+
+  // Later files have other writes after this revision.
+  void Diverge(int64_t after) {
+    states.resize(after + 1);
+    for (int64_t revision = after + 1; revision <= kLast; ++revision) {
+      State state = states.back();
+      const std::string key = absl::StrCat("key", Between(1, 6));
+      const bool deletes = Between(0, 2) == 0 && state.erase(key) > 0;
+      const std::string value = deletes ? "" : state[key] = absl::StrCat(random_());
+      records_[revision] = {key, value, kv::RecordKey({revision, 0}, deletes),
+                            kv::EncodeKeyValue(kv::KeyValueView{key, value, 2, revision, 1})};
+      states.push_back(state);
+    }
+  }
+
+  // Later files have another value in this one write. `states` does not follow.
+  void Alter(int64_t revision) {
+    Record& record = records_[revision];
+    record.encoded = kv::EncodeKeyValue(kv::KeyValueView{record.key, "other", 2, revision, 1});
+  }
+
+  std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
+    FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    for (int64_t revision = first; revision <= last; ++revision) {
+      AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
+      const absl::Time time = lag > 0 ? ClockAt(last + lag) : ClockAt(revision);
+      contents.marks.push_back({revision, time, /*is_late=*/lag > 0});
+      name.time = std::max(name.time, time);
+    }
+    contents.previous_witness = Witness(first - 1);
+    contents.witness = Witness(last);
+    return Write(PathOf(series, name), contents);
+  }
+
+  // Returns the paths of its pieces, and its own.
+  std::vector<std::string> Base(int64_t last, int64_t compacted = 1, Contents base = {}) {
+    const FileName name{0, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    std::vector<Contents> pieces(3);
+    for (int64_t revision = 2; revision <= last; ++revision) {
+      const Record& record = records_[revision];
+      const auto live = states[compacted].find(record.key);
+      if (revision > compacted || (live != states[compacted].end() && live->second == record.value))
+        AppendEntry(pieces[revision * 3 / (last + 1)].entries, record.id, record.encoded);
+    }
+    std::vector<std::string> paths(pieces.size());
+    for (size_t i = 0; i < pieces.size(); ++i)
+      paths[i] = Write(PiecePath(series, name, i), pieces[i]);
+    base.pieces = pieces.size();
+    base.first_readable = compacted;
+    paths.push_back(Write(PathOf(series, name), base));
+    return paths;
+  }
+
+  void Chain(int64_t first, int64_t last) {
+    Base(first);
+    while (first++ < last) Segment(first, first);
+  }
+
+  void Damage(const std::string& path) {
+    std::string& bytes = stored[path];
+    const int64_t kind = Between(0, 3);
+    if (kind == 0) bytes.resize(Between(0, std::ssize(bytes) - 1));
+    if (kind == 1) bytes[Between(0, std::ssize(bytes) - 1)] ^= 1;
+    if (kind == 2) bytes = Wrap("elsewhere", "", {});
+    if (kind == 3) stored.erase(path);
+  }
+
+  // Returns the revision. A state that is not the model's fails the test.
+  absl::StatusOr<int64_t> Restore(const When& when = {}, const std::string& choice = "") {
+    PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, choice));
+    PINTLE_ASSIGN_OR_RETURN(const Moment moment, catalog.Find(when));
+    State state;
+    const auto visit = [&](const Change& change) {
+      state[std::string(change.pair.key)] = change.pair.value;
+      if (change.id.tombstone) state.erase(std::string(change.pair.key));
+      return absl::OkStatus();
+    };
+    PINTLE_ASSIGN_OR_RETURN(replayed, Replay(files, moment, {.parallel_reads = threads}, visit));
+    EXPECT_EQ(state, states[moment.revision]);
+    return moment.revision;
+  }
+
+  std::string Outcome(const When& when = {}, const std::string& choice = "") {
+    const absl::StatusOr<int64_t> revision = Restore(when, choice);
+    return revision.ok() ? absl::StrCat(*revision) : revision.status().ToString();
+  }
+
+  // Of the files that are written next.
+  std::string series = kOne;
+  Origin origin{1, replica::FirstTimeline(1), {7}};
+  std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
+  int64_t lag = 0;  // revisions by which their writer was catching up
+
+  size_t threads = 0;
+  std::vector<State> states;
+  Replayed replayed;
+  std::string warnings;
+  MemoryBucket::Files stored;
+  const std::shared_ptr<MemoryBucket> bucket = std::make_shared<MemoryBucket>(stored);
+  ArchiveFiles files{bucket, {}, [this](const std::string& text) { warnings += text; }};
+
+ private:
+  struct Record {
+    std::string key;
+    std::string value;
+    std::string id;
+    std::string encoded;
+  };
+
+  absl::Time ClockAt(int64_t revision) const {
+    return TrueTime(revision) + std::prev(clock_errors.upper_bound(revision))->second;
+  }
+  uint64_t Witness(int64_t revision) {
+    return revision < 2 ? 0 : WitnessOf(records_[revision].id, records_[revision].encoded);
+  }
+  std::string Write(const std::string& path, Contents contents) {
+    contents.origin = origin;
+    EXPECT_TRUE(files.Write(path, contents).ok());
+    return path;
+  }
+
+  std::mt19937_64 random_;
+  std::map<int64_t, Record> records_;
+  uint64_t writers_ = 0;
+};
+
+// Returns the revisions whose bytes are left.
+std::set<int64_t> WriteDamagedFiles(ModelArchive& archive) {
+  constexpr int64_t kLast = ModelArchive::kLast;
+  const std::vector<std::string> names = {ModelArchive::kOne, ModelArchive::kTwo};
+  const int64_t last_series = archive.Between(0, 1);
+  const auto survives = [&](const std::string& path, int64_t odds) {
+    archive.series = names[archive.Between(0, last_series)];
+    if (archive.Between(0, 20) == 0) archive.stored[path + ".partial"] = "stray";
+    if (archive.Between(0, odds) > 0) return true;
+    archive.Damage(path);
+    return false;
+  };
+  std::set<int64_t> logged;
+  for (int64_t last = 1; last < kLast;) {
+    const int64_t first =
+        std::max<int64_t>(2, last + 1 - archive.Between(0, 1) * archive.Between(0, 8));
+    last = std::min(kLast, last + archive.Between(0, 5));
+    if (!survives(archive.Segment(first, last), 8)) continue;
+    for (int64_t revision = first; revision <= last; ++revision) logged.insert(revision);
+  }
+  std::set<int64_t> restorable;
+  for (int64_t last = 1, compacted = 1; last <= kLast; last += archive.Between(0, 25)) {
+    compacted = archive.Between(compacted, last);
+    if (!survives(archive.Base(last, compacted)[archive.Between(0, 3)], 2)) continue;
+    for (int64_t revision = compacted; revision <= last || logged.contains(revision); ++revision)
+      restorable.insert(revision);
+  }
+  for (int64_t i = 0; i <= last_series; ++i) {  // the proof that they have one history
+    archive.series = names[i];
+    archive.Segment(kLast + 1, kLast);
+  }
+  return restorable;
+}
+
+TEST(DamagedArchive, RestoresExactlyTheStatesWhoseBytesExist) {
+  for (int seed = 0; seed < base::Rounds(40) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    archive.threads = seed == 0 ? 4 : 0;
+    const std::set<int64_t> restorable = WriteDamagedFiles(archive);
+    const auto expected = [&](int64_t revision) {
+      return restorable.contains(revision) ? revision : 0;
+    };
+    EXPECT_EQ(archive.Restore().value_or(0), expected(ModelArchive::kLast)) << seed;
+    for (int64_t revision = 1; revision <= ModelArchive::kLast; ++revision) {
+      SCOPED_TRACE(absl::StrCat("seed ", seed, ", revision ", revision));
+      EXPECT_EQ(archive.Restore({revision}).value_or(0), expected(revision))
+          << archive.Outcome({revision});
+      const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
+      EXPECT_EQ(archive.Restore(when).value_or(revision), revision);
+    }
+  }
+}
+
+TEST(DamagedArchive, SkipsAForeignEndButNotACorruptOne) {
+  ModelArchive archive;
+  archive.Chain(1, 5);
+  archive.series = ModelArchive::kTwo;
+  const std::string foreign = archive.Segment(20, 30);
+  const std::string copy = ModelArchive::kOne + foreign.substr(foreign.find('/'));
+  archive.stored[copy] = archive.stored.extract(foreign).mapped();
+  EXPECT_EQ(archive.Outcome(), "5");
+  EXPECT_THAT(archive.warnings, HasSubstr(copy));
+  archive.series = ModelArchive::kOne;
+  archive.stored[archive.Segment(6, 6)].pop_back();
+  EXPECT_THAT(archive.Outcome(), HasSubstr("--at 5"));
+}
+
+TEST(DamagedArchive, TakesALostChangeOfUsersFromALaterBase) {
+  ModelArchive archive;
+  archive.Base(1);
+  Contents users{.index = 5, .auth = kv::auth::EncodeSwitch({true, 4}), .has_users = true};
+  AppendEntry(users.entries, kv::auth::UserKey("root"), "user");
+  archive.stored[archive.Segment(2, 1, users)].pop_back();
+  EXPECT_EQ(archive.Outcome(), "1");
+  EXPECT_THAT(archive.warnings, HasSubstr("users and roles"));
+  archive.Segment(2, 3, {.index = 7, .auth = users.auth});
+  EXPECT_THAT(archive.Outcome(), HasSubstr("changed users or roles"));
+  archive.Base(9, 9, users);
+  EXPECT_EQ(archive.Outcome({3}), "3");
+  EXPECT_EQ(archive.replayed.auth[kv::auth::UserKey("root")], "user");
+}
+
+Contents WithOnlyUser(const std::string& name, uint64_t index) {
+  Contents users{.index = index, .auth = kv::auth::EncodeSwitch({true, index}), .has_users = true};
+  AppendEntry(users.entries, kv::auth::UserKey(name), "user");
+  return users;
+}
+
+TEST(DamagedArchive, TakesNewerUsersFromASegmentOfABasesRevisionUnlessItIsACopys) {
+  for (int variant = 0; variant < 8; ++variant) {
+    SCOPED_TRACE(variant);
+    const bool is_of_copy = (variant & 1) != 0;
+    const bool is_idle = (variant & 2) != 0;
+    const bool needs_later_base = (variant & 4) != 0;
+    ModelArchive archive;
+    const Contents late = WithOnlyUser("late", 5);
+    Contents base = WithOnlyUser("early", 4);
+    const std::string segment = archive.Segment(is_idle ? 4 : 2, 3, late);
+    base.witness = archive.files.Read(segment)->witness + (is_of_copy ? 1 : 0);
+    archive.clock_errors[0] = absl::Seconds(1);
+    const std::string piece = archive.Base(3, 1, base).front();
+    if (!is_of_copy) archive.Segment(4, 3, {.index = 7, .auth = late.auth});
+    const std::string user = kv::auth::UserKey(is_of_copy ? "early" : "late");
+    EXPECT_EQ(archive.Outcome(), "3");
+    EXPECT_TRUE(archive.replayed.auth.contains(user));
+    if (needs_later_base) {
+      archive.stored.erase(piece);
+      archive.Base(9, 1, WithOnlyUser("future", 9));
+    }
+    EXPECT_EQ(archive.Outcome({3}), "3");
+    EXPECT_TRUE(archive.replayed.auth.contains(user));
+  }
+}
+
+TEST(DamagedArchive, TakesOnlyTheKeysFromALaterBase) {
+  ModelArchive archive;
+  archive.Damage(archive.Base(1, 1, WithOnlyUser("early", 1)).front());
+  const std::string lease = kv::LeaseKey(kv::LeaseId(5));
+  Contents leases;
+  AppendEntry(leases.entries, lease, "lease");
+  archive.Segment(2, 4, leases);
+  archive.Base(9, 1, WithOnlyUser("late", 9));
+  EXPECT_EQ(archive.Outcome({3}), "3");
+  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("early")));
+  EXPECT_FALSE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+  EXPECT_TRUE(archive.replayed.leases.contains(lease));
+  EXPECT_EQ(archive.Outcome({7}), "7");
+  EXPECT_THAT(archive.warnings, HasSubstr("leases are those of revision 9"));
+}
+
+TEST(WrongClock, HidesNoChangeOfUsers) {
+  ModelArchive archive;
+  archive.Chain(1, 4);
+  archive.clock_errors[0] = absl::Hours(72);
+  archive.Base(4, 1, WithOnlyUser("early", 4));
+  archive.clock_errors[0] = {};
+  archive.Segment(5, 4, WithOnlyUser("late", 5));
+  EXPECT_EQ(archive.Outcome(), "4");
+  EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
+}
+
+TEST(SeveralSeries, ForksThatRepeatAWriteStayApart) {
+  for (const int64_t beginning : {4, 5, 8}) {
+    for (const int64_t end : {8, 30}) {
+      ModelArchive archive;
+      archive.Chain(1, end);
+      archive.series = ModelArchive::kTwo;
+      archive.Alter(5);
+      archive.Chain(beginning, 40);
+      EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters")) << beginning << " " << end;
+      EXPECT_EQ(archive.Restore({}, ModelArchive::kOne).value_or(0), end);
+    }
+  }
+}
+
+TEST(SeveralSeries, AreOneClusterOnlyWithOneHistory) {
+  for (const int64_t beginning : {1, 5, 8, 12}) {
+    for (const std::string difference : {"", "writes", "data directories"}) {
+      ModelArchive archive;
+      archive.Chain(1, 8);
+      archive.series = ModelArchive::kTwo;
+      if (difference == "writes") archive.Diverge(6);
+      if (difference == "data directories") archive.origin.data_dirs = {8};
+      archive.Chain(beginning, 20);
+      EXPECT_EQ(archive.Restore().value_or(0), difference.empty() ? 20 : 0)
+          << beginning << difference;
+      EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "20");
+      if (!difference.empty()) continue;
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}), "3");
+    }
+  }
+}
+
+TEST(SeveralSeries, ARollbackWithoutWritesIsAnotherHistory) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.series = ModelArchive::kTwo;
+  archive.clock_errors[0] = absl::Hours(1);
+  archive.Base(4);
+  archive.clock_errors[0] += absl::Minutes(1);  // longer than another member's false start
+  archive.Segment(5, 4);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
+  EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "4");
+}
+
+TEST(SeveralSeries, AnUnreadableOneLeadsToTheOthers) {
+  for (const int hours : {-1, 1}) {
+    ModelArchive archive;
+    archive.Chain(1, 8);
+    archive.series = ModelArchive::kTwo;
+    archive.clock_errors[0] = absl::Hours(hours);
+    archive.stored[archive.Base(4).back()].back() ^= 1;
+    EXPECT_THAT(base::AdviceOf(archive.Restore().status()), HasSubstr("--series")) << hours;
+    EXPECT_EQ(archive.Outcome({}, ModelArchive::kOne), "8");
+  }
+}
+
+TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
+  for (const int64_t restored : {6, 8}) {
+    ModelArchive archive;
+    archive.Chain(1, 8);
+    archive.series = "2-00000001";
+    archive.origin.timeline = {.id = 2, .ancestors = {{1, 1, restored}}};
+    archive.clock_errors[0] = -absl::Hours(72);
+    archive.Chain(restored, 20);
+    EXPECT_EQ(archive.Outcome(), "20");
+    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
+    EXPECT_EQ(Catalog::Open(archive.files, "2")->Dropped().size(), restored == 8 ? 0 : 1);
+  }
+}
+
+TEST(SeveralSeries, ARestoredCopyDoesNotHideAnIdleOriginal) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.clock_errors[0] = absl::Hours(1);
+  archive.Segment(9, 8);
+  archive.series = "2-00000001";
+  archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 8}}}};
+  archive.Chain(8, 20);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
+}
+
+TEST(SeveralSeries, AnIdleOriginalHasTheTimesBeforeItsCopy) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.clock_errors[0] = absl::Seconds(60);
+  archive.Segment(9, 8);
+  archive.series = "2-00000001";
+  archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 8}}}};
+  archive.clock_errors[0] = absl::Seconds(20);
+  archive.Chain(8, 20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(8) + absl::Seconds(10)}, "2"), "8");
+}
+
+TEST(SeveralSeries, ATimelineWithoutABaseHidesOnlyItsOwnStates) {
+  ModelArchive archive;
+  archive.Chain(1, 8);
+  archive.series = "2-00000001";
+  archive.origin.timeline = {.id = 2, .began = ModelArchive::TrueTime(9), .ancestors = {{1, 1, 6}}};
+  archive.Segment(7, 12);
+  EXPECT_THAT(archive.Outcome(), HasSubstr("no base"));
+  EXPECT_THAT(archive.Outcome({7}), HasSubstr("no base"));
+  EXPECT_EQ(archive.Outcome({6}), "6");
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(7)}), "7");
+}
+
+TEST(SeveralSeries, AnAncestorsSeriesWithoutABaseHidesNoEarlierOne) {
+  ModelArchive archive;
+  archive.Chain(1, 3);
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(7, 9);
+  archive.series = "2-00000001";
+  archive.origin.timeline = {
+      .id = 2, .began = ModelArchive::TrueTime(12), .ancestors = {{1, 1, 12}}};
+  archive.Base(14, /*compacted=*/14);
+  EXPECT_EQ(archive.Outcome(), "14");
+  EXPECT_EQ(archive.Outcome({.revision = 2}), "2");
+}
+
+TEST(SeveralSeries, ATimeNeverMeansTheOriginalBesideItsCopy) {
+  for (const bool has_base : {false, true}) {
+    for (const int64_t end : {6, 20}) {
+      ModelArchive archive;
+      archive.Chain(1, 18);
+      archive.series = ModelArchive::kTwo;
+      if (has_base) archive.Base(30, /*compacted=*/30);
+      archive.Segment(31, 33);
+      archive.series = "2-00000001";
+      archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(4), .ancestors = {{1, 1, 4}}}};
+      archive.Diverge(4);
+      archive.Chain(4, end);
+      const std::string outcome = archive.Outcome({.time = ModelArchive::TrueTime(12)}, "2");
+      EXPECT_TRUE(end == 6 ? outcome.find("ends with revision 6") != std::string::npos
+                           : outcome == "12")
+          << outcome;
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
+    }
+  }
+}
+
+TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
+  for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    const int64_t from = archive.Between(5, 30);
+    const int64_t to = from + archive.Between(1, 25);
+    const bool is_far = seed % 4 < 2;
+    archive.clock_errors[from] =
+        (seed % 2 == 0 ? 1 : -1) * (is_far ? absl::Hours(72) : absl::Minutes(6));
+    archive.clock_errors[to] = {};
+    archive.Base(1);
+    for (int64_t last = 1; last < ModelArchive::kLast;) {
+      const int64_t first = last + 1;
+      last = std::min(ModelArchive::kLast, last + archive.Between(1, 3));
+      archive.Segment(first, last);
+    }
+    const Catalog catalog = Catalog::Open(archive.files, "").value();
+    EXPECT_EQ(archive.Restore().value_or(0), ModelArchive::kLast);
+    for (int64_t revision = 1; revision < ModelArchive::kLast; ++revision) {
+      SCOPED_TRACE(absl::StrCat("seed ", seed, ", revision ", revision, ", wrong ", from, "-", to));
+      const When when{.time = ModelArchive::TrueTime(revision) + absl::Seconds(5)};
+      const absl::StatusOr<Moment> moment = catalog.Find(when);
+      const Moment since = catalog.FindSince(when).value();
+      if (moment.ok()) {
+        EXPECT_EQ(moment->revision, revision);
+        EXPECT_EQ(since.revision, revision);
+        continue;
+      }
+      EXPECT_TRUE(!is_far || (revision >= from - 1 && revision < to)) << moment.status();
+      EXPECT_THAT(moment.status().ToString(), HasSubstr("is ambiguous"));
+      EXPECT_LE(since.revision, revision);
+      EXPECT_THAT(since.warning, HasSubstr("earliest candidate"));
+    }
+  }
+}
+
+TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
+  for (const int hours : {-72, 72}) {
+    ModelArchive archive;
+    archive.clock_errors[10] = absl::Hours(hours);
+    archive.Chain(1, 20);
+    const absl::Time now = ModelArchive::TrueTime(21);
+    EXPECT_EQ(archive.Outcome(), "20");
+    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(5), .now = now}), "5");
+    EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(15), .now = now}),
+                HasSubstr("is ambiguous"));
+  }
+}
+
+// Revisions 1 to 3 have the right time. The segment after them, up to `last`, has not.
+void BeginWithMisdatedSegment(ModelArchive& archive, int64_t last, absl::Duration error) {
+  archive.Chain(1, 3);
+  archive.clock_errors[0] = error;
+  archive.Segment(4, last);
+  archive.clock_errors[0] = {};
+}
+
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
+  for (const absl::Duration error : {absl::Minutes(20), absl::Hours(9600)}) {
+    ModelArchive archive;
+    BeginWithMisdatedSegment(archive, /*last=*/3, error);
+    archive.Chain(10, 20);
+    const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+    EXPECT_FALSE(archive.Restore(when).ok()) << archive.Outcome(when);
+  }
+}
+
+// Revisions 4 to 7 are in no file, and an idle segment before them is dated after them.
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
+  enum Successor { kRecovery, kCopy, kCopyWithoutBase };  // of the original's last series
+  for (const Successor successor : {kRecovery, kCopy, kCopyWithoutBase}) {
+    for (const int64_t parallel_from : {2, 3, 4}) {
+      const bool is_copy = successor != kRecovery;
+      ModelArchive archive;
+      BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
+      if (is_copy) {
+        archive.series = ModelArchive::kTwo;
+        if (successor == kCopy) archive.Base(8);
+        archive.Segment(9, 9);
+        archive.Segment(10, 30);
+        archive.origin = {
+            2,
+            {.id = 2, .began = ModelArchive::TrueTime(40), .ancestors = {{1, 1, parallel_from}}}};
+        archive.clock_errors[0] = absl::Seconds(20 * (40 - parallel_from));
+      } else {
+        archive.origin.timeline = {.id = 2,
+                                   .kind = replica::Timeline::Kind::kRecovered,
+                                   .began = ModelArchive::TrueTime(8),
+                                   .ancestors = {{1, 1, 8, /*unconfirmed=*/8 - parallel_from}}};
+      }
+      archive.series = "2-00000001";
+      archive.Chain(is_copy ? parallel_from : 8, 30);
+      const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+      EXPECT_THAT(archive.Outcome(when, "2"),
+                  testing::ContainsRegex("ends with revision 3 .*, but its files do not prove"))
+          << successor << " " << parallel_from;
+    }
+  }
+}
+
+TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeASeriesWithoutBase) {
+  ModelArchive archive;
+  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(9, 9);
+  archive.series = "1-00000003";
+  archive.Chain(20, 22);
+  archive.clock_errors[0] = absl::Seconds(30);
+  archive.Segment(23, 22);
+  archive.clock_errors[0] = {};
+  archive.series = "1-00000004";
+  archive.Chain(30, 32);
+  const absl::Time now = ModelArchive::TrueTime(1000);
+  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(6), .now = now}),
+              HasSubstr("ends with revision 3"));
+  // It says nothing about the series after it.
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(23), .now = now}), "22");
+}
+
+// Only a series that cannot be restored shows that the idle segment was dated too late.
+TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
+  for (int seed = 0; seed < base::Rounds(200) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    replica::Timeline& timeline = archive.origin.timeline;
+    const auto continue_after = [&](int64_t revision) {
+      if (archive.Between(0, 1) == 0) {
+        timeline.ancestors.insert(timeline.ancestors.begin(), {timeline.id++, 1, revision});
+        timeline.began = ModelArchive::TrueTime(revision);
+      }
+      archive.series = absl::StrFormat("%x-%08x", timeline.id, revision + 2);
+    };
+    BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
+
+    const int64_t first = archive.Between(3, 7);
+    continue_after(first);
+    archive.clock_errors[0] = archive.Between(0, 1) * absl::Seconds(150);
+    archive.Segment(first + archive.Between(0, 1), first);
+    archive.clock_errors[0] = {};
+    const int64_t last = archive.Between(12, 23);
+    for (int64_t revision = first + 1; revision < last; ++revision)
+      archive.Segment(revision, revision);
+    const std::string end = archive.Segment(last, last);
+    if (archive.Between(0, 1) == 0) archive.stored[end].back() ^= 1;
+
+    if (archive.Between(0, 3) > 0) {
+      continue_after(20);
+      archive.Chain(20, 25);
+    }
+    const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
+    EXPECT_EQ(archive.Restore(when).value_or(6), 6) << seed;
+  }
+}
+
+TEST(WrongClock, ThatDatedAWriteTooLateIsExposedByAnUnusedSeries) {
+  ModelArchive archive;
+  BeginWithMisdatedSegment(archive, /*last=*/4, absl::Seconds(150));
+  archive.series = ModelArchive::kTwo;
+  for (int64_t revision = 5; revision <= 18; ++revision) archive.Segment(revision, revision);
+  archive.series = "1-00000003";
+  archive.Chain(20, 22);
+  const When when{.time = ModelArchive::TrueTime(9), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("do not prove"));
+}
+
+TEST(WrongClock, ThatWasAheadIsExposedByAnOvertakenBase) {
+  ModelArchive archive;
+  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
+  archive.Base(20, /*compacted=*/20);
+  archive.series = ModelArchive::kTwo;
+  archive.Base(5);
+  const When when{.time = ModelArchive::TrueTime(8), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("has a gap"));
+}
+
+TEST(WrongClock, IsNotSuspectedForTheWritesThatARollbackHasDropped) {
+  ModelArchive archive;
+  archive.Segment(14, 15);
+  archive.series = ModelArchive::kTwo;
+  archive.Diverge(3);
+  archive.clock_errors[0] = absl::Minutes(10);
+  archive.Chain(3, 6);
+  archive.clock_errors[0] = absl::Minutes(12);
+  archive.Segment(7, 6);
+  archive.Base(20, /*compacted=*/20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(6) + absl::Minutes(11)}), "6");
+}
+
+TEST(WrongClock, IsNotSuspectedWhenARolledBackClusterContinuesAnOlderSeries) {
+  ModelArchive archive;
+  archive.Chain(1, 5);
+  archive.series = ModelArchive::kTwo;
+  archive.Segment(14, 15);
+  archive.series = ModelArchive::kOne;
+  archive.Diverge(5);
+  archive.clock_errors[0] = absl::Minutes(10);
+  for (int64_t revision = 6; revision <= 12; ++revision) archive.Segment(revision, revision);
+  archive.series = "1-00000003";
+  archive.Base(20, /*compacted=*/20);
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(8) + absl::Seconds(605)}), "8");
+}
+
+TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
+  ModelArchive archive;
+  archive.clock_errors = {{0, -absl::Hours(1)}, {10, {}}};
+  archive.Chain(1, 20);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  const absl::Time time = ModelArchive::TrueTime(5);
+  EXPECT_THAT(archive.Outcome({.time = time}), HasSubstr("is ambiguous"));
+  EXPECT_EQ(catalog.FindSince({.time = time})->revision, 9);
+  EXPECT_THAT(catalog.Find({.time = time - absl::Minutes(30)})->warning, HasSubstr("clock jumped"));
+  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(15)})->warning, "");
+}
+
+TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
+  for (int seed = 0; seed < base::Rounds(80) && !HasFailure(); ++seed) {
+    ModelArchive archive(seed);
+    archive.Chain(1, 2);
+    std::set<int64_t> dated;
+    for (int64_t last = 2; last < ModelArchive::kLast;) {
+      const int64_t first = std::max<int64_t>(3, last + 1 - archive.Between(0, 3));
+      last = std::min(ModelArchive::kLast, last + archive.Between(1, 4));
+      archive.lag = archive.Between(0, 1) * archive.Between(1, 3);
+      archive.Segment(first, last);
+      for (int64_t each = first; each <= last && archive.lag == 0; ++each) dated.insert(each);
+    }
+    for (const int64_t revision : dated) {
+      if (revision == ModelArchive::kLast) continue;
+      // Without an exact time, the next revision may be older than that.
+      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(revision) + absl::Seconds(5),
+                                 .accepts_loss = !dated.contains(revision + 1)}),
+                absl::StrCat(revision))
+          << "seed " << seed;
+    }
+  }
+}
+
+TEST(LateMarks, AreRefusedAlsoBesideAClockThatIsAhead) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.clock_errors[0] = absl::Hours(72);
+  archive.Segment(3, 5);
+  archive.clock_errors[0] = {};
+  archive.lag = 1;
+  archive.Segment(2, 5);
+  archive.lag = 0;
+  archive.Segment(6, 10);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  const When when{.time = ModelArchive::TrueTime(4), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(catalog.Find(when).status().ToString(),
+              HasSubstr("revisions from 3 on may be older"));
+}
+
+TEST(LateMarks, DoNotShowThatTheirRevisionHasLasted) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  for (archive.lag = 1; archive.lag <= 3; archive.lag += 2) archive.Segment(3, 3);
+  archive.lag = 0;
+  archive.clock_errors = {{0, {}}, {4, absl::Hours(72)}, {8, {}}};
+  for (int64_t revision = 4; revision <= 10; ++revision) archive.Segment(revision, revision);
+  const When when{.time = ModelArchive::TrueTime(5), .now = ModelArchive::TrueTime(1000)};
+  EXPECT_THAT(archive.Outcome(when), HasSubstr("is ambiguous"));
+}
+
+TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 3;
+  archive.Segment(3, 8);
+  archive.lag = 6;
+  archive.stored[archive.Segment(3, 5)].back() ^= 1;
+  archive.lag = 0;
+  archive.Segment(9, 12);
+  // The corrupt file's name may be late or from a wrong clock, so it stays a candidate.
+  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}),
+              testing::AllOf(HasSubstr("is ambiguous"), HasSubstr("--at 10")));
+}
+
+TEST(LateMarks, HideNoLossOfTheFileWithTheExactTime) {
+  for (int seed = 0; seed < 24; ++seed) {
+    ModelArchive archive(seed);
+    archive.Chain(1, 2);
+    archive.lag = 4;
+    archive.Segment(3, 5);
+    archive.lag = 0;
+    const std::string exact = archive.Segment(archive.Between(3, 6), 10);
+    archive.Segment(11, 12);
+    const When when{.time = ModelArchive::TrueTime(8) + absl::Seconds(5)};
+    ASSERT_EQ(archive.Outcome(when), "8");
+    archive.Damage(exact);
+    EXPECT_THAT(archive.Outcome(when),
+                testing::AnyOf(HasSubstr(exact), HasSubstr("revisions 6 to 10 are not there")))
+        << "seed " << seed;
+  }
+}
+
+TEST(LateMarks, NeedNoFileThatIsKnownToBeTooNew) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 4;
+  archive.Segment(3, 5);
+  archive.lag = 0;
+  archive.Segment(6, 10);
+  archive.stored[archive.Segment(6, 9)].back() ^= 1;
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(4), .accepts_loss = true}), "2");
+}
+
+TEST(LateMarks, InMoreSegmentsThanAreReadAreRefusedWithoutAnEnd) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 2;
+  for (int copy = 0; copy < 4; ++copy) {
+    for (int64_t revision = 3; revision < 40; ++revision) archive.Segment(revision, revision);
+  }
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  archive.bucket->reads = 0;
+  EXPECT_THAT(catalog.Find({.time = ModelArchive::TrueTime(4)}).status().ToString(),
+              HasSubstr("revisions from 3 on may be older"));
+  EXPECT_LE(archive.bucket->reads, 110);
+}
+
+TEST(LateMarks, CostNoReadOfTheIdleTimeAfterThem) {
+  ModelArchive archive;
+  archive.Chain(1, 2);
+  archive.lag = 1;
+  archive.Segment(3, 5);
+  for (int minute = 1; minute <= 200; ++minute) {
+    archive.clock_errors[5] = absl::Minutes(minute);
+    archive.Segment(6, 5);
+  }
+  archive.Segment(6, 6);
+  const Catalog catalog = Catalog::Open(archive.files, "").value();
+  archive.bucket->reads = 0;
+  EXPECT_EQ(catalog.Find({.time = ModelArchive::TrueTime(4), .accepts_loss = true})->revision, 2);
+  EXPECT_LE(archive.bucket->reads, 4);
+}
+
+TEST(CatalogRefresh, ListsOnlyTheEnd) {
+  ModelArchive archive;
+  for (int64_t revision = 1; revision <= 42; ++revision)
+    archive.clock_errors[revision] = absl::Hours(revision);
+  archive.Chain(1, 40);
+  Catalog catalog = Catalog::Open(archive.files, "").value();
+  for (const int64_t revision : {5, 40, 41, 42}) archive.Segment(revision, revision);
+  ASSERT_EQ(catalog.Refresh(), absl::OkStatus());
+  EXPECT_EQ(catalog.series().newest().last, 42);
+  EXPECT_EQ(catalog.series().SegmentsOf(39, 40).size(), 2);
+  EXPECT_EQ(catalog.series().SegmentsOf(4, 5).size(), 1);
+}
+
+}  // namespace
+}  // namespace pintle::server::archive

@@ -1,0 +1,123 @@
+// testdata/version1 was written by release 1.1.0: one member, restarted once to set a key. It must
+// stay as it is, and open in every later release.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "kv/record/memory_backend.h"
+#include "kv/store.h"
+#include "server/archive/bucket/location.h"
+#include "server/archive/format/envelope.h"
+#include "server/archive/reader/fold.h"
+#include "server/archive/reader/own_series.h"
+
+namespace pintle::server::archive {
+namespace {
+
+constexpr char kGoldenData[] = PINTLE_SOURCE_DIR "/tests/unit/server/archive/testdata";
+
+class GoldenArchive : public testing::Test {
+ protected:
+  static Keys GoldenKeys(bool accepts_unencrypted) {
+    Keys keys = Keys::Read(absl::StrCat(kGoldenData, "/archive.key")).value();
+    keys.accepts_unencrypted = accepts_unencrypted;
+    return keys;
+  }
+  static std::shared_ptr<Bucket> GoldenBucket() {
+    return OpenBucket({absl::StrCat(kGoldenData, "/version1")}).value();
+  }
+
+  std::shared_ptr<const kv::ReadView> Restore(const When& when) {
+    const auto backend = std::make_shared<kv::MemoryBackend>();
+    Fold fold(*backend);
+    const Moment moment = catalog_.Find(when).value();
+    const Replayed replayed =
+        Replay(files_, moment, {}, [&](const Change& change) { return fold.Add(change); }).value();
+    EXPECT_EQ(fold.Finish(moment.revision, replayed), absl::OkStatus());
+    return kv::Store::Open(backend, {}).value()->view();
+  }
+
+  static std::string PairsOf(const kv::ReadView& view) {
+    std::string text;
+    const kv::RangeResult all = view.Range({.range = {"a", "z"}}).value();
+    for (const kv::EncodedKeyValue& encoded : all.kvs) {
+      kv::KeyValueView pair;
+      EXPECT_TRUE(kv::ParseKeyValue(*encoded, pair));
+      text.append(pair.key).append("=").append(pair.value).append(" ");
+    }
+    return text;
+  }
+
+  const ArchiveFiles files_{GoldenBucket(), GoldenKeys(true)};
+  const Catalog catalog_ = Catalog::Open(files_, "").value();
+};
+
+TEST_F(GoldenArchive, RestoresEveryRevision) {
+  const std::vector<std::string> expected = {
+      "", "a=1 ", "a=1 b=leased ", "a=2 b=leased ", "a=2 b=leased c=3 ", "b=leased c=3 "};
+  for (int64_t revision = 1; revision <= 6; ++revision)
+    EXPECT_EQ(PairsOf(*Restore({.revision = revision})), expected[revision - 1]) << revision;
+}
+
+TEST_F(GoldenArchive, RestoresLeasesAndUsers) {
+  const auto newest = Restore({});
+  EXPECT_EQ(newest->revision(), 6);
+  ASSERT_EQ(newest->Leases().size(), 1);
+  EXPECT_EQ(newest->Leases()[0].granted_ttl_seconds, 900);
+  EXPECT_TRUE(newest->auth().enabled());
+  EXPECT_FALSE(Restore({.revision = 2})->auth().enabled());
+}
+
+TEST_F(GoldenArchive, HasTimesAndAuthors) {
+  std::vector<std::string> changes;
+  const auto note = [&](const Change& change) {
+    if (change.pair.key == "a")
+      changes.push_back(TimeText(change.time).append(" ").append(change.author));
+    return absl::OkStatus();
+  };
+  for (const Moment& generation : catalog_.Generations())
+    ASSERT_EQ(Replay(files_, generation, {.skips_base = true}, note).status(), absl::OkStatus());
+  EXPECT_THAT(changes,
+              testing::ElementsAre("2026-12-31T09:42:59.300Z ", "2026-12-31T09:43:00.710Z root",
+                                   "2026-12-31T09:43:03.040Z root"));
+  const absl::Time first_put = absl::FromUnixMillis(1'798'710'179'300);
+  EXPECT_EQ(catalog_.Find({.time = first_put}).value().revision, 2);
+  EXPECT_EQ(catalog_.Find({.time = first_put - absl::Milliseconds(1)}).value().revision, 1);
+}
+
+TEST_F(GoldenArchive, KeysRejectItsUnencryptedFiles) {
+  const ArchiveFiles strict(GoldenBucket(), GoldenKeys(false));
+  const auto replay = [&](int64_t revision) {
+    Moment moment = catalog_.Find({.revision = revision}).value();
+    moment.keeps_base = true;
+    return Replay(strict, moment, {}, [](const Change&) { return absl::OkStatus(); }).status();
+  };
+  EXPECT_EQ(replay(6), absl::OkStatus());
+  EXPECT_THAT(std::string(replay(2).message()), testing::HasSubstr("is not encrypted"));
+}
+
+// Up to release 1.2.0, a file does not say which settings its writer had.
+TEST_F(GoldenArchive, MayBelongToAnyCluster) {
+  EXPECT_EQ(FindOwnSeries(files_, {1}).value(), catalog_.series().name);
+}
+
+// The writer's side: what it decodes from those files, it encodes to the same bytes.
+TEST_F(GoldenArchive, EncodesAsItDid) {
+  const Series& series = catalog_.series();
+  for (const std::vector<FileName>* names : {&series.bases, &series.segments}) {
+    for (const FileName& name : *names) {
+      const std::string path = PathOf(series.name, name);
+      EXPECT_EQ(EncodeContents(files_.Read(path).value()),
+                Unwrap(path, files_.bucket().Get(path).value(), files_.keys()).value().payload);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace pintle::server::archive

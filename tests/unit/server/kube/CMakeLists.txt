@@ -1,0 +1,70 @@
+add_subdirectory(authorization)
+
+pintle_test(kube_test
+  SOURCES
+    admission/face_classes_test.cc
+    admission/face_limits_test.cc
+    admission/face_node_admission_test.cc
+    admission/webhook_response_test.cc
+    admission/face_policies_test.cc
+    admission/face_quota_test.cc
+    admission/face_security_test.cc
+    admission/quota_evaluators_test.cc
+    allocator/allocation_test.cc
+    allocator/face_address_repair_test.cc
+    allocator/face_service_test.cc
+    apiextensions/face_crd_conformance_test.cc
+    apiextensions/face_crd_changes_test.cc
+    apiextensions/face_custom_test.cc
+    audit/face_audit_test.cc
+    audit/audit_body_test.cc
+    audit/audited_response_test.cc
+    authentication/face_authentication_test.cc
+    controlplane/compactor_test.cc
+    controlplane/face_bootstrap_test.cc
+    controlplane/task_runner_test.cc
+    flowcontrol/fair_semaphore_test.cc
+    flowcontrol/heartbeats_test.cc
+    handlers/face_access_test.cc
+    handlers/face_delete_test.cc
+    handlers/face_endpoints_test.cc
+    handlers/face_kinds_test.cc
+    handlers/face_owners_test.cc
+    handlers/face_read_test.cc
+    handlers/face_watch_test.cc
+    handlers/face_write_test.cc
+    handlers/face_updates_test.cc
+    handlers/face_zero_values_test.cc
+    handlers/watch_batching_test.cc
+    handlers/write_pipeline_test.cc
+    request/discovery_test.cc
+    request/protobuf_test.cc
+    request/request_test.cc
+    request/yaml_test.cc
+    storage/face_stored_values_test.cc
+    storage/encryption_test.cc
+    storage/store_test.cc
+    subresources/face_eviction_test.cc
+    subresources/pod_changes_test.cc
+    subresources/proxy_test.cc
+  THREADED flowcontrol/flow_control_test.cc
+  DEPS pintle_kube)
+
+pintle_test(kube_selection_test
+  SOURCES
+    metrics/face_metrics_test.cc
+    selection/change_feed_test.cc
+    selection/face_large_revision_test.cc
+    selection/face_selection_test.cc
+    selection/projection_test.cc
+    storage/face_damage_test.cc
+    storage/face_feature_levels_test.cc
+  THREADED
+    authorization/node_graph_test.cc
+    authorization/role_rules_test.cc
+    flowcontrol/heavy_users_test.cc
+    handlers/face_frozen_test.cc
+    response/compression_test.cc
+    selection/index_model_test.cc
+    storage/kms_plugin_test.cc
+  DEPS pintle_kube ZLIB::ZLIB)

@@ -1,0 +1,57 @@
+#include "server/kube/storage/store.h"
+
+#include <gtest/gtest.h>
+
+#include "kv/errors.h"
+#include "server/kube/storage/encryption/encryption.h"
+#include "server/kube/storage/stored_form.h"
+#include "tests/unit/server/etcd/fakes.h"
+
+namespace pintle::server::kube {
+namespace {
+
+std::string ValueInView(const StoreView& view, const std::string& key) {
+  const kv::EncodedKeyValue found = *ReadPair(view, key);
+  kv::KeyValueView pair;
+  return found != nullptr && kv::ParseKeyValue(*found, pair) ? std::string(pair.value) : "";
+}
+
+TEST(KubeStore, ReadsThePastDecryptedUntilItIsCompacted) {
+  etcd::testing::FakeMember member;
+  Store store(member,
+              std::make_shared<Encryption>(*EncryptionRules::Parse(
+                  "{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, "
+                  "resources: [{resources: [secrets], providers: [{aesgcm: {keys: [{name: k, "
+                  "secret: cGludGxlIHRlc3Qga2V5OiBub3QgZm9yIGFueSB1c2U=}]}}]}]}")));
+  const std::string key = "/registry/secrets/default/s";
+  std::vector<int64_t> revisions;
+  for (const char* value : {R"({"v":1})", R"({"v":2})"}) {
+    store.Commit(
+        {.guards = {}, .puts = {{key, value, kv::LeaseId()}}, .deletes = {}},
+        [&](const absl::StatusOr<Committed>& done) { revisions.push_back(done->revision); });
+  }
+  ASSERT_EQ(revisions.size(), 2);
+  EXPECT_TRUE(IsSealed(ValueInView(StoreView(member.view(), nullptr), key)));
+  EXPECT_EQ(ValueInView(store.view(), key), R"({"v":2})");
+  EXPECT_EQ(ValueInView(store.view().At(revisions[0]), key), R"({"v":1})");
+  store.Compact(revisions[1], [](const absl::Status& status) { EXPECT_TRUE(status.ok()); });
+  EXPECT_TRUE(kv::IsCompacted(store.view().At(revisions[0]).Range({.range = {key, ""}}).status()));
+}
+
+TEST(StoreOwner, ExpectsAStoppedKubeApiServerBackOnlyAfterTheMembersStart) {
+  etcd::testing::FakeMember member;
+  const auto leaves_upkeep = [&](absl::Duration uptime) {
+    return StoreOwner(/*is_api_implied=*/true, base::MonotonicNow() - uptime)
+        .LeavesUpkeep(StoreView(member.view(), nullptr));
+  };
+  const std::string endpoints = "/registry/services/endpoints/default/kubernetes";
+  member.loop.Put(endpoints, std::string("k8s\0", 4));
+  member.loop.Put("/registry/clusterrolebindings/pintle:a", "{}");
+  EXPECT_FALSE(leaves_upkeep(absl::ZeroDuration())) << "the members have taken the store over";
+  member.loop.Put(endpoints, std::string("k8s\0", 4));
+  EXPECT_TRUE(leaves_upkeep(absl::ZeroDuration()));
+  EXPECT_FALSE(leaves_upkeep(StoreOwner::kKubeApiServerStartTime));
+}
+
+}  // namespace
+}  // namespace pintle::server::kube

@@ -1,0 +1,5 @@
+add_subdirectory(etcd_grpc)
+add_subdirectory(etcd_http)
+add_subdirectory(apiserver)
+add_subdirectory(components)
+add_subdirectory(nodes)
