@@ -51,11 +51,6 @@ void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
   for (const std::string& name : ended)
     tasks_.emplace_back([this, name] { return RemoveSeries(name); });
   if (!has_work()) return;
-  for (const SeriesFinder::Other& other : others) {
-    if (other.is_emptied)
-      tasks_.emplace_back(
-          [this, name = other.series] { return RemoveIndexesBefore(name, INT64_MAX); });
-  }
   tasks_.emplace_front([this, series, kept] { return RemoveIndexesBefore(series, kept.last); });
   tasks_.emplace_front([this, series, kept] { return ReadBack(series, kept); });
   tasks_.emplace_back([this, plan] {

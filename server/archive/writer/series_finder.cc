@@ -160,13 +160,9 @@ absl::StatusOr<bool> SeriesFinder::Choose(const Capture& capture,
 
 void SeriesFinder::ListOthers(const Origin& own) {
   others_.clear();
-  const auto add_emptied = [this](const std::string& series) {
-    others_.push_back({.series = series, .is_superseded = true, .is_emptied = true});
-  };
   for (const auto& [series, other] : other_timelines_) {
-    const uint64_t timeline = *TimelineOfSeries(series);
-    if (!other.newest && DescendsFrom(own, timeline)) add_emptied(series);
     if (!other.newest) continue;
+    const uint64_t timeline = *TimelineOfSeries(series);
     const auto is_superseded = [&](const OtherTimeline& each) {
       return Supersedes(own, timeline, each.origin.cluster_id, each.newest->time);
     };
@@ -181,7 +177,6 @@ void SeriesFinder::ListOthers(const Origin& own) {
     others_.push_back({series, other.newest->time, is_superseded(other), is_removable});
   }
   for (const auto& [series, candidate] : candidates_) {
-    if (!candidate->head) add_emptied(series);
     if (!candidate->head || candidate == own_) continue;
     const bool is_own = !candidate->is_foreign;
     others_.push_back({series, candidate->head->time, is_own, is_own, candidate->head->last});

@@ -31,7 +31,6 @@ class SeriesFinder {
     bool is_superseded = false;
     bool is_removable = false;  // it is this very cluster's past
     int64_t revision = 0;       // its newest, if it has this timeline
-    bool is_emptied = false;    // release 1.1.0 leaves the indexes of a series that it removes
   };
   struct LookOptions {
     bool writes = false;       // otherwise, the series of other timelines are left out

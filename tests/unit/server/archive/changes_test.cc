@@ -320,17 +320,6 @@ TEST_F(ChangesTest, RetentionRemovesOldIndexesAndValues) {
   for (const std::string& path : early) EXPECT_FALSE(stored_.contains(path)) << path;
 }
 
-TEST_F(ChangesTest, RetentionRemovesTheIndexesOfItsClustersRemovedSeries) {
-  options_.retention = absl::Minutes(2);
-  const IndexName run{IndexKind::kRun, {2, 9000, member_.Now(), 1}};
-  for (const char* series : {"1-00000007", "2-00000007"})
-    stored_[IndexPath(series, run)] = stored_[ValuesPath(series, run)] = "left";
-  Begin();
-  Heartbeats(200);
-  EXPECT_THAT(PathsWith("1-00000007/"), testing::IsEmpty());
-  EXPECT_EQ(PathsWith("2-00000007/").size(), 2U);
-}
-
 TEST_F(ChangesTest, ComeFromTheIndexedSegmentWhenACopyOfTheClusterWroteAnother) {
   options_.index = {8, 2};
   Begin();
