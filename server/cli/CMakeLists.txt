@@ -43,7 +43,6 @@ pintle_sources(pintle_server
     inspect/inspect_wal.cc
     member/archive_lead.cc
     member/cluster_changes.cc
-    member/downgrade_command.cc
     member/join.cc
     member/keyring_update.cc
     member/member_command.cc

@@ -146,10 +146,6 @@ constexpr Command kCommands[] = {
      "Run it with the new binary on every member's machine, before you restart that member. It "
      "only reads.",
      "0 none, 1 some or failure, 2 usage error"},
-    {"downgrade", DowngradeCommand, kOnFiles | kMakesChanges,
-     "Convert a stopped member's store for release 1.0.0", "--data-dir /var/lib/pintle",
-     "Run it before you start that or an earlier release; the Debian package does so by itself.\n"
-     "It can be repeated after an interruption, and starting this release again undoes it."},
 
     {.summary = "Controller commands"},
     {"controllers", ControllersCommand, 0, "Run the controllers against a cluster's API",

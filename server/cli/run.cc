@@ -102,7 +102,6 @@ int RunCommandLine(std::vector<std::string> arguments) {
     arguments.emplace_back("--help");
   }
   if (arguments[0] == "version") return PrintText(VersionText());
-  if (arguments[0] == "page") arguments[0] = "web-ui";  // its name in 1.0.0
   for (size_t words = std::min<size_t>(2, arguments.size()); words > 0; --words) {
     const std::string name = words == 2 ? arguments[0] + " " + arguments[1] : arguments[0];
     for (const Command& command : Commands()) {

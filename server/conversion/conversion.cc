@@ -13,18 +13,12 @@
 #include "base/crc32c.h"
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "kv/record/record.h"
 #include "server/backup/status_text.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/conversion/resurrected_records.h"
-#include "server/replica/cluster/downgrade_check.h"
-#include "server/replica/membership/member_list.h"
 #include "server/storage/layout.h"
-#include "server/storage/log/wal.h"
 #include "server/storage/overlay_file_system.h"
-#include "server/storage/set_aside.h"
 #include "server/storage/store/segment_store.h"
-#include "server/storage/store/unlisted_segments.h"
 
 namespace pintle::server::conversion {
 namespace {
@@ -75,13 +69,9 @@ absl::Status OfNewStore(const absl::Status& status) {
 // Builds the data directory's next store from its active one.
 class StoreCopy {
  public:
-  StoreCopy(storage::FileSystem& files, storage::DataDir& dir, DataDirFormat format,
+  StoreCopy(storage::FileSystem& files, storage::DataDir& dir,
             const backup::StoppableProgress& progress)
-      : files_(files),
-        dir_(dir),
-        format_(format),
-        progress_(progress),
-        old_bytes_(BytesIn(dir.store_folder())) {}
+      : files_(files), dir_(dir), progress_(progress), old_bytes_(BytesIn(dir.store_folder())) {}
 
   absl::Status CheckSpace() const {
     PINTLE_ASSIGN_OR_RETURN(const uint64_t free,
@@ -123,16 +113,11 @@ class StoreCopy {
         "release, and compact and defragment it.");
   }
 
-  absl::StatusOr<std::unique_ptr<kv::Backend>> Create() const {
-    if (format_ == DataDirFormat::kLeveldb) return LeveldbStore::Create(files_, folder_);
-    return storage::SegmentStore::Open(
-        {.directory = folder_, .files = &files_, .flush_on_close = false});
-  }
-
   absl::Status Write(const kv::BackendReader& old, const ResurrectedRecords& omitted) {
     PINTLE_RETURN_IF_ERROR(progress_(kCopying, 0, old_bytes_));
     PINTLE_ASSIGN_OR_RETURN(folder_, dir_.NewStoreFolder());
-    const absl::StatusOr<std::unique_ptr<kv::Backend>> store = Create();
+    const auto store = storage::SegmentStore::Open(
+        {.directory = folder_, .files = &files_, .flush_on_close = false});
     PINTLE_RETURN_IF_ERROR(OfNewStore(store.status()));
     kv::BackendBatch batch;
     uint64_t applied_bytes = 0;
@@ -173,7 +158,6 @@ class StoreCopy {
 
   storage::FileSystem& files_;
   storage::DataDir& dir_;
-  const DataDirFormat format_;
   const backup::StoppableProgress& progress_;
   const uint64_t old_bytes_;
   std::string folder_;  // of the new store
@@ -185,85 +169,15 @@ bool HoldsSegments(storage::FileSystem& files, const std::string& folder) {
   return files.Exists(absl::StrCat(folder, "/", storage::Manifest::kFileName));
 }
 
-// Empty: the store has no such key.
-absl::StatusOr<std::string> ValueIn(const kv::BackendReader& store, const std::string& key) {
-  absl::StatusOr<std::string> value = store.Get(key);
-  return absl::IsNotFound(value.status()) ? std::string() : value;
-}
-
-// With the entries that the store lacks.
-absl::StatusOr<storage::WalContents> ReadLogAfter(storage::OverlayFileSystem& files,
-                                                  const storage::DataDir& dir,
-                                                  const kv::StoredState& state) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string folder, storage::LogFolderOf(files, dir.path()));
-  const bool is_elsewhere = folder != dir.log_folder();
-  // The conversion itself needs no WAL, so existing init containers do not mount it.
-  const std::vector<std::string> names = files.List(folder).value_or(std::vector<std::string>());
-  if (is_elsewhere && std::ranges::all_of(names, storage::IsIgnoredEntry)) {
-    base::LogWarning("cannot read the member's WAL in {}; only the store was checked", folder);
-    return storage::WalContents();
-  }
-  const raft::EntryId applied{raft::Term(state.term), raft::Index(state.sequence.value())};
-  const storage::WalOptions options{
-      .most_stored_entries = 0, .witness_path = dir.witness_path(), .prepare_inline = true};
-  storage::WalContents log;
-  PINTLE_RETURN_IF_ERROR(
-      storage::Wal::Open(files, folder, dir.identity(), options, applied, log).status());
-  std::erase_if(log.entries, [&](const auto& entry) { return entry.id.index <= applied.index; });
-  return log;
-}
-
-absl::Status CheckOldReleaseServes(storage::FileSystem& files, const storage::DataDir& dir) {
-  storage::OverlayFileSystem overlay(files);
-  PINTLE_ASSIGN_OR_RETURN(const auto store, OpenAnyStore(overlay, dir.store_folder()));
-  PINTLE_ASSIGN_OR_RETURN(const std::string members,
-                          ValueIn(*store, kv::ServerKey(replica::kMembersMeta)));
-  PINTLE_ASSIGN_OR_RETURN(const std::string position, ValueIn(*store, kv::StateKey()));
-  PINTLE_ASSIGN_OR_RETURN(const std::string stored_timeline,
-                          ValueIn(*store, kv::ServerKey(replica::kTimelineMeta)));
-  replica::Timeline timeline;
-  if (!stored_timeline.empty() && !replica::DecodeTimeline(stored_timeline, timeline))
-    return absl::DataLossError("the store's timeline is corrupt");
-  replica::MemberList list;
-  if (!members.empty() && !replica::DecodeMemberList(members, list))
-    return absl::DataLossError("the store's member list is corrupt");
-  const kv::StoredState state = kv::ParseState(position).value_or(kv::StoredState());
-  PINTLE_ASSIGN_OR_RETURN(const storage::WalContents log, ReadLogAfter(overlay, dir, state));
-  if (log.base.index.value() > state.sequence.value())
-    return absl::DataLossError("the store was lost or is outdated, and the WAL cannot refill it");
-  // With other voters, the leader sends the lost entries again.
-  if (log.damaged &&
-      std::ranges::count(list.members, false, &replica::ClusterMember::is_learner) == 1)
-    return absl::DataLossError("the only voter's WAL is corrupt: " + log.findings.back());
-  return replica::CheckDowngrade(dir.identity().member_id, list, timeline, log.entries);
-}
-
 absl::Status BuildSegmentStore(storage::FileSystem& files, storage::DataDir& dir,
                                const backup::StoppableProgress& progress) {
-  StoreCopy copy(files, dir, DataDirFormat::kSegments, progress);
+  StoreCopy copy(files, dir, progress);
   PINTLE_RETURN_IF_ERROR(copy.CheckSpace());
   storage::OverlayFileSystem overlay(files);
   PINTLE_ASSIGN_OR_RETURN(const auto old, LeveldbStore::Open(overlay, dir.store_folder()));
   PINTLE_ASSIGN_OR_RETURN(const ResurrectedRecords resurrected,
                           ResurrectedRecords::Find(files, dir.store_folder(), *old));
   return copy.Build(*old, resurrected);
-}
-
-absl::Status BuildLeveldbStore(storage::FileSystem& files, storage::DataDir& dir,
-                               const backup::StoppableProgress& progress) {
-  storage::OverlayFileSystem overlay(files);
-  PINTLE_ASSIGN_OR_RETURN(const auto old, OpenAnyStore(overlay, dir.store_folder()));
-  StoreCopy copy(files, dir, DataDirFormat::kLeveldb, progress);
-  PINTLE_RETURN_IF_ERROR(copy.CheckSpace());
-  PINTLE_ASSIGN_OR_RETURN(const auto unlisted,
-                          storage::UnlistedSegmentsIn(files, dir.store_folder()));
-  PINTLE_RETURN_IF_ERROR(copy.Build(*old, ResurrectedRecords()));
-  // They would go with the old store, and the WAL may not hold their records.
-  for (const auto& [path, last] : unlisted) {
-    if (!storage::IsRedundantSegment(files, path, *old, /*was_ahead=*/false))
-      PINTLE_RETURN_IF_ERROR(storage::SetAsideSegment(files, path));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -279,29 +193,8 @@ absl::Status Upgrade(storage::FileSystem& files, storage::DataDir& dir,
   PINTLE_RETURN_IF_ERROR(BuildSegmentStore(files, dir, progress));
   PINTLE_RETURN_IF_ERROR(dir.SetFormat(DataDirFormat::kSegments));
   PINTLE_RETURN_IF_ERROR(dir.UseNewStore());
-  base::LogInfo(
-      "converted the store in {} to format 3; release 1.0.0 can open it after `pintle downgrade`",
-      dir.path());
+  base::LogInfo("converted the store in {} to format 3", dir.path());
   return dir.RemoveOldStores();
-}
-
-absl::Status Downgrade(storage::FileSystem& files, storage::DataDir& dir,
-                       const backup::StoppableProgress& progress) {
-  if (files.Exists(dir.diverged_path()))
-    return absl::DataLossError(
-        "the store differs from the majority's, and its repair is unfinished");
-  const absl::Status serves = CheckOldReleaseServes(files, dir);
-  const bool is_converted =
-      dir.format() == DataDirFormat::kLeveldb || LeveldbStore::IsIn(files, dir.store_folder());
-  // A store that is too corrupt to be upgraded must get back to 1.0.0, which can read part of it.
-  if (!is_converted || !absl::IsDataLoss(serves)) PINTLE_RETURN_IF_ERROR(serves);
-  if (dir.format() == DataDirFormat::kLeveldb) return absl::OkStatus();
-  if (!is_converted) {
-    PINTLE_RETURN_IF_ERROR(BuildLeveldbStore(files, dir, progress));
-    PINTLE_RETURN_IF_ERROR(dir.UseNewStore());
-    PINTLE_RETURN_IF_ERROR(dir.RemoveOldStores());
-  }
-  return dir.SetFormat(DataDirFormat::kLeveldb);
 }
 
 }  // namespace pintle::server::conversion

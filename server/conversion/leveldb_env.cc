@@ -12,11 +12,16 @@
 namespace pintle::server::conversion {
 namespace {
 
-constexpr size_t kOutputBufferBytes = size_t{256} << 10;
-
 // What the disk does not return (EIO) is as lost as what fails its checksum.
 leveldb::Status ReadFailure(const absl::Status& status) {
   return leveldb::Status::Corruption(std::string(status.message()));
+}
+
+// LevelDB opens only files that must exist. It would report a missing table as a missing key.
+leveldb::Status ToLeveldb(const absl::Status& status) {
+  if (status.ok()) return leveldb::Status::OK();
+  if (absl::IsNotFound(status)) return ReadFailure(status);
+  return leveldb::Status::IOError(std::string(status.message()));
 }
 
 class BytesInput final : public leveldb::SequentialFile {
@@ -62,34 +67,23 @@ class SilentLogger final : public leveldb::Logger {
 class LeveldbEnv::OutputFile final : public leveldb::WritableFile {
  public:
   // Without a file, everything is discarded.
-  OutputFile(LeveldbEnv& env, std::unique_ptr<storage::File> file)
+  OutputFile(const LeveldbEnv& env, std::unique_ptr<storage::File> file)
       : env_(env), file_(std::move(file)) {}
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    if (file_ != nullptr) buffer_.append(data.data(), data.size());
-    return buffer_.size() < kOutputBufferBytes ? leveldb::Status::OK() : WriteBuffer();
+    if (file_ == nullptr) return leveldb::Status::OK();
+    if (env_.cancelled_) return leveldb::Status::IOError("the store is closing");
+    const std::string_view bytes(data.data(), data.size());
+    const uint64_t offset = std::exchange(size_, size_ + bytes.size());
+    return ToLeveldb(file_->WriteAt(offset, std::span(&bytes, 1)));
   }
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
-  leveldb::Status Close() override { return WriteBuffer(); }
-  leveldb::Status Sync() override {
-    const leveldb::Status written = WriteBuffer();
-    return written.ok() && file_ != nullptr ? env_.Translate(file_->Sync()) : written;
-  }
+  leveldb::Status Close() override { return leveldb::Status::OK(); }
+  leveldb::Status Sync() override { return leveldb::Status::OK(); }
 
  private:
-  leveldb::Status WriteBuffer() {
-    if (buffer_.empty()) return leveldb::Status::OK();
-    if (env_.cancelled_) return leveldb::Status::IOError("the store is closing");
-    const std::string_view bytes = buffer_;
-    const absl::Status written = file_->WriteAt(size_, std::span(&bytes, 1));
-    size_ += buffer_.size();
-    buffer_.clear();
-    return env_.Translate(written);
-  }
-
-  LeveldbEnv& env_;
+  const LeveldbEnv& env_;
   const std::unique_ptr<storage::File> file_;
-  std::string buffer_;
   uint64_t size_ = 0;
 };
 
@@ -104,14 +98,6 @@ void LeveldbEnv::CancelJobs() {
   RunJobs();
 }
 
-// LevelDB opens only files that must exist. It would report a missing table as a missing key.
-leveldb::Status LeveldbEnv::Translate(const absl::Status& status) {
-  if (status.ok()) return leveldb::Status::OK();
-  if (absl::IsNotFound(status)) return ReadFailure(status);
-  out_of_space_ = out_of_space_ || absl::IsResourceExhausted(status);
-  return leveldb::Status::IOError(std::string(status.message()));
-}
-
 leveldb::Status LeveldbEnv::NewSequentialFile(const std::string& name,
                                               leveldb::SequentialFile** file) {
   *file = nullptr;
@@ -121,7 +107,7 @@ leveldb::Status LeveldbEnv::NewSequentialFile(const std::string& name,
     return leveldb::Status::OK();
   }
   // A failure to open, such as EMFILE, says nothing about the data.
-  if (const auto opened = files_.OpenForRead(name); !opened.ok()) return Translate(opened.status());
+  if (const auto opened = files_.OpenForRead(name); !opened.ok()) return ToLeveldb(opened.status());
   absl::StatusOr<std::string> bytes = files_.ReadWhole(name);
   if (!bytes.ok()) return ReadFailure(bytes.status());
   const std::string folder = name.substr(0, name.rfind('/'));
@@ -141,7 +127,7 @@ leveldb::Status LeveldbEnv::NewRandomAccessFile(const std::string& name,
                                                 leveldb::RandomAccessFile** file) {
   absl::StatusOr<std::unique_ptr<storage::File>> opened = files_.OpenForRead(name);
   *file = nullptr;
-  if (!opened.ok()) return Translate(opened.status());
+  if (!opened.ok()) return ToLeveldb(opened.status());
   *file = new TableInput(*std::move(opened));
   return leveldb::Status::OK();
 }
@@ -151,7 +137,7 @@ leveldb::Status LeveldbEnv::NewWritableFile(const std::string& name, leveldb::Wr
   if (cancelled_) return leveldb::Status::IOError("the store is closing");
   absl::StatusOr<std::unique_ptr<storage::File>> opened = files_.OpenForWrite(name);
   const absl::Status emptied = opened.ok() ? (*opened)->Truncate(0) : opened.status();
-  if (!emptied.ok()) return Translate(emptied);
+  if (!emptied.ok()) return ToLeveldb(emptied);
   *file = new OutputFile(*this, name.ends_with(".log") ? nullptr : *std::move(opened));
   return leveldb::Status::OK();
 }
@@ -160,25 +146,25 @@ leveldb::Status LeveldbEnv::GetChildren(const std::string& folder,
                                         std::vector<std::string>* names) {
   const absl::StatusOr<std::vector<std::string>> found = files_.List(folder);
   *names = found.value_or(std::vector<std::string>());
-  return Translate(found.status());
+  return ToLeveldb(found.status());
 }
 
 leveldb::Status LeveldbEnv::RemoveFile(const std::string& name) {
-  return Translate(files_.Remove(name));
+  return ToLeveldb(files_.Remove(name));
 }
 
 leveldb::Status LeveldbEnv::CreateDir(const std::string& name) {
-  return Translate(files_.MakeFolder(name));
+  return ToLeveldb(files_.MakeFolder(name));
 }
 
 leveldb::Status LeveldbEnv::GetFileSize(const std::string& name, uint64_t* size) {
   const absl::StatusOr<uint64_t> found = files_.FileSize(name);
   *size = found.value_or(0);
-  return Translate(found.status());
+  return ToLeveldb(found.status());
 }
 
 leveldb::Status LeveldbEnv::RenameFile(const std::string& from, const std::string& to) {
-  return Translate(files_.Rename(from, to));
+  return ToLeveldb(files_.Rename(from, to));
 }
 
 leveldb::Status LeveldbEnv::LockFile(const std::string& /*name*/, leveldb::FileLock** lock) {

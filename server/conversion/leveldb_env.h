@@ -6,7 +6,7 @@
 // - The MANIFEST is checked first (leveldb_manifest.h). A missing or unreadable table is
 // corruption.
 // - It has no thread: flushes and merges wait until RunJobs.
-// - It takes no lock, and does not sync the directory.
+// - It takes no lock and syncs nothing, since its writes go to an overlay in memory.
 //
 // One thread.
 #pragma once
@@ -18,7 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "server/storage/file_system.h"
 
 namespace pintle::server::conversion {
@@ -32,8 +31,6 @@ class LeveldbEnv final : public leveldb::Env {
   void RunJobs();
   // Ends the jobs by failing every write from now on. LevelDB does not close while it has one.
   void CancelJobs();
-  // Whether a write found the disk full, which LevelDB's statuses do not tell.
-  bool out_of_space() const { return out_of_space_; }
 
   leveldb::Status NewSequentialFile(const std::string& name,
                                     leveldb::SequentialFile** file) override;
@@ -58,13 +55,10 @@ class LeveldbEnv final : public leveldb::Env {
  private:
   class OutputFile;
 
-  leveldb::Status Translate(const absl::Status& status);
-
   storage::FileSystem& files_;
   std::vector<std::pair<void (*)(void*), void*>> jobs_;
   std::string named_log_;  // the path of the MANIFEST's log
   bool cancelled_ = false;
-  bool out_of_space_ = false;
 };
 
 }  // namespace pintle::server::conversion

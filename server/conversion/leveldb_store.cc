@@ -20,18 +20,16 @@ namespace {
 
 // LevelDB must never find its memtable full: it would wait for a job that nobody runs.
 constexpr size_t kLeveldbMemtableLimit = size_t{1} << 30;
-constexpr size_t kMemtableBytesOnDisk = size_t{4} << 20;
 // Large, because a flush also runs the merges that the store's last owner left undone.
-constexpr size_t kMemtableBytesInMemory = size_t{256} << 20;
+constexpr size_t kMemtableBytes = size_t{256} << 20;
 constexpr size_t kMemtableEntryOverhead = 64;
 
 leveldb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 std::string_view ViewOf(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-absl::Status FromLeveldb(const leveldb::Status& status, bool out_of_space = false) {
+absl::Status FromLeveldb(const leveldb::Status& status) {
   if (status.ok()) return absl::OkStatus();
   const std::string text = "LevelDB: " + status.ToString();
-  if (out_of_space) return absl::ResourceExhaustedError(text);
   return status.IsCorruption() ? absl::DataLossError(text) : absl::InternalError(text);
 }
 
@@ -82,11 +80,8 @@ bool LeveldbStore::IsIn(storage::FileSystem& files, const std::string& folder) {
   return files.Exists(folder + "/CURRENT");
 }
 
-LeveldbStore::LeveldbStore(storage::FileSystem& files, std::string folder, bool in_memory)
-    : files_(files),
-      folder_(std::move(folder)),
-      in_memory_(in_memory),
-      env_(std::make_unique<LeveldbEnv>(files)) {}
+LeveldbStore::LeveldbStore(storage::FileSystem& files)
+    : env_(std::make_unique<LeveldbEnv>(files)) {}
 
 LeveldbStore::~LeveldbStore() { env_->CancelJobs(); }
 
@@ -100,29 +95,18 @@ absl::StatusOr<std::unique_ptr<LeveldbStore>> LeveldbStore::Open(storage::Overla
         return absl::DataLossError(absl::StrCat(folder, " has tables but no CURRENT file"));
     }
   }
-  std::unique_ptr<LeveldbStore> store(new LeveldbStore(files, folder, /*in_memory=*/true));
-  PINTLE_RETURN_IF_ERROR(store->OpenDatabase());
-  return store;
-}
-
-absl::StatusOr<std::unique_ptr<LeveldbStore>> LeveldbStore::Create(storage::FileSystem& files,
-                                                                   const std::string& folder) {
-  std::unique_ptr<LeveldbStore> store(new LeveldbStore(files, folder, /*in_memory=*/false));
-  PINTLE_RETURN_IF_ERROR(store->OpenDatabase());
-  return store;
-}
-
-absl::Status LeveldbStore::OpenDatabase() {
+  std::unique_ptr<LeveldbStore> store(new LeveldbStore(files));
   leveldb::Options options;
-  options.env = env_.get();
+  options.env = store->env_.get();
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.write_buffer_size = kLeveldbMemtableLimit;
   options.max_open_files = 100;
   leveldb::DB* db = nullptr;
-  const leveldb::Status opened = leveldb::DB::Open(options, folder_, &db);
-  db_.reset(db);
-  return FromLeveldb(opened, env_->out_of_space());
+  const leveldb::Status opened = leveldb::DB::Open(options, folder, &db);
+  store->db_.reset(db);
+  PINTLE_RETURN_IF_ERROR(FromLeveldb(opened));
+  return store;
 }
 
 absl::StatusOr<std::string> LeveldbStore::Get(std::string_view key) const {
@@ -160,9 +144,8 @@ absl::Status LeveldbStore::Apply(const kv::BackendBatch& batch) {
     entries += batch.dead->size();
   }
   memtable_bytes_ += writes.ApproximateSize() + entries * kMemtableEntryOverhead;
-  PINTLE_RETURN_IF_ERROR(FromLeveldb(db_->Write({}, &writes), env_->out_of_space()));
-  const size_t limit = in_memory_ ? kMemtableBytesInMemory : kMemtableBytesOnDisk;
-  return memtable_bytes_ < limit ? absl::OkStatus() : WriteMemtable();
+  PINTLE_RETURN_IF_ERROR(FromLeveldb(db_->Write({}, &writes)));
+  return memtable_bytes_ < kMemtableBytes ? absl::OkStatus() : WriteMemtable();
 }
 
 absl::Status LeveldbStore::WriteMemtable() {
@@ -172,13 +155,7 @@ absl::Status LeveldbStore::WriteMemtable() {
   env_->RunJobs();
   leveldb::WriteBatch nothing;
   if (status.ok()) status = db_->Write({}, &nothing);  // reports the jobs' errors
-  return FromLeveldb(status, env_->out_of_space());
-}
-
-absl::Status LeveldbStore::Flush() {
-  if (in_memory_) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(WriteMemtable());
-  return files_.SyncFolder(folder_);
+  return FromLeveldb(status);
 }
 
 absl::StatusOr<std::unique_ptr<kv::Backend>> OpenAnyStore(storage::OverlayFileSystem& files,

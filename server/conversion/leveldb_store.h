@@ -1,8 +1,8 @@
 // LeveldbStore: the store of release 1.0.0 and earlier, a LevelDB database without its log
-// (docs/formats/data-dir.md). No member runs on it: it is read and written to convert it.
+// (docs/formats/data-dir.md). No member runs on it: it is read to convert it, and by the commands
+// that load a stopped member. Its files are never changed.
 //
-// One thread. Errors: DATA_LOSS if files are corrupt or missing, RESOURCE_EXHAUSTED if the disk is
-// full, INTERNAL otherwise.
+// One thread. Errors: DATA_LOSS if files are corrupt or missing, INTERNAL otherwise.
 #pragma once
 
 #include <cstddef>
@@ -33,9 +33,6 @@ class LeveldbStore final : public kv::Backend {
   // without tables is an empty store.
   static absl::StatusOr<std::unique_ptr<LeveldbStore>> Open(storage::OverlayFileSystem& files,
                                                             const std::string& folder);
-  // In an empty directory. It is complete and durable after Flush; a crash may leave anything.
-  static absl::StatusOr<std::unique_ptr<LeveldbStore>> Create(storage::FileSystem& files,
-                                                              const std::string& folder);
   ~LeveldbStore() override;
 
   absl::StatusOr<std::string> Get(std::string_view key) const override;
@@ -43,19 +40,15 @@ class LeveldbStore final : public kv::Backend {
       std::string_view first, std::string_view last,
       const std::function<bool(std::string_view, std::string_view)>& visit) const override;
   absl::Status Apply(const kv::BackendBatch& batch) override;
-  absl::Status Flush() override;
+  absl::Status Flush() override { return absl::OkStatus(); }
   kv::Sequence durable_sequence() const override { return {}; }
   // Its reads must not be nested.
   std::unique_ptr<const kv::BackendReader> NewSnapshot() const override;
 
  private:
-  LeveldbStore(storage::FileSystem& files, std::string folder, bool in_memory);
-  absl::Status OpenDatabase();
+  explicit LeveldbStore(storage::FileSystem& files);
   absl::Status WriteMemtable();
 
-  storage::FileSystem& files_;
-  const std::string folder_;
-  const bool in_memory_;
   const std::unique_ptr<LeveldbEnv> env_;
   std::unique_ptr<leveldb::DB> db_;
   size_t memtable_bytes_ = 0;

@@ -100,7 +100,6 @@ pintle_sources(pintle_member
     workers/store_writer.cc
     workers/succession.cc
   COLD
-    cluster/downgrade_check.cc
     damage/damage_log.cc
     damage/missing_records.cc
     damage/peer_history.cc

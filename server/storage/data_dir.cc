@@ -203,17 +203,6 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Claim(FileSystem& files, const
   return dir;
 }
 
-absl::StatusOr<std::unique_ptr<DataDir>> DataDir::ClaimStores(FileSystem& files,
-                                                              const std::string& path) {
-  std::unique_ptr<DataDir> dir(new DataDir(files, path, ""));
-  PINTLE_RETURN_IF_ERROR(dir->Lock());
-  PINTLE_RETURN_IF_ERROR(dir->ReadIdentity());
-  PINTLE_RETURN_IF_ERROR(dir->WriteIdentity(dir->format_));
-  PINTLE_RETURN_IF_ERROR(dir->LoadPointer());
-  PINTLE_RETURN_IF_ERROR(dir->RemoveStores(/*newer=*/true));
-  return dir;
-}
-
 absl::Status DataDir::Lock() {
   absl::StatusOr<std::unique_ptr<FileLock>> lock = files_.Lock(member_ + "/lock");
   if (absl::IsFailedPrecondition(lock.status())) {

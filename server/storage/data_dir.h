@@ -55,9 +55,6 @@ class DataDir {
                                                         const WalIdentity& identity,
                                                         DataDirId fresh,
                                                         const std::string& wal_dir = "");
-  // For work on the stores of whichever member has used the directory. The log is not examined.
-  static absl::StatusOr<std::unique_ptr<DataDir>> ClaimStores(FileSystem& files,
-                                                              const std::string& path);
   DataDir(const DataDir&) = delete;
   DataDir& operator=(const DataDir&) = delete;
 

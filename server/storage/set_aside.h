@@ -12,12 +12,9 @@ namespace pintle::server::storage {
 // Commands move previous data into a subdirectory whose name starts with this.
 inline constexpr char kSetAsidePrefix[] = "set-aside-";
 
-// Release 1.0.0 of `pintle member run` takes a format that it cannot read for lost data, and
-// replaces the member, unless it finds a file that it does not know.
-inline constexpr char kFormatGuard[] = "format-3";
-
+// `pintle member run` of releases 1.1.0 and 1.2.0 leaves the empty file format-3.
 inline bool IsIgnoredEntry(std::string_view name) {
-  return name == "lost+found" || name == kFormatGuard || name.starts_with(kSetAsidePrefix);
+  return name == "lost+found" || name == "format-3" || name.starts_with(kSetAsidePrefix);
 }
 
 // `stem`, or `stem`-2, `stem`-3, …

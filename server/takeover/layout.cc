@@ -44,9 +44,8 @@ absl::Status CheckFormat(storage::FileSystem& files, const std::string& data_dir
     const auto text = files.ReadWhole(data_dir + storage::kMemberPath + name);
     const absl::Status status = storage::ParseIdentity(text.value_or("")).status();
     if (!absl::IsFailedPrecondition(status)) continue;
-    return absl::FailedPreconditionError(
-        absl::StrFormat("%s: %s/member. Run `pintle downgrade` of the release that wrote it",
-                        status.message(), data_dir));
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "%s: %s/member. Start the release that wrote it", status.message(), data_dir));
   }
   return absl::OkStatus();
 }

@@ -13,7 +13,7 @@ CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreComma
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;
 CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
 CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;
-CommandFunction MigrateCommand, RollbackCommand, UpgradeCheckCommand, DowngradeCommand;
+CommandFunction MigrateCommand, RollbackCommand, UpgradeCheckCommand;
 CommandFunction ControllersCommand, EnvtestCommand;
 
 }  // namespace pintle::server::cli

@@ -90,7 +90,7 @@ absl::StatusOr<std::vector<std::string>> OldEntries(const Config& config,
 
 // What a command may have created in the data directory, as opposed to an installer.
 bool IsCreatedByCommands(const std::string& directory, const std::string& name) {
-  return name == storage::kFormatGuard || name == "fixtures" ||
+  return name == "fixtures" ||
          storage::IsReservedEntry(*storage::MakePosixFileSystem(), directory, name);
 }
 
@@ -119,16 +119,6 @@ absl::Status CheckNotEtcd(const Config& config) {
                     "Stop etcd and move its data away, or choose another data-dir.");
   }
   return absl::OkStatus();
-}
-
-std::string FormatGuardIn(const std::string& directory) {
-  return absl::StrCat(directory, "/", storage::kFormatGuard);
-}
-
-// Words the status of a lock that another process holds.
-absl::Status AsRunningMember(const absl::Status& locked, const std::string& directory) {
-  if (!absl::IsFailedPrecondition(locked)) return locked;
-  return Obstacle("a member is running in " + directory, "Stop it first.");
 }
 
 // Commands delete `staging`, so it must hold only what a restore has built for `directory`.
@@ -192,30 +182,13 @@ std::vector<std::string> NotedPeerUrls(const Config& config) {
   return urls;
 }
 
-absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config) {
-  const auto files = storage::MakePosixFileSystem();
-  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, config.data_dir));
-  const std::string path = FormatGuardIn(config.data_dir);
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<storage::FileLock> lock, files->Lock(path));
-  if (!files->Exists(path))  // removed between the open and the lock
-    return Obstacle("pintle downgrade is running in " + config.data_dir, "Start again after it.");
-  PINTLE_RETURN_IF_ERROR(files->SyncFolder(config.data_dir));
-  return lock;
-}
-
-absl::Status RemoveFormatGuard(const std::string& directory) {
-  const std::string guard = FormatGuardIn(directory);
-  const auto lock = storage::MakePosixFileSystem()->LockUnchanged(guard);
-  if (absl::IsNotFound(lock.status())) return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(AsRunningMember(lock.status(), directory));
-  return unlink(guard.c_str()) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, guard);
-}
-
 absl::Status CheckStopped(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
   const std::string lock = OwnDataDir(config) + storage::kLockPath;
   if (!files->Exists(lock)) return absl::OkStatus();
-  return AsRunningMember(files->LockUnchanged(lock).status(), config.data_dir);
+  absl::Status locked = files->LockUnchanged(lock).status();
+  if (!absl::IsFailedPrecondition(locked)) return locked;
+  return Obstacle("a member is running in " + config.data_dir, "Stop it first.");
 }
 
 Step StopStep(const Installation& installation) {
@@ -326,7 +299,7 @@ absl::Status GiveToMember(const Installation& installation) {
           (directories.back() + "/").starts_with(entry->path().string() + "/");
       const bool is_foreign = entry.depth() == 0 && directory == directories.front() &&
                               !leads_to_wal && !IsCreatedByCommands(directory, name);
-      if (is_foreign || (storage::IsIgnoredEntry(name) && name != storage::kFormatGuard)) {
+      if (is_foreign || storage::IsIgnoredEntry(name)) {
         entry.disable_recursion_pending();
       } else {
         PINTLE_RETURN_IF_ERROR(SetOwner(entry->path(), owner));

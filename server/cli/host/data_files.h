@@ -29,12 +29,6 @@ std::optional<replica::Meeting> YieldedIn(const Config& config);
 // Where the other members were when this one last ran.
 std::vector<std::string> NotedPeerUrls(const Config& config);
 
-// Creates storage::kFormatGuard. The lock keeps `pintle downgrade` from removing it under a member
-// that waits to join, which has no other lock yet.
-absl::StatusOr<std::unique_ptr<storage::FileLock>> LockFormatGuard(const Config& config);
-// `directory` is the member's --data-dir. There may be no guard.
-absl::Status RemoveFormatGuard(const std::string& directory);
-
 absl::Status CheckStopped(const Config& config);
 // For a member with a supervisor. The first waits until it has exited.
 Step StopStep(const Installation& installation);

@@ -4,7 +4,6 @@
 
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
-#include "server/cli/host/data_files.h"
 #include "server/cli/member/procedures.h"
 #include "server/keyring/member_addresses.h"
 #include "server/serve.h"
@@ -89,7 +88,6 @@ absl::Status MemberRunCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(Connector connector, Connector::ForMember(member, client));
   PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector));
   connector = {};  // the member must not keep root's key
-  PINTLE_ASSIGN_OR_RETURN(const auto lock, LockFormatGuard(config));
   context.exit_status = Serve(config, {.before_start = PrepareRecovery, .is_unattended = true});
   return absl::OkStatus();
 }

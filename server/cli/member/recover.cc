@@ -32,7 +32,6 @@ constexpr char kAfterRecovery[] =
 
 std::string RequestPath(const Config& config) { return OwnDataDir(config) + storage::kRecoverPath; }
 
-// A file of its own, because release 1.1.0 compares the request's whole content.
 std::string RequestTimePath(const Config& config) {
   return OwnDataDir(config) + storage::kRecoverTimePath;
 }
@@ -55,19 +54,13 @@ absl::Status WriteRequest(const Config& config, const RecoverRequest& request) {
 // A reboot ends the request: no clock can be trusted to say how long it took.
 bool HasFreshRequest(const Config& config) {
   const auto files = storage::MakePosixFileSystem();
-  if (const absl::StatusOr<std::string> text = files->ReadWhole(RequestTimePath(config));
-      text.ok()) {
-    const replica::SteadyClock clock;
-    const std::string boot = clock.BootId() + " ";
-    int64_t seconds = 0;
-    return files->Exists(RequestPath(config)) && text->starts_with(boot) &&
-           absl::SimpleAtoi(text->substr(boot.size()), &seconds) &&
-           absl::AbsDuration(clock.Now() - absl::FromUnixSeconds(seconds)) < kRequestLifetime;
-  }
-  // Release 1.1.0's command leaves only the file's date.
-  struct stat info {};
-  return stat(RequestPath(config).c_str(), &info) == 0 &&
-         absl::AbsDuration(absl::Now() - absl::FromTimeT(info.st_mtime)) < kRequestLifetime;
+  const std::string text = files->ReadWhole(RequestTimePath(config)).value_or("");
+  const replica::SteadyClock clock;
+  const std::string boot = clock.BootId() + " ";
+  int64_t seconds = 0;
+  return files->Exists(RequestPath(config)) && text.starts_with(boot) &&
+         absl::SimpleAtoi(text.substr(boot.size()), &seconds) &&
+         absl::AbsDuration(clock.Now() - absl::FromUnixSeconds(seconds)) < kRequestLifetime;
 }
 
 absl::Status CheckMayRecoverStopped(const Installation& installation, const Survey& survey,

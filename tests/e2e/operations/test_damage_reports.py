@@ -70,7 +70,6 @@ class DamageReports(DamagedMemberTest):
             done = pintle("inspect", "store", self.member.data_dir, check=False)
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stdout, expected)
-            self.assertIn("files are corrupt", self.command("downgrade", status=1))
         self.assertIn("cannot be read", self.command("snapshot", "restore", backup))
 
     def test_the_archive_continues_once_the_key_is_replaced_and_compacted(self):

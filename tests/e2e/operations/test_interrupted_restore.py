@@ -93,21 +93,11 @@ class InterruptedRestoreTest(unittest.TestCase):
                 pintle(*repeated)
                 self.assertEqual(self.outcome_of_a_start(), RESTORED)
 
-    def test_a_restored_member_must_serve_before_a_downgrade(self):
-        downgrade = ("downgrade", f"--data-dir={self.disk}/data")
-        for flags in ([], ["--keep-revisions"]):
-            with self.subTest(flags):
-                pintle(*self.restore, *flags)
-                self.assertIn("has not raised the revision", pintle(*downgrade, check=False).stderr)
-                self.assertEqual(self.outcome_of_a_start(), RESTORED)
-                pintle(*downgrade)
-
     def test_a_member_whose_store_has_another_name_keeps_it_and_exits(self):
         pintle(*self.restore)  # the WAL cannot refill a restored store
         self.assertEqual(self.outcome_of_a_start(), RESTORED)
         files = f"{self.disk}/data/member"
         os.rename(f"{files}/store-1", f"{files}/store-3")
-        self.assertIn("lost or is outdated", pintle("downgrade", f"--data-dir={self.disk}/data", check=False).stderr)
         with self.assertRaisesRegex(AssertionError, "lost or is outdated"):
             self.member.start(*self.flags)
         shutil.rmtree(f"{files}/store-1")

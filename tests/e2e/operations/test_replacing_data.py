@@ -20,7 +20,7 @@ from tests.e2e.faults.full_disk import mount_small_disk
 from tests.e2e.operations.own_machine import contents, main_in_namespaces
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member, is_ready
-from tests.lib.processes import BINARY, fetch_etcd, pintle, run, temporary_directory
+from tests.lib.processes import BINARY, ROOT, fetch_etcd, pintle, run, temporary_directory
 
 OLD, NEW, BLOCKED = "old", "new", "blocked"
 KILL, FULL = "signal=KILL", "error=ENOSPC"
@@ -48,14 +48,13 @@ ROWS = {
     "replace": Row("member replace {lost} --no-backup {config}", "data cluster lost_member", "by_membership"),
     "rollback": Row("rollback {config}", "data", "by_program"),
     "rollback_of_migrated": Row("rollback {config}", "etcd data", "by_program"),
-    "downgrade": Row("downgrade {config}", "data", "by_format"),
     "salvage": Row("salvage disk/out.db {config}", "data", "by_file"),
     "save": Row("snapshot save disk/out.db --endpoint={other}", "cluster file", "by_file"),
     "export": Row("archive export disk/out.db --from=archive", "archive file", "by_file"),
     "keyrings": Row("certs --out=disk/out a=127.0.0.1 b=127.0.0.2 c=127.0.0.3", "", "by_certificates"),
     "certificate": Row("certs --out=disk/out --keyring=a.keyring --user=jane", "keyring", "by_certificates"),
     "migrating_start": Row("--name=m", "etcd", "by_restart"),
-    "upgrading_start": Row("--name=m", "data downgrade", "by_restart"),
+    "upgrading_start": Row("--name=m", "leveldb", "by_conversion"),
     "recovering_start": Row("--force-new-cluster", "lost_quorum", "by_restart"),
 }
 WITHOUT_ROW = {
@@ -73,12 +72,11 @@ REFUSALS = [
     *(("backup " + before, "snapshot restore backup.db " + flags, "reserved for restores")
       for before in ("no_data staged_file", "no_data staged_link", "staged_member") for flags in ("{target}", "{config}")),
     *(("backup empty lock", "snapshot restore backup.db " + flags, "another command") for flags in ("{target}", "{config}")),
-    ("backup restore", "downgrade {config}", "has not raised the revision"),
     ("keyring certificate", "certs --out=disk --keyring=a.keyring --user=jane", "already exists"),
     *(("backup half_rollback", command + " {config}", "a rollback to etcd was interrupted")
-      for command in ("snapshot restore backup.db", "downgrade", "salvage out.db", "inspect store", "inspect wal")),
+      for command in ("snapshot restore backup.db", "salvage out.db", "inspect store", "inspect wal")),
     *(("half_restore", command + " {config}", "a restore into .* has not finished")
-      for command in ("rollback", "downgrade", "salvage out.db", "inspect store", "inspect wal"))]
+      for command in ("rollback", "salvage out.db", "inspect store", "inspect wal"))]
 
 
 def copy(source: str, target: str) -> None:
@@ -103,6 +101,7 @@ class Machine(unittest.TestCase):
         self.flags = [f"--wal-dir={directory}/disk/wal"]
         self.both = f"--initial-cluster=m={self.member.peer_url},other={self.other.peer_url}"
         self.lost = ""
+        self.pairs: list[dict[str, str]] = []
 
     def prepare(self, before: str) -> None:
         for name in before.split():
@@ -160,11 +159,22 @@ class Machine(unittest.TestCase):
         self.given_data(self.both)
         self.other.stop(signal.SIGKILL)
 
-    def given_downgrade(self) -> None:
-        pintle("downgrade", "--data-dir=disk/data")
+    def given_leveldb(self) -> None:
+        """A data directory of release 1.0.0, which has its WAL inside."""
+        run("tar", "--extract", f"--file={ROOT}/tests/release/upgrade/data/ecc4a477/single.tar.xz")
+        shutil.move("m1.etcd", "disk/data")
+        os.unlink("disk/data/member/reserve")
+        self.flags = []
+        copy("disk", "unconverted")
+        self.pairs = self.served_pairs()
+        self.assertTrue(self.pairs)
+        copy("unconverted", "disk")
 
-    def given_restore(self) -> None:
-        pintle("snapshot", "restore", "backup.db", "--", *self.member.command(*self.flags)[1:])
+    def served_pairs(self) -> list[dict[str, str]]:
+        everything = {"key": "AA==", "range_end": "AA=="}
+        pairs = self.member.start(*self.flags, *QUICK).gateway.must("kv/range", everything)["kvs"]
+        self.stop(signal.SIGKILL)
+        return [pair for pair in pairs if "lease" not in pair]
 
     def given_half_restore(self) -> None:
         os.makedirs("disk/data/restoring")
@@ -228,13 +238,9 @@ class FaultTest(Machine):
         self.assertIn(by_etcd, (OLD, BLOCKED))
         return NEW if by_etcd == OLD else self.served()
 
-    def by_format(self) -> str:
-        files = Path("disk/data/member")
-        is_converted = any(b"format 2" in (files / name).read_bytes() for name in ("identity", "identity.copy"))
-        if is_converted:
-            self.assertTrue((files / (files / "store").read_text().split()[0] / "CURRENT").exists())
-        self.assertEqual(self.served(), OLD)
-        return NEW if is_converted else OLD
+    def by_conversion(self) -> str:
+        self.assertEqual(self.served_pairs(), self.pairs)
+        return NEW
 
     def by_file(self) -> str:
         if not os.path.exists("disk/out.db"):
@@ -336,7 +342,7 @@ class CommandTest(Machine):
             run("find", "disk", "-mindepth", 1, "-delete")
             self.prepare(before)
             for _, command, error in refusals:
-                for flags in ([], ["--dry-run"]) if command.startswith(("snapshot", "downgrade", "rollback")) else ([],):
+                for flags in ([], ["--dry-run"]) if command.startswith(("snapshot", "rollback")) else ([],):
                     with self.subTest(before=before, command=command, flags=flags):
                         files = contents("disk")
                         done = pintle(*self.words(command), *flags, check=False)

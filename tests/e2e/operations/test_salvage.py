@@ -215,12 +215,9 @@ class Salvage(DamagedMemberTest):
         for path, content in outdated_wal.items():
             path.write_bytes(content)
         self.assertIn("the later records in", self.salvage(status=LOSSES))
-        segment = self.file_with("b1").read_bytes()
         (manifest.parent / "000099.ldb").mkdir()  # cannot be read
         shutil.rmtree(wal)
         self.assertIn("the later records in", self.salvage(status=LOSSES))
-        self.assertIn("set-aside-segment-2", pintle("downgrade", "--data-dir", self.member.data_dir).stderr)
-        self.assertEqual((manifest.parents[1] / "set-aside-segment").read_bytes(), segment)
 
     def test_unused_segments_that_are_not_ahead_are_named_and_kept(self):
         self.begin()
@@ -244,8 +241,6 @@ class Salvage(DamagedMemberTest):
         for file in files:
             self.assertIn(f"keep {file}:", output)
         self.assertNotIn("keeping", output)
-        pintle("downgrade", "--data-dir", self.member.data_dir)
-        self.assertEqual((store.parent / "set-aside-segment-2").read_bytes(), foreign)
 
     def test_a_damaged_wal_is_a_loss(self):
         self.begin()

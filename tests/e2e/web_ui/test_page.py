@@ -578,7 +578,7 @@ class LoadBalancerTest(ClusterTest):
             return connection.request(method, target, headers=headers)
 
     def link(self, member):
-        return pintle("page", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(member)}").stdout
+        return pintle("web-ui", f"--keyring={self.cluster.keyring(0)}", f"--server={self.cluster.api_url(member)}").stdout
 
     def sign_in(self, member, link):
         """The cookie, or None."""

@@ -47,7 +47,7 @@ class ManualTest(unittest.TestCase):
         pages: dict[str, list[list[str]]] = {
             "pintle": [[]], "pintle-certs": [["certs"]], "pintle-kubeconfig": [["kubeconfig"]],
             "pintle-join-command": [["join-command"]], "pintle-web-ui": [["web-ui"]], "pintle-rollback": [["rollback"]],
-            "pintle-migrate": [["migrate"]], "pintle-status": [["status"]], "pintle-downgrade": [["downgrade"]],
+            "pintle-migrate": [["migrate"]], "pintle-status": [["status"]],
             "pintle-member": [["member", verb] for verb in ("add", "replace", "remove", "sync", "recover")],
             "pintle-controllers": [["controllers"]], "pintle-envtest": [["envtest"]], "pintle-salvage": [["salvage"]],
             "pintle-inspect": [["inspect", verb] for verb in ("wal", "store", "snapshot")],
@@ -77,7 +77,7 @@ class ManualTest(unittest.TestCase):
     def test_bash_completes(self) -> None:
         self.assertEqual(self.complete(""), ["status", "top", "member", "certs", "kubeconfig", "join-command", "web-ui",
                                              "snapshot", "archive", "history", "undo", "salvage", "inspect", "migrate", "rollback",
-                                             "upgrade", "downgrade", "controllers", "envtest"])
+                                             "upgrade", "controllers", "envtest"])
         self.assertEqual(self.complete("member", "re"), ["replace", "remove", "recover", "resume"])
         self.assertEqual(self.complete("snapshot", ""), ["save", "status", "restore"])
         self.assertEqual(self.complete("snapshot", "restore", "--data"), ["--data-dir"])

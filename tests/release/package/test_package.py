@@ -173,26 +173,6 @@ class PackageTest(unittest.TestCase):
         self.assertNotIn(self.show("MainPID"), ("0", before))
         self.assertEqual(self.get("greeting"), "hello")
 
-    def test_06_upgrade_is_undone_by_an_older_package(self) -> None:
-        """The older package has this build's binary, so its start converts the store again."""
-        def stores() -> list[str]:
-            return glob.glob(self.machine.root + "/var/lib/pintle/member/store-*")
-
-        version, before = self.version(), stores()
-        self.machine.run("dpkg-deb -R pintle_*.deb older; sed -i 's/^Version: .*/Version: 1:1.0.0/' older/DEBIAN/control\n"
-                         "sed -i '/^if .*compare-versions/s/upgrade/never/' older/DEBIAN/prerm; dpkg-deb -Znone -b older older.deb")
-        install = "dpkg --force-confold --install older.deb"
-        self.machine.run("systemctl disable pintle; cp /etc/pintle/pintle.yaml good.yaml; echo '[' >>/etc/pintle/pintle.yaml\n"
-                         f"! {install}; cp good.yaml /etc/pintle/pintle.yaml")
-        self.assertEqual(self.version(), version)
-        wait_for("this release to run again", lambda: self.show("ActiveState") == "active")
-        self.assertEqual(stores(), before)
-        self.assertIn("Release 1.0.0 can open /var/lib/pintle", self.machine.run(install))
-        wait_for("the older release to run", lambda: self.show("ActiveState") == "active")
-        self.assertNotEqual(stores(), before)
-        self.assertEqual(self.get("greeting"), "hello")
-        self.machine.run("systemctl enable pintle; rm -r older older.deb good.yaml")
-
     def test_07_remove(self) -> None:
         remove, purge = guide.blocks("install.md", "Remove")[0].splitlines()
         self.machine.run(remove)

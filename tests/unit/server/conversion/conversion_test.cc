@@ -6,21 +6,14 @@
 #include <memory>
 #include <random>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "kv/record/memory_backend.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
-#include "raft/membership.h"
 #include "server/cli/salvage/missing_records.h"
-#include "server/replica/cluster/cluster.h"
-#include "server/replica/codec/proposal_codec.h"
-#include "server/replica/membership/member_list.h"
-#include "server/storage/log/checked_text.h"
-#include "server/storage/log/wal.h"
 #include "tests/sim/disk.h"
 #include "tests/unit/server/conversion/contents.h"
+#include "tests/unit/server/conversion/leveldb_writer.h"
 #include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::conversion {
@@ -30,14 +23,16 @@ using storage::DataDir;
 using storage::DataDirFormat;
 using storage::FileSystem;
 using ::testing::HasSubstr;
-using Conversion = decltype(&Upgrade);
 
 absl::Status Unobserved(const char*, uint64_t, uint64_t) { return absl::OkStatus(); }
 
-absl::Status Convert(FileSystem& files, Conversion conversion,
-                     const backup::StoppableProgress& progress = Unobserved) {
-  PINTLE_ASSIGN_OR_RETURN(const auto dir, DataDir::ClaimStores(files, "/v/data"));
-  return conversion(files, *dir, progress);
+absl::StatusOr<std::unique_ptr<DataDir>> Claim(FileSystem& files) {
+  return DataDir::Claim(files, "/v/data", {0xc1, 0xa1}, {1, 2});
+}
+
+absl::Status Convert(FileSystem& files, const backup::StoppableProgress& progress = Unobserved) {
+  PINTLE_ASSIGN_OR_RETURN(const auto dir, Claim(files));
+  return Upgrade(files, *dir, progress);
 }
 
 std::string ActiveFolder(FileSystem& files) {
@@ -46,6 +41,17 @@ std::string ActiveFolder(FileSystem& files) {
 }
 
 Entries ActiveEntries(FileSystem& files) { return EntriesIn(files, ActiveFolder(files)).value(); }
+
+// The steps of `pintle downgrade` in releases 1.1.0 and 1.2.0.
+absl::Status ConvertBack(FileSystem& files) {
+  PINTLE_ASSIGN_OR_RETURN(const auto dir, Claim(files));
+  const Entries entries = ActiveEntries(files);
+  PINTLE_ASSIGN_OR_RETURN(const std::string folder, dir->NewStoreFolder());
+  LeveldbWriter(files, folder).AddTable(entries);
+  PINTLE_RETURN_IF_ERROR(dir->UseNewStore());
+  PINTLE_RETURN_IF_ERROR(dir->RemoveOldStores());
+  return dir->SetFormat(DataDirFormat::kLeveldb);
+}
 
 int CopiesInFormat2(FileSystem& files) {
   const auto is_old = [&](const char* path) {
@@ -106,13 +112,9 @@ class ConversionTest : public ::testing::Test {
 
   void MakeOldDirectory(FileSystem& files, const Entries& entries) {
     ASSERT_TRUE(files.MakeFolder("/v").ok());
-    const auto dir = *DataDir::Claim(files, "/v/data", {0xc1, 0xa1}, {1, 2});
+    const auto dir = *Claim(files);
     ASSERT_TRUE(dir->SetFormat(DataDirFormat::kLeveldb).ok());
-    const auto old = *LeveldbStore::Create(files, dir->store_folder());
-    kv::BackendBatch batch;
-    for (const auto& [key, value] : entries) batch.Put(key, value);
-    ASSERT_TRUE(old->Apply(batch).ok());
-    ASSERT_TRUE(old->Flush().ok());
+    LeveldbWriter(files, dir->store_folder()).AddTable(entries);
     for (const auto& [name, bytes] : index_files_)
       ASSERT_TRUE(storage::WriteDurably(files, dir->store_folder() + "/" + name, bytes).ok());
   }
@@ -120,7 +122,7 @@ class ConversionTest : public ::testing::Test {
   Entries Upgraded(const Entries& entries) {
     storage::MemoryFileSystem disk;
     MakeOldDirectory(disk, entries);
-    EXPECT_EQ(Convert(disk, Upgrade), absl::OkStatus());
+    EXPECT_EQ(Convert(disk), absl::OkStatus());
     return ActiveEntries(disk);
   }
 
@@ -128,20 +130,15 @@ class ConversionTest : public ::testing::Test {
     return "/v/data/set-aside-records-" + std::to_string(sequence_) + "/records.jsonl";
   }
 
-  // Either conversion can follow, and release 1.0.0 never accepts a directory with segments.
   void ExpectRecoverable(const Entries& files) {
-    for (const Conversion next : {Upgrade, Downgrade}) {
-      storage::MemoryFileSystem disk;
-      for (const auto& [path, bytes] : files) disk.Plant(path, bytes);
-      ASSERT_TRUE(CopiesInFormat2(disk) == 0 || LeveldbStore::IsIn(disk, ActiveFolder(disk)));
-      ASSERT_EQ(Convert(disk, next), absl::OkStatus());
-      EXPECT_EQ(CopiesInFormat2(disk), next == Downgrade ? 2 : 0);
-      EXPECT_EQ(LeveldbStore::IsIn(disk, ActiveFolder(disk)), next == Downgrade);
-      ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-      EXPECT_EQ(ActiveEntries(disk), Live());
-      EXPECT_EQ(disk.ReadWhole(SetAsidePath()).value_or(""), kSetAsideLine);
-      EXPECT_THAT(*disk.List("/v/data/member"), ::testing::Contains(HasSubstr("store-")).Times(1));
-    }
+    storage::MemoryFileSystem disk;
+    for (const auto& [path, bytes] : files) disk.Plant(path, bytes);
+    ASSERT_EQ(Convert(disk), absl::OkStatus());
+    EXPECT_EQ(CopiesInFormat2(disk), 0);
+    EXPECT_FALSE(LeveldbStore::IsIn(disk, ActiveFolder(disk)));
+    EXPECT_EQ(ActiveEntries(disk), Live());
+    EXPECT_EQ(disk.ReadWhole(SetAsidePath()).value_or(""), kSetAsideLine);
+    EXPECT_THAT(*disk.List("/v/data/member"), ::testing::Contains(HasSubstr("store-")).Times(1));
   }
 
   static constexpr char kSetAsideLine[] =
@@ -155,7 +152,7 @@ class ConversionTest : public ::testing::Test {
   storage::MemoryFileSystem disk_;
 };
 
-TEST_F(ConversionTest, KeepsAStoreOfManyTablesInBothDirections) {
+TEST_F(ConversionTest, KeepsAStoreOfManyMegabytes) {
   std::mt19937 random(1);
   for (int i = 0; i < 10; ++i) {
     std::string value(1 << 20, '\0');
@@ -163,16 +160,16 @@ TEST_F(ConversionTest, KeepsAStoreOfManyTablesInBothDirections) {
     Run(kv::PutRequest{.key = std::to_string(i % 7), .value = value});
   }
   MakeOldDirectory(disk_, Live());
-  for (const Conversion conversion : {Upgrade, Upgrade, Downgrade, Downgrade, Upgrade}) {
-    ASSERT_EQ(Convert(disk_, conversion), absl::OkStatus());
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_EQ(Convert(disk_), absl::OkStatus());
     disk_.Crash();
     EXPECT_TRUE(ActiveEntries(disk_) == Live());
   }
-  EXPECT_EQ(ActiveFolder(disk_), "/v/data/member/store-4");
+  EXPECT_EQ(ActiveFolder(disk_), "/v/data/member/store-2");
   EXPECT_THAT(*disk_.List("/v/data"), ::testing::ElementsAre("member"));
 }
 
-TEST_F(ConversionTest, SurvivesAKillOrAPowerFailureAtEveryOperation) {
+TEST_F(ConversionTest, SurvivesAKillOrAPowerFailureAtEveryOperationInBothDirections) {
   const Entries entries = WithOneResurrected();
   for (uint64_t seed = 0; seed < 3; ++seed) {
     bool reached = true;
@@ -186,8 +183,8 @@ TEST_F(ConversionTest, SurvivesAKillOrAPowerFailureAtEveryOperation) {
         after_kill = FilesIn(disk, "/v/data");
         disk.Freeze();
       });
-      ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-      ASSERT_EQ(Convert(disk, Downgrade), absl::OkStatus());
+      ASSERT_EQ(Convert(disk), absl::OkStatus());
+      ASSERT_EQ(ConvertBack(disk), absl::OkStatus());
       reached = disk.frozen();
       ASSERT_TRUE(reached || count > 30);
       disk.Reboot();
@@ -212,17 +209,15 @@ TEST_F(ConversionTest, SalvageLeavesOutResurrectedRecordsToo) {
 
 TEST_F(ConversionTest, ChecksSpaceFirstAndCountsTheReserve) {
   MakeOldDirectory(disk_, WithOneResurrected());
-  for (const Conversion conversion : {Upgrade, Downgrade}) {
-    disk_.Plant("/v/data/member/reserve", "");
-    disk_.SetRoom(1'000'000);
-    const uint64_t writes = disk_.writes();
-    const absl::Status status = Convert(disk_, conversion);
-    EXPECT_TRUE(absl::IsFailedPrecondition(status));
-    EXPECT_THAT(status.ToString(), HasSubstr("it needs 4.2 MB, and 1.0 MB are free"));
-    EXPECT_EQ(disk_.writes(), writes);
-    disk_.Plant("/v/data/member/reserve", std::string(4'000'000, '\0'));
-    EXPECT_EQ(Convert(disk_, conversion), absl::OkStatus());
-  }
+  disk_.Plant("/v/data/member/reserve", "");
+  disk_.SetRoom(1'000'000);
+  const uint64_t writes = disk_.writes();
+  const absl::Status status = Convert(disk_);
+  EXPECT_TRUE(absl::IsFailedPrecondition(status));
+  EXPECT_THAT(status.ToString(), HasSubstr("it needs 4.2 MB, and 1.0 MB are free"));
+  EXPECT_EQ(disk_.writes(), writes);
+  disk_.Plant("/v/data/member/reserve", std::string(4'000'000, '\0'));
+  EXPECT_EQ(Convert(disk_), absl::OkStatus());
 }
 
 TEST_F(ConversionTest, ChangesNothingIfItIsStoppedOrTheDiskFills) {
@@ -235,14 +230,12 @@ TEST_F(ConversionTest, ChangesNothingIfItIsStoppedOrTheDiskFills) {
     disk_.SetRoom(100);
     return absl::OkStatus();
   };
-  for (const Conversion conversion : {Upgrade, Downgrade}) {
-    const Entries before = FilesIn(disk_, "/v/data");
-    EXPECT_TRUE(absl::IsCancelled(Convert(disk_, conversion, stop)));
-    EXPECT_THAT(Convert(disk_, conversion, fill).ToString(), HasSubstr("not enough disk space"));
-    EXPECT_EQ(FilesIn(disk_, "/v/data"), before);
-    disk_.SetRoom(storage::MemoryFileSystem::kNever);
-    ASSERT_EQ(Convert(disk_, conversion), absl::OkStatus());
-  }
+  const Entries before = FilesIn(disk_, "/v/data");
+  EXPECT_TRUE(absl::IsCancelled(Convert(disk_, stop)));
+  EXPECT_THAT(Convert(disk_, fill).ToString(), HasSubstr("not enough disk space"));
+  EXPECT_EQ(FilesIn(disk_, "/v/data"), before);
+  disk_.SetRoom(storage::MemoryFileSystem::kNever);
+  ASSERT_EQ(Convert(disk_), absl::OkStatus());
 }
 
 TEST_F(ConversionTest, ReportsDataLossOnlyOfTheActiveStore) {
@@ -254,15 +247,14 @@ TEST_F(ConversionTest, ReportsDataLossOnlyOfTheActiveStore) {
     }
     return absl::OkStatus();
   };
-  EXPECT_TRUE(absl::IsInternal(Convert(disk_, Upgrade, [&](const char*, uint64_t, uint64_t) {
+  EXPECT_TRUE(absl::IsInternal(Convert(disk_, [&](const char*, uint64_t, uint64_t) {
     return corrupt_tables("/v/data/member/store-2");
   })));
   ASSERT_TRUE(corrupt_tables("/v/data/member/store-1").ok());
   for (const char* lost : {"", "/v/data/member/store-1/CURRENT"}) {
     disk_.Remove(lost).IgnoreError();
     const Entries before = FilesIn(disk_, "/v/data");
-    EXPECT_TRUE(absl::IsDataLoss(Convert(disk_, Upgrade)));
-    EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
+    EXPECT_TRUE(absl::IsDataLoss(Convert(disk_)));
     EXPECT_EQ(FilesIn(disk_, "/v/data"), before);
   }
 }
@@ -270,116 +262,8 @@ TEST_F(ConversionTest, ReportsDataLossOnlyOfTheActiveStore) {
 TEST_F(ConversionTest, UpgradesADirectoryWhoseStoreWasNeverCreated) {
   MakeOldDirectory(disk_, {});
   ASSERT_TRUE(disk_.RemoveFolder("/v/data/member/store-1").ok());
-  EXPECT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
+  EXPECT_EQ(Convert(disk_), absl::OkStatus());
   EXPECT_EQ(CopiesInFormat2(disk_), 0);
-}
-
-TEST_F(ConversionTest, RejectsADowngradeAboveTheOldFeatureLevel) {
-  for (const uint32_t level : {4, 5}) {
-    store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList({.feature_level = level}));
-    Put("/a");
-    storage::MemoryFileSystem disk;
-    MakeOldDirectory(disk, Live());
-    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-    const absl::Status status = Convert(disk, Downgrade);
-    EXPECT_EQ(status.ok(), level == 4) << status;
-    EXPECT_EQ(CopiesInFormat2(disk), status.ok() ? 2 : 0);
-  }
-}
-
-TEST_F(ConversionTest, RejectsADowngradeOfAMemberThatHasPublishedLevelFive) {
-  for (const uint32_t level : {0, 4, 5}) {
-    const replica::MemberList list{
-        .members = {{.id = 0xa1, .feature_level = level}, {.id = 0xa2, .feature_level = 5}},
-        .feature_level = 4};
-    store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList(list));
-    Put("/a");
-    storage::MemoryFileSystem disk;
-    MakeOldDirectory(disk, Live());
-    EXPECT_EQ(Convert(disk, Downgrade).ok(), level != 5) << "already converted by 1.1.0";
-    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-    EXPECT_EQ(Convert(disk, Downgrade).ok(), level != 5);
-    EXPECT_EQ(CopiesInFormat2(disk), level != 5 ? 2 : 0);
-  }
-}
-
-TEST_F(ConversionTest, DowngradesARestoredStoreOnlyIfItHasServed) {
-  store_->PutMeta(replica::kTimelineMeta,
-                  replica::EncodeTimeline({.kind = replica::Timeline::Kind::kRestored}));
-  for (const bool has_served : {false, true}) {  // with release 1.0.0, which begins no timeline
-    replica::MemberList list{.members = {{.id = 0xa1}, {.id = 0xa2}}};
-    if (has_served) list.members[0].data_dir = {1, 2};
-    store_->PutMeta(replica::kMembersMeta, replica::EncodeMemberList(list));
-    Put("/a");
-    storage::MemoryFileSystem disk;
-    MakeOldDirectory(disk, Live());
-    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-    EXPECT_EQ(Convert(disk, Downgrade).ok(), has_served);
-  }
-}
-
-TEST_F(ConversionTest, RejectsADowngradeForEntriesThatOnlyTheWalHas) {
-  using replica::RequestKind;
-  const auto normal = [](RequestKind kind, const std::string& body) {
-    return raft::Entry{.payload = replica::EncodeProposal(1, kind, body)};
-  };
-  const auto published = [&](uint64_t id, uint32_t level) {
-    return normal(RequestKind::kMemberAttributes,
-                  replica::EncodeAttributes({.id = id, .feature_level = level}));
-  };
-  const raft::Entry timeline = normal(RequestKind::kTimeline, "");
-  const raft::Entry recovery{.kind = raft::EntryKind::kConfChange,
-                             .payload = raft::Payload(raft::EncodeConfChange(
-                                 {.voters = {raft::MemberId(0xa1)}}, timeline.bytes()))};
-  const std::pair<raft::Entry, std::string> cases[] = {
-      {published(0xa1, 0), ""},
-      {published(0xa2, 5), ""},
-      {published(0xa1, 5), "has published feature level 5"},
-      {normal(RequestKind::kFeatureLevel, replica::EncodeFeatureLevel(4)), ""},
-      {normal(RequestKind::kFeatureLevel, replica::EncodeFeatureLevel(5)), "uses feature level 5"},
-      {timeline, "a recovery or a restore"},
-      {recovery, "a recovery or a restore"}};
-  Put("/a");
-  for (const auto& [last, error] : cases) {
-    storage::MemoryFileSystem disk;
-    MakeOldDirectory(disk, Live());
-    ASSERT_EQ(Convert(disk, Upgrade), absl::OkStatus());
-    std::vector<raft::Entry> entries = {timeline, last};  // the store has the first
-    entries[0].id = {raft::Term(1), raft::Index(1)};
-    entries[1].id = {raft::Term(1), raft::Index(2)};
-    storage::WalContents contents;
-    const auto wal = *storage::Wal::Open(disk, "/v/data/member/log", {0xc1, 0xa1, 1},
-                                         {.prepare_inline = true}, contents);
-    ASSERT_TRUE(wal->Append(raft::HardState{.term = raft::Term(1)}, entries, true).ok());
-    const absl::Status status = Convert(disk, Downgrade);
-    EXPECT_EQ(status.ok(), error.empty()) << status;
-    EXPECT_THAT(std::string(status.message()), HasSubstr(error));
-  }
-}
-
-TEST_F(ConversionTest, DowngradesWithoutTheWalDirectory) {
-  MakeOldDirectory(disk_, Live());
-  ASSERT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
-  disk_.Plant("/v/data/member/log.place", storage::WithChecksum("/unmounted\n"));
-  EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
-}
-
-TEST_F(ConversionTest, RejectsADowngradeOfADivergedStore) {
-  MakeOldDirectory(disk_, Live());
-  ASSERT_EQ(Convert(disk_, Upgrade), absl::OkStatus());
-  ASSERT_TRUE((*storage::DataDir::ClaimStores(disk_, "/v/data"))->MarkDiverged().ok());
-  EXPECT_THAT(std::string(Convert(disk_, Downgrade).message()),
-              HasSubstr("differs from the majority's"));
-}
-
-TEST_F(ConversionTest, DowngradesACorruptOldStoreWhoseRepairIsUnfinished) {
-  Put("/a");
-  MakeOldDirectory(disk_, Live());
-  disk_.Plant("/v/data/member/store-1/CURRENT", "garbage");
-  const auto claim = [&] { return *storage::DataDir::ClaimStores(disk_, "/v/data"); };
-  ASSERT_TRUE(claim()->SetFormat(storage::DataDirFormat::kSegments).ok());
-  EXPECT_EQ(Convert(disk_, Downgrade), absl::OkStatus());
-  EXPECT_EQ(claim()->format(), storage::DataDirFormat::kLeveldb);
 }
 
 TEST_F(ConversionTest, SetsNothingAsideWithoutAnIntactIndexFile) {

@@ -8,6 +8,7 @@
 
 #include "kv/record/record.h"
 #include "tests/unit/server/conversion/contents.h"
+#include "tests/unit/server/conversion/leveldb_writer.h"
 #include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::conversion {
@@ -17,14 +18,11 @@ namespace {
 class LeveldbStoreTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    const auto store = *LeveldbStore::Create(disk_, "/store");
+    LeveldbWriter writer(disk_, "/store");
     for (const char* key : {"a", "b", "c"}) {
-      kv::BackendBatch batch;
-      batch.Put(key, all_[key] = std::string("value of ") + key);
-      ASSERT_TRUE(store->Apply(batch).ok());
       last_edit_at_ = disk_.ReadWhole(kManifest)->size();
       previous_files_ = FilesIn(disk_, "/store");
-      ASSERT_TRUE(store->Flush().ok());
+      writer.AddTable({{key, all_[key] = std::string("value of ") + key}});
     }
     disk_.Crash();
   }

@@ -169,14 +169,12 @@ TEST_F(DataDirTest, KeepsThePreviousFormatUntilItIsSet) {
   const std::string previous =
       "pintle data-dir\nformat 2\ncluster c1\nmember a1\n"
       "id 11112222333344445555666677778888\ncrc32c 27b22677\n";
-  ASSERT_TRUE(Claim(path).ok());
-  ASSERT_TRUE((*DataDir::ClaimStores(*files_, path))->SetFormat(DataDirFormat::kLeveldb).ok());
+  ASSERT_TRUE(
+      (*DataDir::Claim(*files_, path, kClaimant, kFresh))->SetFormat(DataDirFormat::kLeveldb).ok());
   const auto dir = *DataDir::Claim(*files_, path, kClaimant, kFresh);
   EXPECT_EQ(dir->format(), DataDirFormat::kLeveldb);
   EXPECT_EQ(*files_->ReadWhole(path + "/member/identity"), previous);
   EXPECT_EQ(*files_->ReadWhole(path + "/member/identity.copy"), previous);
-  EXPECT_EQ(DataDir::ClaimStores(*files_, path).status().code(),
-            absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(DataDirTest, TheIdIsDrawnOnce) {
