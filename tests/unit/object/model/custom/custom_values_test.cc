@@ -21,7 +21,7 @@ std::vector<std::string> ErrorTexts(const FieldErrors& errors) {
   return texts;
 }
 
-std::vector<std::string> Complaints(const char* schema, const char* value) {
+std::vector<std::string> SchemaErrors(const char* schema, const char* value) {
   FieldErrors errors;
   const CustomShape shape(Parsed(schema));
   Json object = Parsed(value);
@@ -93,7 +93,7 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
     const std::string schema =
         std::string(R"({"type":"object","properties":{"a":)") + test.schema + "}}";
     const std::string value = std::string(R"({"a":)") + test.value + "}";
-    EXPECT_THAT(Complaints(schema.c_str(), value.c_str()), ElementsAre(test.complaint))
+    EXPECT_THAT(SchemaErrors(schema.c_str(), value.c_str()), ElementsAre(test.complaint))
         << test.schema;
   }
 }
@@ -101,14 +101,14 @@ TEST(CustomValues, AreRefusedInKubernetesWords) {
 TEST(CustomValues, ErrorsComeInUpstreamsOrder) {
   using ::testing::HasSubstr;
   EXPECT_THAT(
-      Complaints(R"({"type":"object","properties":{"a":{"type":"string","minLength":3,
+      SchemaErrors(R"({"type":"object","properties":{"a":{"type":"string","minLength":3,
     "pattern":"^a","enum":["abc"],"allOf":[{"pattern":"^b"},{"pattern":"c$"}]}}})",
-                 R"({"a":"x"})"),
+                   R"({"a":"x"})"),
       ElementsAre(HasSubstr("'^b'"), HasSubstr("'c$'"), HasSubstr("(allOf). None validated"),
                   HasSubstr("3 chars"), HasSubstr("Unsupported")));
-  EXPECT_THAT(Complaints(R"({"type":"object","required":["b"],"properties":{"a":{"type":"array",
+  EXPECT_THAT(SchemaErrors(R"({"type":"object","required":["b"],"properties":{"a":{"type":"array",
     "maxItems":0,"items":{"type":"integer","maximum":1,"multipleOf":2}}}})",
-                         R"({"a":[5]})"),
+                           R"({"a":[5]})"),
               ElementsAre(HasSubstr("multiple of"), HasSubstr("less than"), HasSubstr("Too many"),
                           HasSubstr("Required")));
 }
@@ -118,7 +118,8 @@ TEST(CustomValues, ThatFitAreTaken) {
       R"({"type":"object","properties":{"n":{"type":"number"},"i":{"type":"integer"},
       "s":{"type":"string","nullable":true},"m":{"type":"object","additionalProperties":{"type":"string"}},
       "p":{"x-kubernetes-int-or-string":true,"anyOf":[{"type":"integer"},{"type":"string"}]}}})";
-  EXPECT_THAT(Complaints(schema, R"({"n":3,"i":4.0,"s":null,"m":{"k":"v"},"p":"50%"})"), IsEmpty());
+  EXPECT_THAT(SchemaErrors(schema, R"({"n":3,"i":4.0,"s":null,"m":{"k":"v"},"p":"50%"})"),
+              IsEmpty());
 }
 
 TEST(CustomValues, UnknownFieldsAreCutAndTold) {

@@ -10,7 +10,7 @@ namespace pintle::model {
 namespace {
 
 std::string SigningRequestText() {
-  Json request = testing::CertificateRequestFor("example.com/signer", testing::kRequestOfJane);
+  Json request = CertificateRequestFor("example.com/signer", kRequestOfJane);
   request.erase("metadata");
   request["spec"]["username"] = "someone";
   return request.dump();
