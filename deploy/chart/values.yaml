@@ -3,7 +3,6 @@ replicas: 3              # 1, 3, 5 or 7; set it at installation
 image:
   repository: localhost/pintle/etcd
   tag: ""                # default: the chart's appVersion
-  downgradeFrom: ""      # with an older tag: the tag that has been running, which converts each volume back
   pullPolicy: IfNotPresent
   pullSecrets: []        # example: [{name: my-registry}]
 

@@ -59,7 +59,7 @@ keyring: /etc/pintle/$(POD_NAME).keyring
 client-cert-auth: true
 api-listen-url: https://{{ ternary "0.0.0.0" "127.0.0.1" .Values.kubernetesApi }}:6443
 {{- if not .Values.kubernetesApi }}
-{{- /* The objects may belong to a kube-apiserver that uses the store. Images before 1.2.0 know only the first setting. */}}
+{{- /* The objects may belong to a kube-apiserver that uses the store. The first setting counts if `settings` turns the API on. */}}
 api-endpoint-reconciler-type: none
 {{- if not (hasKey (.Values.settings | default dict) "api-listen-url") }}
 api-enabled: false

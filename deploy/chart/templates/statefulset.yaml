@@ -4,7 +4,6 @@
 {{- $restores := and (include "pintle.mayFound" . | eq "true") (.Values.restore | default dict).from -}}
 apiVersion: apps/v1
 kind: StatefulSet
-{{- include "pintle.rejectUnknownValues" . }}
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "pintle.labels" . | nindent 4 }}
@@ -50,32 +49,11 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      {{- $settings := mergeOverwrite (include "pintle.settings" . | fromYaml) .Values.settings }}
-      {{- if or $restores .Values.image.downgradeFrom }}
-      initContainers:
-      {{- end }}
       {{- if $restores }}
+      initContainers:
       - name: restore
         command: {{ include "pintle.restoreCommand" . }}
         {{- include "pintle.container" (dict "waitsForMembers" true "Values" .Values "Release" .Release "Chart" .Chart) | nindent 8 }}
-      {{- end }}
-      {{- with .Values.image.downgradeFrom }}
-      - name: downgrade
-        image: {{ $.Values.image.repository }}:{{ . }}
-        imagePullPolicy: {{ $.Values.image.pullPolicy }}
-        command: [pintle, downgrade]
-        env:  # unlike --data-dir, this accepts an empty volume
-        - {name: ETCD_DATA_DIR, value: {{ index $settings "data-dir" | quote }}}
-        resources: {{ toJson $.Values.resources }}
-        securityContext:
-          allowPrivilegeEscalation: false
-          readOnlyRootFilesystem: true
-          capabilities: {drop: [ALL]}
-        volumeMounts:
-        - {name: data, mountPath: /var/lib/etcd}
-        {{- range $.Values.extraVolumeMounts | default list }}
-        - {{ toJson . }}
-        {{- end }}
       {{- end }}
       containers:
       - name: pintle

@@ -1,10 +1,13 @@
-"""What the Helm chart renders for its values, and which it rejects. Exit status 77: no conda."""
+"""What the Helm chart renders for its values, which it rejects, and its upgrade from the previous release. Exit status 77: no conda."""
 
 import json
 import unittest
 
+from tests.lib.cluster import ClusterTest
 from tests.lib.processes import ROOT, main, run
 from tests.upstream.nodes.real_nodes import conda
+
+PREVIOUS_RELEASE = "80c55c04"
 
 
 def render(values):
@@ -55,16 +58,12 @@ class ChartValues(unittest.TestCase):
         self.assertIn('ETCD_INITIAL_CLUSTER_STATE\n          value: "existing"', text)
         self.assertNotIn("initContainers", text)
 
-    def test_the_downgrade_sees_a_separate_wal_dir(self):
-        text = self.text(image={"downgradeFrom": "1.1.0"}, extraVolumeMounts=[{"name": "wal", "mountPath": "/wal"}])
-        self.assertIn('{"mountPath":"/wal","name":"wal"}', text.partition("- name: downgrade")[2].partition("containers:")[0])
-
     def test_the_monitor_and_the_policy(self):
         text = self.text(podMonitor={"enabled": True, "labels": {"release": "prometheus"}}, networkPolicy={"enabled": True})
         self.assertRegex(text, r'kind: PodMonitor\nmetadata:\n.*\n.*"release":"prometheus"')
         self.assertIn('- from: [{"podSelector":{}}]\n    ports:\n    - {port: 2379}', text)
 
-    def test_values_that_the_first_chart_took_still_render(self):
+    def test_values_that_the_previous_chart_took_still_render(self):
         default = self.text()
         for values in ({"recoverFrom": False}, {"keyringSecret": False}, {"affinity": []}, {"storage": {"className": False}},
                        {"image": {"tag": False}}, {"replicas": "3"}, {"enabled": "yes", "global": {"a": 1}},
@@ -75,19 +74,48 @@ class ChartValues(unittest.TestCase):
         self.assertRegex(self.text(image={"pullPolicy": ""}), "imagePullPolicy: *\n")
 
     def test_unknown_values_are_rejected(self):
-        values = {"replicaCount": 5, "archive": {"URL": "s3://b"}, "storage": {"storageClass": "fast"}, "two\nlines": {}}
-        done = render(values)
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn('unknown values: "archive.URL", "replicaCount", "storage.storageClass", "two\\nlines"', done.stderr)
+        sections = ("image", "storage", "archive", "restore", "podMonitor", "networkPolicy", "resources")
+        for values in ({"misspelt": 5}, *({section: {"misspelt": 5}} for section in sections)):
+            done = render(values)
+            self.assertNotEqual(done.returncode, 0, values)
+            self.assertIn("'misspelt' not allowed", done.stderr)
 
     def test_invalid_values_are_rejected(self):
         for values, name in (({"replicas": 2}, "replicas"), ({"kubernetesApi": "false"}, "kubernetesApi"),
                              ({"insecure": "false"}, "insecure"), ({"restore": {"from": "s3://b"}}, "restore.at"),
                              ({"restore": {"from": "/archive", "at": "latest"}}, "restore.at"),
-                             ({"archive": {"retention": "7d"}}, "retention")):
+                             ({"archive": {"retention": "7d"}}, "retention"),
+                             ({"image": {"downgradeFrom": "1.2.0"}}, "downgradeFrom")):
             done = render(values)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(name, done.stderr)
+
+
+class ChartUpgrade(ClusterTest):
+    members = 1
+    secure = True
+
+    def helm(self, *arguments, **options):
+        run(f"{conda('kubernetes-helm')}/helm", f"--kubeconfig={self.cluster.kubeconfig()}", *arguments, **options)
+
+    def stateful_set(self):
+        return self.cluster.api().get("/apis/apps/v1/namespaces/default/statefulsets/store")["spec"]
+
+    def test_the_previous_releases_values_are_reused_and_a_rollback_restores_its_pods(self):
+        run("git", "-C", ROOT, "archive", f"--output={self.folder}/chart.tar", PREVIOUS_RELEASE, "deploy/chart")
+        run("tar", "--extract", "--file=chart.tar", cwd=self.folder)
+        values = {"replicas": 5, "archive": {"url": "s3://b/p", "keySecret": "k"}, "restore": {"from": "/backup.db"},
+                  "settings": {"quota-backend-bytes": 4294967296}, "networkPolicy": {"enabled": True}, "recoverFrom": False}
+        self.helm("install", "store", f"{self.folder}/deploy/chart", "--values=-", stdin=json.dumps(values))
+        installed = self.stateful_set()
+        self.helm("upgrade", "store", f"{ROOT}/deploy/chart", "--reuse-values", "--set=image.tag=later")
+        upgraded = self.stateful_set()
+        old, new = (each["template"]["spec"]["containers"][0] for each in (installed, upgraded))
+        self.assertRegex(new["image"], ":later$")
+        self.assertEqual(new["env"], old["env"])
+        self.assertEqual({**upgraded, "template": None}, {**installed, "template": None})
+        self.helm("rollback", "store")
+        self.assertEqual(self.stateful_set(), installed)
 
 
 if __name__ == "__main__":
