@@ -4,7 +4,6 @@
 #include <limits>
 
 #include "absl/numeric/int128.h"
-#include "base/log.h"
 
 namespace pintle::base {
 namespace {
@@ -64,15 +63,6 @@ std::optional<absl::Duration> ParseGoDuration(std::string_view text) {
     if (total != static_cast<int64_t>(total)) return std::nullopt;
   } while (!text.empty());
   return absl::Nanoseconds(static_cast<int64_t>(total));
-}
-
-std::optional<absl::Duration> ParseLongDuration(std::string_view text, std::string_view setting) {
-  if (const std::optional<absl::Duration> exact = ParseGoDuration(text)) return exact;
-  absl::Duration duration;
-  if (!absl::ParseDuration({text.data(), text.size()}, &duration)) return std::nullopt;
-  if (!setting.empty())
-    LogWarning("{}: {} is not a Go duration: use at most 2562047h", setting, text);
-  return duration;
 }
 
 }  // namespace pintle::base

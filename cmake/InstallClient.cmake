@@ -49,8 +49,7 @@ install(TARGETS pintle_client pintle_net pintle_object pintle_base pintle_asio p
 install(EXPORT PintleTargets NAMESPACE Pintle:: DESTINATION lib/cmake/Pintle COMPONENT client)
 
 include(CMakePackageConfigHelpers)
-# Not SameMajorVersion: 1.x has the API of 0.1, which existing projects ask for.
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/PintleConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/PintleConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/PintleConfig.cmake ${CMAKE_BINARY_DIR}/PintleConfigVersion.cmake DESTINATION lib/cmake/Pintle COMPONENT client)
 
 # Gives clang-tidy the example's compile command. tests/release/package/test_client.py builds it as a user does.

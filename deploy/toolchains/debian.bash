@@ -13,8 +13,6 @@ packages=(g++ cmake ninja-build ccache mold pkg-config protobuf-compiler git pyt
 packaging=(debhelper patchelf ca-certificates openssl python3-h2)  # the last two: bench/apiserver, also for deploy/optimize
 test_tools=(etcd-client libgtest-dev libgmock-dev openssl curl)
 node_tools=(iproute2 curl)
-llhttp=libllhttp-dev
-[ "$suite" != bookworm ] || llhttp=node-llhttp
 case $scope in
   build) packages+=("${packaging[@]}") ;;
   cluster) command -v etcdctl >/dev/null || packages+=(etcd-client) ;;
@@ -27,7 +25,7 @@ case $scope in
     chromium-headless-shell  # tests/e2e/web_ui/test_page.py
     python3-grpcio python3-yaml  # tests/e2e/security/grpc_peers.py, tests/upstream/components
     mmdebstrap openssh-client zsh  # tests/release/package
-    "$llhttp" libyaml-cpp-dev  # the earlier releases that tests/release/upgrade builds
+    libyaml-cpp-dev  # release 1.2.0, which tests/release/upgrade builds
   ) ;;
 esac
 

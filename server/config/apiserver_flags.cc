@@ -31,19 +31,11 @@ constexpr std::pair<const char*, const char*> kUpstreamDefaults[] = {
     {"etcd-compaction-interval", "5m"},
     {"kubelet-preferred-address-types", "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"}};
 
-constexpr std::string_view kOnceIgnoredByEnvtest[] = {"audit-log-mode",
-                                                      "audit-log-format",
-                                                      "audit-policy-file",
-                                                      "enable-aggregator-routing",
-                                                      "enable-garbage-collector",
-                                                      "endpoint-reconciler-type",
-                                                      "feature-gates",
-                                                      "goaway-chance",
-                                                      "request-timeout",
-                                                      "runtime-config",
-                                                      "shutdown-delay-duration",
-                                                      "shutdown-watch-termination-grace-period",
-                                                      "storage-backend"};
+// Suites set these to values that kube-apiserver supports and Pintle does not, and most of their
+// tests do not depend on that (docs/controllers.md).
+constexpr std::string_view kOptionalForEnvtest[] = {
+    "audit-log-mode",           "audit-log-format", "audit-policy-file", "enable-garbage-collector",
+    "endpoint-reconciler-type", "feature-gates",    "runtime-config",    "storage-backend"};
 
 absl::StatusOr<FlagValues> SplitApiServerFlags(const std::vector<std::string>& arguments) {
   FlagValues values;
@@ -229,7 +221,7 @@ absl::Status ApiServerFlags::ApplyTo(Config& config) const {
     if (status.ok()) continue;
     const bool tunes_nothing = name.starts_with("audit-webhook-") && !has_audit_webhook;
     if (!tunes_nothing &&
-        (use == Use::kMember || std::ranges::count(kOnceIgnoredByEnvtest, name) == 0))
+        (use == Use::kMember || std::ranges::count(kOptionalForEnvtest, name) == 0))
       return status;
     config.warnings.push_back(
         absl::StrCat("--", name, "=", value, " has no effect in Pintle: ", status.message()));

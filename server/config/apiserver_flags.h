@@ -13,8 +13,7 @@
 namespace pintle::server {
 
 struct ApiServerFlags {
-  // A member gets kube-apiserver's defaults. Test suites keep those that they have always had, and
-  // a flag that used to be ignored still cannot stop them.
+  // A member gets kube-apiserver's defaults, and a test suite gets Pintle's.
   enum class Use { kMember, kEnvtest, kEnvtestWithControllers };
 
   static absl::StatusOr<ApiServerFlags> Parse(const std::vector<std::string>& arguments, Use use);

@@ -1,6 +1,5 @@
 #include "server/config/config.h"
 
-#include <arpa/inet.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -209,21 +208,6 @@ std::vector<Url> MustParse(std::initializer_list<const char*> texts) {
 
 bool ListenFlagGiven(const Config& config) { return !config.listen_client_urls.empty(); }
 
-// Release d854916 accepted inet_aton's short forms, such as 0 and 127.1, for peer listeners.
-void ExpandShortPeerAddresses(Config& config) {
-  for (Url& url : config.listen_peer_urls) {
-    in_addr address{};
-    if (url.local() || net::IsAddressToListenOn(url.host) ||
-        inet_aton(url.host.c_str(), &address) == 0) {
-      continue;
-    }
-    char text[INET_ADDRSTRLEN];
-    url.host = inet_ntop(AF_INET, &address, text, sizeof text);
-    config.warnings.push_back(absl::StrCat("--listen-peer-urls: the address in ", url.text,
-                                           " is interpreted as ", url.host));
-  }
-}
-
 absl::Status CheckUrls(const Config& config) {
   for (const auto* list :
        {&config.listen_peer_urls, &config.listen_client_urls, &config.listen_client_http_urls,
@@ -313,7 +297,6 @@ std::vector<std::string> AdvertisedFor(const Url& listen, const char* otherwise)
 // `from_file`: then the default is advertised when nothing else is, as with etcd.
 absl::Status FillInAndCheck(Config& config, bool from_file) {
   absl::Status errors = CheckLog(config);
-  ExpandShortPeerAddresses(config);
   base::AddErrors(errors, CheckUrls(config));
   base::AddErrors(errors, CheckTiming(config));
   if (!from_file && ListenFlagGiven(config) && config.advertise_client_urls.empty()) {

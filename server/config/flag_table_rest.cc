@@ -91,8 +91,6 @@ std::vector<Flag> RowsWithoutEffect() {
   Flag interval = WithoutEffect("backend-batch-interval", "", kBbolt);
   interval.set = ShapeOf("0s", false);
   interval.duration = true;
-  Flag sampling = WithoutEffect("disable-log-sampling", "false", "logs are never sampled", true);
-  sampling.set = nullptr;  // release d854916 started with any value in the file or the environment
   return {
       WithoutEffect("snapshot-count", "100000", kLog),
       WithoutEffect("compaction-sleep-interval", "10ms",
@@ -123,7 +121,7 @@ std::vector<Flag> RowsWithoutEffect() {
       WithoutEffect("experimental-enable-lease-checkpoint-persist", "true", kAlways, true),
       WithoutEffect("downgrade-check-time", "5s", "versions are compared continuously", false,
                     {"experimental-downgrade-check-time"}),
-      sampling,
+      WithoutEffect("disable-log-sampling", "false", "logs are never sampled", true),
       WithoutEffect("raft-read-timeout", "5s", "peer failures are detected automatically"),
       WithoutEffect("raft-write-timeout", "5s", "peer failures are detected automatically"),
   };

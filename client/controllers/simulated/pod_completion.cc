@@ -19,8 +19,11 @@ PodCompletion CompletionOf(const Json& pod) {
     const bool is_hook = !Annotation(pod, "helm.sh/hook").empty() && policy != "Always";
     return is_hook || Str(ControllerRef(pod), "kind") == "Job" ? completion : PodCompletion();
   }
-  if (!run_for.empty())
-    completion.after = base::ParseLongDuration(run_for, "").value_or(-absl::InfiniteDuration());
+  if (run_for == "inf") {
+    completion.after = absl::InfiniteDuration();
+  } else if (!run_for.empty()) {
+    completion.after = base::ParseGoDuration(run_for).value_or(-absl::InfiniteDuration());
+  }
   if (completion.after < absl::ZeroDuration()) {
     return {.warning = std::string(kRunForAnnotation) + " must be a duration such as 5s, or inf"};
   }

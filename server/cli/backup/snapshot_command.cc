@@ -258,7 +258,7 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
   verb.add_flag("--if-new", arguments.if_new,
                 "Do nothing if the member has data, or has run in a cluster that responds")
       ->excludes("--data-dir");
-  // The chart sets the variable, which images of earlier releases ignore.
+  // The chart sets the variable, since it may run an image of 1.2.0, which lacks the flag.
   verb.add_flag("--wait-for-members", arguments.waits_for_members,
                 "With --if-new: first wait until every initial member says that it has no data")
       ->envname("PINTLE_WAIT_FOR_MEMBERS")

@@ -35,8 +35,7 @@ void AddDuration(CLI::App& app, const std::string& name, absl::Duration& value,
   app.add_option_function<std::string>(
          name,
          [&value, name](const std::string& text) {
-           const absl::Duration parsed =
-               base::ParseLongDuration(text, name).value_or(absl::ZeroDuration());
+           const absl::Duration parsed = base::ParseGoDuration(text).value_or(absl::ZeroDuration());
            if (parsed <= absl::ZeroDuration()) {
              throw CLI::ValidationError(
                  name, absl::StrCat("'", text, "' is not a positive duration such as 40s or 5m"));

@@ -100,9 +100,8 @@ absl::StatusOr<std::shared_ptr<const Jwt>> Jwt::FromFlag(std::string_view flag) 
   absl::Duration time_to_live = kDefaultTtl;
   const auto ttl = options.find("ttl");
   if (ttl != options.end() && !ttl->second.empty())
-    time_to_live =
-        base::ParseLongDuration(ttl->second, "--auth-token").value_or(absl::InfiniteDuration());
-  if (time_to_live < absl::ZeroDuration() || time_to_live == absl::InfiniteDuration()) {
+    time_to_live = base::ParseGoDuration(ttl->second).value_or(-absl::InfiniteDuration());
+  if (time_to_live < absl::ZeroDuration()) {
     return BadFlag(absl::StrCat("ttl ", ttl->second, " is not a valid duration"));
   }
   if (time_to_live == absl::ZeroDuration()) time_to_live = kDefaultTtl;

@@ -106,6 +106,14 @@ class UpgradeCheckTest(unittest.TestCase):
         self.assert_findings(self.check(1, "--", "--quota-backend-bytes=x", "--max-txn-ops=y", "--auth-token=z"), "rejected",
                              "quota-backend-bytes", "max-txn-ops", "token")
 
+    def test_values_that_only_earlier_releases_took(self):
+        (self.directory / "jwt").write_text("secret" * 8)
+        for line, error in (("listen-peer-urls: https://127.1:2380", r"expected IP in URL for binding \(https://127.1:"),
+                            ("disable-log-sampling: maybe", '"maybe" for disable-log-sampling'),
+                            ("auth-token: jwt,priv-key=jwt,sign-method=HS256,ttl=9999999h", "ttl 9999999h")):
+            self.configure(line)
+            self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "rejected", error)
+
     def test_a_changed_meaning_counts_until_it_is_settled_or_older_than_the_member(self):
         pair = self.own_certificate()
         self.configure("client-transport-security: " + json.dumps(pair))

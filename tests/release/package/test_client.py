@@ -35,8 +35,6 @@ class InstalledClient(ClusterTest):
         run("cmake", "--install", INSTALLED_BUILD, "--component", "client", "--prefix", cls.prefix + "-before-a-move")
         os.rename(cls.prefix + "-before-a-move", cls.prefix)
         shutil.copytree(EXAMPLE, source)
-        with open(f"{source}/CMakeLists.txt", "a") as file:
-            file.write("find_package(Pintle 0.1 REQUIRED)\n")  # what projects from before 1.0 ask for
         run("cmake", "-S", source, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={cls.prefix}",
             "-DCMAKE_CXX_FLAGS=-Wall -Werror")
         run("cmake", "--build", build, timeout=COMPILE_LIMIT)

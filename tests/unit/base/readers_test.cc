@@ -58,12 +58,6 @@ TEST(GoDuration, TakesOnlyWhatGoTakes) {
     EXPECT_EQ(ParseGoDuration(bad), std::nullopt) << bad;
 }
 
-TEST(GoDuration, StaysLongWhereItCouldBe) {
-  EXPECT_EQ(ParseLongDuration("inf", ""), absl::InfiniteDuration());
-  EXPECT_EQ(ParseLongDuration("9999999h", ""), absl::Hours(9'999'999));
-  EXPECT_EQ(ParseLongDuration("1d", ""), std::nullopt);
-}
-
 TEST(ParseAddress, UnescapesNothing) {
   EXPECT_EQ(ParseAddress("HTTPS://[fe80::1%eth0]:02").value(), (Address{"fe80::1%eth0", 2, true}));
   EXPECT_EQ(ParseAddress("unix:/a b%20").value(), (Address{.host = "/a b%20", .local = true}));

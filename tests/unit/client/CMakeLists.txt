@@ -10,7 +10,7 @@ pintle_test(client_test
 
 # Real processes, so not in the sanitizer presets.
 if(PINTLE_BENCH AND TARGET pintle)
-  add_executable(live_controller live_controller.cc release_1_1_program.cc)
+  add_executable(live_controller live_controller.cc release_1_2_program.cc)
   target_include_directories(live_controller SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/include)
   target_compile_options(live_controller PRIVATE -O0 -Wall -Wextra -Werror)
   target_link_libraries(live_controller PRIVATE pintle_client)

@@ -591,15 +591,14 @@ TEST_F(ConfigFile, EtcdsOwnKeysOnlyWarn) {
            {"listen-client-url: [x]", "known key is listen-client-urls"},
            {"peer-transport-securty: {cert-file: x}", "known key is peer-transport-security"},
            {"client-transport-security: {client-cert-auht: 1}", "known key is client-cert-auth"},
-           {"api: 3", "'api' is ignored"},
-           {"disable-log-sampling: maybe", "has no effect"},
-           {"listen-peer-urls: http://127.1:2380", "is interpreted as 127.0.0.1"}}) {
+           {"api: 3", "'api' is ignored"}}) {
     const auto parsed = ParseFile(text);
     ASSERT_TRUE(parsed.ok()) << text << parsed.status();
     EXPECT_THAT(parsed->config.warnings, testing::Contains(HasSubstr(warning))) << text;
   }
   for (const char* text : {"socket-options: x", "socket-options: {reuse-address: {a: b}}",
-                           "discovery-config: {token: x}"})
+                           "discovery-config: {token: x}", "disable-log-sampling: maybe",
+                           "listen-peer-urls: http://127.1:2380"})
     EXPECT_FALSE(ParseFile(text).ok()) << text;
 }
 

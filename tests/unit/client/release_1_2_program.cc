@@ -1,4 +1,4 @@
-// Code that builds against the installed headers of release 1.1.0. Do not adapt it: if it stops
+// Code that builds against the installed headers of release 1.2.0. Do not adapt it: if it stops
 // building, so do users' programs.
 #include <pintle/run_controllers.h>
 
@@ -9,7 +9,7 @@ using pintle::net::HttpClientRequest;
 
 namespace {
 
-// What programs had to write themselves.
+// A program may use the names of the optional headers that it does not include.
 Plan AddFinalizer(const ResourceType&, const Json&, std::string_view) { return {}; }
 bool IsControlledBy(const Json&, const Json&) { return false; }
 bool Owns(const Json& owner) { return IsControlledBy(owner, owner); }
@@ -43,7 +43,7 @@ struct OwnController final : Controller {
 
 }  // namespace
 
-absl::Status WrittenForRelease11(pintle::net::Executor& executor) {
+absl::Status WrittenForRelease12(pintle::net::Executor& executor) {
   constexpr absl::Duration kSecond = absl::Seconds(1);
   constexpr WorkQueueOptions kQueue{kSecond, kSecond, 10};
   const KubeClientOptions limits{5, 10, kSecond, kSecond, 100, "agent"};
