@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "client/member_probe.h"
+#include "net/io/connect_failure.h"
 #include "net/io/guarded_executor.h"
 
 namespace pintle::client {
@@ -25,9 +26,8 @@ bool IsRepeatable(const ApiRequest& request) {
 bool MayHaveBeenApplied(const absl::StatusOr<net::HttpClientResponse>& answer,
                         const ApiReply& reply) {
   if (!answer.ok()) {
-    return !absl::IsUnauthenticated(answer.status()) && !reply.message.starts_with("dial ") &&
-           !reply.message.starts_with("tls: handshake") &&
-           !reply.message.ends_with("connection refused");
+    return !absl::IsUnauthenticated(answer.status()) &&
+           net::ConnectFailureOf(answer.status()) == net::ConnectFailure::kNone;
   }
   if (reply.code == 503) return !answer->headers.Has("retry-after");
   // kube-apiserver reports etcd's timeouts with this status too.

@@ -7,6 +7,7 @@
 #include "net/http/http_text.h"
 #include "net/http/inflate.h"
 #include "net/io/concat.h"
+#include "net/io/connect_failure.h"
 
 namespace pintle::net {
 namespace {
@@ -268,6 +269,7 @@ void Http1ClientSession::ReceiveEnd() {
 }
 
 void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {
+  has_produced_ = true;
   unsent_.Append(std::exchange(written_, {}));
   const bool took = unsent_.Take(out, limit_bytes) > 0;
   if (!took || !unsent_.empty() || call_ == nullptr) return;
@@ -277,7 +279,8 @@ void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {
 }
 
 void Http1ClientSession::Broken(std::string_view why) {
-  Fail(absl::UnavailableError(Concat("tls: ", why)));
+  const absl::Status error = absl::UnavailableError(Concat("tls: ", why));
+  Fail(has_produced_ ? error : WithConnectFailure(error, ConnectFailure::kTls));
 }
 
 void Http1ClientSession::Closed() {

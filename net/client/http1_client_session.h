@@ -93,6 +93,7 @@ class Http1ClientSession final : public Session {
   size_t interim_bytes_ = 0;            // of the 1xx responses to this request
   bool interim_ = false;
   bool answer_begun_ = false;
+  bool has_produced_ = false;  // TLS asks for no bytes before its handshake ends
   bool reused_ = false;
   bool keep_alive_ = false;
   bool switched_ = false;  // by a 101

@@ -8,13 +8,15 @@
 #include "base/byte_codec.h"
 #include "net/client/grpc_client_session.h"
 #include "net/io/concat.h"
+#include "net/io/connect_failure.h"
 #include "net/tls/tls_session.h"
 
 namespace pintle::net {
 namespace {
 
-absl::Status ProxyError(absl::StatusCode code, std::string_view why) {
-  return {code, Concat("proxyconnect: ", why)};
+absl::Status ProxyError(absl::StatusCode code, std::string_view why,
+                        ConnectFailure failure = ConnectFailure::kOther) {
+  return WithConnectFailure({code, Concat("proxyconnect: ", why)}, failure);
 }
 
 // What both protocols share.
@@ -231,7 +233,8 @@ std::unique_ptr<DialAttempt> DialProxy(EventLoop& loop, const HttpProxy& proxy,
                                        absl::Duration timeout, Dialed done) {
   Dialed labelled = [done = std::move(done)](absl::StatusOr<Socket> socket) mutable {
     if (socket.ok()) return done(std::move(socket));
-    done(ProxyError(socket.status().code(), std::string(socket.status().message())));
+    done(ProxyError(socket.status().code(), std::string(socket.status().message()),
+                    ConnectFailureOf(socket.status())));
   };
   return Dial(loop, proxy.host, proxy.port, proxy.socket_path, timeout, std::move(labelled));
 }

@@ -11,6 +11,7 @@
 
 #include "base/address.h"
 #include "net/io/concat.h"
+#include "net/io/connect_failure.h"
 #include "net/io/lookup.h"
 
 namespace pintle::net {
@@ -32,10 +33,12 @@ struct State : std::enable_shared_from_this<State> {
     timer.reset();
     if (Dialed callback = std::exchange(done, nullptr)) callback(std::move(result));
   }
-  void Fail(std::string_view call, std::string_view reason) {
-    End(absl::Status(
-        is_exhausted ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable,
-        Concat("dial ", address, ": ", call, reason)));
+  void Fail(std::string_view call, std::string_view reason,
+            ConnectFailure failure = ConnectFailure::kOther) {
+    End(WithConnectFailure(absl::Status(is_exhausted ? absl::StatusCode::kResourceExhausted
+                                                     : absl::StatusCode::kUnavailable,
+                                        Concat("dial ", address, ": ", call, reason)),
+                           failure));
   }
   void Cancel() {
     done = nullptr;
@@ -83,8 +86,8 @@ struct State : std::enable_shared_from_this<State> {
                          });
   }
   void FailToConnect(const asio::error_code& error) {
-    const bool refused = error == asio::error::connection_refused;
-    Fail("connect: ", refused ? "connection refused" : error.message());
+    if (error != asio::error::connection_refused) return Fail("connect: ", error.message());
+    Fail("connect: ", "connection refused", ConnectFailure::kRefused);
   }
 
   const std::string address;  // "tcp host:port"

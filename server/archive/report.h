@@ -29,6 +29,7 @@ struct Report {
   bool is_encrypted = false;
   std::optional<bool> leaves_machine{};  // nullopt: it has not examined the location yet
   bool is_writing_base = false;
+  bool is_stuck = false;  // its first access to the location, the key or the credentials hangs
   std::optional<Point> oldest{};
   std::optional<Point> newest{};
   std::vector<Gap> gaps{};            // the newest

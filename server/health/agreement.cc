@@ -46,17 +46,17 @@ void CompareReleases(const Survey& survey, std::vector<Finding>& found) {
   const std::string finish = RolloutAdvice(survey, "Finish the upgrade, one member at a time.");
   if (releases.size() > 1) {
     found.push_back(Warning(
-        "release", absl::StrCat("the members run different releases (", GroupsText(releases), ")"),
-        finish));
+        kinds::kReleasesDiffer,
+        absl::StrCat("the members run different releases (", GroupsText(releases), ")"), finish));
   } else if (!unexamined.empty()) {
     found.push_back(
-        Warning("release",
+        Warning(kinds::kReleasesDiffer,
                 absl::StrCat("the settings and keys of ", absl::StrJoin(unexamined, ", "),
                              " cannot be checked, because the release is too old"),
                 finish));
   }
   if (downgrade.empty()) return;
-  found.push_back(Warning("release",
+  found.push_back(Warning(kinds::kLevelHeld,
                           absl::StrCat("a downgrade to ", downgrade, " holds the feature level"),
                           "When you no longer need the way back, run `etcdctl downgrade cancel`."));
 }
@@ -69,25 +69,29 @@ void CompareSettings(const Survey& survey, std::vector<Finding>& found) {
     for (const auto& [name, value] : details->settings)
       settings[name][value].push_back(report.label());
     if (!details->ignored_keys.empty()) {
-      found.push_back(
-          Warning("settings",
-                  absl::StrCat(report.label(),
-                               " ignores an unknown key or invalid value "
-                               "in its configuration file: ",
-                               absl::StrJoin(details->ignored_keys, ", ")),
-                  "Correct or remove it, and restart the member. Its log has the line."));
+      found.push_back(Warning(kinds::kSettingIgnored,
+                              absl::StrCat(report.label(),
+                                           " ignores an unknown key or invalid value "
+                                           "in its configuration file: ",
+                                           absl::StrJoin(details->ignored_keys, ", ")),
+                              "Correct or remove it, and restart the member. Its log has the line.",
+                              report.subject()));
     }
     if (details->forces_new_cluster) {
-      found.push_back(Warning("settings", report.label() + " was started with force-new-cluster",
+      found.push_back(Warning(kinds::kForcedNewCluster,
+                              report.label() + " was started with force-new-cluster",
                               "Remove the setting: it would apply again after a restore, or to an "
-                              "empty data directory."));
+                              "empty data directory.",
+                              report.subject()));
     }
   }
   for (const auto& [name, groups] : settings) {
     if (groups.size() < 2) continue;
-    found.push_back(Warning(
-        "settings", absl::StrCat("the members differ in ", name, " (", GroupsText(groups), ")"),
-        RolloutAdvice(survey, "Give them the same value, and restart them one at a time.")));
+    found.push_back(
+        Warning(kinds::kSettingDiffers,
+                absl::StrCat("the members differ in ", name, " (", GroupsText(groups), ")"),
+                RolloutAdvice(survey, "Give them the same value, and restart them one at a time."),
+                {name}));
   }
 }
 
@@ -118,18 +122,19 @@ std::optional<Finding> CompareKeysOf(const std::string& resource,
   for (const auto& [key, names] : by_size) {
     for (const auto& [reader, rules] : members) {
       if (std::ranges::count(KeysFor(*rules, resource), key) > 0) continue;
-      return Problem("encryption",
+      return Problem(kinds::kKeyMissing,
                      absl::StrCat(reader, " cannot read the ", resource, " that ", names.front(),
                                   " writes ", key_text(key)),
                      "Give all members the same api-encryption-provider-config, with every key "
-                     "that any of them has used (docs/keys.md).");
+                     "that any of them has used (docs/keys.md).",
+                     {resource});
     }
   }
   if (writers.size() < 2) return std::nullopt;
-  return Warning("encryption",
+  return Warning(kinds::kKeysDiffer,
                  absl::StrCat("the members write ", resource, " with different encryption keys (",
                               GroupsText(writers), ")"),
-                 "Finish rolling out the encryption configuration (docs/keys.md).");
+                 "Finish rolling out the encryption configuration (docs/keys.md).", {resource});
 }
 
 void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
@@ -142,13 +147,14 @@ void CompareEncryption(const Survey& survey, std::vector<Finding>& found) {
     for (const auto& [resource, keys] : *details->encryption) resources.insert(resource);
     if (details->unreadable.empty()) continue;
     found.push_back(Problem(
-        "encryption",
+        kinds::kObjectsUnreadable,
         absl::StrCat(report.label(), " cannot read objects in ",
                      absl::StrJoin(details->unreadable, ", "), " with its encryption settings"),
         details->encryption->empty()
             ? "Set api-encryption-provider-config, with the keys that they were written with."
             : "Add the keys that they were written with to its encryption configuration, and "
-              "identity if some are in plaintext."));
+              "identity if some are in plaintext.",
+        report.subject()));
   }
   for (const std::string& resource : resources) {
     if (std::optional<Finding> finding = CompareKeysOf(resource, members))
@@ -169,7 +175,7 @@ void CompareRotation(const Survey& survey, std::vector<Finding>& found) {
   if (rotations.empty()) return;
   if (rotations.size() > 1) {
     found.push_back(Problem(
-        "rotation",
+        kinds::kRotationsDiffer,
         absl::StrCat("the members are in different key rotations (", GroupsText(rotations), ")"),
         "Do not switch keys. Give all members the keyrings of one `pintle certs --rotate=start`."));
     return;
@@ -181,7 +187,7 @@ void CompareRotation(const Survey& survey, std::vector<Finding>& found) {
           ? "Reissue the clients' credentials, then run `pintle certs --rotate=switch`"
           : "Replace the service account tokens, then run `pintle certs --rotate=finish`";
   found.push_back(Warning(
-      "rotation",
+      kinds::kRotationUnfinished,
       absl::StrCat("a key rotation is in progress (step by member: ", GroupsText(steps), ")"),
       is_rolled_out
           ? next + " (docs/certificates.md)."

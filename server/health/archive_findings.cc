@@ -23,16 +23,19 @@ void DiagnoseArchivingMember(const MemberReport& member, std::set<std::string>& 
   others.insert(report.others.begin(), report.others.end());
   if (!report.error.empty()) {
     found.push_back(Warning(
-        "archive", absl::StrCat(member.label(), " cannot update the archive: ", report.error),
+        kinds::kArchiveFailing,
+        absl::StrCat(member.label(), " cannot update the archive: ", report.error),
         "Check the location and the credentials. Writes go on, and are archived later unless that "
-        "takes too long."));
+        "takes too long.",
+        member.subject()));
   }
   if (!report.retention_error.empty()) {
     found.push_back(
-        Warning("archive",
+        Warning(kinds::kRetentionFailing,
                 absl::StrCat(member.label(),
                              " cannot remove old files from the archive: ", report.retention_error),
-                "The archive grows meanwhile. Allow deletions, or set archive-retention to 0."));
+                "The archive grows meanwhile. Allow deletions, or set archive-retention to 0.",
+                member.subject()));
   }
 }
 
@@ -45,15 +48,15 @@ void DiagnoseRestorableTimes(const Survey& survey, const Details& best,
                                  ? absl::StrCat("the archive is ", AgeText(age), " behind")
                                  : "the archive cannot restore anything yet";
     found.push_back(report.is_writing_base && report.error.empty()
-                        ? Warning("archive", text, "A base is being written.")
-                        : Problem("archive", text,
+                        ? Warning(kinds::kArchiveBehind, text, "A base is being written.")
+                        : Problem(kinds::kArchiveBehind, text,
                                   "Newer writes would be lost with the machines. Check the "
                                   "location, and the leader's log."));
   }
   for (const archive::Gap& gap : report.gaps) {
     if (!report.newest || report.newest->time - gap.to.time > kGapIsNewsFor) continue;
     found.push_back(
-        Warning("archive",
+        Warning(kinds::kArchiveGap,
                 absl::StrCat("the archive has a gap from ", replica::UtcText(gap.from.time), " to ",
                              replica::UtcText(gap.to.time)),
                 "Those times cannot be restored; later ones can. The members' logs say "
@@ -84,22 +87,24 @@ void DiagnoseArchive(const Survey& survey, std::vector<Finding>& found) {
   if (best == nullptr) {
     if (!is_wanted) return;
     return found.push_back(Warning(
-        "offsite", "there is no archive, so writes are lost with the machines",
+        kinds::kNoArchive, "there is no archive, so writes are lost with the machines",
         "Set `archive`; see docs/archive.md. If you have other backups, set it to `none`."));
   }
   DiagnoseRestorableTimes(survey, *best, found);
   if (!others.empty()) {
     found.push_back(Warning(
-        "archive",
+        kinds::kArchiveShared,
         "another cluster has written to the archive's location: " + absl::StrJoin(others, ", "),
         "Their files do not mix, but a restore must name the series. Give each its own location."));
   }
   if (is_location_known && !leaves_machine) {
-    found.push_back(Warning("offsite", "the archive stays on the machine, and is lost with it",
+    found.push_back(Warning(kinds::kArchiveLocal,
+                            "the archive stays on the machine, and is lost with it",
                             "Use an S3 bucket or a network file system."));
   }
   if (leaves_unencrypted) {
-    found.push_back(Warning("offsite", "Secrets leave the machine: the archive is not encrypted",
+    found.push_back(Warning(kinds::kArchiveUnencrypted,
+                            "Secrets leave the machine: the archive is not encrypted",
                             "Set archive-key-file, and keep a copy of the key elsewhere."));
   }
 }

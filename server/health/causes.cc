@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "server/backup/status_text.h"
 
 namespace pintle::server::health {
@@ -59,20 +59,24 @@ void ExplainStore(const json& store, Finding& finding) {
                       BytesAt(*name_space, field), " in the namespace ", name_of(name_space));
     }
   }
-  if (!is_history) return;
+  if (!is_history || finding.remedy != Finding::Remedy::kCompaction) return;
   const bool is_rewritten = key != nullptr && key->at("writesPerSecond") > 0;
-  absl::StrReplaceAll({{kFreeTheStore, is_rewritten ? "Stop the client that rewrites that key, "
-                                                      "which `pintle top` shows, and compact"
-                                                    : "Compact"}},
-                      &finding.advice);
+  AdviseCompaction(
+      is_rewritten ? "Stop the client that rewrites that key, which `pintle top` shows, and compact"
+                   : "Compact",
+      finding);
+}
+
+// 0: the row has no valid ID.
+uint64_t IdOfRow(const json& member) {
+  uint64_t id = 0;
+  return absl::SimpleHexAtoi(member.at("id").get<std::string>(), &id) ? id : 0;
 }
 
 void ExplainSpace(const json& top, Finding& finding) {
-  if (finding.full_disk != 0) {
+  if (finding.kind == kinds::kDiskFull || finding.kind == kinds::kDiskNearlyFull) {
     const json& members = top.at("members");
-    const auto member = std::ranges::find_if(members, [&](const json& each) {
-      return each.at("id") == absl::StrCat(absl::Hex(finding.full_disk));
-    });
+    const auto member = std::ranges::find(members, finding.subject.member_id, IdOfRow);
     if (member == members.end() || member->value("diskBytes", json()).is_null()) return;
     const bool is_ours =
         member->at("diskBytes").get<double>() > member->at("diskCapacityBytes").get<double>() / 2;
@@ -111,13 +115,15 @@ void AddLatencyFindings(const json& top, std::vector<Finding>& findings) {
   for (const json& member : top.at("members")) {
     const std::string why = WhyDiskIsSlow(member);
     if (why.empty()) continue;
-    const auto name = member.at("name").get<std::string>();
-    slow_disks.insert(name);
-    const std::string disk = "the disk of " + name;
-    const auto hangs = [&](const Finding& each) { return each.text.starts_with(disk + " hangs"); };
+    const Subject subject{member.at("name").get<std::string>(), IdOfRow(member)};
+    slow_disks.insert(subject.name);
+    const auto hangs = [&](const Finding& each) {
+      return each.IsAbout(kinds::kDiskHangs, subject.member_id);
+    };
     if (std::ranges::none_of(findings, hangs))
-      findings.push_back(
-          Warning("latency", absl::StrCat(disk, " is slow: ", why), DelayAdvice("disk")));
+      findings.push_back(Warning(kinds::kDiskSlow,
+                                 absl::StrCat("the disk of ", subject.name, " is slow: ", why),
+                                 DelayAdvice("disk"), subject));
   }
   struct Delay {
     std::set<std::string> members;
@@ -136,11 +142,11 @@ void AddLatencyFindings(const json& top, std::vector<Finding>& findings) {
   }
   for (const auto& [cause, delay] : by_cause) {
     findings.push_back(
-        Warning("latency",
+        Warning(kinds::kRequestsDelayed,
                 absl::StrFormat("%s has delayed %d requests to %s by up to %.1f s",
                                 cause == "authentication" ? cause : "the " + cause, delay.count,
                                 absl::StrJoin(delay.members, ", "), delay.longest),
-                DelayAdvice(cause)));
+                DelayAdvice(cause), {cause}));
   }
 }
 
@@ -149,7 +155,7 @@ void AddLatencyFindings(const json& top, std::vector<Finding>& findings) {
 void AddCauses(const json& top, std::vector<Finding>& findings) {
   try {
     for (Finding& finding : findings) {
-      if (finding.is_store_full || finding.full_disk != 0) ExplainSpace(top, finding);
+      if (finding.kind.topic == "space") ExplainSpace(top, finding);
     }
     AddLatencyFindings(top, findings);
   } catch (const json::exception&) {
@@ -157,11 +163,21 @@ void AddCauses(const json& top, std::vector<Finding>& findings) {
   }
 }
 
+void AdviseCompaction(const char* how, Finding& finding) {
+  finding.remedy = Finding::Remedy::kCompaction;
+  finding.advice = absl::StrCat(
+      how, finding.kind == kinds::kStoreFull
+               ? ", raise quota-backend-bytes or free disk space, then run `etcdctl alarm disarm`."
+               : ", or raise quota-backend-bytes.");
+}
+
 json FindingsJson(const std::vector<Finding>& findings) {
   json all = json::array();
   for (const Finding& finding : findings) {
     all.push_back({{"severity", finding.is_problem() ? "problem" : "warning"},
-                   {"topic", finding.topic},
+                   {"topic", finding.kind.topic},
+                   {"kind", finding.kind.name},
+                   {"subject", finding.subject.name.empty() ? json() : json(finding.subject.name)},
                    {"message", finding.text},
                    {"advice", finding.advice}});
   }

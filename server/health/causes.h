@@ -13,6 +13,9 @@ namespace pintle::server::health {
 // at a malformed table.
 void AddCauses(const nlohmann::json& top, std::vector<Finding>& findings);
 
+// For a store that is full or nearly so. `how` begins the sentence: "Delete keys and compact".
+void AdviseCompaction(const char* how, Finding& finding);
+
 nlohmann::json FindingsJson(const std::vector<Finding>& findings);
 
 }  // namespace pintle::server::health

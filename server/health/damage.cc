@@ -56,8 +56,8 @@ std::optional<Finding> DiagnoseDamage(const Survey& survey, const MemberReport& 
                                       const std::string& note) {
   if (report.details() == nullptr || !report.details()->damage.any()) return std::nullopt;
   const Damage& damage = report.details()->damage;
-  Finding finding =
-      Problem("corruption", DamageText(report.label(), damage), DamageAdvice(survey, damage));
+  Finding finding = Problem(kinds::kStoreDamaged, DamageText(report.label(), damage),
+                            DamageAdvice(survey, damage), report.subject());
   if (note.empty()) finding.advice += " As root on its machine, `pintle status` lists the keys.";
   for (const auto line : absl::StrSplit(note, '\n', absl::SkipEmpty())) {
     finding.text += "\n    ";

@@ -4,12 +4,12 @@
 #include <map>
 #include <set>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
 #include "server/health/agreement.h"
 #include "server/health/archive_findings.h"
+#include "server/health/causes.h"
 #include "server/health/damage.h"
 #include "server/health/links.h"
 #include "server/health/restores.h"
@@ -35,41 +35,46 @@ Finding Unresponsive(const Survey& survey, const MemberReport& report) {
   const std::string name = report.label();
   const std::string urls = absl::StrJoin(report.member.peer_urls, ",");
   if (report.is_displaced) {
-    return Problem("member",
+    return Problem(kinds::kMemberDisplaced,
                    absl::StrCat("a member of another cluster listens at the address of ", name,
                                 " (", urls, ")"),
                    "One side was restored, or started with other settings. Run `pintle status` on "
-                   "that machine too.");
+                   "that machine too.",
+                   report.subject());
   }
   if (report.member.name.empty()) {
     return Problem(
-        "member", absl::StrCat(name, " (", urls, ") has never started"),
+        kinds::kMemberUnstarted, absl::StrCat(name, " (", urls, ") has never started"),
         CanWrite(survey)
             ? absl::StrCat("Start it, or drop it with `pintle member remove ", name, "`.")
-            : "Start it.");
+            : "Start it.",
+        report.subject());
   }
   const std::string text = survey.observer.empty()
                                ? absl::StrCat(name, " does not respond (", report.error, ")")
                                : absl::StrCat(name, " is unreachable from ", survey.observer);
-  if (absl::StrContains(report.error, "certificate")) {
-    return Problem("member", text,
-                   "Check the certificates and the clocks of its machine and of this machine.");
+  if (report.has_tls_error) {
+    return Problem(kinds::kMemberUnreachable, text,
+                   "Check the certificates and the clocks of its machine and of this machine.",
+                   report.subject());
   }
   if (const MemberReport* peer = ConnectedPeer(survey, report)) {
-    return Problem("member", text,
+    return Problem(kinds::kMemberUnreachable, text,
                    peer->label() +
                        " is still connected to it. Check the network from here, and whether it "
                        "hangs or has another address. If it is down, a copy runs in its place: "
-                       "stop the copy.");
+                       "stop the copy.",
+                   report.subject());
   }
   return Problem(
-      "member", text,
+      kinds::kMemberUnreachable, text,
       CanWrite(survey)
           ? absl::StrCat("Start it. If its data or machine is lost, run `pintle member replace ",
                          name,
                          "` on the machine that takes its place. If it runs, check the network and "
                          "its address.")
-          : "Start it, or check the network.");
+          : "Start it, or check the network.",
+      report.subject());
 }
 
 std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& report) {
@@ -78,39 +83,44 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
   if (report.is_awaited) return std::nullopt;
   if (report.awaits_restore()) return DiagnoseRestore(survey, report);
   if (report.member.promotes_itself) {
-    return Warning("member", name + " is joining, and has no vote yet",
-                   "Do not stop another member until it has caught up.");
+    return Warning(kinds::kMemberJoining, name + " is joining, and has no vote yet",
+                   "Do not stop another member until it has caught up.", report.subject());
   }
   if (!report.facts) {
-    return Warning("member",
+    return Warning(kinds::kMemberUnexamined,
                    absl::StrCat("the state of ", name, " cannot be read (", report.error, ")"),
-                   "Check that its URLs are reachable, and the flags --cacert, --cert and --key.");
+                   "Check that its URLs are reachable, and the flags --cacert, --cert and --key.",
+                   report.subject());
   }
   if (report.is_repairing()) {
-    return Problem("member", name + " is rebuilding its store",
-                   "Use the other members, and do not stop one of them until it has finished.");
+    return Problem(kinds::kMemberRepairing, name + " is rebuilding its store",
+                   "Use the other members, and do not stop one of them until it has finished.",
+                   report.subject());
   }
   if (!report.facts->has_leader && survey.HasQuorum()) {
-    return Problem("member", name + " has no leader",
-                   "Check the network between it and the other members.");
+    return Problem(kinds::kMemberLeaderless, name + " has no leader",
+                   "Check the network between it and the other members.", report.subject());
   }
   if (report.member.name.empty()) {
-    return Warning("member", name + " is starting, and has not published its name and client URLs",
-                   "If this lasts, check its log.");
+    return Warning(kinds::kMemberStarting,
+                   name + " is starting, and has not published its name and client URLs",
+                   "If this lasts, check its log.", report.subject());
   }
   if (survey.LagOf(report) <= kNotableLag) return std::nullopt;
-  return Warning("member", absl::StrCat(name, " is ", survey.LagOf(report), " log entries behind"),
-                 "If the lag does not shrink, check its disk and network.");
+  return Warning(kinds::kMemberLagging,
+                 absl::StrCat(name, " is ", survey.LagOf(report), " log entries behind"),
+                 "If the lag does not shrink, check its disk and network.", report.subject());
 }
 
 Finding Moved(const Survey& survey, const MemberReport& report) {
   return Warning(
-      "member",
+      kinds::kMemberMoved,
       absl::StrCat(report.label(), " responds at ", report.url, ", but is listed at ",
                    absl::StrJoin(report.member.peer_urls, ",")),
       absl::StrCat(CanWrite(survey) ? "If it has moved" : "Once the cluster has a quorum",
                    ", run `etcdctl member update ", absl::Hex(report.member.id), " --peer-urls=",
-                   report.url, "`. If it runs on a copy of the data, stop it instead."));
+                   report.url, "`. If it runs on a copy of the data, stop it instead."),
+      report.subject());
 }
 
 // One process can respond at several URLs, but advertises the same one at each.
@@ -121,24 +131,25 @@ void DiagnoseCopies(const Survey& survey, const MemberReport& report, Findings& 
     if (other.member.id != listed.member.id || other.timeline.id != listed.timeline.id ||
         other.member.peer_urls == listed.member.peer_urls)
       continue;
-    found.push_back(Problem("member",
+    found.push_back(Problem(kinds::kMemberCopied,
                             absl::StrCat("a second process runs as ", report.label(), ", at ",
                                          absl::StrJoin(other.member.peer_urls, ",")),
-                            absl::StrCat("Stop it: it disturbs the member at ", report.url, ".")));
+                            absl::StrCat("Stop it: it disturbs the member at ", report.url, "."),
+                            report.subject()));
     return;
   }
 }
 
 void DiagnoseDisk(const MemberReport& report, Findings& found) {
   const Details* details = report.details();
-  const size_t earlier = found.size();
   if (report.facts && report.facts->disk_full) {
-    found.push_back(Problem("space", absl::StrCat("the disk of ", report.label(), " is full"),
-                            "Free space or enlarge the disk; the member continues by itself."));
+    found.push_back(Problem(
+        kinds::kDiskFull, absl::StrCat("the disk of ", report.label(), " is full"),
+        "Free space or enlarge the disk; the member continues by itself.", report.subject()));
   } else if (details != nullptr && details->free_bytes) {
-    DiagnoseFreeSpace("the disk of " + report.label(), *details->free_bytes, found);
+    DiagnoseFreeSpace("the disk of " + report.label(), *details->free_bytes, report.subject(),
+                      found);
   }
-  if (found.size() > earlier) found.back().full_disk = report.member.id;
 }
 
 std::string CorruptionAdvice(const Survey& survey) {
@@ -161,22 +172,18 @@ void DiagnoseStore(const Survey& survey, Findings& found) {
     const MemberReport* by = survey.Find(alarms.at(type));
     return absl::StrCat("alarm ", type, by == nullptr ? "" : ", raised by " + by->label(), ": ");
   };
-  if (alarms.contains("NOSPACE")) {
-    found.push_back(Problem("space", raised("NOSPACE") + "the cluster rejects writes",
-                            CanWrite(survey)
-                                ? absl::StrCat(kFreeTheStore,
-                                               ", raise quota-backend-bytes or free disk "
-                                               "space, then run `etcdctl alarm disarm`.")
-                                : kAfterQuorum));
-  } else if (nearly_full) {
-    found.push_back(Warning("space", "the store has used over 80% of its quota",
-                            CanWrite(survey)
-                                ? absl::StrCat(kFreeTheStore, ", or raise quota-backend-bytes.")
-                                : "Raise quota-backend-bytes."));
+  if (alarms.contains("NOSPACE") || nearly_full) {
+    Finding finding =
+        alarms.contains("NOSPACE")
+            ? Problem(kinds::kStoreFull, raised("NOSPACE") + "the cluster rejects writes",
+                      kAfterQuorum)
+            : Warning(kinds::kStoreNearlyFull, "the store has used over 80% of its quota",
+                      "Raise quota-backend-bytes.");
+    if (CanWrite(survey)) AdviseCompaction("Delete keys and compact", finding);
+    found.push_back(std::move(finding));
   }
-  if (alarms.contains("NOSPACE") || nearly_full) found.back().is_store_full = true;
   if (alarms.contains("CORRUPT")) {
-    found.push_back(Problem("corruption", raised("CORRUPT") + "the members' data differs",
+    found.push_back(Problem(kinds::kDataDiffers, raised("CORRUPT") + "the members' data differs",
                             CorruptionAdvice(survey)));
   }
 }
@@ -191,11 +198,12 @@ void DiagnoseContentChecks(const Survey& survey, Findings& found) {
     const absl::Duration age = details->check_age.value_or(details->uptime);
     if (age <= 3 * details->check_interval + absl::Hours(1)) continue;
     found.push_back(
-        Warning("corruption",
+        Warning(kinds::kCheckOverdue,
                 absl::StrCat("the content of ", report.label(),
                              " has not been compared with the other members for ", AgeText(age)),
                 "Corruption could go unnoticed. Check the members' logs and disks, and "
-                "that all have the same corrupt-check-time."));
+                "that all have the same corrupt-check-time.",
+                report.subject()));
   }
 }
 
@@ -218,14 +226,15 @@ void DiagnoseBackups(const Survey& survey, Findings& found) {
   if (!has_archive && allowed <= kDefaultMaxAge) allowed = std::min(allowed, kMaxAgeWithoutArchive);
   if (!age && !has_archive && cluster_age > allowed) {
     found.push_back(
-        Warning("backup",
+        Warning(kinds::kNoBackup,
                 absl::StrCat("the cluster has had neither a backup nor an archive for ",
                              AgeText(cluster_age)),
                 "Set `archive`, or run `systemctl enable --now pintle-backup.timer`; "
                 "see docs/backup.md. If the data needs no backup, set backup-max-age to 0."));
   }
   if (!age || *age <= allowed) return;
-  found.push_back(Warning("backup", absl::StrCat("the last backup is ", AgeText(*age), " old"),
+  found.push_back(Warning(kinds::kBackupOld,
+                          absl::StrCat("the last backup is ", AgeText(*age), " old"),
                           "Check what takes the backups, such as `systemctl status pintle-backup`. "
                           "If they are meant to be rarer, raise backup-max-age."));
 }
@@ -244,13 +253,16 @@ void DiagnoseHistories(const Survey& survey, const MemberReport& report, Finding
   if (rival == survey.members.end() || (!survey.HasQuorum() && &report != survivor)) return;
   const std::string name = report.label();
   found.push_back(Problem(
-      "timeline", absl::StrCat(name, " has committed other writes than ", rival->label()),
+      kinds::kHistoryDiverged,
+      absl::StrCat(name, " has committed other writes than ", rival->label()),
       survey.HasQuorum()
           ? absl::StrCat("Stop it, and run `pintle member replace ", name,
                          "` on its machine; that saves its writes as a backup first.")
           : absl::StrCat("Start the members that are down. If that gives no quorum, stop all other "
                          "members, and run `pintle member recover` on ",
-                         name, ". Their writes are saved as backups when you add them again.")));
+                         name, ". Their writes are saved as backups when you add them again."),
+      report.subject()));
+  if (!survey.HasQuorum()) found.back().remedy = Finding::Remedy::kRecovery;
 }
 
 // As after its disk was rolled back to before the meeting.
@@ -270,11 +282,11 @@ void DiagnoseTimelines(const Survey& survey, Findings& found) {
       absl::StrAppend(out, each.member.name, " is on ", Describe(each.timeline), ", with ",
                       WritesOnlyIn(each.lineage(), other.lineage()).Text(), " that only it has");
     };
-    found.push_back(
-        Problem("timeline", "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),
-                "Restore the network between them. One timeline then stops, and both keep their "
-                "data. If both keep running, stop all members of one, and run `pintle member "
-                "replace` with its own name on each; that saves its writes as a backup first."));
+    found.push_back(Problem(
+        kinds::kClusterSplit, "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),
+        "Restore the network between them. One timeline then stops, and both keep their "
+        "data. If both keep running, stop all members of one, and run `pintle member "
+        "replace` with its own name on each; that saves its writes as a backup first."));
   }
   std::set<std::string> seen;  // every member of the timeline has the same advice
   for (const MemberReport& report : survey.members) {
@@ -302,9 +314,11 @@ std::vector<Finding> Diagnose(const Survey& survey) {
   DiagnoseWrites(survey, found);
   for (const MemberReport& report : survey.members) {
     if (HasYielded(survey, report)) {
-      found.push_back(Problem("member", report.label() + " has stopped, because timelines met",
+      found.push_back(Problem(kinds::kMemberYielded,
+                              report.label() + " has stopped, because timelines met",
                               "It cannot start until you choose one of the two timelines. If only "
-                              "a copy of it has stopped, start the original."));
+                              "a copy of it has stopped, start the original.",
+                              report.subject()));
     } else if (std::optional<Finding> state = StateOfMember(survey, report)) {
       found.push_back(*std::move(state));
     }
@@ -328,15 +342,16 @@ std::vector<Finding> Diagnose(const Survey& survey) {
 
 bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings) {
   // Where the backups are kept says nothing about the cluster itself.
-  const auto is_offsite = [](const Finding& each) { return each.topic == "offsite"; };
+  const auto is_offsite = [](const Finding& each) { return each.kind.topic == "offsite"; };
   return survey.write && survey.write->passed() && std::ranges::all_of(findings, is_offsite);
 }
 
-void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found) {
+void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, const Subject& subject,
+                       std::vector<Finding>& found) {
   if (free_bytes >= kLowDiskBytes) return;
-  found.push_back(Warning("space",
+  found.push_back(Warning(kinds::kDiskNearlyFull,
                           absl::StrCat(disk, " has only ", backup::HumanBytes(free_bytes), " free"),
-                          "Free space or enlarge the disk."));
+                          "Free space or enlarge the disk.", subject));
 }
 
 void SortProblemsFirst(std::vector<Finding>& findings) {

@@ -21,7 +21,8 @@ std::vector<Finding> Diagnose(const Survey& survey);
 bool IsHealthy(const Survey& survey, const std::vector<Finding>& findings);
 
 // A warning, unless there is enough free space on `disk`.
-void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, std::vector<Finding>& found);
+void DiagnoseFreeSpace(const std::string& disk, uint64_t free_bytes, const Subject& subject,
+                       std::vector<Finding>& found);
 
 void SortProblemsFirst(std::vector<Finding>& findings);
 // "40 minutes", "3 days"

@@ -9,32 +9,42 @@
 
 #include "absl/status/status.h"
 #include "base/advice.h"
+#include "server/health/finding_kinds.h"
 
 namespace pintle::server::health {
 
-struct Finding {
-  enum class Level : uint8_t { kOk, kWarning, kProblem };
-
-  Level level = Level::kOk;
-  std::string topic;  // one word, for scripts and alerts
-  std::string text;
-  std::string advice{};  // commands are in backticks
-  // What AddCauses can explain (causes.h).
-  bool is_store_full = false;
-  uint64_t full_disk = 0;  // the member's ID
-
-  bool is_problem() const { return level == Level::kProblem; }
+// What a finding concerns: a member, a setting, a resource or a certificate. Empty: the cluster.
+struct Subject {
+  std::string name{};
+  uint64_t member_id = 0;  // of a listed member, since names need not be unique
 };
 
-// AddCauses replaces this advice if history fills the store.
-inline constexpr char kFreeTheStore[] = "Delete keys and compact";
+struct Finding {
+  enum class Level : uint8_t { kOk, kWarning, kProblem };
+  // What the advice proposes, if that is something on which other checks have more to say.
+  enum class Remedy : uint8_t { kOther, kRecovery, kCompaction };
 
-inline Finding Problem(std::string topic, std::string text, std::string advice) {
-  return {Finding::Level::kProblem, std::move(topic), std::move(text), std::move(advice)};
+  Level level = Level::kOk;
+  FindingKind kind{};
+  std::string text;
+  std::string advice{};  // commands are in backticks
+  Subject subject{};
+  Remedy remedy = Remedy::kOther;
+
+  bool is_problem() const { return level == Level::kProblem; }
+  bool IsAbout(FindingKind what, uint64_t member_id) const {
+    return kind == what && subject.member_id == member_id;
+  }
+};
+
+inline Finding Problem(FindingKind kind, std::string text, std::string advice,
+                       Subject subject = {}) {
+  return {Finding::Level::kProblem, kind, std::move(text), std::move(advice), std::move(subject)};
 }
 
-inline Finding Warning(std::string topic, std::string text, std::string advice) {
-  return {Finding::Level::kWarning, std::move(topic), std::move(text), std::move(advice)};
+inline Finding Warning(FindingKind kind, std::string text, std::string advice,
+                       Subject subject = {}) {
+  return {Finding::Level::kWarning, kind, std::move(text), std::move(advice), std::move(subject)};
 }
 
 // FAILED_PRECONDITION, for a command's check that fails.

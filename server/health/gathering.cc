@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "net/io/connect_failure.h"
 
 namespace pintle::server::health {
 namespace {
@@ -60,6 +61,8 @@ MemberReport ReportOn(const replica::ClusterMember& member, uint64_t cluster_id,
     for (const std::string& url : member.peer_urls) {
       const PeerResponse& other = responses.at(url);
       report.error = absl::StrCat(url, ": ", other.WhyNotOf(cluster_id));
+      report.has_tls_error =
+          net::ConnectFailureOf(other.listing.status()) == net::ConnectFailure::kTls;
       if (other.cluster_id() != 0 && other.cluster_id() != cluster_id) report.is_displaced = true;
     }
     return report;
@@ -107,7 +110,7 @@ absl::StatusOr<Survey> GatherSurvey(AskUrls ask, const std::vector<std::string>&
 }
 
 Finding SurveyFailure(const absl::Status& error) {
-  return Problem("quorum", std::string(error.message()), base::AdviceOf(error));
+  return Problem(kinds::kNoResponse, std::string(error.message()), base::AdviceOf(error));
 }
 
 }  // namespace pintle::server::health

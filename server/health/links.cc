@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/health/restores.h"
@@ -28,7 +27,7 @@ bool IsLinkBroken(const MemberReport& from, const MemberReport& to) {
 }
 
 std::string LinkAdvice(const MemberReport& from, const MemberReport& to) {
-  if (absl::StrContains(*LinkError(from, to), "the cluster uses feature level"))
+  if (to.details() != nullptr && from.details()->supported_level < to.details()->feature_level)
     return absl::StrCat("Upgrade ", from.label(), " to the release of the other members.");
   return "Check the network between them, their certificates and clocks.";
 }
@@ -67,12 +66,13 @@ void DiagnoseClones(const Survey& survey, const MemberReport& cloned, std::vecto
   }
   if (sources.empty()) return;
   found.push_back(Warning(
-      "clone",
+      kinds::kMemberCloned,
       absl::StrCat("more than one process has just connected as ", cloned.label(), " (from ",
                    absl::StrJoin(sources, " and "), ")"),
       absl::StrCat(
           "Its machine or data directory was cloned. Stop and disable every copy but the one at ",
-          absl::StrJoin(cloned.member.peer_urls, ","), ".")));
+          absl::StrJoin(cloned.member.peer_urls, ","), "."),
+      cloned.subject()));
 }
 
 }  // namespace
@@ -95,15 +95,15 @@ void DiagnoseLinks(const Survey& survey, std::vector<Finding>& found) {
   for (const MemberReport* from : running) {
     for (const MemberReport* to : running) {
       if (!IsLinkBroken(*from, *to)) continue;
-      found.push_back(Warning("link",
+      found.push_back(Warning(kinds::kLinkBroken,
                               absl::StrCat(from->label(), " cannot connect to ", to->label(), " (",
                                            *LinkError(*from, *to), ")"),
-                              LinkAdvice(*from, *to)));
+                              LinkAdvice(*from, *to), from->subject()));
     }
   }
   const std::vector<std::string> names = IndispensableMembers(survey, running);
   if (names.empty()) return;
-  found.push_back(Problem("link",
+  found.push_back(Problem(kinds::kLinksFragile,
                           absl::StrCat("losing ", absl::StrJoin(names, " or "),
                                        " would stop the cluster, because of broken links"),
                           "Repair the links before you stop or restart a member."));

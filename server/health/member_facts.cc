@@ -29,6 +29,10 @@ json DetailsJson(const Details& details) {
                  {"corrupt", details.damage.is_corrupt},
                  {"applyWaits", details.damage.apply_waits},
                  {"wantsArchive", details.wants_archive},
+                 {"restoredRevision", details.restored.revision},
+                 {"restoredHash", details.restored.hash},
+                 {"featureLevel", details.feature_level},
+                 {"supportedLevel", details.supported_level},
                  {"authRevision", details.auth_revision},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
                  {"dataAgeSeconds", absl::ToInt64Seconds(details.data_age)},
@@ -84,8 +88,8 @@ Details ParseDetails(const json& object) {
     DecodeStanding(bytes, details.standing);
   if (object.contains("meeting")) {
     const json& meeting = object.at("meeting");
-    details.meeting = {Finding::Level::kWarning, "timeline", meeting.value("text", ""),
-                       meeting.value("advice", "")};
+    details.meeting =
+        Warning(kinds::kTimelinesMet, meeting.value("text", ""), meeting.value("advice", ""));
     ReadField(meeting, "stopped", details.stopped_member);
   }
   if (object.contains("log")) details.progress = ParseProgress(object.at("log"));
@@ -107,6 +111,10 @@ Details ParseDetails(const json& object) {
   ReadField(object, "unknownKeys", details.damage.has_unknown_keys);
   ReadField(object, "corrupt", details.damage.is_corrupt);
   ReadField(object, "applyWaits", details.damage.apply_waits);
+  ReadField(object, "restoredRevision", details.restored.revision);
+  ReadField(object, "restoredHash", details.restored.hash);
+  ReadField(object, "featureLevel", details.feature_level);
+  ReadField(object, "supportedLevel", details.supported_level);
   ReadField(object, "authRevision", details.auth_revision);
   ReadField(object, "uptimeSeconds", details.uptime);
   ReadField(object, "dataAgeSeconds", details.data_age);

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "server/archive/report.h"
 #include "server/health/finding.h"
+#include "server/replica/membership/restore_origin.h"
 #include "server/replica/timelines/standing.h"
 #include "server/replica/write_progress.h"
 
@@ -56,6 +57,11 @@ struct Details {
   std::optional<replica::WriteProgress> progress{};
   std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
   std::map<uint64_t, std::vector<std::string>> clones{};  // by peer: their source addresses
+
+  // Release 1.2.0 does not publish these three. Level 5 is the highest that it supports.
+  replica::RestoreOrigin restored{};
+  uint32_t feature_level = 0;  // the cluster's
+  uint32_t supported_level = 5;
 
   uint64_t auth_revision = 0;  // 0: a release up to 1.2.0
 

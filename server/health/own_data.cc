@@ -16,9 +16,11 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
   if (data.meeting && data.has_yielded()) {
     // The other findings would advise a start or a recovery, or say the same again.
     std::erase_if(found, [](const Finding& each) {
-      return each.topic == "timeline" || each.topic == "quorum";
+      return each.kind.topic == "timeline" || each.kind.topic == "quorum";
     });
-    found.insert(found.begin(), Problem("timeline", data.meeting->Text(), data.meeting->Advice()));
+    found.insert(found.begin(),
+                 Problem(kinds::kTimelinesMet, data.meeting->Text(), data.meeting->Advice()));
+    if (data.meeting->is_refounding()) found.front().remedy = Finding::Remedy::kRecovery;
     if (survey.members.empty() && !data.meeting->CanResume()) {
       found.front().advice +=
           " If all members that kept serving are lost, make that backup with `pintle salvage "
@@ -30,7 +32,8 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
     return false;
   const MemberReport* listed = survey.Find(data.identity->member_id);
   if (listed != nullptr && listed->awaits_restore()) return true;  // which has its own finding
-  found.push_back(Problem("member", "this machine's data belongs to none of these members",
+  found.push_back(Problem(kinds::kNotAMember,
+                          "this machine's data belongs to none of these members",
                           "It was removed, or was started with a copy of a member's files. To join "
                           "the cluster, run `pintle member add`."));
   return true;

@@ -11,10 +11,13 @@ namespace pintle::server::health {
 MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   details.standing = member.timelines().standing();
   if (const std::optional<replica::Meeting> meeting = member.timelines().open_meeting()) {
-    details.meeting = Warning("timeline", meeting->Text(), meeting->Advice());
+    details.meeting = Warning(kinds::kTimelinesMet, meeting->Text(), meeting->Advice());
     if (!meeting->is_apart()) details.stopped_member = meeting->other.member.id;
   }
   details.downgrade_target = member.downgrade_target();
+  details.restored = member.restore_origin();
+  details.feature_level = member.feature_level();
+  details.supported_level = member.supported_level();
   details.progress = member.write_progress();
   const auto peers = member.peer_stats();
   details.links = peers.link_errors;

@@ -1,7 +1,6 @@
 #include "server/health/restores.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -16,24 +15,8 @@ std::string RestoredName(const MemberReport& report) {
   return report.details() == nullptr ? report.label() : report.details()->standing.member.name;
 }
 
-// Every release names both revisions when it rejects a peer (replica/peers/peer_greeting.cc).
-// 0: the link's error names none for `of`.
-int64_t RevisionInLinkError(const MemberReport& from, const MemberReport& to,
-                            const MemberReport& of) {
-  if (from.details() == nullptr || !from.details()->links.contains(to.member.id)) return 0;
-  const std::string& error = from.details()->links.at(to.member.id);
-  const std::string words = absl::StrCat("member ", absl::Hex(of.member.id),
-                                         " was restored from a snapshot of revision ");
-  const size_t start = error.find(words);
-  int64_t revision = 0;
-  if (start != std::string::npos)
-    std::from_chars(error.data() + start + words.size(), error.data() + error.size(), revision);
-  return revision;
-}
-
-int64_t RestoredRevision(const MemberReport& member, const MemberReport& peer) {
-  const int64_t revision = RevisionInLinkError(member, peer, member);
-  return revision != 0 ? revision : RevisionInLinkError(peer, member, member);
+replica::RestoreOrigin OriginOf(const MemberReport& report) {
+  return report.details() == nullptr ? replica::RestoreOrigin() : report.details()->restored;
 }
 
 std::string RejoinAdvice(const std::string& name) {
@@ -42,18 +25,22 @@ std::string RejoinAdvice(const std::string& name) {
       "` on its machine.");
 }
 
-Finding AwaitingRestore(const Survey& survey, const std::string& name) {
+Finding AwaitingRestore(const Survey& survey, const Subject& subject) {
+  const std::string& name = subject.name;
   // The others may know it by another ID.
   const bool others_run =
       survey.HasQuorum() || std::ranges::any_of(survey.members, &MemberReport::is_displaced);
-  return Problem(
-      "timeline",
+  Finding finding = Problem(
+      kinds::kRestorePending,
       name + " was restored from a backup, and waits for a majority that was restored too",
       others_run
           ? RejoinAdvice(name) + " To go back to the backup, restore the same file on all members."
           : absl::StrCat("Restore the same file or revision on the other members, and start them. "
                          "If they are lost for good, run `pintle member recover` on ",
-                         name, "."));
+                         name, "."),
+      subject);
+  if (!others_run) finding.remedy = Finding::Remedy::kRecovery;
+  return finding;
 }
 
 std::string RestoreAllAdvice(int64_t revision) {
@@ -66,35 +53,36 @@ std::string RestoreAllAdvice(int64_t revision) {
 }  // namespace
 
 bool RestoresDiffer(const MemberReport& from, const MemberReport& to) {
-  return (from.awaits_restore() || to.awaits_restore()) && RestoredRevision(from, to) != 0 &&
-         RestoredRevision(to, from) != 0;
+  return (from.awaits_restore() || to.awaits_restore()) && OriginOf(from).is_file() &&
+         OriginOf(to).is_file() && OriginOf(from) != OriginOf(to);
 }
 
 Finding DiagnoseRestore(const Survey& survey, const MemberReport& report) {
   const std::string name = RestoredName(report);
-  int64_t own = 0;
+  const Subject subject{name, report.member.id};
+  const int64_t own = OriginOf(report).revision;
   std::set<int64_t> revisions;
   std::string others;
   for (const MemberReport& peer : survey.members) {
     if (!RestoresDiffer(report, peer)) continue;
-    own = RestoredRevision(report, peer);
-    const int64_t theirs = RestoredRevision(peer, report);
+    const int64_t theirs = OriginOf(peer).revision;
     revisions.insert({own, theirs});
     absl::StrAppend(&others, others.empty() ? ", but " : " and ", RestoredName(peer), " to ",
                     theirs == own ? "other data of " : "", "revision ", theirs);
   }
-  if (others.empty()) return AwaitingRestore(survey, name);
+  if (others.empty()) return AwaitingRestore(survey, subject);
   const std::string text = absl::StrCat("the members have restored different states: ", name,
                                         " was restored to revision ", own, others);
   if (survey.HasQuorum()) {
-    return Problem("timeline", text,
+    return Problem(kinds::kRestoresDiffer, text,
                    absl::StrCat(RejoinAdvice(name), " To continue with its state instead, ",
-                                RestoreAllAdvice(own)));
+                                RestoreAllAdvice(own)),
+                   subject);
   }
   std::string advice = "To form a cluster, " + RestoreAllAdvice(*revisions.rbegin());
   if (revisions.size() > 1)
     absl::StrAppend(&advice, " If a member's archive lacks that, use ", *revisions.begin(), ".");
-  return Problem("timeline", text, advice);
+  return Problem(kinds::kRestoresDiffer, text, advice, subject);
 }
 
 }  // namespace pintle::server::health

@@ -24,11 +24,13 @@ struct MemberReport {
   std::string url{};           // the peer URL at which it responds
   bool is_displaced = false;   // a member of another cluster listens at its peer URL
   std::vector<Trial> reads{};  // through its client URLs
+  bool has_tls_error = false;  // which is why it does not respond
 
   bool votes() const { return !member.is_learner && !member.promotes_itself; }
   bool has_started() const { return member.data_dir != storage::DataDirId{}; }
   // Its name or, until it has started, its ID.
   std::string label() const;
+  Subject subject() const { return {label(), member.id}; }
   const Details* details() const { return facts && facts->details ? &*facts->details : nullptr; }
   const replica::WriteProgress* progress() const;
   bool is_repairing() const { return details() != nullptr && details()->is_repairing; }

@@ -257,7 +257,7 @@ void Overview::AddMetrics(admin::Page& metrics) {
   for (const char* topic : health::kTopics) {
     for (const bool is_problem : {true, false}) {
       const auto count = std::ranges::count_if(findings, [&](const health::Finding& each) {
-        return each.topic == topic && each.is_problem() == is_problem;
+        return each.kind.topic == topic && each.is_problem() == is_problem;
       });
       metrics.Gauge("pintle_health_findings",
                     "Number of findings that `pintle status` reports, as this member sees them.",

@@ -336,7 +336,9 @@ class DiagnosisSimulation final : public Site {
         // Acting on a false finding could end it before Judge rejects it. But a member that has
         // yielded is reported until it rejoins, even if its machine is lost.
         if (healthy_since_ != absl::InfiniteDuration() &&
-            std::ranges::count(output.findings, "timeline", &health::Finding::topic) == 0)
+            std::ranges::none_of(output.findings, [](const health::Finding& each) {
+              return each.kind.topic == "timeline";
+            }))
           continue;
         const bool has_acted = operator_.Follow(output);
         PINTLE_RETURN_IF_ERROR(outcome_.violation);

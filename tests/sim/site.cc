@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "net/io/connect_failure.h"
 
 namespace pintle::sim {
 
@@ -28,9 +29,13 @@ absl::StatusOr<SimMember*> Site::Connect(Place from, const std::string& url) con
     if (broken_links_.contains({from, to}) || broken_links_.contains({to, from}))
       return absl::UnavailableError("timed out");
     if (!each->up()) break;
-    if (expired_.contains(to)) return absl::UnavailableError("certificate has expired");
-    if (expired_.contains(from))
-      return absl::UnavailableError("sslv3 alert certificate expired (SSL routines)");
+    if (expired_.contains(to) || expired_.contains(from)) {
+      return net::WithConnectFailure(
+          absl::UnavailableError(expired_.contains(to)
+                                     ? "certificate has expired"
+                                     : "sslv3 alert certificate expired (SSL routines)"),
+          net::ConnectFailure::kTls);
+    }
     return each.get();
   }
   return absl::UnavailableError("Connection refused");

@@ -53,8 +53,10 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
     if (archiver_ != nullptr) report.failures += opening_.failures;
     // Later, a hang shows as the archive's age, and a long step may be a large upload.
     if (report.series.empty() && report.error.empty() &&
-        clock_.Now() - busy_since_ > kFirstResponseWithin)
+        clock_.Now() - busy_since_ > kFirstResponseWithin) {
+      report.is_stuck = true;
       report.error = "still waiting for the location, the key or the credentials";
+    }
     return report;
   }
 

@@ -90,7 +90,7 @@ bool HangsOnDirectory(const Config& config, const health::Survey& survey) {
   const health::MemberReport* own = survey.FindByUrls(config.initial_advertise_peer_urls);
   const health::Details* details = own == nullptr ? nullptr : own->details();
   return archive::DirectoryOf(config.archive.url) && details != nullptr && details->archive &&
-         details->archive->error.starts_with("still waiting");
+         details->archive->is_stuck;
 }
 
 absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
@@ -148,7 +148,7 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
   if (!lead.ok()) {
     return ArchiveLead{
         ArchiveLead::Kind::kUnread,
-        health::Warning("archive",
+        health::Warning(health::kinds::kArchiveUnchecked,
                         absl::StrCat("the archive was not checked (", lead.status().message(),
                                      "), so it may have writes that ", name, " lacks"),
                         "Mount it, or make it readable from this machine. `pintle archive list` "
@@ -159,7 +159,7 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
     if (missing.empty()) return std::nullopt;
     return ArchiveLead{
         ArchiveLead::Kind::kAhead,
-        health::Warning("archive",
+        health::Warning(health::kinds::kArchiveAhead,
                         absl::StrCat("the archive is ahead of ", name, ", which has revision ",
                                      lead->survivors_revision, ", but a file is missing"),
                         missing)};
@@ -167,7 +167,7 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
   return ArchiveLead{
       ArchiveLead::Kind::kAhead,
       health::Problem(
-          "archive",
+          health::kinds::kArchiveAhead,
           absl::StrCat(
               "the archive is ahead of ", name, " by ",
               lead->count.writes > 0 ? lead->count.Text() : "changes of etcd's users or roles",

@@ -24,7 +24,8 @@ std::vector<Finding> CheckApi(const MemberProcess& member, Client& client,
                               const MigrateRequest& request) {
   std::vector<Finding> findings = CheckApiSwitch(member, client, request.api_flags_from);
   if (findings.empty() && request.api_server)
-    findings.push_back({Finding::Level::kProblem, "objects", "this is not a Kubernetes cluster"});
+    findings.push_back({Finding::Level::kProblem, health::kinds::kObjectsCheck,
+                        "this is not a Kubernetes cluster"});
   return findings;
 }
 
@@ -34,7 +35,9 @@ absl::Status Refuse(const std::vector<Finding>& findings, const Coordinator& coo
   for (const Finding& finding : findings) {
     if (finding.level == Finding::Level::kWarning) warnings.push_back(finding.text);
     if (!finding.is_problem()) continue;
-    if (coordinator.has_begun() && (finding.topic == "disk" || finding.topic == "health")) continue;
+    if (coordinator.has_begun() &&
+        (finding.kind == health::kinds::kDiskCheck || finding.kind == health::kinds::kHealthCheck))
+      continue;
     return absl::FailedPreconditionError(
         absl::StrCat(finding.text, ". ", state, "; see pintle migrate check"));
   }
@@ -123,14 +126,15 @@ MigrationReport CheckMigration(const Installation& installation, const Connector
     if (!health::HasProblem(report.store))
       report.store.push_back(Rehearse(installation, coordinator));
   } else {
-    report.store = {{request.api_server ? Finding::Level::kOk : Finding::Level::kProblem, "process",
-                     "Pintle runs here, and etcd does not"}};
+    report.store = {{request.api_server ? Finding::Level::kOk : Finding::Level::kProblem,
+                     health::kinds::kProcessCheck, "Pintle runs here, and etcd does not"}};
   }
   if (Interrupted()) return report;
   if (const absl::Status connected = coordinator.Connect(); connected.ok()) {
     report.api = CheckApi(coordinator.member(), coordinator.client(), request);
   } else if (!health::HasProblem(report.store)) {
-    report.store.push_back({Finding::Level::kProblem, "access", std::string(connected.message())});
+    report.store.push_back(
+        {Finding::Level::kProblem, health::kinds::kAccessCheck, std::string(connected.message())});
   }
   return report;
 }

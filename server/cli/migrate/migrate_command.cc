@@ -20,8 +20,9 @@ nlohmann::json Section(const std::vector<health::Finding>& findings, std::string
   nlohmann::json section{{"go", !health::HasProblem(findings)}};
   for (const health::Finding& each : findings) {
     const char* name = std::array{"ok", "warning", "obstacle"}[static_cast<size_t>(each.level)];
-    section["findings"].push_back({{"level", name}, {"topic", each.topic}, {"text", each.text}});
-    absl::StrAppendFormat(&lines, "%-9s %-8s %s\n", name, each.topic, each.text);
+    section["findings"].push_back(
+        {{"level", name}, {"topic", each.kind.topic}, {"text", each.text}});
+    absl::StrAppendFormat(&lines, "%-9s %-8s %s\n", name, std::string(each.kind.topic), each.text);
   }
   return section;
 }
@@ -46,16 +47,16 @@ int PrintReport(const MigrationReport& found, const MigrateArguments& arguments)
 }
 
 MigrationReport ExamineMigration(const Context& context, const MigrateArguments& arguments) {
-  const auto problem = [](const char* topic, const absl::Status& status) {
+  const auto problem = [](health::FindingKind kind, const absl::Status& status) {
     return MigrationReport{
-        .store = {{health::Finding::Level::kProblem, topic, std::string(status.message())}}};
+        .store = {{health::Finding::Level::kProblem, kind, std::string(status.message())}}};
   };
   absl::StatusOr<MemberProcess> process = context.FindProcess();
-  if (!process.ok()) return problem("process", process.status());
+  if (!process.ok()) return problem(health::kinds::kProcessCheck, process.status());
   const auto installation = InstallationOf(*std::move(process));
-  if (!installation.ok()) return problem("flags", installation.status());
+  if (!installation.ok()) return problem(health::kinds::kFlagsCheck, installation.status());
   const auto connector = Connector::ForMember(*installation, context.client);
-  if (!connector.ok()) return problem("access", connector.status());
+  if (!connector.ok()) return problem(health::kinds::kAccessCheck, connector.status());
   return CheckMigration(*installation, *connector, arguments.request);
 }
 

@@ -33,13 +33,16 @@ void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found
     const std::string when =
         expired ? "has expired"
                 : absl::StrCat("expires in ", absl::ToInt64Hours(left) / 24, " days");
-    found.push_back({expired ? Finding::Level::kProblem : Finding::Level::kWarning, "certificate",
+    found.push_back({expired ? Finding::Level::kProblem : Finding::Level::kWarning,
+                     health::kinds::kCertificateExpiring,
                      absl::StrCat("this machine's ", certificate.name, " ", when),
-                     RenewalAdvice(certificate.renewal)});
+                     RenewalAdvice(certificate.renewal),
+                     {certificate.name}});
   }
   if (machine.backup_has_failed) {
-    found.push_back(health::Warning("backup", "this machine's last backup failed",
-                                    "`journalctl -u pintle-backup` shows why."));
+    found.push_back(health::Warning(health::kinds::kBackupFailed,
+                                    "this machine's last backup failed",
+                                    "`journalctl -u pintle-backup` shows why.", {machine.name}));
   }
 }
 
@@ -47,22 +50,23 @@ void DiagnoseKeyring(const Survey& survey, const MachineReport& machine, Finding
   if (!survey.HasQuorum() || !machine.keyring) return;
   const keyring::Members current = MembersFor(*machine.keyring, survey.list);
   if (!current.contains(machine.keyring->member)) {
-    found.push_back({Finding::Level::kWarning, "member",
-                     absl::StrCat("this machine's ", machine.name, " is not a member"),
-                     "To join the cluster, run `pintle member add`."});
+    found.push_back(
+        health::Warning(health::kinds::kNotAMember,
+                        absl::StrCat("this machine's ", machine.name, " is not a member"),
+                        "To join the cluster, run `pintle member add`.", {machine.name}));
   } else if (current != machine.keyring->members) {
-    found.push_back({Finding::Level::kWarning, "member",
-                     "this machine's keyring lists other members than the cluster has",
-                     "Once all members have joined, run `pintle member sync`."});
+    found.push_back(
+        health::Warning(health::kinds::kKeyringOutdated,
+                        "this machine's keyring lists other members than the cluster has",
+                        "Once all members have joined, run `pintle member sync`.", {machine.name}));
   }
 }
 
 void AddDamagedKeys(const Survey& survey, const MemberReport& own, const std::string& note,
                     Findings& found) {
-  const std::optional<Finding> published = health::DiagnoseDamage(survey, own, "");
   const std::optional<Finding> with_keys = health::DiagnoseDamage(survey, own, note);
   for (Finding& finding : found) {
-    if (published && with_keys && finding.text == published->text) finding = *with_keys;
+    if (with_keys && finding.IsAbout(with_keys->kind, own.member.id)) finding = *with_keys;
   }
 }
 
@@ -78,12 +82,13 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
   const health::Details* details = own == nullptr ? nullptr : own->details();
   if (details == nullptr) {  // a member that runs reports its disk itself
     for (const DiskReport& disk : machine.disks)
-      health::DiagnoseFreeSpace("this machine's " + disk.name, disk.free_bytes, found);
+      health::DiagnoseFreeSpace("this machine's " + disk.name, disk.free_bytes, {machine.name},
+                                found);
   }
   if (machine.forces_new_cluster && (details == nullptr || !details->forces_new_cluster)) {
-    found.push_back(
-        health::Warning("settings", "this member's configuration has force-new-cluster",
-                        "Remove the setting: the next start would drop all other members."));
+    found.push_back(health::Warning(
+        health::kinds::kForcedNewCluster, "this member's configuration has force-new-cluster",
+        "Remove the setting: the next start would drop all other members.", {machine.name}));
   }
   DiagnoseFiles(machine, now, found);
   health::SortProblemsFirst(found);

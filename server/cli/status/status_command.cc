@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "server/cli/client/top_client.h"
@@ -31,10 +30,8 @@ absl::StatusOr<Connector> ConnectorForStatus(const Installation& installation,
 
 // Wherever a recovery is advised.
 void AddArchiveLead(const Installation& installation, StatusReport& report) {
-  const auto advises_recovery = [](const Finding& each) {
-    return absl::StrContains(each.advice, "`pintle member recover`");
-  };
-  const auto recovery = std::ranges::find_if(report.findings, advises_recovery);
+  const auto recovery =
+      std::ranges::find(report.findings, Finding::Remedy::kRecovery, &Finding::remedy);
   const MemberReport* survivor = report.survey.BestSurvivor();
   if (recovery == report.findings.end() || survivor == nullptr || report.survey.HasQuorum()) return;
   const auto lead = DiagnoseArchiveLead(installation, report.survey, survivor);
@@ -46,7 +43,8 @@ void AddArchiveLead(const Installation& installation, StatusReport& report) {
 
 // It fails for a user who is not root, and with older releases. The findings then stay as they are.
 void ExplainFindings(Client& client, std::vector<Finding>& findings) {
-  const bool with_keys = std::ranges::count(findings, "space", &Finding::topic) > 0;
+  const bool with_keys =
+      std::ranges::any_of(findings, [](const Finding& each) { return each.kind.topic == "space"; });
   if (const auto top = FetchTop(client, with_keys); top.ok()) health::AddCauses(*top, findings);
 }
 

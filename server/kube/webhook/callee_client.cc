@@ -7,6 +7,7 @@
 
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
+#include "net/io/connect_failure.h"
 #include "net/tls/memory_file.h"
 #include "object/model/document/json_limits.h"
 #include "object/model/document/json_write.h"
@@ -242,7 +243,7 @@ class CalleeClient::Review : public std::enable_shared_from_this<Review> {
     constexpr absl::Duration kInterval = absl::Milliseconds(5);
     const absl::Duration left = deadline_ - base::MonotonicNow();
     if (question_.callee.is_optional || question_.timeout - left >= client_.start_wait_ ||
-        kInterval >= left || !Contains(std::string(failure.message()), "connection refused"))
+        kInterval >= left || net::ConnectFailureOf(failure) != net::ConnectFailure::kRefused)
       return false;
     SendAfter(kInterval, left);
     return true;

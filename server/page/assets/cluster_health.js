@@ -34,8 +34,9 @@ function failedRequests({ seconds, etcd, api }) {
   return errors > 0 && warn(`${plural(errors, "request")} failed in the last ${count(seconds)} s.`);
 }
 
-const alertOf = ({ severity, message, advice }) => (severity === "problem" ? bad : warn)(
-  `${message.replace(/^(the|alarm|two|a) /, (word) => word[0].toUpperCase() + word.slice(1))}. ${advice}`);
+// A message that begins with a name, such as a member's, keeps its spelling.
+const alertOf = ({ severity, subject, message, advice }) => (severity === "problem" ? bad : warn)(
+  `${subject && message.startsWith(`${subject} `) ? message : message[0].toUpperCase() + message.slice(1)}. ${advice}`);
 
 // `top` has the findings about space, disks and latency with their causes. Only an administrator gets it.
 export function alertsOf(overview, top) {

@@ -69,6 +69,7 @@
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/driver.h"
 #include "server/replica/workers/housekeeping.h"
+#include "server/replica/workers/level_keeper.h"
 #include "server/replica/workers/log_writer.h"
 #include "server/replica/workers/membership_duties.h"
 #include "server/replica/workers/peer_dispatcher.h"
@@ -152,11 +153,14 @@ class Member final : public LocalMember {
   // Whether a client waits for a proposal or a read.
   bool has_waiting_requests() const;
   uint32_t feature_level() const override { return cluster_.list()->feature_level; }
-  uint32_t shared_feature_level() const override;
+  absl::Status CheckAllUpgraded() const override { return level_keeper_.CheckAllUpgraded(); }
+  absl::Duration upgrade_wait() const { return level_keeper_.remaining(); }
   bool is_member() const { return !cluster_.list()->WasRemoved(options_->member_id); }
   const storage::Wal::Stats& wal_stats() const { return files_.wal->stats(); }
   const MemberCounters& counters() const { return *counters_; }
   WriteProgress write_progress() const { return housekeeping_.progress(); }
+  RestoreOrigin restore_origin() const { return origin_; }  // as of its start
+  uint32_t supported_level() const { return options_->feature_level; }
   PeerTransport::Stats peer_stats() const { return environment_.transport.stats(); }
   // Lists the store's directories.
   uint64_t store_disk_bytes() const { return files_.data_dir->StoreBytes(); }
@@ -261,6 +265,7 @@ class Member final : public LocalMember {
   ApplyWorker apply_worker_;
   StoreWriter store_writer_;
   SnapshotWorker snapshot_worker_;
+  LevelKeeper level_keeper_;
   MembershipDuties membership_;
   Housekeeping housekeeping_;
   Driver driver_;

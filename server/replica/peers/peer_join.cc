@@ -4,6 +4,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/read.hpp>
+#include <asio/ssl/error.hpp>
 #include <asio/write.hpp>
 #include <chrono>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "net/io/connect_failure.h"
 #include "server/replica/peers/peer_dial.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_greeting.h"
@@ -36,6 +38,7 @@ struct Conversation {
   std::string answer;
   std::string problem = "timed out waiting for a response";
   bool connected = false;
+  bool has_tls_error = false;
 
   Conversation(const PeerAddress& to, net::TlsPolicy* policy, std::string text)
       : address(to), tls(policy), question(std::move(text)) {}
@@ -89,6 +92,7 @@ struct Conversation {
   }
   void Fail(const asio::error_code& error) {
     if (error != asio::error::operation_aborted) problem = stream.Explain(error);
+    has_tls_error = error.category() == asio::error::get_ssl_category();
   }
 };
 
@@ -115,6 +119,9 @@ absl::StatusOr<std::string> AskForMemberList(const PeerAddress& address, net::Tl
   const bool http = conversation.answer.starts_with("HTTP/");
   const bool silent = conversation.answer.empty() && conversation.connected;
   if (http || (silent && SpeaksHttp(address, tls, wait))) return EtcdAnswersThere(address);
+  if (conversation.has_tls_error)
+    return net::WithConnectFailure(absl::UnavailableError(conversation.problem),
+                                   net::ConnectFailure::kTls);
   if (!conversation.problem.empty()) return absl::UnavailableError(conversation.problem);
   Frame frame;
   if (TakeFrame(conversation.answer, kMostAnswerBytes, frame) != FrameCheck::kWhole ||

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "net/io/connect_failure.h"
 
 namespace pintle::client::testing {
 namespace {
@@ -131,7 +132,8 @@ std::unique_ptr<Transport::Handle> FakeApiServer::Send(size_t endpoint,
         executor_.Post([this, id] { timers_.erase(id); });
         if (frozen) return shared->second(absl::DeadlineExceededError("no answer in time"));
         if (down_.contains(endpoint)) {
-          return shared->second(absl::UnavailableError("connection refused"));
+          return shared->second(net::WithConnectFailure(
+              absl::UnavailableError("connection refused"), net::ConnectFailure::kRefused));
         }
         if (intercept) {
           if (auto answer = intercept(endpoint, shared->first)) {
@@ -165,7 +167,8 @@ std::unique_ptr<Transport::Handle> FakeApiServer::Stream(
       return;
     }
     if (refuse_streams_ || down_.contains(stream->endpoint)) {
-      return stream->callbacks.on_end(absl::UnavailableError("connection refused"));
+      return stream->callbacks.on_end(net::WithConnectFailure(
+          absl::UnavailableError("connection refused"), net::ConnectFailure::kRefused));
     }
     streams_[id] = stream;
     stream->callbacks.on_head(200, {});

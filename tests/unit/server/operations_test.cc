@@ -233,14 +233,15 @@ TEST(Findings, ShowADayWithoutBackupOrArchive) {
 
 TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   Survey survey = HealthyCluster(1);
-  DetailsOf(survey, 0) = {.meeting = health::Warning("timeline", "text", "advice"),
-                          .stopped_member = UINT64_MAX,
-                          .settings = {{"a", "b"}},
-                          .encryption = health::KeyIds{{"secrets", {"k"}}},
-                          .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
-                          .links = {{1, ""}, {UINT64_MAX, "refused"}},
-                          .backup_age = absl::Hours(1),
-                          .free_bytes = 5};
+  DetailsOf(survey, 0) = {
+      .meeting = health::Warning(health::kinds::kTimelinesMet, "text", "advice"),
+      .stopped_member = UINT64_MAX,
+      .settings = {{"a", "b"}},
+      .encryption = health::KeyIds{{"secrets", {"k"}}},
+      .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
+      .links = {{1, ""}, {UINT64_MAX, "refused"}},
+      .backup_age = absl::Hours(1),
+      .free_bytes = 5};
   const std::string json = FactsJson(FactsOf(survey, 0));
   EXPECT_EQ(FactsJson(health::ParseFacts(json).value_or(health::MemberFacts())), json);
   for (const char* text : {"[]", R"({"applied": "x"})", R"({"details": {"meeting": 1}})"})

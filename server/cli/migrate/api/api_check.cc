@@ -24,11 +24,11 @@ using health::Finding;
 
 class Report {
  public:
-  void Add(Finding::Level level, const char* topic, std::string text) {
-    findings_.push_back({level, topic, std::move(text)});
+  void Add(Finding::Level level, health::FindingKind kind, std::string text) {
+    findings_.push_back({level, kind, std::move(text)});
   }
-  bool Require(const char* topic, const absl::Status& status) {
-    if (!status.ok()) Add(Finding::Level::kProblem, topic, std::string(status.message()));
+  bool Require(health::FindingKind kind, const absl::Status& status) {
+    if (!status.ok()) Add(Finding::Level::kProblem, kind, std::string(status.message()));
     return status.ok();
   }
 
@@ -41,11 +41,11 @@ class Report {
         absl::StrCat("1.", kOldestKubernetesMinor, " to 1.", kKubernetesMinor);
     int minor = 0;
     if (parts.size() < 2 || !absl::SimpleAtoi(parts[1], &minor))
-      return Add(Finding::Level::kWarning, "release",
+      return Add(Finding::Level::kWarning, health::kinds::kReleaseCheck,
                  "the API server's /version cannot be read here; it must be " + supported);
     if (minor >= kOldestKubernetesMinor && minor <= kKubernetesMinor)
-      return Add(Finding::Level::kOk, "release", "Kubernetes " + version);
-    Add(Finding::Level::kProblem, "release",
+      return Add(Finding::Level::kOk, health::kinds::kReleaseCheck, "Kubernetes " + version);
+    Add(Finding::Level::kProblem, health::kinds::kReleaseCheck,
         absl::StrCat("Kubernetes ", version, " is not one of ", supported));
   }
 
@@ -57,25 +57,28 @@ class Report {
       ApiServerFlags alone;
       alone.values = {flag, {"audit-webhook-config-file", audit_webhook}};  // its flags need it
       Config scratch;
-      return !Require("flags", alone.ApplyTo(scratch));
+      return !Require(health::kinds::kFlagsCheck, alone.ApplyTo(scratch));
     });
     absl::StatusOr<Config> config = member.ReadConfig(&server.flags);
-    if (!Require("flags", config.status())) return;
+    if (!Require(health::kinds::kFlagsCheck, config.status())) return;
     if (findings_.size() == before)
-      Add(Finding::Level::kOk, "flags", "Pintle accepts the flags of " + server.origin);
+      Add(Finding::Level::kOk, health::kinds::kFlagsCheck,
+          "Pintle accepts the flags of " + server.origin);
     const std::vector<std::string> own = member.ReadConfig().value_or(Config()).warnings;
     for (const std::string& warning : config->warnings) {
-      if (std::ranges::count(own, warning) == 0) Add(Finding::Level::kWarning, "flags", warning);
+      if (std::ranges::count(own, warning) == 0)
+        Add(Finding::Level::kWarning, health::kinds::kFlagsCheck, warning);
     }
     config->api.audit_log_path.clear();  // it would be created
-    Require("files", CheckApiTls(*config));
+    Require(health::kinds::kFilesCheck, CheckApiTls(*config));
     const absl::StatusOr<kube::KubeOptions> options = KubeOptionsOf(*config);
-    if (Require("files", options.status())) Require("flags", kube::KubeFace::Check(*options));
+    if (Require(health::kinds::kFilesCheck, options.status()))
+      Require(health::kinds::kFlagsCheck, kube::KubeFace::Check(*options));
   }
 
   kube::Encryption::RulesPtr Keys(const std::string& path, const kube::HostPaths& host_paths = {}) {
     const auto file = EncryptionFile::Open(path, host_paths);
-    if (!Require("files", file.status()) || *file == nullptr) return nullptr;
+    if (!Require(health::kinds::kFilesCheck, file.status()) || *file == nullptr) return nullptr;
     return (*file)->encryption()->rules();
   }
 
@@ -102,14 +105,15 @@ std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
                                     const std::string& file) {
   Report report;
   const absl::StatusOr<ApiServer> server = ApiServer::Find(member, file);
-  if (report.Require("flags", server.status())) {
+  if (report.Require(health::kinds::kFlagsCheck, server.status())) {
     report.Release(*server);
     report.Settings(member, *server);
   }
   ObjectSurvey survey(ObjectSurvey::Reader::kPintle,
                       report.Keys(EncryptionFileOf(server), HostPathsOf(server)));
-  if (report.Require("objects", survey.Read(client)))
-    report.Add(Finding::Level::kOk, "objects", absl::StrCat(survey.values(), " were examined"));
+  if (report.Require(health::kinds::kObjectsCheck, survey.Read(client)))
+    report.Add(Finding::Level::kOk, health::kinds::kObjectsCheck,
+               absl::StrCat(survey.values(), " were examined"));
   if (absl::IsNotFound(server.status()) && !survey.is_kubernetes()) return {};
   return std::move(report).With(survey);
 }
@@ -122,7 +126,7 @@ std::vector<Finding> CheckApiRollback(const MemberProcess& member, Client& clien
     keys = member.Resolve(member.ReadConfig().value_or(Config()).api.encryption_provider_config);
   ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer,
                       report.Keys(keys, HostPathsOf(server)));
-  report.Require("objects", survey.Read(client));
+  report.Require(health::kinds::kObjectsCheck, survey.Read(client));
   return std::move(report).With(survey);
 }
 
@@ -130,7 +134,7 @@ std::vector<Finding> CheckApiRollback(const std::string& database,
                                       const std::string& encryption_file) {
   Report report;
   ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer, report.Keys(encryption_file));
-  report.Require("objects", survey.Read(database));
+  report.Require(health::kinds::kObjectsCheck, survey.Read(database));
   return std::move(report).With(survey);
 }
 

@@ -83,7 +83,7 @@ std::vector<Finding> ObjectSurvey::Findings() const {
     findings.back().text = absl::StrCat("and ", findings_.size() - kMaxNamedObjects, " more");
   }
   if (has_sealed_) {
-    findings.push_back({Finding::Level::kWarning, "objects",
+    findings.push_back({Finding::Level::kWarning, health::kinds::kObjectsCheck,
                         "encrypted objects were not examined, for lack of their keys"});
   }
   return findings;
@@ -130,7 +130,7 @@ void ObjectSurvey::ExamineForPintle(const std::string& key, std::string_view val
 }
 
 void ObjectSurvey::Add(Finding::Level level, const std::string& key, const std::string& text) {
-  findings_[key] = {level, "objects", absl::StrCat(key, ": ", text)};
+  findings_[key] = {level, health::kinds::kObjectsCheck, absl::StrCat(key, ": ", text)};
 }
 
 }  // namespace pintle::server::cli

@@ -142,8 +142,8 @@ std::optional<health::Finding> CheckCallsWithoutLogin(Client& etcd) {
   }
   if (!untried.empty()) absl::StrAppend(&text, "; not tried: ", absl::StrJoin(untried, ", "));
   return health::Finding{
-      served.empty() ? health::Finding::Level::kOk : health::Finding::Level::kWarning, "login",
-      text};
+      served.empty() ? health::Finding::Level::kOk : health::Finding::Level::kWarning,
+      health::kinds::kLoginCheck, text};
 }
 
 }  // namespace pintle::server::cli

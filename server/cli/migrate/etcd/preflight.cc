@@ -35,11 +35,11 @@ class Checks {
       : installation_(etcd), coordinator_(coordinator) {}
 
   std::vector<Finding> Run(const std::string& image) && {
-    Require("tools", coordinator_.CheckTools());
+    Require(health::kinds::kToolsCheck, coordinator_.CheckTools());
     Sockets();
     const absl::StatusOr<etcdserverpb::StatusResponse> status = Connect();
     if (!status.ok()) {
-      Add(Level::kProblem, "access",
+      Add(Level::kProblem, health::kinds::kAccessCheck,
           absl::StrCat("this member's etcd cannot be used (", status.status().message(),
                        "): see --endpoint, --cacert, --cert, --key and --user, or --now if the "
                        "others have switched"));
@@ -51,19 +51,19 @@ class Checks {
     Space(*status);
     if (auto login = CheckCallsWithoutLogin(coordinator_.client()))
       findings_.push_back(*std::move(login));
-    Require("v2", coordinator_.CheckV2Keys());
-    Require("members", coordinator_.OpenAgreement());
+    Require(health::kinds::kV2Check, coordinator_.CheckV2Keys());
+    Require(health::kinds::kMembersCheck, coordinator_.OpenAgreement());
     Service(image);
     return std::move(findings_);
   }
 
  private:
-  void Add(Level level, std::string topic, std::string text) {
-    findings_.push_back({level, std::move(topic), std::move(text)});
+  void Add(Level level, health::FindingKind kind, std::string text) {
+    findings_.push_back({level, kind, std::move(text)});
   }
 
-  bool Require(const char* topic, const absl::Status& status) {
-    if (!status.ok()) Add(Level::kProblem, topic, std::string(status.message()));
+  bool Require(health::FindingKind kind, const absl::Status& status) {
+    if (!status.ok()) Add(Level::kProblem, kind, std::string(status.message()));
     return status.ok();
   }
 
@@ -76,7 +76,7 @@ class Checks {
   void Flags(const std::string& version) {
     const size_t before = findings_.size();
     if (config_.force_new_cluster)
-      Add(Level::kProblem, "flags",
+      Add(Level::kProblem, health::kinds::kFlagsCheck,
           "Pintle would obey --force-new-cluster: restart etcd without it");
     const std::string& file = installation_.config_file;
     std::ranges::move(
@@ -84,51 +84,53 @@ class Checks {
                                 file.empty() ? "" : files_->ReadWhole(file).value_or(""),
                                 installation_.launch.environment),
         std::back_inserter(findings_));
-    for (const std::string& warning : config_.warnings) Add(Level::kWarning, "flags", warning);
+    for (const std::string& warning : config_.warnings)
+      Add(Level::kWarning, health::kinds::kFlagsCheck, warning);
     if (findings_.size() == before)
-      Add(Level::kOk, "flags", "Pintle accepts all of etcd's settings");
+      Add(Level::kOk, health::kinds::kFlagsCheck, "Pintle accepts all of etcd's settings");
   }
 
   void Service(const std::string& image) {
     const SupervisorPtr& supervisor = coordinator_.supervisor();
     if (supervisor == nullptr)
-      return Add(Level::kWarning, "service", "you will be asked to start Pintle yourself");
-    if (Require("service", supervisor->CheckCopy(etcd_, image)))
-      Add(Level::kOk, "service", supervisor->DescribeCopy());
+      return Add(Level::kWarning, health::kinds::kServiceCheck,
+                 "you will be asked to start Pintle yourself");
+    if (Require(health::kinds::kServiceCheck, supervisor->CheckCopy(etcd_, image)))
+      Add(Level::kOk, health::kinds::kServiceCheck, supervisor->DescribeCopy());
   }
 
   void Sockets() {
     if (!etcd_.handle.valid())
-      return Add(Level::kProblem, "process", "this needs Linux 5.3 or later");
+      return Add(Level::kProblem, health::kinds::kProcessCheck, "this needs Linux 5.3 or later");
     const absl::Status taken = etcd_.ListeningSockets().status();
     if (taken.ok()) return;
-    Add(Level::kWarning, "pause",
+    Add(Level::kWarning, health::kinds::kPauseCheck,
         absl::StrCat(taken.message(), "; clients will need about a second longer to reconnect"));
   }
 
   void Version(const std::string& version) {
     const std::string series = version.substr(0, version.find('.', 2) + 1);
     const bool known = series.size() == 4 && series >= "3.4." && series <= "3.7.";
-    Add(known ? Level::kOk : Level::kProblem, "version",
+    Add(known ? Level::kOk : Level::kProblem, health::kinds::kVersionCheck,
         absl::StrCat("etcd ", version, known ? "" : " is not one of 3.4 to 3.7"));
   }
 
   void Health(const etcdserverpb::StatusResponse& status) {
     if (status.errors().empty())
-      return Add(Level::kOk, "health", "the member has a leader and no alarm");
-    Add(Level::kProblem, "health", absl::StrJoin(status.errors(), "; "));
+      return Add(Level::kOk, health::kinds::kHealthCheck, "the member has a leader and no alarm");
+    Add(Level::kProblem, health::kinds::kHealthCheck, absl::StrJoin(status.errors(), "; "));
   }
 
   void Space(const etcdserverpb::StatusResponse& status) {
     const int64_t needed = status.dbsize() + status.dbsizeinuse() + kFixedBytes;
     const auto free = static_cast<int64_t>(files_->FreeBytes(etcd_.directory.path()).value_or(0));
-    Add(free >= needed ? Level::kOk : Level::kProblem, "disk",
+    Add(free >= needed ? Level::kOk : Level::kProblem, health::kinds::kDiskCheck,
         absl::StrFormat("%d MiB are needed for a snapshot and Pintle's store, and %d MiB are free",
                         needed >> 20, free >> 20));
     const int64_t quota = QuotaOrDefault(config_.quota_backend_bytes);
     if (quota > 0) {
       const bool near = status.dbsize() > quota / 10 * 9;
-      Add(near ? Level::kWarning : Level::kOk, "quota",
+      Add(near ? Level::kWarning : Level::kOk, health::kinds::kQuotaCheck,
           absl::StrFormat("the database has %d of %d MiB%s", status.dbsize() >> 20, quota >> 20,
                           near ? ", and cannot reuse free pages while the snapshot is taken" : ""));
     }
@@ -173,7 +175,7 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
   const auto files = storage::MakePosixFileSystem();
   const std::string scratch = coordinator.place().data_dir + takeover::kScratchDirectory;
   if (absl::IsFailedPrecondition(files->LockUnchanged(scratch + takeover::kLockFile).status()))
-    return {Level::kProblem, "trial", "another check is running"};
+    return {Level::kProblem, health::kinds::kTrialCheck, "another check is running"};
   Interrupted();
   QuietenLog();
   const absl::Time start = base::MonotonicNow();
@@ -181,9 +183,9 @@ Finding Rehearse(const Installation& etcd, const Coordinator& coordinator) {
   done.Update(etcd::Jwt::FromFlag(etcd.config.auth_token).status());
   if (done.ok()) done = RehearseIn(scratch, etcd, coordinator);
   done.Update(files->RemoveFolder(scratch));
-  if (!done.ok()) return {Level::kProblem, "trial", std::string(done.message())};
+  if (!done.ok()) return {Level::kProblem, health::kinds::kTrialCheck, std::string(done.message())};
   return {
-      Level::kOk, "trial",
+      Level::kOk, health::kinds::kTrialCheck,
       absl::StrCat("a converted copy equals etcd's data, and Pintle can connect; that took ",
                    absl::ToInt64Seconds(absl::Ceil(base::MonotonicNow() - start, absl::Seconds(1))),
                    " s")};

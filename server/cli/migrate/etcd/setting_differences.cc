@@ -95,7 +95,8 @@ health::Finding IgnoredByEtcd(const std::string& spelled, const std::string& nam
   const bool is_risky = IsAboutTls(name) || name.starts_with("tls-") ||
                         name.starts_with("allowed-") || name.starts_with("listen-") ||
                         name == "unsafe-no-fsync" || name == "keyring";
-  return {is_risky ? health::Finding::Level::kProblem : health::Finding::Level::kWarning, "flags",
+  return {is_risky ? health::Finding::Level::kProblem : health::Finding::Level::kWarning,
+          health::kinds::kFlagsCheck,
           absl::StrCat("this etcd ignores ", spelled, ", and Pintle would obey it",
                        is_risky ? ": remove it, which changes nothing for etcd" : "")};
 }

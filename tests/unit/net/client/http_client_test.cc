@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "absl/strings/escaping.h"
+#include "net/io/connect_failure.h"
 #include "tests/unit/base/deadline.h"
 #include "tests/unit/net/test_support.h"
 
@@ -288,8 +289,10 @@ TEST_F(HttpClientTest, RefusedConnectionIsUnavailable) {
     port = gone.port();
   }
   Connect(port);
-  EXPECT_EQ(Get("/").status(), absl::UnavailableError("dial tcp 127.0.0.1:" + std::to_string(port) +
-                                                      ": connect: connection refused"));
+  EXPECT_EQ(Get("/").status(),
+            WithConnectFailure(absl::UnavailableError("dial tcp 127.0.0.1:" + std::to_string(port) +
+                                                      ": connect: connection refused"),
+                               ConnectFailure::kRefused));
 }
 
 TEST_F(HttpClientTest, SurvivesARestartOfTheServer) {
