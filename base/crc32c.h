@@ -1,7 +1,7 @@
 // CRC-32C (Castagnoli), as in iSCSI: the checksum of our log and of the peers' frames.
 //
 // Extend(0, bytes) is the checksum of bytes; Extend(Extend(0, a), b) that of a and b behind each
-// other. Uses the processor's instruction where there is one.
+// other. ISA-L computes it. Link pintle_crc32c.
 #pragma once
 
 #include <cstdint>

@@ -45,4 +45,4 @@ pintle_library(pintle_kv
     store.cc
     types.cc
     validate.cc
-  DEPS pintle_base absl::status absl::statusor absl::strings absl::flat_hash_map absl::inlined_vector)
+  DEPS pintle_base pintle_crc32c absl::status absl::statusor absl::strings absl::flat_hash_map absl::inlined_vector)
