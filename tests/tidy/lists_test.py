@@ -21,7 +21,8 @@ FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cw
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
 TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/upstream/components/fetch-go",
-         "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
+         "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/lib/fetch-prometheus",
+         "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
 
 
 @functools.cache
