@@ -53,7 +53,7 @@ void MemberReports::Note(uint64_t id, const absl::StatusOr<std::string>& respons
   if (json->is_object()) {
     report = {report.name, std::move(json), base::MonotonicNow()};
   } else if (response.ok()) {
-    report.error = "it is starting, or runs an older release";
+    report.error = "it is starting";
   } else {
     report.error = "it does not respond";
   }

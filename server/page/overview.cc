@@ -240,8 +240,6 @@ health::Survey Overview::SurveyOf(const Members& others) const {
       report.applied = own.committed_index - std::min(own.committed_index, known->second.behind);
       report.facts = known->second.status;
       report.error = "unexpected response";
-      // Release 1.0.0 does not say.
-      if (report.facts && !report.facts->details) report.facts->has_leader = own.leader_id != 0;
     } else {
       report.is_awaited = true;
     }

@@ -96,8 +96,7 @@ function historyChart(definition, signal) {
   const chart = new Chart(canvas, { type: "line", options: chartOptions(definition), plugins: [electionMarks] });
   signal.addEventListener("abort", () => chart.destroy());
   function update(overview, time) {
-    // Behind a load balancer, the overview may come from an older member, which reports no elections.
-    const { history, elections = [], seconds, servesApi, apiPort } = overview;
+    const { history, elections, seconds, servesApi, apiPort } = overview;
     const timeOf = (then) => time - 1000 * (seconds - then);
     const series = definition.series.filter(([label]) => label !== "Kubernetes" || servesApi || apiPort);
     const times = history.seconds.map(timeOf);

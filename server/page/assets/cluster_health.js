@@ -23,9 +23,6 @@ export function clusterState(overview, top) {
   return { level, text: `${leader} · ${inSync} of ${overview.members.length} in sync` };
 }
 
-// A member that responds but reports no release is older than the first numbered one.
-export const releaseOf = (member) => member.release ?? (member.answers ? "before 1.0.0" : undefined);
-
 const bad = (text) => ({ level: "bad", text });
 const warn = (text) => ({ level: "warn", text });
 

@@ -1,5 +1,5 @@
 // The overview's tables of members, requests and storage.
-import { memberState, releaseOf } from "/page/cluster_health.js";
+import { memberState } from "/page/cluster_health.js";
 import { h } from "/page/dom.js";
 import { bytes, count, latency, plural, rate, UNKNOWN } from "/page/format.js";
 import { badge, card, facts, note, table } from "/page/widgets.js";
@@ -18,7 +18,6 @@ const lagOf = (overview, { behind }) => (behind === undefined || overview.leader
 
 export function membersCard(overview) {
   const members = [...overview.members].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  const older = members.filter((member) => member.answers && !member.release).map((member) => member.name || member.id);
   return card("members", "Members", "",
     table([
       { title: "Name", cell: (member) => h("span", { title: member.urls.join(" ") }, member.name || member.id) },
@@ -26,11 +25,10 @@ export function membersCard(overview) {
       { title: "Status", cell: (member) => badge(memberState(overview, member)) },
       { title: "Lag", class: "number", cell: (member) => h("span", { title: "Committed entries not yet applied" }, lagOf(overview, member)) },
       { title: "Store", class: "number optional", cell: (member) => (member.dbSize === undefined ? UNKNOWN : bytes(member.dbSize)) },
-      { title: "Release", class: "number", cell: (member) => h("span", { title: member.commit }, releaseOf(member) ?? UNKNOWN) },
+      { title: "Release", class: "number", cell: (member) => h("span", { title: member.commit }, member.release ?? UNKNOWN) },
     ], members, (member) => member.id),
-    older.length > 0 && note(`No release is reported by ${older.join(", ")}: only 1.0.0 and later report one.`),
     note(`${plural(overview.leaderChanges, "leader election")} seen since this member started.`,
-      overview.elections?.length > 0 && " Dashed lines in the charts mark the recent ones."));
+      overview.elections.length > 0 && " Dashed lines in the charts mark the recent ones."));
 }
 
 export function requestsCard({ requests: { seconds, etcd, api, missing = [] }, watches }) {

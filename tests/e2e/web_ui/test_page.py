@@ -205,15 +205,15 @@ class PageTest(BrowserTest):
         self.reads(page, "#members", "Dashed lines in the charts")
         self.is_clean(page, self.cluster.client_url(0))
 
-    def test_the_members_card_shows_lag_and_old_releases(self):
+    def test_the_members_card_shows_lag_and_releases(self):
         url = self.cluster.client_url(0)
-        up, old = {"answers": True, "behind": 0, "release": "1.0.0"}, {"answers": True, "behind": 0}
-        states = [up, old, {**up, "behind": 12345}]
+        up = {"answers": True, "behind": 0, "release": "1.3.0"}
+        states = [up, {**up, "release": "1.2.0"}, {**up, "behind": 12345}]
         members = [{"id": str(i), "name": f"m{i}", "urls": [], **state} for i, state in enumerate(states, 1)]
         overview = {**get(url + "/page/overview").json, "member": "1", "leader": "1", "members": members}
         text = self.open(url).run(
             f"""import("/page/member_cards.js").then((cards) => cards.membersCard({json.dumps(overview)}).textContent)""")
-        self.assertRegex(text, "(?s)Lagging12,345.*No release is reported by m2:")
+        self.assertRegex(text, r"(?s)m2.*1\.2\.0m3.*Lagging12,345")
 
     def test_an_alarm_comes_with_its_remedy(self):
         page = self.open(self.cluster.client_url(0))

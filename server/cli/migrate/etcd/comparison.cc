@@ -78,11 +78,8 @@ absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd, OthersHave
 
 std::string LeaseItem(int64_t id) { return absl::StrCat("lease ", absl::Hex(id)); }
 
-absl::StatusOr<ComparedItems> ItemsOfEtcd(Client& etcd, bool with_auth) {
-  takeover::AuthListing auth;
-  if (with_auth) {
-    PINTLE_ASSIGN_OR_RETURN(auth, AuthOfEtcd(etcd));
-  }
+absl::StatusOr<ComparedItems> ItemsOfEtcd(Client& etcd) {
+  PINTLE_ASSIGN_OR_RETURN(takeover::AuthListing auth, AuthOfEtcd(etcd));
   PINTLE_ASSIGN_OR_RETURN(const auto response,
                           etcd.Call<etcdserverpb::LeaseLeasesResponse>(
                               "Lease/LeaseLeases", etcdserverpb::LeaseLeasesRequest()));
@@ -101,13 +98,13 @@ absl::StatusOr<ComparedItems> LinesOfStandby(StandbyLink& standby, const char* a
   return lines;
 }
 
-absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby, bool with_auth) {
+absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby) {
   PINTLE_ASSIGN_OR_RETURN(const ComparedItems leases,
                           LinesOfStandby(standby, "leases", takeover::kLeasesFile));
-  ComparedItems items;
-  if (with_auth) {
-    PINTLE_ASSIGN_OR_RETURN(items, LinesOfStandby(standby, "auth", takeover::kAuthFile));
-  }
+  absl::StatusOr<ComparedItems> auth = LinesOfStandby(standby, "auth", takeover::kAuthFile);
+  if (absl::IsNotFound(auth.status()))
+    return absl::FailedPreconditionError("the running Pintle is older than release 1.2.0");
+  PINTLE_ASSIGN_OR_RETURN(ComparedItems items, std::move(auth));
   for (const std::string& line : leases) {
     if (int64_t id = 0; absl::SimpleAtoi(line, &id)) items.insert(LeaseItem(id));
   }
@@ -115,13 +112,12 @@ absl::StatusOr<ComparedItems> ItemsOfStandby(StandbyLink& standby, bool with_aut
 }
 
 // They have no revision to compare them at, so only one that differs again and again counts.
-absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, bool with_auth,
-                                  OthersHaveSwitched switched) {
+absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
   constexpr int kAttempts = 25;
   ComparedItems suspects;
   absl::Status written;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    absl::StatusOr<ComparedItems> theirs = ItemsOfEtcd(etcd, with_auth);
+    absl::StatusOr<ComparedItems> theirs = ItemsOfEtcd(etcd);
     // etcd needs a quorum to list users. An election or a restart must not cancel the migration.
     for (int failures = 1; !theirs.ok(); ++failures) {
       if (switched()) return absl::OkStatus();
@@ -134,10 +130,10 @@ absl::Status CompareLeasesAndAuth(StandbyLink& standby, Client& etcd, bool with_
         Warn(absl::StrCat("etcd does not list its users; trying again: ",
                           theirs.status().message()));
       absl::SleepFor(kBetweenAttempts);
-      theirs = ItemsOfEtcd(etcd, with_auth);
+      theirs = ItemsOfEtcd(etcd);
     }
     absl::SleepFor(attempt < 2 ? 2 * kStandbyPoll : kBetweenAttempts);
-    PINTLE_ASSIGN_OR_RETURN(const ComparedItems ours, ItemsOfStandby(standby, with_auth));
+    PINTLE_ASSIGN_OR_RETURN(const ComparedItems ours, ItemsOfStandby(standby));
     ComparedItems differing;
     std::ranges::set_symmetric_difference(*theirs, ours, std::inserter(differing, differing.end()));
     if (!suspects.empty())
@@ -169,13 +165,8 @@ absl::Status V2Watch::CheckNone() {
   return keys_.CheckNone(absl::Now());
 }
 
-bool CanCompareAuth(StandbyLink& standby) {
-  return !absl::IsNotFound(LinesOfStandby(standby, "auth", takeover::kAuthFile).status());
-}
-
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, bool with_auth,
-                             OthersHaveSwitched switched) {
-  PINTLE_RETURN_IF_ERROR(CompareLeasesAndAuth(standby, etcd, with_auth, switched));
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
+  PINTLE_RETURN_IF_ERROR(CompareLeasesAndAuth(standby, etcd, switched));
   PINTLE_RETURN_IF_ERROR(CheckReachesRevision(standby, etcd, switched));
   return CompareHashes(standby, etcd);
 }

@@ -34,15 +34,11 @@ class V2Watch {
   takeover::V2Keys keys_{""};
 };
 
-// A standby of release 1.1.0 or earlier does not list its users and roles.
-bool CanCompareAuth(StandbyLink& standby);
-
 using OthersHaveSwitched = absl::FunctionRef<bool()>;
 
 // Keys with their history, leases, users and roles, as of now. DATA_LOSS: they differ.
 // Once the others have switched, etcd takes no writes, so the standby cannot learn of the last
 // commit: then only the hashes are compared.
-absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, bool with_auth,
-                             OthersHaveSwitched switched);
+absl::Status CompareWithEtcd(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched);
 
 }  // namespace pintle::server::cli

@@ -122,9 +122,6 @@ absl::Status Coordinator::Prove() {
     return absl::FailedPreconditionError(absl::StrCat(
         "Pintle was started with ", theirs, ", but etcd has ", ports, ": give it etcd's settings"));
   }
-  compares_auth_ = CanCompareAuth(standby_);
-  if (!compares_auth_)
-    Say("warning: users and roles are not compared: the running Pintle is older than this command");
   Say("comparing hashes");
   PINTLE_RETURN_IF_ERROR(Compare());
   // A member that is switching at this moment does not respond.
@@ -138,8 +135,8 @@ absl::Status Coordinator::Compare() {
   const absl::Time start = base::MonotonicNow();
   PINTLE_RETURN_IF_ERROR(CheckV2Keys());
   PINTLE_RETURN_IF_ERROR(CheckTools());  // again, since a sidecar may have been restarting
-  PINTLE_RETURN_IF_ERROR(CompareWithEtcd(standby_, *client_, compares_auth_,
-                                         [this] { return agreement_->SwitchHasBegun(); }));
+  PINTLE_RETURN_IF_ERROR(
+      CompareWithEtcd(standby_, *client_, [this] { return agreement_->SwitchHasBegun(); }));
   next_comparison_ =
       base::MonotonicNow() + std::max(absl::Seconds(1), 10 * (base::MonotonicNow() - start));
   return absl::OkStatus();

@@ -85,7 +85,6 @@ class Coordinator {
   std::shared_ptr<Client> client_;
   std::optional<Agreement> agreement_;
   absl::Time next_comparison_;
-  bool compares_auth_ = true;
 };
 
 }  // namespace pintle::server::cli

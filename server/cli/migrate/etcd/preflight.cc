@@ -156,8 +156,7 @@ absl::Status RehearseIn(const std::string& scratch, const Installation& etcd,
   options.target = {scratch, ""};
   const takeover::Rehearsal rehearsal(std::move(options));
   absl::Status done = standby.Convert(coordinator.client());
-  if (done.ok())
-    done = CompareWithEtcd(standby, coordinator.client(), /*with_auth=*/true, [] { return false; });
+  if (done.ok()) done = CompareWithEtcd(standby, coordinator.client(), [] { return false; });
   if (done.ok()) done = standby.ProveConnections(coordinator.client());
   if (done.ok() || absl::IsDataLoss(done)) return done;
   PINTLE_RETURN_IF_ERROR(standby.CheckStillWanted());  // its own error says more
