@@ -87,11 +87,6 @@ std::string WebSocketCloseFrame(uint16_t code) {
   return WebSocketFrame(WebSocketOpcode::kClose, payload);
 }
 
-WebSocketReader::Event WebSocketReader::Break(uint16_t code) {
-  close_code_ = code;
-  return Event::kBroken;
-}
-
 bool WebSocketReader::TakeHeader(std::string_view& bytes) {
   for (;;) {
     size_t wanted = 2;

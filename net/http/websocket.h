@@ -60,7 +60,6 @@ class WebSocketReader {
  private:
   bool TakeHeader(std::string_view& bytes);  // true: it is whole
   bool CheckHeader();
-  Event Break(uint16_t code);
   Event EndFrame();
 
   const size_t max_message_bytes_;

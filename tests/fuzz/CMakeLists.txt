@@ -45,3 +45,4 @@ pintle_fuzzer(request
 pintle_fuzzer(request_parser SOURCES request_parser.cc DEPS pintle_member)
 pintle_fuzzer(snapshot_file SOURCES snapshot_file.cc DEPS pintle_etcd)
 pintle_fuzzer(wal SOURCES wal.cc DEPS pintle_member)
+pintle_fuzzer(websocket SOURCES websocket.cc DEPS pintle_net)
