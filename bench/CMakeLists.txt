@@ -4,8 +4,8 @@ pintle_library(pintle_bench_load
 pintle_program(pintle-bench SOURCES load/main.cc DEPS pintle_bench_load CLI11::CLI11)
 pintle_program(pintle-fleet
   SOURCES kubelets/api_client.cc kubelets/fleet.cc kubelets/full_workload.cc kubelets/main.cc kubelets/objects.cc
-    kubelets/phases.cc kubelets/reflector.cc kubelets/tally.cc
-  DEPS pintle_bench_load pintle_net_http2_client pintle_object absl::strings CLI11::CLI11)
+    kubelets/http2_client.cc kubelets/phases.cc kubelets/reflector.cc kubelets/tally.cc
+  DEPS pintle_bench_load pintle_object pintle_asio absl::flat_hash_map absl::inlined_vector absl::strings CLI11::CLI11)
 pintle_program(put-floor SOURCES floor/put_floor.cc DEPS pintle_bench_load CLI11::CLI11)
 
 if(benchmark_FOUND)

@@ -32,7 +32,6 @@ pintle_library(pintle_net
     io/byte_queue.cc
     io/cpu_meter.cc
     io/dial.cc
-    io/edge_wait.cc
     io/event_loop.cc
     io/guarded_executor.cc
     io/listen.cc
@@ -60,8 +59,3 @@ pintle_library(pintle_net
   PRIVATE_DEPS pintle_asio PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB
     absl::flat_hash_map absl::inlined_vector absl::strings absl::core_headers
     absl::flat_hash_set absl::function_ref)
-
-pintle_library(pintle_net_http2_client
-  SOURCES client/http2_client.cc
-  DEPS pintle_net
-  PRIVATE_DEPS pintle_asio OpenSSL::SSL absl::flat_hash_map absl::inlined_vector)

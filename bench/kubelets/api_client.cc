@@ -78,7 +78,7 @@ void ApiClient::Call(std::string_view method, std::string target, std::string bo
                      const std::string& token) {
   auto owned = std::make_unique<Response>();
   Response* response = owned.get();
-  net::Http2ClientRequest request{
+  Http2ClientRequest request{
       .method = method, .target = std::move(target), .body = std::move(body)};
   request.content_type = method == "PATCH" ? "application/strategic-merge-patch+json"
                                            : "application/vnd.kubernetes.protobuf";
@@ -94,7 +94,7 @@ void ApiClient::Call(std::string_view method, std::string target, std::string bo
   Stream(std::move(request));
 }
 
-uint64_t ApiClient::Stream(net::Http2ClientRequest request) {
+uint64_t ApiClient::Stream(Http2ClientRequest request) {
   request.accept = "application/vnd.kubernetes.protobuf,application/json";
   request.user_agent = user_agent_;
   return http2_.Send(std::move(request));

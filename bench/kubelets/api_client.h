@@ -9,7 +9,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "net/client/http2_client.h"
+#include "bench/kubelets/http2_client.h"
 #include "net/tls/certificates.h"
 
 namespace pintle::bench {
@@ -41,7 +41,7 @@ class ApiClient {
   void Call(std::string_view method, std::string target, std::string body, Done done,
             const std::string& token = "");
   // For a response that is read as it arrives. Returns a number for Cancel.
-  uint64_t Stream(net::Http2ClientRequest request);
+  uint64_t Stream(Http2ClientRequest request);
   void Cancel(uint64_t stream) { http2_.Cancel(stream); }
 
   // The index of the server that its next request goes to.
@@ -49,7 +49,7 @@ class ApiClient {
 
  private:
   const std::vector<net::Endpoint>& servers_;
-  net::Http2Client http2_;
+  Http2Client http2_;
   std::string_view user_agent_;
 };
 

@@ -58,9 +58,9 @@ void Reflector::Watch() {
   unread_.clear();
   watch_began_ = absl::Now();
   has_events_ = false;
-  net::Http2ClientRequest request{.target = absl::StrCat(subject_.path,
-                                                         "watch=true&allowWatchBookmarks=true",
-                                                         "&resourceVersion=", resource_version_)};
+  Http2ClientRequest request{.target =
+                                 absl::StrCat(subject_.path, "watch=true&allowWatchBookmarks=true",
+                                              "&resourceVersion=", resource_version_)};
   request.on_status = [this, run = run_](int status) {
     if (run != run_) return;
     watching_ = status == 200;

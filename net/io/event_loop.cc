@@ -36,7 +36,9 @@ class EventLoop::LoopTimer final : public Executor::Timer, public base::Pooled<L
 };
 
 EventLoop::EventLoop() {
-  PINTLE_CHECK(poller_ready_.is_registered(), "cannot watch an epoll instance");
+  asio::error_code error;
+  poller_ready_.assign(poller_.descriptor(), error);
+  PINTLE_CHECK(!error, "cannot watch an epoll instance");
 }
 
 EventLoop::~EventLoop() {
@@ -44,6 +46,7 @@ EventLoop::~EventLoop() {
   DropWork();
   poller_.Clear();
   DropTasks();
+  poller_ready_.release();
 }
 
 void EventLoop::Post(absl::AnyInvocable<void()> work) {
@@ -105,10 +108,11 @@ void EventLoop::PollSoon() {
       Poll();
     });
   } else if (!std::exchange(poll_armed_, true)) {
-    poller_ready_.Wait([this] {
-      poll_armed_ = false;
-      Poll();
-    });
+    poller_ready_.async_wait(asio::posix::descriptor_base::wait_read,
+                             [this](const asio::error_code&) {
+                               poll_armed_ = false;
+                               Poll();
+                             });
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
 #include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
@@ -25,7 +26,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/pool.h"
-#include "net/io/edge_wait.h"
 #include "net/io/executor.h"
 #include "net/io/poller.h"
 
@@ -162,7 +162,7 @@ class EventLoop final : public Executor {
   asio::io_context io_{
       1};  // destroyed first but for the next two: its handlers may still touch the members above
   asio::steady_timer timer_{io_};
-  EdgeWait poller_ready_{io_, poller_.descriptor()};
+  asio::posix::stream_descriptor poller_ready_{io_};  // borrows the poller's descriptor
 };
 
 }  // namespace pintle::net

@@ -30,7 +30,7 @@ MAY_INCLUDE = [
     ("server/storage/", ["base/", "proto/", "raft/types.h", "raft/entry.h", "raft/log_storage.h", "raft/memory_log.h",
                          "kv/backend.h", "kv/record/gap.h", "kv/record/record.h", "kv/types.h", "server/storage/"]),
     ("server/replica/", ["base/", "raft/", "kv/", "watch/", "proto/", "net/io/event_loop.h", "net/io/executor.h", "net/io/listen.h",
-                         "net/io/lookup.h", "net/io/edge_wait.h", "net/io/connect_failure.h",
+                         "net/io/lookup.h", "net/io/connect_failure.h",
                          "net/tls/tls_policy.h",
                          "server/storage/", "server/replica/"]),
     ("server/activity/", ["base/", "kv/read_view.h", "net/io/cpu_meter.h", "server/replica/delays.h", "server/activity/"]),

@@ -210,7 +210,6 @@ void PeerSession::Accept(const Hello& hello) {
   peer_ = hello.from;
   timer_.cancel();
   reader_.set_limit(options_.max_frame_bytes);
-  stream_.ReadFrugally();
   process_ = hello.process;
   const auto answer =
       std::make_shared<const std::string>(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response_)));

@@ -111,7 +111,6 @@ void PeerStream::ContinueHandshake(OnEnd done) {
 }
 
 void PeerStream::ReadSocket(std::span<char> out, Done done) {
-  if (frugal_ != nullptr && !out.empty()) return frugal_->Read(out, std::move(done));
   socket_.async_read_some(asio::buffer(out.data(), out.size()), std::move(done));
 }
 
@@ -199,7 +198,6 @@ std::optional<asio::ip::tcp::endpoint> PeerStream::remote() const {
 }
 
 void PeerStream::Close() {
-  if (frugal_ != nullptr) frugal_->Close();
   asio::error_code ignored;
   socket_.close(ignored);
 }

@@ -22,7 +22,6 @@
 
 #include "absl/functional/any_invocable.h"
 #include "net/tls/tls_policy.h"
-#include "server/replica/peers/frugal_reader.h"
 
 namespace pintle::server::replica {
 
@@ -47,8 +46,6 @@ class PeerStream {
   bool Secure(std::unique_ptr<net::TlsConnection> connection);
   // After Secure.
   void Handshake(bool dialed, OnEnd done);
-  // For a connection that will receive many messages. No read is under way.
-  void ReadFrugally() { frugal_ = FrugalReader::For(socket_); }
   // Why a handshake failed, or anything after it.
   std::string Explain(const asio::error_code& error) const;
   // Of the certificate: net::TlsConnection::hosts_to_look_up.
@@ -74,7 +71,7 @@ class PeerStream {
   void Close();
 
  private:
-  using Done = FrugalReader::Done;
+  using Done = absl::AnyInvocable<void(const asio::error_code& error, size_t count)>;
   struct Tls;
 
   void Read(std::span<char> out, Done done);
@@ -86,7 +83,6 @@ class PeerStream {
   void SendRecords(OnEnd done);
 
   Socket socket_;
-  std::shared_ptr<FrugalReader> frugal_;  // null: Asio reads
   std::unique_ptr<Tls> tls_;
 };
 

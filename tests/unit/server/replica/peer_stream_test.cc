@@ -1,4 +1,4 @@
-// PeerStream on loopback, with and without TLS, and with either way to read.
+// PeerStream on loopback, with and without TLS.
 #include "server/replica/peers/peer_stream.h"
 
 #include <gmock/gmock.h>
@@ -7,7 +7,6 @@
 #include <asio/write.hpp>
 #include <random>
 #include <string>
-#include <tuple>
 
 #include "tests/unit/net/tls_support.h"
 
@@ -16,10 +15,9 @@ namespace {
 
 using asio::ip::tcp;
 
-class PeerStreamTest : public ::testing::TestWithParam<std::tuple<bool, bool>> {
+class PeerStreamTest : public ::testing::TestWithParam<bool> {
  protected:
-  static bool uses_tls() { return std::get<0>(GetParam()); }
-  static bool is_frugal() { return std::get<1>(GetParam()); }
+  static bool uses_tls() { return GetParam(); }
 
   static std::shared_ptr<net::TlsPolicy> NewPolicy(const net::TestAuthority& signer,
                                                    const net::TestAuthority& trusted) {
@@ -52,7 +50,6 @@ class PeerStreamTest : public ::testing::TestWithParam<std::tuple<bool, bool>> {
       Handshake(*policy_, *policy_);
       ASSERT_FALSE(*sent_ || *received_);
     }
-    if (is_frugal()) receiver_.ReadFrugally();
   }
 
   template <typename Holds>
@@ -80,8 +77,7 @@ class PeerStreamTest : public ::testing::TestWithParam<std::tuple<bool, bool>> {
   std::string bytes_;
 };
 
-INSTANTIATE_TEST_SUITE_P(All, PeerStreamTest,
-                         ::testing::Combine(::testing::Bool(), ::testing::Bool()));
+INSTANTIATE_TEST_SUITE_P(All, PeerStreamTest, ::testing::Bool());
 
 TEST_P(PeerStreamTest, CarriesWritesOfAnySizeToReadsOfAnySize) {
   Open();
@@ -120,8 +116,7 @@ class PeerStreamEndTest : public PeerStreamTest {
   }
 };
 
-INSTANTIATE_TEST_SUITE_P(All, PeerStreamEndTest,
-                         ::testing::Combine(::testing::Bool(), ::testing::Bool()));
+INSTANTIATE_TEST_SUITE_P(All, PeerStreamEndTest, ::testing::Bool());
 
 TEST_P(PeerStreamEndTest, NoticesACloseThatComesWithData) { ExpectDataAndEnd(/*reset=*/false); }
 TEST_P(PeerStreamEndTest, NoticesAResetThatComesWithData) { ExpectDataAndEnd(/*reset=*/true); }

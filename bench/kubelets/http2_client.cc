@@ -1,4 +1,4 @@
-#include "net/client/http2_client.h"
+#include "bench/kubelets/http2_client.h"
 
 #include <algorithm>
 #include <charconv>
@@ -14,15 +14,15 @@
 #include "net/io_threads.h"
 #include "net/tls/tls_session.h"
 
-namespace pintle::net {
+namespace pintle::bench {
 namespace {
 
 constexpr absl::Duration kDialTimeout = absl::Seconds(30);
 constexpr int kMaxAttempts = 7;  // of a request whose streams are refused
-constexpr Http2Connection::Options kGoClientOptions = {
+constexpr net::Http2Connection::Options kGoClientOptions = {
     .is_server = false, .stream_window_bytes = 4 << 20, .connection_window_bytes = 1 << 30};
 
-struct StatusHeader final : Http2Head {
+struct StatusHeader final : net::Http2Head {
   void Add(std::string_view name, std::string_view value) override {
     if (name == ":status") std::from_chars(value.data(), value.data() + value.size(), status);
   }
@@ -36,11 +36,11 @@ struct PendingRequest {
   int attempts = 0;
 };
 
-struct RequestStream final : Http2Connection::Stream {
+struct RequestStream final : net::Http2Connection::Stream {
   PendingRequest pending;
 };
 
-PendingRequest& PendingOf(Http2Connection::Stream& stream) {
+PendingRequest& PendingOf(net::Http2Connection::Stream& stream) {
   return static_cast<RequestStream&>(stream).pending;
 }
 
@@ -48,38 +48,38 @@ PendingRequest& PendingOf(Http2Connection::Stream& stream) {
 
 class Http2Client::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(EventLoop& loop, std::vector<Endpoint> endpoints, HandshakeQueue* handshakes)
+  Impl(net::EventLoop& loop, std::vector<net::Endpoint> endpoints, net::HandshakeQueue* handshakes)
       : loop_(loop), endpoints_(std::move(endpoints)), handshakes_(handshakes) {}
 
   uint64_t Send(Http2ClientRequest request);
   void Cancel(uint64_t number);
   void Close();
-  const Endpoint& endpoint() const { return endpoints_[position_]; }
+  const net::Endpoint& endpoint() const { return endpoints_[position_]; }
 
  private:
   friend class ClientSession;
 
   void Serve();  // gets the waiting requests a connection
-  void OnDialed(absl::StatusOr<Socket> socket);
+  void OnDialed(absl::StatusOr<net::Socket> socket);
   void Retire(const ClientSession& session);
   void OnClosed(ClientSession& session, const absl::Status& why);
   void FailWaiting(const absl::Status& why);
 
-  EventLoop& loop_;
-  const std::vector<Endpoint> endpoints_;
-  HandshakeQueue* const handshakes_;
+  net::EventLoop& loop_;
+  const std::vector<net::Endpoint> endpoints_;
+  net::HandshakeQueue* const handshakes_;
   size_t position_ = 0;
   size_t failed_dials_ = 0;  // in a row
   uint64_t last_number_ = 0;
   std::deque<PendingRequest> waiting_;
-  std::unique_ptr<DialAttempt> dialing_;
-  std::map<ClientSession*, std::shared_ptr<Connection>> connections_;
+  std::unique_ptr<net::DialAttempt> dialing_;
+  std::map<ClientSession*, std::shared_ptr<net::Connection>> connections_;
   ClientSession* current_ = nullptr;  // the one that takes new requests
 };
 
-class Http2Client::ClientSession final : public Session, private Http2Connection::User {
+class Http2Client::ClientSession final : public net::Session, private net::Http2Connection::User {
  public:
-  ClientSession(const std::shared_ptr<Impl>& client, SessionHost& host, std::string authority)
+  ClientSession(const std::shared_ptr<Impl>& client, net::SessionHost& host, std::string authority)
       : client_(client),
         host_(host),
         authority_(std::move(authority)),
@@ -112,8 +112,9 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
     if (client == nullptr) return;
     const absl::Status why = absl::UnavailableError(why_closed_);
     std::vector<PendingRequest> open;
-    http2_.ForEach(
-        [&open](Http2Connection::Stream& stream) { open.push_back(std::move(PendingOf(stream))); });
+    http2_.ForEach([&open](net::Http2Connection::Stream& stream) {
+      open.push_back(std::move(PendingOf(stream)));
+    });
     client->OnClosed(*this, why);  // first, so that retries get a new connection
     for (PendingRequest& each : open) each.request.on_end(why);
     FinishEnded();
@@ -121,12 +122,12 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
 
   void RequestFlush() { host_.RequestFlush(); }
   void Cancel(uint64_t number) {
-    Http2Connection::Stream* found = nullptr;
-    http2_.ForEach([&](Http2Connection::Stream& stream) {
+    net::Http2Connection::Stream* found = nullptr;
+    http2_.ForEach([&](net::Http2Connection::Stream& stream) {
       if (PendingOf(stream).number == number) found = &stream;
     });
     if (found == nullptr) return;
-    http2_.Reset(*found, Http2Error::kCancel);
+    http2_.Reset(*found, net::Http2Error::kCancel);
     RequestFlush();
   }
 
@@ -136,13 +137,13 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
     owned->pending = std::move(unsent);
     ++owned->pending.attempts;
     const Http2ClientRequest& request = owned->pending.request;
-    absl::InlinedVector<Http2Field, 8> header = {
+    absl::InlinedVector<net::Http2Field, 8> header = {
         {":method", request.method}, {":scheme", "https"},
         {":path", request.target},   {":authority", authority_},
         {"accept", request.accept},  {"user-agent", request.user_agent}};
     if (!request.body.empty()) header.emplace_back("content-type", request.content_type);
     if (!request.authorization.empty()) header.emplace_back("authorization", request.authorization);
-    Http2Connection::Stream* stream = http2_.Open(std::move(owned), header);
+    net::Http2Connection::Stream* stream = http2_.Open(std::move(owned), header);
     PINTLE_CHECK(stream != nullptr, "the connection ran out of stream IDs");
     if (!request.body.empty()) http2_.Write(*stream, request.body);  // a copy, for another attempt
     http2_.End(*stream);
@@ -150,10 +151,10 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
 
   void FinishEnded() {
     if (!http2_.has_ended()) return;
-    for (const Http2Connection::Ended& each : http2_.TakeEnded()) {
+    for (const net::Http2Connection::Ended& each : http2_.TakeEnded()) {
       if (client_.expired()) return;
       PendingRequest& pending = PendingOf(*each.stream);
-      if (each.error == Http2Error::kRefusedStream && pending.attempts < kMaxAttempts) {
+      if (each.error == net::Http2Error::kRefusedStream && pending.attempts < kMaxAttempts) {
         client_.lock()->waiting_.push_back(std::move(pending));
         continue;
       }
@@ -164,17 +165,18 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
     if (const std::shared_ptr<Impl> client = client_.lock()) client->Serve();
   }
 
-  std::shared_ptr<Http2Head> MakeHead() override { return std::make_shared<StatusHeader>(); }
-  std::unique_ptr<Http2Connection::Stream> MakeStream() override { return nullptr; }
-  void OnHead(Http2Connection::Stream& stream, std::shared_ptr<const Http2Head> head) override {
+  std::shared_ptr<net::Http2Head> MakeHead() override { return std::make_shared<StatusHeader>(); }
+  std::unique_ptr<net::Http2Connection::Stream> MakeStream() override { return nullptr; }
+  void OnHead(net::Http2Connection::Stream& stream,
+              std::shared_ptr<const net::Http2Head> head) override {
     const int status = static_cast<const StatusHeader&>(*head).status;
     if (status != 0 && !client_.expired()) PendingOf(stream).request.on_status(status);
   }
-  void OnData(Http2Connection::Stream& stream, std::string_view bytes) override {
+  void OnData(net::Http2Connection::Stream& stream, std::string_view bytes) override {
     http2_.Consume(stream, bytes.size());
     if (!client_.expired()) PendingOf(stream).request.on_data(bytes);
   }
-  void OnPeerEnd(Http2Connection::Stream& /*stream*/) override {}
+  void OnPeerEnd(net::Http2Connection::Stream& /*stream*/) override {}
   void OnGoaway() override {
     const std::shared_ptr<Impl> client = client_.lock();
     if (client == nullptr) return;
@@ -183,9 +185,9 @@ class Http2Client::ClientSession final : public Session, private Http2Connection
   }
 
   const std::weak_ptr<Impl> client_;
-  SessionHost& host_;
+  net::SessionHost& host_;
   const std::string authority_;
-  Http2Connection http2_;
+  net::Http2Connection http2_;
   std::string why_closed_ = "the connection was closed";
   bool failed_ = false;
 };
@@ -210,30 +212,31 @@ void Http2Client::Impl::Cancel(uint64_t number) {
 void Http2Client::Impl::Serve() {
   if (waiting_.empty() || dialing_ != nullptr) return;
   if (current_ != nullptr) return current_->RequestFlush();
-  dialing_ = Dial(
-      loop_, endpoint().host, endpoint().port, endpoint().socket_path, kDialTimeout,
-      [this](absl::StatusOr<Socket> socket) { shared_from_this()->OnDialed(std::move(socket)); });
+  dialing_ = net::Dial(loop_, endpoint().host, endpoint().port, endpoint().socket_path,
+                       kDialTimeout, [this](absl::StatusOr<net::Socket> socket) {
+                         shared_from_this()->OnDialed(std::move(socket));
+                       });
 }
 
-void Http2Client::Impl::OnDialed(absl::StatusOr<Socket> socket) {
-  const EventLoop::Turn turn(loop_);
+void Http2Client::Impl::OnDialed(absl::StatusOr<net::Socket> socket) {
+  const net::EventLoop::Turn turn(loop_);
   dialing_.reset();
   failed_dials_ = socket.ok() ? 0 : (failed_dials_ + 1) % endpoints_.size();
   if (!socket.ok()) {
     position_ = (position_ + 1) % endpoints_.size();
     return failed_dials_ == 0 ? FailWaiting(socket.status()) : Serve();
   }
-  const auto connection = std::make_shared<Connection>(loop_, *std::move(socket), nullptr);
-  const auto make_inner = [this](SessionHost& host) {
+  const auto connection = std::make_shared<net::Connection>(loop_, *std::move(socket), nullptr);
+  const auto make_inner = [this](net::SessionHost& host) {
     auto made = std::make_unique<ClientSession>(
         shared_from_this(), host, base::JoinHostPort(endpoint().host, endpoint().port));
     current_ = made.get();
     return made;
   };
   connection->Start(
-      [&](SessionHost& host) {
-        return std::make_unique<TlsSession>(host, endpoint().tls->NewClient(endpoint().host, "h2"),
-                                            make_inner, handshakes_);
+      [&](net::SessionHost& host) {
+        return std::make_unique<net::TlsSession>(
+            host, endpoint().tls->NewClient(endpoint().host, "h2"), make_inner, handshakes_);
       },
       [] {});
   connections_.emplace(current_, connection);
@@ -260,8 +263,8 @@ void Http2Client::Impl::Close() {
   for (const auto& [session, connection] : connections_) connection->Abort();
 }
 
-Http2Client::Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
-                         HandshakeQueue* handshakes)
+Http2Client::Http2Client(net::Executor& executor, std::vector<net::Endpoint> endpoints,
+                         net::HandshakeQueue* handshakes)
     : impl_(std::make_shared<Impl>(LoopOf(executor), std::move(endpoints), handshakes)) {}
 
 Http2Client::~Http2Client() { impl_->Close(); }
@@ -270,6 +273,6 @@ uint64_t Http2Client::Send(Http2ClientRequest request) { return impl_->Send(std:
 
 void Http2Client::Cancel(uint64_t number) { impl_->Cancel(number); }
 
-const Endpoint& Http2Client::endpoint() const { return impl_->endpoint(); }
+const net::Endpoint& Http2Client::endpoint() const { return impl_->endpoint(); }
 
-}  // namespace pintle::net
+}  // namespace pintle::bench

@@ -1,5 +1,5 @@
 // Http2Client: HTTP requests multiplexed over one HTTP/2 connection under TLS, as client-go sends
-// them. The benchmarks use it; the server does not link it.
+// them.
 //
 // The first request connects. When the connection is lost its requests fail with UNAVAILABLE. After
 // a GOAWAY they continue, and those that the server has not accepted are sent again. In both cases
@@ -21,8 +21,10 @@
 #include "net/io/executor.h"
 
 namespace pintle::net {
-
 class HandshakeQueue;
+}  // namespace pintle::net
+
+namespace pintle::bench {
 
 struct Http2ClientRequest {
   // The views must outlive the request.
@@ -44,9 +46,9 @@ class Http2Client {
  public:
   static constexpr size_t kMaxWaitingRequests = 10'000;
 
-  // At least one endpoint, each with a TLS policy. `handshakes`: as TlsSession's queue.
-  Http2Client(Executor& executor, std::vector<Endpoint> endpoints,
-              HandshakeQueue* handshakes = nullptr);
+  // At least one endpoint, each with a TLS policy. `handshakes`: as net::TlsSession's queue.
+  Http2Client(net::Executor& executor, std::vector<net::Endpoint> endpoints,
+              net::HandshakeQueue* handshakes = nullptr);
   ~Http2Client();  // closes the connections; no callback runs afterwards
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
@@ -56,7 +58,7 @@ class Http2Client {
   // Drops the request or resets its stream, unless it has ended. Its on_end may still be called.
   void Cancel(uint64_t number);
   // The endpoint that new requests go to.
-  const Endpoint& endpoint() const;
+  const net::Endpoint& endpoint() const;
 
  private:
   class Impl;
@@ -64,4 +66,4 @@ class Http2Client {
   std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace pintle::net
+}  // namespace pintle::bench
