@@ -14,6 +14,7 @@
 #include "raft/membership.h"
 #include "server/backup/bolt_writer.h"
 #include "server/backup/etcd_schema.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
 
 namespace pintle::server::backup {
@@ -77,10 +78,8 @@ absl::StatusOr<Pairs> Auth(const kv::BackendReader& content) {
 }
 
 absl::StatusOr<replica::MemberList> Members(const kv::BackendReader& content) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string bytes,
-                          Read(content, kv::ServerKey(replica::kMembersMeta)));
-  replica::MemberList list;
-  if (!bytes.empty() && !replica::DecodeMemberList(bytes, list)) return Damaged("members");
+  absl::StatusOr<replica::MemberList> list = replica::ReadMemberList(content);
+  if (absl::IsNotFound(list.status())) return replica::MemberList();
   return list;
 }
 

@@ -1,6 +1,7 @@
 #include "server/backup/etcd_schema.h"
 
 #include "base/byte_codec.h"
+#include "proto/etcd/rpc.pb.h"
 
 namespace pintle::server::backup {
 namespace {
@@ -43,10 +44,10 @@ std::optional<uint64_t> ParseBigEndian64(std::string_view bytes) {
 }
 
 std::string EtcdAlarmKey(const kv::Alarm& alarm) {
-  std::string key;  // etcdserverpb.AlarmMember
-  base::AppendVarintField(key, 1, alarm.member_id);
-  base::AppendVarintField(key, 2, static_cast<uint64_t>(alarm.type));
-  return key;
+  etcdserverpb::AlarmMember key;
+  key.set_memberid(alarm.member_id);
+  key.set_alarm(static_cast<etcdserverpb::AlarmType>(alarm.type));
+  return key.SerializeAsString();
 }
 
 }  // namespace pintle::server::backup

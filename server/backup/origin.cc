@@ -2,11 +2,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
-#include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
+#include "proto/parse.h"
+#include "proto/pintle/archive.pb.h"
 #include "server/backup/etcd_schema.h"
-#include "server/replica/membership/member_list.h"
+#include "server/replica/membership/member_codec.h"
 
 namespace pintle::server::backup {
 
@@ -20,21 +21,25 @@ absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
                                          const kv::BackendReader& content, uint64_t index) {
   const absl::StatusOr<std::string> timeline = content.Get(kv::ServerKey(replica::kTimelineMeta));
   if (!timeline.ok() && !absl::IsNotFound(timeline.status())) return timeline.status();
-  std::string out;
-  base::AppendVarintField(out, 1, static_cast<uint64_t>(absl::ToUnixSeconds(origin.time)));
-  base::AppendVarintField(out, 2, origin.cluster_id);
-  base::AppendBytesField(out, 3, origin.member);
-  base::AppendVarintField(out, 4, origin.had_leader ? 1 : 0);
-  base::AppendMessageField(
-      out, 5, timeline.value_or(EncodeTimeline(replica::FirstTimeline(origin.cluster_id))));
-  base::AppendVarintField(out, 6, index);
-  if (replica::MemberList list;
-      DecodeMemberList(content.Get(kv::ServerKey(replica::kMembersMeta)).value_or(""), list)) {
-    for (const replica::ClusterMember& each : list.members) {
-      if (each.data_dir.low != 0) base::AppendVarintField(out, 7, each.data_dir.low);
+  pintlepb::BackupOrigin message;
+  message.set_unix_seconds(absl::ToUnixSeconds(origin.time));
+  message.set_cluster_id(origin.cluster_id);
+  message.set_member(origin.member);
+  message.set_had_leader(origin.had_leader);
+  message.set_timeline(
+      timeline.value_or(EncodeTimeline(replica::FirstTimeline(origin.cluster_id))));
+  message.set_index(index);
+  message.set_feature_level(origin.level.level);
+  message.set_downgrade_target(
+      content.Get(kv::ServerKey(replica::kDowngradeMeta)).value_or(origin.level.downgrade_target));
+  if (const absl::StatusOr<replica::MemberList> list = replica::ReadMemberList(content);
+      list.ok()) {
+    message.set_feature_level(list->feature_level);
+    for (const replica::ClusterMember& each : list->members) {
+      if (each.data_dir.low != 0) message.add_data_dirs(each.data_dir.low);
     }
   }
-  return out;
+  return message.SerializeAsString();
 }
 
 absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& database) {
@@ -46,21 +51,30 @@ absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& databas
         if (key == kConsistentIndexName) index = ParseBigEndian64(value);
         return absl::OkStatus();
       }));
-  BackupOrigin origin;
-  uint64_t taken_at_index = 0;
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) origin.time = absl::FromUnixSeconds(static_cast<int64_t>(field.integer));
-    if (field.number == 2) origin.cluster_id = field.integer;
-    if (field.number == 3) origin.member = field.bytes;
-    if (field.number == 4) origin.had_leader = field.integer != 0;
-    if (field.number == 5 && !DecodeTimeline(field.bytes, origin.timeline)) return std::nullopt;
-    if (field.number == 6) taken_at_index = field.integer;
-    if (field.number == 7) origin.data_dirs.push_back(field.integer);
-  }
+  pintlepb::BackupOrigin message;
   // An etcd that was restored from the backup keeps the key, and copies it into its own backups.
-  if (bytes.empty() || !reader.ok() || index != taken_at_index) return std::nullopt;
+  if (bytes.empty() || !proto::Parse(bytes, message) || index != message.index())
+    return std::nullopt;
+  BackupOrigin origin{.time = absl::FromUnixSeconds(message.unix_seconds()),
+                      .cluster_id = message.cluster_id(),
+                      .member = message.member(),
+                      .had_leader = message.had_leader(),
+                      .data_dirs = {message.data_dirs().begin(), message.data_dirs().end()},
+                      .level = {message.feature_level(), message.downgrade_target()}};
+  if (!DecodeTimeline(message.timeline(), origin.timeline)) return std::nullopt;
   return origin;
+}
+
+absl::StatusOr<replica::ClusterLevel> LevelToRestore(const BoltReader& database) {
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<BackupOrigin> origin, ReadOrigin(database));
+  replica::ClusterLevel source = origin ? origin->level : replica::ClusterLevel();
+  // Up to release 1.0.0, a backup has no origin. Unlike etcd's, its bucket `cluster` is empty.
+  PINTLE_RETURN_IF_ERROR(database.ForEach(kClusterBucket, [&](std::string_view, std::string_view) {
+    source = {.level = replica::kFeatureLevel};
+    return absl::OkStatus();
+  }));
+  source.level = source.level >= replica::kFeatureLevel ? replica::kFeatureLevel : 0;
+  return source;
 }
 
 }  // namespace pintle::server::backup

@@ -12,8 +12,11 @@
 #include "kv/auth/auth_record.h"
 #include "kv/mvcc/alarm_set.h"
 #include "kv/record/record.h"
+#include "proto/etcd/rpc.pb.h"
+#include "proto/parse.h"
 #include "raft/membership.h"
 #include "server/backup/etcd_schema.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/membership/restore_origin.h"
 
@@ -141,16 +144,15 @@ class StoreFiller {
     return absl::OkStatus();
   }
 
-  // Its name is an etcdserverpb.AlarmMember.
   absl::Status Alarm(std::string_view key, std::string_view) {
-    base::ByteReader reader(key);
-    base::WireField field;
-    kv::AlarmRequest request{.action = kv::AlarmRequest::Action::kActivate};
-    while (base::NextField(reader, field)) {
-      if (field.number == 1) request.alarm.member_id = field.integer;
-      if (field.number == 2) request.alarm.type = static_cast<kv::AlarmType>(field.integer);
-    }
-    if (!reader.ok() || !alarms_.Execute(request).ok()) return Damaged("an alarm cannot be read");
+    etcdserverpb::AlarmMember alarm;
+    if (!proto::Parse(key, alarm) ||
+        !alarms_
+             .Execute({.action = kv::AlarmRequest::Action::kActivate,
+                       .alarm = {.member_id = alarm.memberid(),
+                                 .type = static_cast<kv::AlarmType>(alarm.alarm())}})
+             .ok())
+      return Damaged("an alarm cannot be read");
     return absl::OkStatus();
   }
 
@@ -181,8 +183,15 @@ class StoreFiller {
         Put(kv::ServerKey(kv::auth::kAuthMetaName), kv::auth::EncodeSwitch(auth_)));
     PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kConfStateMeta),
                                raft::EncodeConfChange(beginning_.conf_state, {})));
-    PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kMembersMeta),
-                               replica::EncodeMemberList({.members = beginning_.members})));
+    absl::Status written;
+    replica::WriteMemberList(
+        {.members = beginning_.members, .feature_level = beginning_.level.level},
+        [&](std::string_view name, const std::string& bytes) {
+          written.Update(Put(kv::ServerKey(name), bytes));
+        });
+    PINTLE_RETURN_IF_ERROR(written);
+    if (const std::string& target = beginning_.level.downgrade_target; !target.empty())
+      PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kDowngradeMeta), target));
     if (const std::string alarms = alarms_.Encode(); !alarms.empty())
       PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(kv::kAlarmsMetaName), alarms));
     PINTLE_RETURN_IF_ERROR(Put(kv::FormatKey(), kv::EncodeNumber(kv::kRecordFormatVersion)));

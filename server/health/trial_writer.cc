@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/byte_codec.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/health/trial_rules.h"
 
 namespace pintle::server::health {
@@ -16,10 +16,10 @@ std::string TrialWriter::Try(replica::LocalMember& member) {
     if (std::exchange(is_writing_, true)) return state;
     ++begun_;
   }
-  std::string request;  // a DeleteRangeRequest, as OfEmptyRange makes it
-  base::AppendBytesField(request, 1, kTrialKey);
-  base::AppendBytesField(request, 2, kTrialKey);
-  member.Propose(replica::RequestKind::kDeleteRange, request,
+  etcdserverpb::DeleteRangeRequest request;  // as OfEmptyRange makes it
+  request.set_key(std::string(kTrialKey));
+  request.set_range_end(request.key());
+  member.Propose(replica::RequestKind::kDeleteRange, request.SerializeAsString(),
                  [self = shared_from_this()](const absl::StatusOr<replica::Applied>& applied) {
                    const base::MutexLock lock(self->mutex_);
                    self->is_writing_ = false;

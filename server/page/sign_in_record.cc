@@ -7,21 +7,17 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/byte_codec.h"
 #include "base/crypto/digest.h"
 #include "base/crypto/sealed.h"
 #include "net/tls/saved_certificate.h"
+#include "proto/parse.h"
+#include "proto/pintle/web_ui.pb.h"
 
 namespace pintle::server::page {
 namespace {
 
 constexpr size_t kEndDigits = 11;
 constexpr size_t kSecretBytes = kEndDigits + 1 + 2 * crypto::kSealingKeyBytes;
-
-constexpr uint32_t kUserField = 1;
-constexpr uint32_t kHeaderField = 2;
-constexpr uint32_t kCertificateField = 3;
-constexpr uint32_t kAddressField = 4;
 
 std::string EndDigits(absl::Time end) {
   return absl::StrCat(absl::Dec(absl::ToUnixSeconds(end), absl::kZeroPad11));
@@ -69,43 +65,37 @@ std::optional<std::string> SignInRecord::Unseal(std::string_view value) const {
 }
 
 std::optional<std::string> EncodeCredentials(const Credentials& credentials) {
-  std::string bytes;
-  base::AppendBytesField(bytes, kUserField, credentials.user);
+  pintlepb::SessionCredentials message;
+  message.set_user(credentials.user);
   for (const auto& [name, value] : credentials.headers.fields())
-    base::AppendBytesField(bytes, kHeaderField, absl::StrCat(name, ":", value));
-  if (credentials.certificate == nullptr) return bytes;
-  const std::optional<net::SavedCertificate> saved = net::SaveCertificate(*credentials.certificate);
-  if (!saved) return std::nullopt;
-  for (const std::string& der : saved->chain)
-    base::AppendMessageField(bytes, kCertificateField, der);
-  base::AppendBytesField(bytes, kAddressField, saved->address);
-  return bytes;
+    message.add_headers(absl::StrCat(name, ":", value));
+  if (credentials.certificate != nullptr) {
+    const std::optional<net::SavedCertificate> saved =
+        net::SaveCertificate(*credentials.certificate);
+    if (!saved) return std::nullopt;
+    for (const std::string& der : saved->chain) message.add_certificates(der);
+    message.set_address(saved->address);
+  }
+  return message.SerializeAsString();
 }
 
 std::optional<Credentials> DecodeCredentials(std::string_view bytes,
                                              const std::shared_ptr<net::TlsPolicy>& tls) {
+  pintlepb::SessionCredentials message;
+  // A later release's field may restrict the session.
+  if (!proto::Parse(bytes, message) || !message.unknown_fields().empty()) return std::nullopt;
   Credentials credentials;
-  net::SavedCertificate saved;
-  base::ByteReader reader(bytes);
-  base::WireField field;
-  while (base::NextField(reader, field)) {
-    const std::string text(field.bytes);
-    const size_t colon = text.find(':');
-    if (field.number == kUserField) {
-      credentials.user = text;
-    } else if (field.number == kHeaderField && colon != std::string::npos) {
-      credentials.headers.Add(text.substr(0, colon), text.substr(colon + 1));
-    } else if (field.number == kCertificateField) {
-      saved.chain.push_back(text);
-    } else if (field.number == kAddressField) {
-      saved.address = text;
-    } else {
-      return std::nullopt;  // a later release's field may restrict the session
-    }
+  credentials.user = message.user();
+  for (const std::string& header : message.headers()) {
+    const size_t colon = header.find(':');
+    if (colon == std::string::npos) return std::nullopt;
+    credentials.headers.Add(header.substr(0, colon), header.substr(colon + 1));
   }
-  if (!reader.ok()) return std::nullopt;
-  if (saved.chain.empty()) return credentials;
-  credentials.certificate = net::RestoreCertificate(saved, tls);
+  if (message.certificates().empty()) return credentials;
+  credentials.certificate = net::RestoreCertificate(
+      {.chain = {message.certificates().begin(), message.certificates().end()},
+       .address = message.address()},
+      tls);
   if (credentials.certificate == nullptr) return std::nullopt;
   return credentials;
 }

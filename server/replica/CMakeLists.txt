@@ -9,7 +9,6 @@ pintle_sources(pintle_member
     cluster/peer_directory.cc
     codec/auth_codec.cc
     codec/command_codec.cc
-    codec/downgrade_codec.cc
     codec/proposal_codec.cc
     core/lifecycle.cc
     core/log_proposer.cc
@@ -42,10 +41,8 @@ pintle_sources(pintle_member
     membership/member_list.cc
     membership/member_rules.cc
     membership/restore_origin.cc
-    membership/timeline.cc
     peers/asio_peer_contacts.cc
     peers/asio_peer_transport.cc
-    peers/frugal_reader.cc
     peers/peer_address.cc
     peers/peer_dial.cc
     peers/peer_frame.cc
@@ -100,6 +97,8 @@ pintle_sources(pintle_member
     workers/store_writer.cc
     workers/succession.cc
   COLD
+    codec/downgrade_codec.cc
+    core/cluster_requests.cc
     damage/damage_log.cc
     damage/missing_records.cc
     damage/peer_history.cc
@@ -109,5 +108,9 @@ pintle_sources(pintle_member
     damage/scrubber.cc
     damage/snapshot_trial.cc
     integrity/abstention.cc
+    membership/member_codec.cc
+    membership/timeline.cc
+    previous_release/fixed_layouts.cc
     peers/asio_peer_processes.cc
-    peers/peer_processes.cc)
+    peers/peer_processes.cc
+    workers/level_keeper.cc)

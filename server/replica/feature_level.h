@@ -1,34 +1,38 @@
-// Feature levels: how members of different versions live in one cluster.
+// Feature levels: how members of two releases share a cluster (docs/decisions/0012-downgrade.md).
 //
-// Each member says the highest level that it knows, with its name and in its greeting. The cluster
-// has one level, which is part of the replicated state; its leader raises it when every member
-// knows the next one, and it never goes back. What a level brings is used only once the cluster has
-// it; a member that does not know the cluster's level is refused by its peers, and stops by itself
-// at an entry that it does not understand. A plain table, any thread.
+// The cluster has one level, which is replicated and never falls. It says which log entries and
+// stored formats are in use, so a binary that supports only a lower one cannot be a member. A new
+// cluster starts at kFeatureLevel; workers/level_keeper.h raises the level of an upgraded one.
 //
-//   0   the first versions: everything in the log
-//   1   nothing more in the log
-//   2   kDowngrade
-//   3   kTakenOver
-//   4   kTakenOver keeps the auth revision; the Kubernetes API records cluster IPs as IPAddress
-//       objects alone
-//   5   the Kubernetes API has the kinds and fields with level=5 in its schema, while no member is
-//       older. The cluster's level stays at 4, and members publish it as 0 (LevelToPublish)
+//   0 to 3  occur in data of releases before 1.0.0, and for a moment after a restore or a migration
+//   4       is what release 1.2.0 runs at, although it claims 5 in its handshake
+//   6       has protobuf for the member list and its changes
+//
+// Plain values; any thread.
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "server/replica/local_member.h"
 
 namespace pintle::server::replica {
 
-// What this binary knows.
-inline constexpr uint32_t kFeatureLevel = 5;
-// What the cluster's level is raised to at most.
-inline constexpr uint32_t kMaxClusterFeatureLevel = 4;
+// The highest level that this binary supports.
+inline constexpr uint32_t kFeatureLevel = 6;
+// An upgraded cluster stays at this level until it rises, so the previous release can return.
+inline constexpr uint32_t kRollbackFeatureLevel = 4;
 
-// A member below this level does not understand such an entry. UINT32_MAX: nor does this binary.
-constexpr uint32_t FeatureLevelOf(RequestKind kind) {
+// The part of the replicated state that backups and archives carry over into a restored cluster.
+struct ClusterLevel {
+  uint32_t level = 0;
+  std::string downgrade_target{};  // holds the level, unless it is empty
+
+  friend bool operator==(const ClusterLevel&, const ClusterLevel&) = default;
+};
+
+// False: a later release has written the entry.
+constexpr bool IsKnownKind(RequestKind kind) {
   switch (kind) {
     case RequestKind::kPut:
     case RequestKind::kDeleteRange:
@@ -43,8 +47,11 @@ constexpr uint32_t FeatureLevelOf(RequestKind kind) {
     case RequestKind::kFirstMembers:
     case RequestKind::kMemberChange:
     case RequestKind::kFeatureLevel:
-    // No member that 1.0.0 could run is sent this entry: see Driver::DropOldEntries.
     case RequestKind::kTimeline:
+    case RequestKind::kInitialMembers:
+    case RequestKind::kMembershipChange:
+    case RequestKind::kFeatureLevelRise:
+    case RequestKind::kMigrationEnd:
     case RequestKind::kAuthEnable:
     case RequestKind::kAuthDisable:
     case RequestKind::kAuthenticate:
@@ -57,13 +64,11 @@ constexpr uint32_t FeatureLevelOf(RequestKind kind) {
     case RequestKind::kAuthRoleDelete:
     case RequestKind::kAuthRoleGrantPermission:
     case RequestKind::kAuthRoleRevokePermission:
-      return 0;
     case RequestKind::kDowngrade:
-      return 2;
     case RequestKind::kTakenOver:
-      return 3;
+      return true;
   }
-  return UINT32_MAX;
+  return false;
 }
 
 }  // namespace pintle::server::replica

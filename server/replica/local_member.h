@@ -49,12 +49,17 @@ enum class RequestKind : uint16_t {
   kLeaseCheckpoint = 11,
   kHashCheck = 132,         // every member makes a content hash of its store, here; no body
   kMemberAttributes = 131,  // a member publishes its name and client URLs (cluster.h)
-  // Our own; etcd has none of them.
-  kFirstMembers = 200,  // who the cluster begins with; part of the first record of ConfState
-  kMemberChange = 201,  // what goes with a conf change (member_list.h)
-  kFeatureLevel = 202,  // raises the cluster's feature level (feature_level.h)
-  kTakenOver = 203,     // members that were etcd's are the same from here on (cluster.h)
-  kTimeline = 204,      // begins a timeline (timeline.h)
+  // Our own; etcd has none of them (core/cluster_requests.h).
+  kTimeline = 204,          // begins a timeline (timeline.h)
+  kInitialMembers = 205,    // who the cluster begins with; part of the first record of ConfState
+  kMembershipChange = 206,  // what goes with a conf change (member_list.h)
+  kFeatureLevelRise = 207,  // raises the cluster's feature level (feature_level.h)
+  kMigrationEnd = 208,      // members that were etcd's are the same from here on (cluster.h)
+  // The last four as they are below feature level 6, with fixed layouts.
+  kFirstMembers = 200,
+  kMemberChange = 201,
+  kFeatureLevel = 202,
+  kTakenOver = 203,
   // Who may do what (kv/auth_request.h).
   kAuthEnable = 1000,
   kAuthDisable = 1011,
@@ -196,9 +201,8 @@ class LocalMember {
   // The version, "3.6.0", that operators want to go back to (kDowngrade); empty: none.
   virtual std::string downgrade_target() const = 0;
   virtual uint32_t feature_level() const = 0;  // the cluster's (feature_level.h)
-  // The highest level that every member knows, as far as they have said. Unlike the cluster's, it
-  // can fall, and an enabled downgrade does not hold it back.
-  virtual uint32_t shared_feature_level() const { return feature_level(); }
+  // FAILED_PRECONDITION names a member that is not connected, or that runs an earlier release.
+  virtual absl::Status CheckAllUpgraded() const = 0;
   // This member is a learner, also to clients: it answers few of them.
   virtual bool is_learner() const = 0;
 

@@ -14,6 +14,7 @@
 #include "server/keyring/member_certificates.h"
 #include "server/logging/logging.h"
 #include "server/offline/stopped_member.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/peer_notes.h"
@@ -52,10 +53,10 @@ std::optional<LoneMember> LonePintleMember(storage::FileSystem& files,
   if (peers.notes().size() > 1) return std::nullopt;
 
   LoneMember member{.id = identity.member_id};
-  replica::MemberList list;
   member.restored = stopped->Meta(replica::kRestoredMeta).ok();
-  if (!replica::DecodeMemberList(stopped->Meta(replica::kMembersMeta).value_or(""), list))
-    list = {};
+  const replica::MemberList list = replica::ReadMemberList([&](std::string_view name) {
+                                     return stopped->Meta(name);
+                                   }).value_or(replica::MemberList());
   member.shrunken = !list.removed.empty();
   if (list.members.size() > 1) return std::nullopt;
   if (!list.members.empty()) member.peer_urls = list.members.front().peer_urls;

@@ -5,7 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/byte_codec.h"
+#include "base/check.h"
 #include "kv/auth_types.h"
+#include "proto/etcd/files.pb.h"
+#include "proto/etcd/rpc.pb.h"
+#include "proto/parse.h"
 #include "server/replica/codec/proposal_codec.h"
 
 namespace pintle::server::takeover {
@@ -13,37 +17,32 @@ namespace {
 
 using replica::RequestKind;
 
-// Of an InternalRaftRequest. An entry of the v2 API has it in that field, or is an
-// etcdserverpb.Request itself, which has its method there.
-constexpr uint32_t kIdField = 1;
-constexpr uint32_t kV2Field = 2;
+using RaftRequest = etcdfilepb::InternalRaftRequest;
 
 struct Request {
-  uint32_t field = 0;  // 0: none, or an entry of the v2 API
-  std::string_view body;
+  int field = 0;  // 0: none, or an entry of the v2 API
+  std::string body;
   std::string user;
   uint64_t auth_revision = 0;
 };
 
 Request Parse(std::string_view data) {
-  Request request;
-  base::ByteReader reader(data);
-  base::WireField field;
-  while (base::NextField(reader, field)) {
-    if (field.number == kV2Field) return {};
-    if (field.number == kHeaderField) {
-      base::ByteReader header(field.bytes);
-      base::WireField part;
-      while (base::NextField(header, part)) {
-        if (part.number == 2) request.user = part.bytes;
-        if (part.number == 3) request.auth_revision = part.integer;
-      }
-    } else if (field.number != kIdField) {
-      request.field = field.number;
-      request.body = field.bytes;
-    }
-  }
-  return reader.ok() ? request : Request();
+  RaftRequest message;
+  if (!proto::Parse(data, message) || message.has_v2()) return {};
+  if (!message.unknown_fields().empty())
+    return {.field = message.unknown_fields().field(0).number()};
+  const auto* field = RaftRequest::descriptor()->FindFieldByNumber(message.request_case());
+  if (field == nullptr) return {};
+  return {field->number(), RaftRequest::GetReflection()->GetString(message, field),
+          message.header().user(), message.header().auth_revision()};
+}
+
+// A body that cannot be parsed counts as far as it could. Applying it fails later, as in etcd.
+template <typename Body>
+Body BodyAs(const Request& request) {
+  Body body;
+  proto::Parse(request.body, body);
+  return body;
 }
 
 enum class Meaning {
@@ -53,42 +52,41 @@ enum class Meaning {
   kUnknown,
 };
 
-Meaning MeaningOf(uint32_t field) {
+Meaning MeaningOf(int field) {
   switch (field) {
-    case 0:
-    case 3:     // range
-    case 1013:  // status of authentication; then users and roles that are asked for
-    case 1102:
-    case 1106:
-    case 1107:
-    case 1202:
-    case 1205:
-    case 1300:  // version of the cluster
-    case 1301:  // name and client URLs of a member
-    case 1302:  // a downgrade of etcd's
-    case 9900:
+    case RaftRequest::REQUEST_NOT_SET:
+    case RaftRequest::kRange:
+    case RaftRequest::kAuthStatus:
+    case RaftRequest::kUserGet:
+    case RaftRequest::kUserList:
+    case RaftRequest::kRoleList:
+    case RaftRequest::kRoleGet:
+    case RaftRequest::kClusterVersionSet:
+    case RaftRequest::kMemberAttributesSet:
+    case RaftRequest::kDowngradeInfoSet:
+    case RaftRequest::kDowngradeVersionTest:
       return Meaning::kNothing;
-    case static_cast<uint32_t>(RequestKind::kCompaction):
-    case static_cast<uint32_t>(RequestKind::kLeaseGrant):
-    case static_cast<uint32_t>(RequestKind::kAlarm):
-    case static_cast<uint32_t>(RequestKind::kLeaseCheckpoint):
-    case static_cast<uint32_t>(RequestKind::kAuthenticate):
+    case RaftRequest::kCompaction:
+    case RaftRequest::kLeaseGrant:
+    case RaftRequest::kAlarm:
+    case RaftRequest::kLeaseCheckpoint:
+    case RaftRequest::kAuthenticate:
       return Meaning::kOfAnybody;
-    case static_cast<uint32_t>(RequestKind::kPut):
-    case static_cast<uint32_t>(RequestKind::kDeleteRange):
-    case static_cast<uint32_t>(RequestKind::kTxn):
-    case static_cast<uint32_t>(RequestKind::kLeaseRevoke):
-    case static_cast<uint32_t>(RequestKind::kAuthEnable):
-    case static_cast<uint32_t>(RequestKind::kAuthDisable):
-    case static_cast<uint32_t>(RequestKind::kAuthUserAdd):
-    case static_cast<uint32_t>(RequestKind::kAuthUserDelete):
-    case static_cast<uint32_t>(RequestKind::kAuthUserChangePassword):
-    case static_cast<uint32_t>(RequestKind::kAuthUserGrantRole):
-    case static_cast<uint32_t>(RequestKind::kAuthUserRevokeRole):
-    case static_cast<uint32_t>(RequestKind::kAuthRoleAdd):
-    case static_cast<uint32_t>(RequestKind::kAuthRoleDelete):
-    case static_cast<uint32_t>(RequestKind::kAuthRoleGrantPermission):
-    case static_cast<uint32_t>(RequestKind::kAuthRoleRevokePermission):
+    case RaftRequest::kPut:
+    case RaftRequest::kDeleteRange:
+    case RaftRequest::kTxn:
+    case RaftRequest::kLeaseRevoke:
+    case RaftRequest::kAuthEnable:
+    case RaftRequest::kAuthDisable:
+    case RaftRequest::kUserAdd:
+    case RaftRequest::kUserDelete:
+    case RaftRequest::kUserChangePassword:
+    case RaftRequest::kUserGrantRole:
+    case RaftRequest::kUserRevokeRole:
+    case RaftRequest::kRoleAdd:
+    case RaftRequest::kRoleDelete:
+    case RaftRequest::kRoleGrantPermission:
+    case RaftRequest::kRoleRevokePermission:
       return Meaning::kOfTheCaller;
     default:
       return Meaning::kUnknown;
@@ -97,29 +95,17 @@ Meaning MeaningOf(uint32_t field) {
 
 // etcd 3.4 has every member hash it for itself, with a salt of its own; later ones hash it before.
 bool HasPlainPassword(const Request& request) {
-  const auto kind = static_cast<RequestKind>(request.field);
-  if (kind != RequestKind::kAuthUserAdd && kind != RequestKind::kAuthUserChangePassword)
-    return false;
-  base::ByteReader reader(request.body);
-  base::WireField field;
-  while (base::NextField(reader, field)) {
-    if (field.number == 2 && !field.bytes.empty()) return true;
-  }
-  return false;
+  return (request.field == RaftRequest::kUserAdd ||
+          request.field == RaftRequest::kUserChangePassword) &&
+         !BodyAs<etcdfilepb::NamedRequest>(request).password().empty();
 }
 
-// Of a LeaseGrantRequest. If a field is repeated, its last value counts.
-std::string WithMinTtl(std::string_view grant, int64_t min_ttl_seconds) {
-  constexpr uint32_t kTtlField = 1;
-  int64_t ttl_seconds = 0;
-  base::ByteReader reader(grant);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == kTtlField) ttl_seconds = static_cast<int64_t>(field.integer);
-  }
-  std::string raised(grant);
-  if (ttl_seconds < min_ttl_seconds)
-    base::AppendVarintField(raised, kTtlField, static_cast<uint64_t>(min_ttl_seconds));
-  return raised;
+// The TTL is appended, since the last value of a field counts.
+std::string WithMinTtl(const Request& grant, int64_t min_ttl_seconds) {
+  etcdserverpb::LeaseGrantRequest raised;
+  if (BodyAs<etcdserverpb::LeaseGrantRequest>(grant).ttl() < min_ttl_seconds)
+    raised.set_ttl(min_ttl_seconds);
+  return grant.body + raised.SerializeAsString();
 }
 
 kv::auth::Caller CallerOf(const Request& request, Meaning meaning) {
@@ -139,14 +125,14 @@ std::string WithUnchecked(std::string_view body, uint8_t unchecked) {
 std::string BodyOf(const Request& request, const EtcdSettings& settings) {
   switch (static_cast<RequestKind>(request.field)) {
     case RequestKind::kLeaseGrant:
-      return WithMinTtl(request.body, settings.min_lease_ttl_seconds);
+      return WithMinTtl(request, settings.min_lease_ttl_seconds);
     case RequestKind::kLeaseRevoke:
       return WithUnchecked(request.body, kv::auth::Caller::kRevoker);
     case RequestKind::kTxn:
     case RequestKind::kAuthRoleGrantPermission:
       return WithUnchecked(request.body, settings.version ? ChecksMissingIn(*settings.version) : 0);
     default:
-      return std::string(request.body);
+      return request.body;
   }
 }
 
@@ -184,28 +170,29 @@ bool KeepsContent(EtcdEntryType type, std::string_view data) {
 
 std::optional<int64_t> LeaseGrantedIn(std::string_view data) {
   const Request request = Parse(data);
-  if (request.field != static_cast<uint32_t>(RequestKind::kLeaseGrant)) return std::nullopt;
-  std::optional<int64_t> id;
-  base::ByteReader reader(request.body);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 2) id = static_cast<int64_t>(field.integer);
-  }
-  return id;
+  if (request.field != RaftRequest::kLeaseGrant) return std::nullopt;
+  return BodyAs<etcdserverpb::LeaseGrantRequest>(request).id();  // etcd chooses it before it logs
 }
 
 std::vector<Login> LoginsIn(raft::Index index, std::string_view data) {
   const Request request = Parse(data);
-  if (request.field != static_cast<uint32_t>(RequestKind::kAuthenticate)) return {};
-  std::string user;
-  std::string prefix;
-  base::ByteReader reader(request.body);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) user = field.bytes;
-    if (field.number == 3) prefix = field.bytes;
-  }
-  if (prefix.empty()) return {};
-  return {{user, absl::StrCat(prefix, ".", index.value())},
-          {user, absl::StrCat(prefix, ".", index.value() - 1)}};
+  if (request.field != RaftRequest::kAuthenticate) return {};
+  const auto login = BodyAs<etcdfilepb::NamedRequest>(request);
+  if (login.simple_token().empty()) return {};
+  return {{login.name(), absl::StrCat(login.simple_token(), ".", index.value())},
+          {login.name(), absl::StrCat(login.simple_token(), ".", index.value() - 1)}};
+}
+
+std::string EncodeEtcdRequest(uint64_t id, const replica::DecodedProposal& proposal) {
+  RaftRequest message;
+  const auto* field = RaftRequest::descriptor()->FindFieldByNumber(static_cast<int>(proposal.kind));
+  PINTLE_CHECK(field != nullptr && field->containing_oneof() != nullptr,
+               "etcd has no such request");
+  RaftRequest::GetReflection()->SetString(&message, field, std::string(proposal.body));
+  message.mutable_header()->set_id(id);
+  message.mutable_header()->set_user(proposal.caller.user);
+  message.mutable_header()->set_auth_revision(proposal.caller.auth_revision);
+  return message.SerializeAsString();
 }
 
 }  // namespace pintle::server::takeover

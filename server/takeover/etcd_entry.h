@@ -18,12 +18,11 @@
 
 #include "absl/status/statusor.h"
 #include "raft/entry.h"
+#include "server/replica/codec/proposal_codec.h"
 #include "server/takeover/etcd_rules.h"
 #include "server/takeover/etcd_wal.h"
 
 namespace pintle::server::takeover {
-
-inline constexpr uint32_t kHeaderField = 100;  // of an InternalRaftRequest
 
 // etcd's flags and release, which decide what an entry does.
 struct EtcdSettings {
@@ -53,5 +52,8 @@ struct Login {
 // The simple tokens that the entry may issue; none if it is not a login. A token ends in an index:
 // first the entry's own, as in etcd 3.4 and Pintle, then the one before, as in etcd 3.5.
 std::vector<Login> LoginsIn(raft::Index index, std::string_view data);
+
+// The inverse of Translated, for a kind of request that etcd has.
+std::string EncodeEtcdRequest(uint64_t id, const replica::DecodedProposal& proposal);
 
 }  // namespace pintle::server::takeover

@@ -8,7 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
-#include "base/byte_codec.h"
+#include "proto/etcd/files.pb.h"
+#include "proto/parse.h"
 #include "server/takeover/etcd_snap.h"
 
 namespace pintle::server::takeover {
@@ -144,24 +145,18 @@ void EtcdMembers::Promote(uint64_t id) {
 }
 
 absl::Status EtcdMembers::Apply(std::string_view conf_change, int64_t max_learners) {
-  base::ByteReader reader(conf_change);
-  base::WireField field;
-  uint64_t type = 0;
-  uint64_t id = 0;
-  std::string_view context;
-  while (base::NextField(reader, field)) {
-    if (field.number == 2) type = field.integer;
-    if (field.number == 3) id = field.integer;
-    if (field.number == 4) context = field.bytes;
-  }
-  if (!reader.ok() || type > kAddLearnerNode) return Unreadable("membership change");
+  etcdfilepb::ConfChange change;
+  if (!proto::Parse(conf_change, change) || change.type() > kAddLearnerNode)
+    return Unreadable("membership change");
+  const uint64_t type = change.type();
+  const uint64_t id = change.member_id();
   if (id == 0 || removed_.contains(id)) return absl::OkStatus();
   if (type == kRemoveNode) {
     over_limit_.erase(id);
     if (members_.erase(id) > 0) removed_.insert(id);
     return absl::OkStatus();
   }
-  const Json json = ParseJson(context);
+  const Json json = ParseJson(change.context());
   if (!json.is_object()) return Unreadable("membership change");
   const Member member{.peer_urls = Texts(Child(json, "peerURLs")),
                       .is_learner = type == kAddLearnerNode};

@@ -1,7 +1,6 @@
 // A Raft snapshot of etcd's: member/snap/<term>-<index>.snap. etcd 3.8 no longer writes them.
 //
-// The file is a snappb.Snapshot: CRC-32C 1, data 2. The data is a raftpb.Snapshot: etcd's v2 store
-// in JSON 1, metadata 2 {configuration 1, index 2, term 3}. Source: etcd's package
+// The file is a SnapFile of proto/etcd/files.proto. Source: etcd's package
 // server/etcdserver/api/snap. Any thread.
 #pragma once
 

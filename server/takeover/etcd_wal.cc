@@ -9,6 +9,8 @@
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
+#include "proto/etcd/files.pb.h"
+#include "proto/parse.h"
 
 namespace pintle::server::takeover {
 namespace {
@@ -43,23 +45,6 @@ bool HasZeroSector(std::string_view bytes, uint64_t at) {
 }
 
 }  // namespace
-
-struct EtcdWal::Record {
-  uint64_t type = 0;
-  uint32_t checksum = 0;
-  std::string_view data;
-
-  bool Parse(std::string_view bytes) {
-    base::ByteReader reader(bytes);
-    base::WireField field;
-    while (base::NextField(reader, field)) {
-      if (field.number == 1) type = field.integer;
-      if (field.number == 2) checksum = static_cast<uint32_t>(field.integer);
-      if (field.number == 3) data = field.bytes;
-    }
-    return reader.ok();
-  }
-};
 
 absl::StatusOr<std::unique_ptr<EtcdWal>> EtcdWal::Read(storage::FileSystem& files,
                                                        const std::string& folder,
@@ -161,6 +146,7 @@ absl::Status EtcdWal::ReadFile() {
 // `bytes` begin at offset_. `wanted`: how many the next record needs; 0 at the end of the file.
 absl::Status EtcdWal::ReadRecords(std::string_view bytes, uint64_t file_bytes, uint64_t& wanted) {
   wanted = 0;
+  Record record;  // its buffer is reused
   while (offset_ < file_bytes) {
     if (file_bytes - offset_ < kLengthBytes)
       return EndOr(true, offset_, "a record length is truncated");
@@ -178,16 +164,12 @@ absl::Status EtcdWal::ReadRecords(std::string_view bytes, uint64_t file_bytes, u
       break;
     }
     const std::string_view framed = bytes.substr(kLengthBytes, all - kLengthBytes);
-    Record record;
-    if (!record.Parse(framed.substr(0, size)) || !TakeChecksum(record).ok()) {
+    if (!proto::Parse(framed.substr(0, size), record) || !TakeChecksum(record).ok()) {
       const bool torn =
-          record.type != kChecksumRecord && HasZeroSector(framed, offset_ + kLengthBytes);
+          record.type() != kChecksumRecord && HasZeroSector(framed, offset_ + kLengthBytes);
       return EndOr(torn, offset_, "a record is corrupt");
     }
-    const uint64_t data_offset =
-        record.data.empty() ? 0
-                            : offset_ + static_cast<uint64_t>(record.data.data() - bytes.data());
-    if (const absl::Status taken = Take(record, data_offset); !taken.ok()) {
+    if (const absl::Status taken = Take(record, size); !taken.ok()) {
       writer_ = Writer::kStopped;  // the record is complete
       return EndOr(false, offset_, std::string(taken.message()).c_str());
     }
@@ -198,40 +180,30 @@ absl::Status EtcdWal::ReadRecords(std::string_view bytes, uint64_t file_bytes, u
 }
 
 absl::Status EtcdWal::TakeChecksum(const Record& record) {
-  if (record.type == kChecksumRecord) {
+  if (record.type() == kChecksumRecord) {
     // The first file that is there continues one that is not.
-    const bool fits = checksum_ == 0 || checksum_ == record.checksum;
-    checksum_ = record.checksum;
+    const bool fits = checksum_ == 0 || checksum_ == record.crc();
+    checksum_ = record.crc();
     return fits ? absl::OkStatus() : absl::DataLossError("");
   }
-  const uint32_t checksum = base::ExtendCrc32c(checksum_, record.data);
-  if (checksum != record.checksum) return absl::DataLossError("");
+  const uint32_t checksum = base::ExtendCrc32c(checksum_, record.data());
+  if (checksum != record.crc()) return absl::DataLossError("");
   checksum_ = checksum;
   return absl::OkStatus();
 }
 
-absl::Status EtcdWal::Take(const Record& record, uint64_t data_offset) {
-  switch (record.type) {
+absl::Status EtcdWal::Take(const Record& record, uint64_t record_bytes) {
+  switch (record.type()) {
     case kMetadataRecord:
-      return TakeMetadata(record.data);
+      return TakeMetadata(record.data());
     case kEntryRecord:
-      return TakeEntry(record.data, data_offset);
-    case kStateRecord: {
-      base::ByteReader reader(record.data);
-      base::WireField field;
-      hard_state_ = {};
-      while (base::NextField(reader, field)) {
-        if (field.number == 1) hard_state_.term = raft::Term(field.integer);
-        if (field.number == 2) hard_state_.vote = raft::MemberId(field.integer);
-        if (field.number == 3) hard_state_.commit_index = raft::Index(field.integer);
-      }
-      return reader.ok() ? absl::OkStatus()
-                         : absl::DataLossError("a hard state record cannot be read");
-    }
+      return TakeEntry(record.data(), record_bytes);
+    case kStateRecord:
+      return TakeHardState(record.data());
     case kChecksumRecord:
       return absl::OkStatus();
     case kSnapshotRecord:
-      return TakeSnapshot(record.data);
+      return TakeSnapshot(record.data());
     default:
       return absl::DataLossError("a record has an unknown type");
   }
@@ -241,34 +213,29 @@ absl::Status EtcdWal::TakeMetadata(std::string_view data) {
   if (!metadata_.empty() && metadata_ != data)
     return absl::DataLossError("the WAL contains records of two different members");
   metadata_ = data;
-  base::ByteReader reader(data);
-  base::WireField field;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) member_id_ = field.integer;
-    if (field.number == 2) cluster_id_ = field.integer;
-  }
-  return reader.ok() ? absl::OkStatus() : absl::DataLossError("the metadata record cannot be read");
+  etcdfilepb::WalMetadata metadata;
+  if (!proto::Parse(data, metadata))
+    return absl::DataLossError("the metadata record cannot be read");
+  member_id_ = metadata.member_id();
+  cluster_id_ = metadata.cluster_id();
+  return absl::OkStatus();
 }
 
-absl::Status EtcdWal::TakeEntry(std::string_view data, uint64_t data_offset) {
-  base::ByteReader reader(data);
-  base::WireField field;
-  Entry entry{.file = file_};
-  uint64_t index = 0;
-  uint64_t type = 0;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) type = field.integer;
-    if (field.number == 2) entry.term = field.integer;
-    if (field.number == 3) index = field.integer;
-    if (field.number != 4 || field.bytes.empty()) continue;
-    entry.offset = data_offset + static_cast<uint64_t>(field.bytes.data() - data.data());
-    entry.bytes = static_cast<uint32_t>(field.bytes.size());
-  }
-  if (!reader.ok() || index == 0 || index > kMostIndex ||
-      type > static_cast<uint64_t>(EtcdEntryType::kConfChangeV2))
+absl::Status EtcdWal::TakeHardState(std::string_view data) {
+  etcdfilepb::HardState state;
+  if (!proto::Parse(data, state)) return absl::DataLossError("a hard state record cannot be read");
+  hard_state_ = {.term = raft::Term(state.term()),
+                 .vote = raft::MemberId(state.vote()),
+                 .commit_index = raft::Index(state.commit())};
+  return absl::OkStatus();
+}
+
+absl::Status EtcdWal::TakeEntry(std::string_view data, uint64_t record_bytes) {
+  etcdfilepb::Entry entry;
+  if (!proto::Parse(data, entry) || entry.index() == 0 || entry.index() > kMostIndex ||
+      entry.type() > static_cast<uint64_t>(EtcdEntryType::kConfChangeV2))
     return absl::DataLossError("an entry cannot be read");
-  entry.type = static_cast<EtcdEntryType>(type);
-  const raft::Index at(index);
+  const raft::Index at(entry.index());
   // A snapshot of the leader's takes the place of entries that never came.
   const bool behind_snapshot =
       at > last() + 1 && !snapshots_.empty() && snapshots_.back().index + 1 == at;
@@ -278,21 +245,19 @@ absl::Status EtcdWal::TakeEntry(std::string_view data, uint64_t data_offset) {
   }
   if (at > last() + 1) return absl::DataLossError("entries are missing");
   entries_.resize(at - first_);  // what was behind is replaced
-  entries_.push_back(entry);
+  entries_.push_back({.term = entry.term(),
+                      .offset = offset_ + kLengthBytes,
+                      .bytes = static_cast<uint32_t>(record_bytes),
+                      .file = file_,
+                      .type = static_cast<EtcdEntryType>(entry.type())});
   return absl::OkStatus();
 }
 
 absl::Status EtcdWal::TakeSnapshot(std::string_view data) {
-  base::ByteReader reader(data);
-  base::WireField field;
-  raft::EntryId id;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) id.index = raft::Index(field.integer);
-    if (field.number == 2) id.term = raft::Term(field.integer);
-  }
-  if (!reader.ok() || id.index.value() > kMostIndex)
+  etcdfilepb::WalSnapshot snapshot;
+  if (!proto::Parse(data, snapshot) || snapshot.index() > kMostIndex)
     return absl::DataLossError("a snapshot record cannot be read");
-  snapshots_.push_back(id);
+  snapshots_.push_back({raft::Term(snapshot.term()), raft::Index(snapshot.index())});
   return absl::OkStatus();
 }
 
@@ -305,13 +270,15 @@ std::vector<raft::EntryId> EtcdWal::snapshots() const {
 }
 
 absl::StatusOr<std::string> EtcdWal::DataOf(raft::Index index) const {
-  const Entry& entry = At(index);
-  std::string data(entry.bytes, '\0');
-  if (data.empty()) return data;
+  const Entry& place = At(index);
+  std::string bytes(place.bytes, '\0');
   PINTLE_ASSIGN_OR_RETURN(const size_t read,
-                          open_[entry.file]->ReadAt(entry.offset, data.size(), data.data()));
-  if (read == data.size()) return data;
-  return absl::DataLossError("etcd's WAL was truncated while being read");
+                          open_[place.file]->ReadAt(place.offset, bytes.size(), bytes.data()));
+  Record record;
+  etcdfilepb::Entry entry;
+  if (read < bytes.size() || !proto::Parse(bytes, record) || !proto::Parse(record.data(), entry))
+    return absl::DataLossError("etcd's WAL was truncated while being read");
+  return std::move(*entry.mutable_data());
 }
 
 }  // namespace pintle::server::takeover

@@ -2,7 +2,7 @@
 //
 // Files: <sequence>-<first index>.wal, both 16 hexadecimal digits. A file is a row of records, each
 // behind its length (8 bytes, little-endian; in the top byte, when its highest bit is set, how many
-// bytes of padding follow). A record is a walpb.Record: type 1, checksum 2, data 3. The checksum is
+// bytes of padding follow). A record is a WalRecord of proto/etcd/files.proto. Its checksum is
 // a CRC-32C over the data of all records so far, through all files; each file begins with a record
 // that repeats it. Source: etcd's package server/storage/wal.
 //
@@ -29,6 +29,10 @@
 #include "server/backup/progress.h"
 #include "server/storage/file_system.h"
 
+namespace etcdfilepb {
+class WalRecord;
+}  // namespace etcdfilepb
+
 namespace pintle::server::takeover {
 
 // Types of walpb.Record.
@@ -47,7 +51,7 @@ class EtcdWal {
 
   struct Entry {
     uint64_t term = 0;
-    uint64_t offset = 0;  // of its data in the file
+    uint64_t offset = 0;  // of its record in the file
     uint32_t bytes = 0;
     uint32_t file = 0;
     EtcdEntryType type = EtcdEntryType::kNormal;
@@ -82,7 +86,7 @@ class EtcdWal {
   absl::StatusOr<std::string> DataOf(raft::Index index) const;
 
  private:
-  struct Record;
+  using Record = etcdfilepb::WalRecord;
 
   EtcdWal(storage::FileSystem& files, std::string folder)
       : files_(files), folder_(std::move(folder)) {}
@@ -91,8 +95,9 @@ class EtcdWal {
   absl::Status ReadFile();
   absl::Status ReadRecords(std::string_view bytes, uint64_t file_bytes, uint64_t& wanted);
   absl::Status TakeChecksum(const Record& record);
-  absl::Status Take(const Record& record, uint64_t data_offset);
-  absl::Status TakeEntry(std::string_view data, uint64_t data_offset);
+  absl::Status Take(const Record& record, uint64_t record_bytes);
+  absl::Status TakeEntry(std::string_view data, uint64_t record_bytes);
+  absl::Status TakeHardState(std::string_view data);
   absl::Status TakeSnapshot(std::string_view data);
   absl::Status TakeMetadata(std::string_view data);
   absl::Status EndOr(bool torn, uint64_t at, const char* what);

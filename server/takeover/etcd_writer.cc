@@ -1,35 +1,20 @@
 #include "server/takeover/etcd_writer.h"
 
-#include <initializer_list>
 #include <nlohmann/json.hpp>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_format.h"
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
+#include "proto/etcd/files.pb.h"
 #include "server/takeover/etcd_wal.h"
 
 namespace pintle::server::takeover {
 namespace {
 
-// A message whose fields 1, 2, … are these integers. etcd's proto2 writes zeros too.
-std::string IntegerFields(std::initializer_list<uint64_t> values) {
-  std::string message;
-  uint64_t field = 0;
-  for (const uint64_t value : values) {
-    base::AppendVarint(message, ++field << 3);
-    base::AppendVarint(message, value);
-  }
-  return message;
-}
-
-std::string ConfStateMessage(const replica::MemberList& list) {
-  std::string message;
-  for (const auto& member : list.members) {
-    base::AppendVarintField(message, member.is_learner ? 2 : 1, member.id);
-  }
-  return message;
+void SetConfState(const replica::MemberList& list, etcdfilepb::ConfState& conf) {
+  for (const auto& member : list.members)
+    member.is_learner ? conf.add_learners(member.id) : conf.add_voters(member.id);
 }
 
 nlohmann::json& AddV2Node(nlohmann::json& parent, const std::string& name) {
@@ -70,29 +55,43 @@ std::string V2Store(const replica::MemberList& list) {
 std::string EncodeEtcdWal(const EtcdRaftState& state) {
   std::string file;
   uint32_t checksum = 0;
-  const auto append = [&](uint64_t type, std::string_view data) {
+  const auto append = [&](uint64_t type, const std::string& data) {
     checksum = base::ExtendCrc32c(checksum, data);
-    std::string record = IntegerFields({type, checksum});
-    base::AppendBytesField(record, 3, data);
-    const uint64_t padding = (8 - record.size() % 8) % 8;
-    base::AppendFixed64(file, record.size() | (padding == 0 ? 0 : (0x80 | padding) << 56));
-    file.append(record).append(padding, '\0');
+    etcdfilepb::WalRecord record;
+    record.set_type(type);
+    record.set_crc(checksum);
+    if (!data.empty()) record.set_data(data);
+    const std::string bytes = record.SerializeAsString();
+    const uint64_t padding = (8 - bytes.size() % 8) % 8;
+    base::AppendFixed64(file, bytes.size() | (padding == 0 ? 0 : (0x80 | padding) << 56));
+    file.append(bytes).append(padding, '\0');
   };
   append(kChecksumRecord, "");
-  append(kMetadataRecord, IntegerFields({state.member_id, state.cluster_id}));
-  append(kSnapshotRecord, IntegerFields({0, 0}));
-  std::string snapshot = IntegerFields({state.position.index.value(), state.position.term.value()});
-  base::AppendMessageField(snapshot, 3, ConfStateMessage(state.members));
-  append(kSnapshotRecord, snapshot);
+  etcdfilepb::WalMetadata metadata;
+  metadata.set_member_id(state.member_id);
+  metadata.set_cluster_id(state.cluster_id);
+  append(kMetadataRecord, metadata.SerializeAsString());
+  etcdfilepb::WalSnapshot snapshot;
+  snapshot.set_index(0);
+  snapshot.set_term(0);
+  append(kSnapshotRecord, snapshot.SerializeAsString());
+  snapshot.set_index(state.position.index.value());
+  snapshot.set_term(state.position.term.value());
+  SetConfState(state.members, *snapshot.mutable_conf_state());
+  append(kSnapshotRecord, snapshot.SerializeAsString());
   for (const auto& [id, request] : state.entries) {
-    std::string entry = IntegerFields(
-        {static_cast<uint64_t>(EtcdEntryType::kNormal), id.term.value(), id.index.value()});
-    base::AppendBytesField(entry, 4, request);
-    append(kEntryRecord, entry);
+    etcdfilepb::Entry entry;
+    entry.set_type(static_cast<uint64_t>(EtcdEntryType::kNormal));
+    entry.set_term(id.term.value());
+    entry.set_index(id.index.value());
+    if (!request.empty()) entry.set_data(request);
+    append(kEntryRecord, entry.SerializeAsString());
   }
-  const raft::HardState& hard = state.hard_state;
-  append(kStateRecord,
-         IntegerFields({hard.term.value(), hard.vote.value(), hard.commit_index.value()}));
+  etcdfilepb::HardState hard_state;
+  hard_state.set_term(state.hard_state.term.value());
+  hard_state.set_vote(state.hard_state.vote.value());
+  hard_state.set_commit(state.hard_state.commit_index.value());
+  append(kStateRecord, hard_state.SerializeAsString());
   return file;
 }
 
@@ -101,16 +100,15 @@ std::string EtcdSnapName(const raft::EntryId& position) {
 }
 
 std::string EncodeEtcdSnap(const EtcdRaftState& state) {
-  std::string metadata;
-  base::AppendMessageField(metadata, 1, ConfStateMessage(state.members));
-  base::AppendVarintField(metadata, 2, state.position.index.value());
-  base::AppendVarintField(metadata, 3, state.position.term.value());
-  std::string snapshot;
-  base::AppendMessageField(snapshot, 1, V2Store(state.members));
-  base::AppendMessageField(snapshot, 2, metadata);
-  std::string file = IntegerFields({base::Crc32c(snapshot)});
-  base::AppendMessageField(file, 2, snapshot);
-  return file;
+  etcdfilepb::Snapshot snapshot;
+  snapshot.set_v2_store(V2Store(state.members));
+  SetConfState(state.members, *snapshot.mutable_metadata()->mutable_conf_state());
+  snapshot.mutable_metadata()->set_index(state.position.index.value());
+  snapshot.mutable_metadata()->set_term(state.position.term.value());
+  etcdfilepb::SnapFile file;
+  file.set_data(snapshot.SerializeAsString());
+  file.set_crc(base::Crc32c(file.data()));
+  return file.SerializeAsString();
 }
 
 }  // namespace pintle::server::takeover

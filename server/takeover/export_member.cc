@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "kv/store.h"
 #include "server/backup/backup_file.h"
@@ -45,14 +44,7 @@ absl::StatusOr<std::string> EtcdRequestOf(const raft::Entry& entry,
   if (proposal.kind == kCompaction && !auth.CheckRoot(proposal.caller).ok()) return "";
   if (proposal.caller == kv::auth::Caller::Cluster())
     proposal.caller = kv::auth::Caller::User("root", auth.revision());
-  std::string header;
-  base::AppendVarintField(header, 1, entry.id.index.value());
-  base::AppendBytesField(header, 2, proposal.caller.user);
-  base::AppendVarintField(header, 3, proposal.caller.auth_revision);
-  std::string request;
-  base::AppendMessageField(request, static_cast<uint32_t>(proposal.kind), proposal.body);
-  base::AppendMessageField(request, kHeaderField, header);
-  return request;
+  return EncodeEtcdRequest(entry.id.index.value(), proposal);
 }
 
 absl::Status ReadLogTail(const replica::Member& member, EtcdRaftState& state) {
@@ -74,10 +66,9 @@ absl::Status ReadLogTail(const replica::Member& member, EtcdRaftState& state) {
 }
 
 absl::Status ReadMembers(const kv::Store& store, EtcdRaftState& state) {
-  replica::MemberList& list = state.members;
-  const auto bytes = store.GetMeta(replica::kMembersMeta);
-  if (!bytes || !replica::DecodeMemberList(*bytes, list))
-    return NeedsOtherMembers("the store has no member list yet");
+  absl::StatusOr<replica::MemberList> stored = replica::ReadMemberList(store);
+  if (!stored.ok()) return NeedsOtherMembers(std::string(stored.status().message()));
+  const replica::MemberList& list = state.members = *std::move(stored);
   if (list.Find(state.member_id) == nullptr)
     return absl::FailedPreconditionError("this member does not belong to the cluster");
   if (list.pending || std::ranges::any_of(list.members, &replica::ClusterMember::promotes_itself)) {

@@ -32,9 +32,11 @@ bool IsWrite(const raft::Entry& entry) {
     case replica::RequestKind::kAuthenticate:
     case replica::RequestKind::kDowngrade:
     case replica::RequestKind::kFeatureLevel:
+    case replica::RequestKind::kFeatureLevelRise:
     case replica::RequestKind::kHashCheck:
     case replica::RequestKind::kLeaseCheckpoint:
     case replica::RequestKind::kMemberAttributes:
+    case replica::RequestKind::kMigrationEnd:
     case replica::RequestKind::kTakenOver:
     case replica::RequestKind::kTimeline:
       return false;

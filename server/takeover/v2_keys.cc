@@ -7,8 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/bounded_json.h"
-#include "base/byte_codec.h"
 #include "base/status_macros.h"
+#include "proto/etcd/files.pb.h"
+#include "proto/parse.h"
 #include "server/storage/layout.h"
 #include "server/takeover/etcd_snap.h"
 
@@ -16,36 +17,6 @@ namespace pintle::server::takeover {
 namespace {
 
 constexpr std::string_view kUserKeys = "/1/";
-
-// An etcdserverpb.Request.
-struct V2Request {
-  uint64_t id = 0;
-  std::string_view method, path, value, previous_value;
-  bool is_directory = false, is_recursive = false, is_refresh = false;
-  uint64_t previous_index = 0;
-  std::optional<bool> must_exist;
-  int64_t expires_ns = 0, now_ns = 0;
-};
-
-V2Request ParseV2Request(std::string_view data) {
-  V2Request request;
-  base::ByteReader reader(data);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) request.id = field.integer;
-    if (field.number == 2) request.method = field.bytes;
-    if (field.number == 3) request.path = field.bytes;
-    if (field.number == 4) request.value = field.bytes;
-    if (field.number == 5) request.is_directory = field.integer != 0;
-    if (field.number == 6) request.previous_value = field.bytes;
-    if (field.number == 7) request.previous_index = field.integer;
-    if (field.number == 8) request.must_exist = field.integer != 0;
-    if (field.number == 9) request.expires_ns = static_cast<int64_t>(field.integer);
-    if (field.number == 12) request.is_recursive = field.integer != 0;
-    if (field.number == 15) request.now_ns = static_cast<int64_t>(field.integer);
-    if (field.number == 17) request.is_refresh = field.integer != 0;
-  }
-  return request;
-}
 
 std::string TextOfNode(const nlohmann::json& node, const char* name) {
   const auto found = node.find(name);
@@ -75,33 +46,37 @@ V2Keys::V2Keys(std::string_view v2_store) {
 }
 
 void V2Keys::Apply(std::string_view data) {
-  V2Request request = ParseV2Request(data);
+  etcdfilepb::V2Request request;
+  if (!proto::Parse(data, request)) return;
   // An InternalRaftRequest has the whole request in the field of the method.
-  if (request.path.empty() && request.method != "SYNC") request = ParseV2Request(request.method);
-  if (request.method == "SYNC") return Expire(absl::FromUnixNanos(request.now_ns));
-  std::string path(request.path);
+  if (request.path().empty() && request.method() != "SYNC" &&
+      !proto::Parse(std::string(request.method()), request))
+    return;
+  if (request.method() == "SYNC") return Expire(absl::FromUnixNanos(request.now_unix_ns()));
+  std::string path(request.path());
   while (path.ends_with('/')) path.pop_back();
-  if (request.method == "POST") absl::StrAppend(&path, "/", request.id);
+  if (request.method() == "POST") absl::StrAppend(&path, "/", request.id());
   if (!path.starts_with(kUserKeys)) return;
   const auto found = nodes_.find(path);
   const Node* const old = found == nodes_.end() ? nullptr : &found->second;
-  const bool compares_value = !request.previous_value.empty();
-  const bool compares = compares_value || request.previous_index != 0;
+  const bool compares_value = !request.previous_value().empty();
+  const bool compares = compares_value || request.previous_index() != 0;
   if (compares && (old == nullptr || old->is_directory)) return;
-  if (compares_value && old->value && *old->value != request.previous_value) return;
-  const bool is_certain = request.previous_index == 0 && (!compares_value || old->value);
-  if (request.method == "DELETE" && old != nullptr && is_certain &&
-      (!old->is_directory || request.is_recursive))
+  if (compares_value && old->value && *old->value != request.previous_value()) return;
+  const bool is_certain = request.previous_index() == 0 && (!compares_value || old->value);
+  if (request.method() == "DELETE" && old != nullptr && is_certain &&
+      (!old->is_directory || request.is_recursive()))
     return Erase(path);
-  if (request.method != "PUT" && request.method != "POST") return;
-  if (request.must_exist == (old == nullptr) || (request.is_refresh && old == nullptr)) return;
-  const bool is_update = request.must_exist == true;
+  if (request.method() != "PUT" && request.method() != "POST") return;
+  if ((request.has_must_exist() && request.must_exist() == (old == nullptr)) ||
+      (request.is_refresh() && old == nullptr))
+    return;
+  const bool is_update = request.must_exist();
   // Of a directory, only the TTL can be updated.
-  if (old != nullptr && old->is_directory && (!is_update || !request.value.empty())) return;
-  Node node{std::string(request.value),
-            is_update || compares ? old->is_directory : request.is_directory};
-  if (request.expires_ns != 0) node.expires = absl::FromUnixNanos(request.expires_ns);
-  if (request.is_refresh) node.value = old->value;
+  if (old != nullptr && old->is_directory && (!is_update || !request.value().empty())) return;
+  Node node{request.value(), is_update || compares ? old->is_directory : request.is_directory()};
+  if (request.expires_unix_ns() != 0) node.expires = absl::FromUnixNanos(request.expires_unix_ns());
+  if (request.is_refresh()) node.value = old->value;
   if (!is_certain) node = {std::nullopt, false, std::max(node.expires, old->expires)};
   if (MakeParents(path)) nodes_[path] = std::move(node);
 }

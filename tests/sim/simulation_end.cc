@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "kv/hash/content_hash.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/replica/membership/member_list.h"
 #include "tests/sim/simulation.h"
 
@@ -178,7 +179,7 @@ void Simulation::CheckMembers() {
   std::string first;
   for (SimMember* member : members_) {
     const std::vector<server::replica::ClusterMember> list = member->member().members();
-    const std::string bytes = server::replica::EncodeMemberList({.members = list});
+    const std::string bytes = server::replica::InitialMembersRequest({.members = list}).body;
     if (first.empty()) first = bytes;
     const raft::ConfState& conf = member->member().replica().node().conf_state();
     const auto learners = std::ranges::count_if(list, &server::replica::ClusterMember::is_learner);

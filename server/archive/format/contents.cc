@@ -4,32 +4,17 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "base/byte_codec.h"
 #include "base/hash64.h"
+#include "proto/parse.h"
+#include "proto/pintle/archive.pb.h"
 
 namespace pintle::server::archive {
 namespace {
-
-enum ContentsField : uint32_t {
-  kClusterId = 1,
-  kTimeline = 2,
-  kDataDir = 3,
-  kIndex = 4,
-  kAuth = 5,
-  kHasUsers = 6,
-  kWitness = 7,
-  kPreviousWitness = 8,
-  kPreviousPath = 9,
-  kMarks = 10,
-  kAuthors = 11,
-  kPieces = 12,
-  kFirstReadable = 13,
-  kEntries = 14,
-  kSettingsId = 15,
-};
 
 // Differences from the previous mark, which wrap around if the clock has gone back.
 std::string EncodeMarks(const std::vector<replica::TimeMark>& marks) {
@@ -91,25 +76,6 @@ bool DecodeAuthors(std::string_view bytes, std::vector<replica::Authorship>& aut
   return true;
 }
 
-bool DecodeField(const base::WireField& field, Contents& contents) {
-  if (field.number == kTimeline) return DecodeTimeline(field.bytes, contents.origin.timeline);
-  if (field.number == kMarks) return DecodeMarks(field.bytes, contents.marks);
-  if (field.number == kAuthors) return DecodeAuthors(field.bytes, contents.authors);
-  if (field.number == kClusterId) contents.origin.cluster_id = field.integer;
-  if (field.number == kDataDir) contents.origin.data_dirs.push_back(field.integer);
-  if (field.number == kSettingsId) contents.origin.settings_ids.push_back(field.integer);
-  if (field.number == kIndex) contents.index = field.integer;
-  if (field.number == kAuth) contents.auth = field.bytes;
-  if (field.number == kHasUsers) contents.has_users = field.integer != 0;
-  if (field.number == kWitness) contents.witness = field.integer;
-  if (field.number == kPreviousWitness) contents.previous_witness = field.integer;
-  if (field.number == kPreviousPath) contents.previous_path = field.bytes;
-  if (field.number == kPieces) contents.pieces = field.integer;
-  if (field.number == kFirstReadable) contents.first_readable = static_cast<int64_t>(field.integer);
-  if (field.number == kEntries) contents.entries = field.bytes;
-  return true;
-}
-
 }  // namespace
 
 bool Origin::SharesDataWith(const Origin& other) const {
@@ -117,32 +83,53 @@ bool Origin::SharesDataWith(const Origin& other) const {
 }
 
 std::string EncodeContents(const Contents& contents) {
-  std::string out;
-  base::AppendVarintField(out, kClusterId, contents.origin.cluster_id);
-  base::AppendMessageField(out, kTimeline, EncodeTimeline(contents.origin.timeline));
-  for (const uint64_t id : contents.origin.data_dirs) base::AppendVarintField(out, kDataDir, id);
-  for (const uint64_t id : contents.origin.settings_ids)
-    base::AppendVarintField(out, kSettingsId, id);
-  base::AppendVarintField(out, kIndex, contents.index);
-  base::AppendBytesField(out, kAuth, contents.auth);
-  base::AppendVarintField(out, kHasUsers, contents.has_users ? 1 : 0);
-  base::AppendVarintField(out, kWitness, contents.witness);
-  base::AppendVarintField(out, kPreviousWitness, contents.previous_witness);
-  base::AppendBytesField(out, kPreviousPath, contents.previous_path);
-  base::AppendBytesField(out, kMarks, EncodeMarks(contents.marks));
-  base::AppendBytesField(out, kAuthors, EncodeAuthors(contents.authors));
-  base::AppendVarintField(out, kPieces, contents.pieces);
-  base::AppendVarintField(out, kFirstReadable, static_cast<uint64_t>(contents.first_readable));
-  base::AppendBytesField(out, kEntries, contents.entries);
-  return out;
+  const Origin& origin = contents.origin;
+  pintlepb::ArchiveContents message;
+  message.set_cluster_id(origin.cluster_id);
+  message.set_timeline(EncodeTimeline(origin.timeline));
+  // A member that has published nothing has the ID 0, which must match no other.
+  for (const uint64_t id : origin.data_dirs) {
+    if (id != 0) message.add_data_dirs(id);
+  }
+  for (const uint64_t id : origin.settings_ids) {
+    if (id != 0) message.add_settings_ids(id);
+  }
+  message.set_feature_level(origin.level.level);
+  message.set_downgrade_target(origin.level.downgrade_target);
+  message.set_entries(contents.entries);
+  message.set_index(contents.index);
+  message.set_auth(contents.auth);
+  message.set_has_users(contents.has_users);
+  message.set_witness(contents.witness);
+  message.set_previous_witness(contents.previous_witness);
+  message.set_previous_path(contents.previous_path);
+  message.set_marks(EncodeMarks(contents.marks));
+  message.set_authors(EncodeAuthors(contents.authors));
+  message.set_pieces(contents.pieces);
+  message.set_first_readable(contents.first_readable);
+  return message.SerializeAsString();
 }
 
 bool DecodeContents(std::string_view payload, Contents& contents) {
-  base::ByteReader reader(payload);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (!DecodeField(field, contents)) return false;
-  }
-  return reader.ok();
+  pintlepb::ArchiveContents message;
+  if (!proto::Parse(payload, message)) return false;
+  contents.origin = {
+      .cluster_id = message.cluster_id(),
+      .data_dirs = {message.data_dirs().begin(), message.data_dirs().end()},
+      .settings_ids = {message.settings_ids().begin(), message.settings_ids().end()}};
+  contents.origin.level = {message.feature_level(), message.downgrade_target()};
+  contents.entries = std::move(*message.mutable_entries());
+  contents.index = message.index();
+  contents.auth = message.auth();
+  contents.has_users = message.has_users();
+  contents.witness = message.witness();
+  contents.previous_witness = message.previous_witness();
+  contents.previous_path = message.previous_path();
+  contents.pieces = message.pieces();
+  contents.first_readable = message.first_readable() == 0 ? 1 : message.first_readable();
+  return DecodeTimeline(message.timeline(), contents.origin.timeline) &&
+         DecodeMarks(message.marks(), contents.marks) &&
+         DecodeAuthors(message.authors(), contents.authors);
 }
 
 void AppendEntry(std::string& entries, std::string_view key, std::string_view value) {

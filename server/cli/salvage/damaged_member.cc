@@ -9,6 +9,7 @@
 #include "kv/record/memory_backend.h"
 #include "server/cli/host/data_files.h"
 #include "server/conversion/leveldb_store.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/manifest.h"
@@ -32,11 +33,10 @@ absl::Status OpenStoreOf(DamagedMember& member) {
   const std::string timeline = read(kv::ServerKey(replica::kTimelineMeta));
   if (!timeline.empty() && !DecodeTimeline(timeline, member.origin.timeline))
     return absl::DataLossError("the store's timeline is corrupt");
-  if (replica::MemberList list;
-      DecodeMemberList(read(kv::ServerKey(replica::kMembersMeta)), list)) {
-    for (const replica::ClusterMember& each : list.members)
+  if (const auto list = replica::ReadMemberList(*member.store); list.ok()) {
+    for (const replica::ClusterMember& each : list->members)
       member.origin.data_dirs.push_back(each.data_dir.low);
-    member.removed_members = list.removed.size();
+    member.removed_members = list->removed.size();
   }
   return absl::OkStatus();
 }

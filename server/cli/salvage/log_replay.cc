@@ -67,9 +67,16 @@ absl::Status LogReplay::Apply(const raft::Entry& entry) {
   }
   replica::DecodedProposal proposal;
   if (entry.kind != raft::EntryKind::kNoOp && DecodeProposal(payload, proposal)) {
-    if (replica::FeatureLevelOf(proposal.kind) == UINT32_MAX)
+    if (!IsKnownKind(proposal.kind))
       return absl::FailedPreconditionError(absl::StrCat("a newer release wrote entry ", index_));
-    if (proposal.kind == RequestKind::kTakenOver) cluster_.FinishTakeOver(proposal.body);
+    if (proposal.kind == RequestKind::kMigrationEnd || proposal.kind == RequestKind::kTakenOver)
+      cluster_.FinishTakeOver({proposal.kind, std::string(proposal.body)});
+    // The backup keeps the cluster's feature level and its hold.
+    if (proposal.kind == RequestKind::kInitialMembers)
+      cluster_.Begin({proposal.kind, std::string(proposal.body)});
+    if (proposal.kind == RequestKind::kFeatureLevelRise)
+      cluster_.RaiseFeatureLevel({proposal.kind, std::string(proposal.body)});
+    if (proposal.kind == RequestKind::kDowngrade) cluster_.SetDowngrade(proposal.body);
     if (proposal.kind == RequestKind::kTimeline)
       cluster_.BeginTimeline(proposal.body, entry.id.index);
     absl::StatusOr<kv::Command> command = replica::DecodeCommand(proposal.kind, proposal.body);

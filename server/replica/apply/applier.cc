@@ -32,6 +32,10 @@ bool IsOfCluster(RequestKind kind) {
     case RequestKind::kTakenOver:
     case RequestKind::kTimeline:
     case RequestKind::kMemberChange:
+    case RequestKind::kInitialMembers:
+    case RequestKind::kMembershipChange:
+    case RequestKind::kFeatureLevelRise:
+    case RequestKind::kMigrationEnd:
     case RequestKind::kHashCheck:  // the worker's (apply_worker.h)
       return true;
     default:
@@ -55,9 +59,8 @@ bool IsSingleKeyWrite(const kv::Command& command) {
 
 }  // namespace
 
-Applier::Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index)
+Applier::Applier(const Dependencies& dependencies, raft::Index last_index)
     : deps_(dependencies),
-      feature_level_(feature_level),
       tokens_after_(last_index),
       timer_(deps_.clock, deps_.counters, deps_.delays, deps_.host) {
   if (!deps_.store.compacted()) compacting_since_ = deps_.clock.Now();  // goes on
@@ -145,22 +148,24 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
   if (!DecodeProposal(payload, proposal)) return true;  // the same on every member
   const bool of_cluster = IsOfCluster(proposal.kind);
   if (of_cluster && pace == Pace::kQuick) return false;
-  if (FeatureLevelOf(proposal.kind) > feature_level_) {
+  if (!IsKnownKind(proposal.kind)) {
     storage::Fatal(
         absl::StrFormat("log entry %d contains a request of kind %d, which this version does not "
                         "support: start a newer version",
                         id.index.value(), static_cast<int>(proposal.kind)));
     return true;
   }
-  if (proposal.kind == RequestKind::kMemberChange &&
-      !deps_.cluster.Change(proposal.request_id, proposal.body, joint)) {
+  if (!of_cluster) return ApplyCommand(proposal, id, pace);
+  const ClusterRequest request{proposal.kind, std::string(proposal.body)};
+  if ((request.kind == RequestKind::kMembershipChange ||
+       request.kind == RequestKind::kMemberChange) &&
+      !deps_.cluster.Change(proposal.request_id, request, joint)) {
     // Under way, not lost, whoever leads until it is finished.
     deps_.proposals.MarkSent(proposal.request_id, 0);
     return true;
   }
-  if (!of_cluster) return ApplyCommand(proposal, id, pace);
   timer_.Flush();
-  ApplyToCluster(proposal.kind, proposal.body, id.index);
+  ApplyToCluster(request, id.index);
   AddAnswer(proposal, id, kv::CommandResult());
   return true;
 }
@@ -231,12 +236,16 @@ void Applier::FinishMemberChange(const raft::EntryId& id) {
   }
 }
 
-void Applier::ApplyToCluster(RequestKind kind, std::string_view body, raft::Index index) {
+void Applier::ApplyToCluster(const ClusterRequest& request, raft::Index index) {
+  const auto& [kind, body] = request;
   if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body);
-  if (kind == RequestKind::kFirstMembers) return deps_.cluster.Begin(body);
-  if (kind == RequestKind::kFeatureLevel) return deps_.cluster.RaiseFeatureLevel(body);
+  if (kind == RequestKind::kInitialMembers || kind == RequestKind::kFirstMembers)
+    return deps_.cluster.Begin(request);
+  if (kind == RequestKind::kFeatureLevelRise || kind == RequestKind::kFeatureLevel)
+    return deps_.cluster.RaiseFeatureLevel(request);
   if (kind == RequestKind::kDowngrade) return deps_.cluster.SetDowngrade(body);
-  if (kind == RequestKind::kTakenOver) return deps_.cluster.FinishTakeOver(body);
+  if (kind == RequestKind::kMigrationEnd || kind == RequestKind::kTakenOver)
+    return deps_.cluster.FinishTakeOver(request);
   if (kind == RequestKind::kTimeline && deps_.cluster.BeginTimeline(body, index)) {
     raised_revision_ = true;
     compacting_since_ = deps_.clock.Now();

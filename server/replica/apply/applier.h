@@ -68,9 +68,8 @@ class Applier {
     Delays& delays;
     ArchiveFeed* archive_feed;  // may be null
   };
-  // `feature_level`: the highest that this member knows. `last_index`: the end of the log at the
-  // start; the tokens of the entries up to there are lost.
-  Applier(const Dependencies& dependencies, uint32_t feature_level, raft::Index last_index);
+  // `last_index`: the end of the log at the start; the tokens of the entries up to there are lost.
+  Applier(const Dependencies& dependencies, raft::Index last_index);
 
   // For checkers: is shown each batch before anybody else hears of it.
   using Observer = std::function<void(std::span<const raft::Entry>)>;
@@ -102,7 +101,7 @@ class Applier {
   bool ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace);
   void FinishMemberChange(const raft::EntryId& id);
   bool ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace);
-  void ApplyToCluster(RequestKind kind, std::string_view body, raft::Index index);
+  void ApplyToCluster(const ClusterRequest& request, raft::Index index);
   void EndEntry(raft::EntryId id);
   void NoteTimeOfBatch();
   void Follow(RequestKind kind, const kv::Command& command,
@@ -115,7 +114,6 @@ class Applier {
   void ProposeLostAgain(raft::Term no_op_term);
 
   const Dependencies deps_;
-  const uint32_t feature_level_;
   raft::Index tokens_after_;
   Observer observer_;
   ApplyTimer timer_;

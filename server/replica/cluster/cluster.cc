@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "base/byte_codec.h"
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
 #include "raft/membership.h"
 #include "server/replica/codec/downgrade_codec.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -26,62 +26,6 @@ bool SaysTheSame(const ClusterMember& a, const ClusterMember& b) {
 }
 
 }  // namespace
-
-std::string EncodeAttributes(const ClusterMember& member) {
-  std::string attributes;
-  base::AppendBytesField(attributes, 1, member.name);
-  for (const auto& url : member.client_urls) base::AppendMessageField(attributes, 2, url);
-  std::string data_dir;
-  base::AppendFixed64(data_dir, member.data_dir.high);
-  base::AppendFixed64(data_dir, member.data_dir.low);
-  std::string out;
-  base::AppendVarintField(out, 1, member.id);
-  base::AppendMessageField(out, 2, attributes);
-  base::AppendMessageField(out, 3, data_dir);
-  base::AppendVarintField(out, 4, member.feature_level);
-  return out;
-}
-
-bool DecodeAttributes(std::string_view body, ClusterMember& member) {
-  base::ByteReader reader(body);
-  base::WireField field;
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) member.id = field.integer;
-    if (field.number == 4) member.feature_level = static_cast<uint32_t>(field.integer);
-    if (field.number == 3) {
-      base::ByteReader id(field.bytes);
-      if (!id.TakeFixed64(member.data_dir.high) || !id.TakeFixed64(member.data_dir.low)) {
-        return false;
-      }
-    }
-    if (field.number != 2) continue;
-    base::ByteReader attributes(field.bytes);
-    base::WireField attribute;
-    while (base::NextField(attributes, attribute)) {
-      if (attribute.number == 1) member.name = std::string(attribute.bytes);
-      if (attribute.number == 2) member.client_urls.emplace_back(attribute.bytes);
-    }
-  }
-  return reader.ok();
-}
-
-std::string EncodeFeatureLevel(uint32_t level) {
-  std::string out;
-  base::AppendFixed32(out, level);
-  return out;
-}
-
-std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_level) {
-  std::string out(feature_level >= 4 ? 2 : 0, '\0');
-  for (const auto& [name, user] : auth.users()) {
-    if (user->no_password || user->password_hash.empty()) continue;
-    for (const std::string& text : {name, user->password_hash}) {
-      base::AppendVarint(out, text.size());
-      out += text;
-    }
-  }
-  return out;
-}
 
 Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store, uint64_t cluster_id)
     : store_(store),
@@ -106,21 +50,17 @@ void Cluster::Reload() {
 }
 
 void Cluster::Load() {
-  MemberList list = initial_;
-  const std::optional<std::string> bytes = store_.GetMeta(kMembersMeta);
-  if (bytes && !DecodeMemberList(*bytes, list)) {
-    return storage::Fatal(
-        "cannot read the member list in the store: it was written by a newer version");
-  }
+  const absl::StatusOr<MemberList> list = ReadMemberList(store_);
+  if (absl::IsDataLoss(list.status())) return storage::Fatal(std::string(list.status().message()));
   Timeline timeline = *first_timeline_;
   if (const auto stored = store_.GetMeta(kTimelineMeta);
       stored && !DecodeTimeline(*stored, timeline))
     return storage::Fatal("cannot read the timeline in the store");
   {
     const std::lock_guard lock(mutex_);
-    list_ = std::make_shared<const MemberList>(std::move(list));
+    list_ = std::make_shared<const MemberList>(list.value_or(initial_));
     timeline_ = std::make_shared<const Timeline>(std::move(timeline));
-    recorded_ = bytes.has_value();
+    recorded_ = list.ok();
     taking_over_ = store_.GetMeta(kTakenOverMeta).has_value();
     downgrade_target_ = store_.GetMeta(kDowngradeMeta).value_or("");
   }
@@ -128,7 +68,9 @@ void Cluster::Load() {
 
 void Cluster::Store(MemberList list) {
   base::FaultPoint("apply.members");
-  store_.PutMeta(kMembersMeta, EncodeMemberList(list));
+  WriteMemberList(list, [this](std::string_view name, std::string bytes) {
+    store_.PutMeta(name, std::move(bytes));
+  });
   {
     const std::lock_guard lock(mutex_);
     list_ = std::make_shared<const MemberList>(std::move(list));
@@ -137,9 +79,9 @@ void Cluster::Store(MemberList list) {
   Notify();
 }
 
-void Cluster::Begin(std::string_view first_members) {
+void Cluster::Begin(const ClusterRequest& request) {
   MemberList list;
-  if (!recorded() && DecodeMemberList(first_members, list)) Store(std::move(list));
+  if (!recorded() && DecodeInitialMembers(request, list)) Store(std::move(list));
 }
 
 void Cluster::Publish(std::string_view attributes) {
@@ -157,11 +99,10 @@ void Cluster::Publish(std::string_view attributes) {
   Store(std::move(now));
 }
 
-void Cluster::RaiseFeatureLevel(std::string_view body) {
-  base::ByteReader reader(body);
+void Cluster::RaiseFeatureLevel(const ClusterRequest& request) {
   uint32_t level = 0;
   MemberList now = *list();
-  if (!recorded() || !reader.TakeFixed32(level) || level <= now.feature_level) return;
+  if (!recorded() || !DecodeFeatureLevel(request, level) || level <= now.feature_level) return;
   now.feature_level = level;
   Store(std::move(now));
 }
@@ -176,20 +117,10 @@ void Cluster::SetDowngrade(std::string_view body) {
   downgrade_target_ = std::move(target);
 }
 
-void Cluster::FinishTakeOver(std::string_view passwords) {
+void Cluster::FinishTakeOver(const ClusterRequest& request) {
   if (!taking_over()) return;
-  base::ByteReader reader(passwords);
-  std::string_view name;
-  std::string_view hash;
-  bool keeps_revision = false;
-  while (!reader.empty() && reader.TakeDelimited(name) && reader.TakeDelimited(hash)) {
-    if (name.empty()) {
-      keeps_revision = true;
-      continue;
-    }
-    store_.Apply(kv::auth::Request(
-        kv::auth::UserChangePassword{std::string(name), std::string(hash), keeps_revision}));
-  }
+  for (kv::auth::UserChangePassword& change : PasswordsIn(request))
+    store_.Apply(kv::auth::Request(std::move(change)));
   store_.PutMeta(kTakenOverMeta, "");
   store_.BeginHashChain();
   base::LogInfo("finished the migration from etcd; all members now hold the same state");
@@ -226,7 +157,7 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
   }
   std::ranges::sort(next.dropped, {}, &ClusterMember::id);
   if (raises) store_.RaiseRevision(next.first_revision);
-  store_.PutMeta(kTimelineMeta, EncodeTimeline(next));
+  store_.PutMeta(kTimelineMeta, TimelineRecord(next, list()->feature_level));
   base::LogInfo("{} begins at revision {}{}", Describe(next), next.first_revision,
                 raises ? "; earlier revisions are compacted" : "");
   {
@@ -249,9 +180,9 @@ std::shared_ptr<const Timeline> Cluster::timeline() const {
   return WasSkipped(*timeline_, *list_) ? first_timeline_ : timeline_;
 }
 
-bool Cluster::Change(uint64_t request_id, std::string_view body, bool joint) {
+bool Cluster::Change(uint64_t request_id, const ClusterRequest& request, bool joint) {
   MemberChange change;
-  if (!recorded() || !DecodeMemberChange(body, change)) return true;
+  if (!recorded() || !DecodeMemberChange(request, change)) return true;
   MemberList now = *list();
   if (joint) {
     now.pending = {request_id, std::move(change)};

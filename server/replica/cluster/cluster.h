@@ -3,7 +3,7 @@
 // same on every member.
 //
 // A cluster begins with what --initial-cluster says; its first leader writes that down in the log
-// (kFirstMembers), and from then on only the log counts.
+// (kInitialMembers), and from then on only the log counts.
 //
 // Threads: what changes something from the apply thread; the rest from any.
 #pragma once
@@ -18,21 +18,11 @@
 
 #include "kv/store.h"
 #include "server/replica/local_member.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/membership/timeline.h"
 
 namespace pintle::server::replica {
-
-// The body of a kMemberAttributes proposal: etcd's ClusterMemberAttrSetRequest (member_ID 1,
-// attributes 2 {name 1, client_urls 2}), and data-dir id 3 (16 bytes) and feature level 4 of ours.
-std::string EncodeAttributes(const ClusterMember& member);
-bool DecodeAttributes(std::string_view body, ClusterMember& member);
-// The body of a kFeatureLevel proposal.
-std::string EncodeFeatureLevel(uint32_t level);
-// The body of a kTakenOver proposal: of each user with a password its name and its password's hash,
-// each behind its length (varint). From feature level 4 on, an empty pair comes first, which says
-// that the auth revision stays.
-std::string EncodePasswords(const kv::auth::AuthState& auth, uint32_t feature_level = 3);
 
 class Cluster {
  public:
@@ -51,19 +41,19 @@ class Cluster {
 
   // The store has another content.
   void Reload();
-  // Each with the body of its proposal. What is malformed, or speaks of an unknown member, changes
+  // Each with its proposal, or its body. What is malformed, or speaks of an unknown member, changes
   // nothing, on every member alike.
-  void Begin(std::string_view first_members);
+  void Begin(const ClusterRequest& request);
   void Publish(std::string_view attributes);
-  void RaiseFeatureLevel(std::string_view body);
+  void RaiseFeatureLevel(const ClusterRequest& request);
   void SetDowngrade(std::string_view body);
   // What members had as etcd's is the same from here on, and so is their hash chain, which begins:
   // each of etcd 3.4's had hashed the passwords for itself.
-  void FinishTakeOver(std::string_view passwords);
+  void FinishTakeOver(const ClusterRequest& request);
   // True: it has raised the store's revision.
   bool BeginTimeline(std::string_view body, raft::Index index);
   // Goes with a conf change. True: done. False: it counts when the joint configuration is left.
-  bool Change(uint64_t request_id, std::string_view body, bool joint);
+  bool Change(uint64_t request_id, const ClusterRequest& request, bool joint);
   // A joint configuration was left: does what was begun with it, and gives the id that waits.
   std::optional<uint64_t> FinishChange();
 

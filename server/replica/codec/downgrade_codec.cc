@@ -1,6 +1,7 @@
 #include "server/replica/codec/downgrade_codec.h"
 
-#include "base/byte_codec.h"
+#include "proto/parse.h"
+#include "proto/pintle/state.pb.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -10,23 +11,17 @@ constexpr size_t kLongestVersion = 64;
 }  // namespace
 
 std::string EncodeDowngrade(std::string_view target) {
-  std::string out;
-  base::AppendVarintField(out, 1, target.empty() ? 0 : 1);
-  base::AppendBytesField(out, 2, target);
-  return out;
+  pintlepb::Downgrade message;
+  message.set_enabled(!target.empty());
+  message.set_version(std::string(target));
+  return message.SerializeAsString();
 }
 
 bool DecodeDowngrade(std::string_view body, std::string& target) {
-  base::ByteReader reader(body);
-  base::WireField field;
-  bool enabled = false;
-  target.clear();
-  while (base::NextField(reader, field)) {
-    if (field.number == 1) enabled = field.integer != 0;
-    if (field.number == 2) target = std::string(field.bytes);
-  }
-  if (!enabled) target.clear();
-  return reader.ok() && target.size() <= kLongestVersion;
+  pintlepb::Downgrade message;
+  if (!proto::Parse(body, message)) return false;
+  target = message.enabled() ? message.version() : "";
+  return target.size() <= kLongestVersion;
 }
 
 }  // namespace pintle::server::replica

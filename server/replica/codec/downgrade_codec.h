@@ -1,5 +1,4 @@
-// The body of a kDowngrade proposal: etcd's DowngradeInfoSetRequest (enabled 1, ver 2). Pure
-// functions, any thread.
+// The body of a kDowngrade proposal: a pintlepb.Downgrade. Pure functions, any thread.
 #pragma once
 
 #include <string>

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "raft/entry.h"
 #include "server/replica/clock.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/loop_mailbox.h"
 #include "server/replica/core/proposals.h"
@@ -34,9 +35,12 @@ class LogProposer final : public Proposer {
               ProposeDone done);
   void ProposeInternal(RequestKind kind, const std::string& body, ProposeDone done) override;
   // Fails unless this member leads.
-  void ProposeMemberChange(MemberChange change, ProposeDone done);
+  void ProposeMemberChange(MemberChange change, uint32_t feature_level, ProposeDone done);
   // For an entry that the leader appends itself, and that nothing waits for.
   raft::Payload NewPayload(RequestKind kind, std::string_view body);
+  raft::Payload NewPayload(const ClusterRequest& request) {
+    return NewPayload(request.kind, request.body);
+  }
 
  private:
   const Dependencies deps_;

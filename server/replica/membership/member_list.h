@@ -1,9 +1,7 @@
 // MemberList: who belongs to the cluster, as a plain value: the part of the replicated state that
-// the log's changes of members make. Pure functions, any thread; the layouts are in
-// docs/formats/members.md.
+// the log's changes of members make. Pure functions, any thread; member_codec.h reads it.
 //
-// What is in it is the same on every member at the same position of the log. Decoders return false
-// for anything that the encoder cannot have made.
+// What is in it is the same on every member at the same position of the log.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +15,11 @@
 
 namespace pintle::server::replica {
 
-// Where the store keeps the list (EncodeMemberList), and the configuration as of the last applied
-// entry (raft::EncodeConfChange without a context).
+// The list (ReadMemberList). A store that has one always has kMembersMeta.
 inline constexpr std::string_view kMembersMeta = "members";
+inline constexpr std::string_view kMemberListMeta = "member_list";
 inline constexpr std::string_view kRestoredMeta = "restored";
+// The configuration as of the last applied entry (raft::EncodeConfChange without a context).
 inline constexpr std::string_view kConfStateMeta = "conf_state";
 // And the version that operators want to go back to: its text. Absent: none.
 inline constexpr std::string_view kDowngradeMeta = "downgrade";
@@ -28,6 +27,8 @@ inline constexpr std::string_view kDowngradeMeta = "downgrade";
 inline constexpr std::string_view kTakenOverMeta = "taken_over";
 
 struct MemberList {
+  static constexpr size_t kMaxRemoved = 100000;  // 800 kB: a record of the store takes 1 MiB
+
   std::vector<ClusterMember> members;  // sorted by id
   std::vector<uint64_t> removed;       // for ever; in the order of removal
   uint32_t feature_level = 0;
@@ -41,13 +42,6 @@ struct MemberList {
   const ClusterMember* Find(uint64_t id) const;
   bool WasRemoved(uint64_t id) const;
 };
-
-std::string EncodeMemberList(const MemberList& list);
-bool DecodeMemberList(std::string_view bytes, MemberList& list);
-
-// The body of a kMemberChange proposal.
-std::string EncodeMemberChange(const MemberChange& change);
-bool DecodeMemberChange(std::string_view bytes, MemberChange& change);
 
 // What somebody who wants to join is told (FrameKind::kMembersAnswer).
 struct JoinFacts {

@@ -6,44 +6,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
-#include "base/byte_codec.h"
-#include "server/replica/membership/member_list.h"
+#include "proto/parse.h"
+#include "proto/pintle/state.pb.h"
+#include "raft/membership.h"
+#include "server/replica/membership/member_codec.h"
 
 namespace pintle::server::replica {
 namespace {
-
-void AppendSigned(std::string& out, uint32_t number, int64_t value) {
-  base::AppendVarintField(out, number, static_cast<uint64_t>(value));
-}
-
-std::string EncodeAncestor(const Timeline::Ancestor& ancestor) {
-  std::string out;
-  base::AppendVarintField(out, 1, ancestor.id);
-  AppendSigned(out, 2, ancestor.first_revision);
-  AppendSigned(out, 3, ancestor.last_revision);
-  AppendSigned(out, 4, ancestor.unconfirmed);
-  return out;
-}
 
 // A backup or a peer may hold anything, and sums of these must not overflow.
 int64_t BoundedRevision(uint64_t value) {
   return static_cast<int64_t>(std::min(value, uint64_t{1} << 62));
 }
 
-bool DecodeAncestor(std::string_view bytes, Timeline::Ancestor& ancestor) {
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) ancestor.id = field.integer;
-    if (field.number == 2) ancestor.first_revision = BoundedRevision(field.integer);
-    if (field.number == 3) ancestor.last_revision = BoundedRevision(field.integer);
-    if (field.number == 4) ancestor.unconfirmed = BoundedRevision(field.integer);
-  }
-  return reader.ok();
-}
-
-absl::Time TimeOfMillis(uint64_t value) {
-  return absl::FromUnixMillis(static_cast<int64_t>(value));
-}
+// Revisions begin at 1, so a field that is absent means that.
+int64_t RevisionOfField(uint64_t value) { return std::max<int64_t>(BoundedRevision(value), 1); }
 
 }  // namespace
 
@@ -54,64 +31,81 @@ std::vector<Timeline::Ancestor> Timeline::LineageAt(int64_t revision) const {
   return lineage;
 }
 
+void ToProto(const Timeline& timeline, pintlepb::Timeline& message) {
+  message.set_id(timeline.id);
+  message.set_kind(static_cast<uint32_t>(timeline.kind));
+  message.set_began_unix_ms(absl::ToUnixMillis(timeline.began));
+  message.set_index(timeline.index);
+  message.set_first_revision(timeline.first_revision);
+  for (const Timeline::Ancestor& ancestor : timeline.ancestors) {
+    if (message.ancestors_size() == Timeline::kMaxAncestors) break;
+    pintlepb::Timeline::Ancestor& added = *message.add_ancestors();
+    added.set_id(ancestor.id);
+    added.set_first_revision(ancestor.first_revision);
+    added.set_last_revision(ancestor.last_revision);
+    added.set_unconfirmed(ancestor.unconfirmed);
+  }
+  message.set_former_cluster(timeline.former_cluster);
+  message.set_raises_revision(timeline.raises_revision);
+  for (const ClusterMember& member : timeline.dropped) ToProto(member, *message.add_dropped());
+}
+
+bool FromProto(const pintlepb::Timeline& message, Timeline& timeline) {
+  timeline = {.id = message.id(),
+              .kind = static_cast<Timeline::Kind>(message.kind()),
+              .began = absl::FromUnixMillis(message.began_unix_ms()),
+              .index = message.index(),
+              .first_revision = RevisionOfField(message.first_revision()),
+              .former_cluster = message.former_cluster(),
+              .raises_revision = message.raises_revision()};
+  for (const pintlepb::Timeline::Ancestor& ancestor : message.ancestors()) {
+    if (timeline.ancestors.size() == Timeline::kMaxAncestors) break;
+    timeline.ancestors.push_back({ancestor.id(), RevisionOfField(ancestor.first_revision()),
+                                  RevisionOfField(ancestor.last_revision()),
+                                  BoundedRevision(ancestor.unconfirmed())});
+  }
+  if (MemberList list; !message.dropped_fixed_layout().empty()) {
+    if (!DecodeFixedMemberList(message.dropped_fixed_layout(), list)) return false;
+    timeline.dropped = std::move(list.members);
+  }
+  for (const pintlepb::Member& member : message.dropped()) {
+    if (timeline.dropped.size() == raft::kMaxMembers ||
+        !FromProto(member, timeline.dropped.emplace_back()))
+      return false;
+  }
+  return true;
+}
+
 std::string EncodeTimeline(const Timeline& timeline) {
-  std::string out;
-  base::AppendVarintField(out, 1, timeline.id);
-  base::AppendVarintField(out, 2, static_cast<uint64_t>(timeline.kind));
-  AppendSigned(out, 3, absl::ToUnixMillis(timeline.began));
-  base::AppendVarintField(out, 4, timeline.index);
-  AppendSigned(out, 5, timeline.first_revision);
-  for (size_t i = 0; i < std::min(timeline.ancestors.size(), Timeline::kMaxAncestors); ++i)
-    base::AppendMessageField(out, 6, EncodeAncestor(timeline.ancestors[i]));
-  base::AppendVarintField(out, 7, timeline.former_cluster);
-  base::AppendVarintField(out, 8, timeline.raises_revision ? 1 : 0);
-  if (!timeline.dropped.empty())
-    base::AppendMessageField(out, 9, EncodeMemberList({.members = timeline.dropped}));
-  return out;
+  pintlepb::Timeline message;
+  ToProto(timeline, message);
+  return message.SerializeAsString();
 }
 
 bool DecodeTimeline(std::string_view bytes, Timeline& timeline) {
-  timeline = {};
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) timeline.id = field.integer;
-    if (field.number == 2) timeline.kind = static_cast<Timeline::Kind>(field.integer);
-    if (field.number == 3) timeline.began = TimeOfMillis(field.integer);
-    if (field.number == 4) timeline.index = field.integer;
-    if (field.number == 5) timeline.first_revision = BoundedRevision(field.integer);
-    if (field.number == 6 && timeline.ancestors.size() < Timeline::kMaxAncestors &&
-        !DecodeAncestor(field.bytes, timeline.ancestors.emplace_back()))
-      return false;
-    if (field.number == 7) timeline.former_cluster = field.integer;
-    if (field.number == 8) timeline.raises_revision = field.integer != 0;
-    if (MemberList list; field.number == 9) {
-      if (!DecodeMemberList(field.bytes, list)) return false;
-      timeline.dropped = std::move(list.members);
-    }
-  }
-  return reader.ok();
+  pintlepb::Timeline message;
+  return proto::Parse(bytes, message) && FromProto(message, timeline);
 }
 
 std::string EncodeTimelineStart(const TimelineStart& start) {
-  std::string out;
-  base::AppendVarintField(out, 1, start.id);
-  AppendSigned(out, 2, absl::ToUnixMillis(start.now));
-  base::AppendVarintField(out, 3, start.survivor);
-  base::AppendVarintField(out, 4, start.raises_revision ? 1 : 0);
-  AppendSigned(out, 5, start.unconfirmed);
-  return out;
+  pintlepb::TimelineStart message;
+  message.set_id(start.id);
+  message.set_unix_ms(absl::ToUnixMillis(start.now));
+  message.set_survivor(start.survivor);
+  message.set_raises_revision(start.raises_revision);
+  message.set_unconfirmed(start.unconfirmed);
+  return message.SerializeAsString();
 }
 
 bool DecodeTimelineStart(std::string_view bytes, TimelineStart& start) {
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) start.id = field.integer;
-    if (field.number == 2) start.now = TimeOfMillis(field.integer);
-    if (field.number == 3) start.survivor = field.integer;
-    if (field.number == 4) start.raises_revision = field.integer != 0;
-    if (field.number == 5) start.unconfirmed = BoundedRevision(field.integer);
-  }
-  return reader.ok() && start.id != 0;
+  pintlepb::TimelineStart message;
+  if (!proto::Parse(bytes, message)) return false;
+  start = {.id = message.id(),
+           .now = absl::FromUnixMillis(message.unix_ms()),
+           .survivor = message.survivor(),
+           .raises_revision = message.raises_revision(),
+           .unconfirmed = BoundedRevision(message.unconfirmed())};
+  return start.id != 0;
 }
 
 int64_t RevisionOfClock(absl::Time now) {

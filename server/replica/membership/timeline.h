@@ -1,7 +1,7 @@
 // Timeline: the identity of a history. A recovery or a restore starts a new one, because its
 // writes follow another past than those of the members that it leaves behind (docs/decisions/0027).
 //
-// Part of the replicated state; format: docs/formats/members.md. Plain values.
+// Part of the replicated state; schema: proto/pintle/state.proto. Plain values.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,10 @@
 
 #include "absl/time/time.h"
 #include "server/replica/local_member.h"
+
+namespace pintlepb {
+class Timeline;
+}  // namespace pintlepb
 
 namespace pintle::server::replica {
 
@@ -46,6 +50,8 @@ struct Timeline {
 // A cluster that was never recovered or restored has no record, and its own ID as its timeline's.
 inline Timeline FirstTimeline(uint64_t cluster_id) { return {.id = cluster_id}; }
 
+void ToProto(const Timeline& timeline, pintlepb::Timeline& message);
+bool FromProto(const pintlepb::Timeline& message, Timeline& timeline);
 std::string EncodeTimeline(const Timeline& timeline);
 bool DecodeTimeline(std::string_view bytes, Timeline& timeline);
 

@@ -12,6 +12,7 @@
 #include "raft/membership.h"
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/storage/log/checked_text.h"
 
 namespace pintle::server::replica {
@@ -19,8 +20,9 @@ namespace {
 
 struct LoggedMembers {
   raft::ConfState latest;
-  std::set<uint64_t> ids;  // of all current and former members
-  bool recorded = false;   // the store or the log has the member list
+  std::set<uint64_t> ids;      // of all current and former members
+  bool recorded = false;       // the store or the log has the member list
+  uint32_t feature_level = 0;  // the store's; the log may raise it
 };
 
 void Collect(const raft::ConfState& conf, std::set<uint64_t>& ids) {
@@ -38,7 +40,9 @@ void Collect(std::span<const raft::Entry> entries, LoggedMembers& found) {
     Collect(change.conf_state, found.ids);
     found.latest = change.conf_state;
     DecodedProposal proposal;
-    if (DecodeProposal(change.context, proposal) && proposal.kind == RequestKind::kFirstMembers)
+    if (DecodeProposal(change.context, proposal) &&
+        (proposal.kind == RequestKind::kInitialMembers ||
+         proposal.kind == RequestKind::kFirstMembers))
       found.recorded = true;
   }
 }
@@ -60,24 +64,24 @@ std::vector<std::string> ChangesToBeAlone(const TimelineStart& start, const Logg
                                           const std::vector<std::string>& peer_urls) {
   const uint64_t self = start.survivor;
   const raft::ConfState alone{.voters = {raft::MemberId(self)}};
-  const auto change = [&alone](RequestKind kind, const std::string& body) {
-    return raft::EncodeConfChange(alone, *EncodeProposal(0, kind, body));
+  const auto change = [&alone](const ClusterRequest& request) {
+    return raft::EncodeConfChange(alone, *EncodeProposal(0, request.kind, request.body));
   };
-  const std::string timeline = change(RequestKind::kTimeline, EncodeTimelineStart(start));
+  const std::string timeline = change({RequestKind::kTimeline, EncodeTimelineStart(start)});
   if (!found.recorded) {
-    const MemberList list{.members = {{.id = self, .peer_urls = peer_urls}}};
-    return {change(RequestKind::kFirstMembers, EncodeMemberList(list)), timeline};
+    const MemberList list{.members = {{.id = self, .peer_urls = peer_urls}},
+                          .feature_level = kFeatureLevel};
+    return {change(InitialMembersRequest(list)), timeline};
   }
   // Without a context: a change that waits for the end of its joint configuration is finished.
   std::vector<std::string> payloads{raft::EncodeConfChange(alone, {}), timeline};
   if (found.latest == alone) return payloads;
-  payloads.push_back(
-      change(RequestKind::kMemberChange,
-             EncodeMemberChange({.kind = MemberChange::Kind::kPromote, .id = self})));
+  const auto add = [&](MemberChange::Kind kind, uint64_t id) {
+    payloads.push_back(change(MemberChangeRequest({.kind = kind, .id = id}, found.feature_level)));
+  };
+  add(MemberChange::Kind::kPromote, self);
   for (const uint64_t id : found.ids) {
-    if (id == self) continue;
-    payloads.push_back(change(RequestKind::kMemberChange,
-                              EncodeMemberChange({.kind = MemberChange::Kind::kRemove, .id = id})));
+    if (id != self) add(MemberChange::Kind::kRemove, id);
   }
   return payloads;
 }
@@ -103,9 +107,13 @@ absl::Status ForceNewCluster(const MemberOptions& options, const MemberEnvironme
                              MemberFiles& files, const raft::ConfState& recorded,
                              storage::WalContents& contents) {
   const raft::EntryId applied = files.store->position();
-  LoggedMembers found{
-      .latest = recorded,
-      .recorded = files.store->is_open() && files.store->store().GetMeta(kMembersMeta).has_value()};
+  LoggedMembers found{.latest = recorded};
+  if (files.store->is_open()) {
+    const absl::StatusOr<MemberList> list = ReadMemberList(files.store->store());
+    if (absl::IsDataLoss(list.status())) return list.status();
+    found.recorded = list.ok();
+    if (list.ok()) found.feature_level = list->feature_level;
+  }
   Collect(found.latest, found.ids);
   Collect(contents.entries, found);
   const auto mark_as_applied = [&] {

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "base/byte_codec.h"
+#include "proto/etcd/files.pb.h"
 #include "proto/etcd/rpc.pb.h"
 
 namespace pintle::server::cli {
@@ -29,40 +29,23 @@ absl::StatusOr<bool> IsAuthEnabled(Client& etcd) {
   return login;
 }
 
-// etcd accepts names that are not UTF-8, which the generated messages reject.
-struct AuthNameRequest {
-  std::string SerializeAsString() const {
-    std::string bytes;
-    base::AppendBytesField(bytes, 1, name);
-    return bytes;
-  }
-
-  std::string name;
-};
-
-// Of UserList, UserGet and RoleList.
-struct AuthNamesResponse {
-  bool ParseFromString(const std::string& bytes) {
-    base::ByteReader reader(bytes);
-    for (base::WireField field; base::NextField(reader, field);) {
-      if (field.number == 2) names.emplace_back(field.bytes);
-    }
-    return reader.ok();
-  }
-
-  std::vector<std::string> names;
-};
+// etcd accepts names that are not UTF-8, which the messages of rpc.proto reject.
+etcdfilepb::NamedRequest RequestNaming(const std::string& name) {
+  etcdfilepb::NamedRequest request;
+  request.set_name(name);
+  return request;
+}
 
 absl::Status ListEtcdUsers(Client& etcd, takeover::AuthListing& listing) {
   PINTLE_ASSIGN_OR_RETURN(
       const auto list,
-      etcd.Call<AuthNamesResponse>("Auth/UserList", etcdserverpb::AuthUserListRequest()));
-  for (const std::string& name : list.names) {
-    const auto roles = etcd.Call<AuthNamesResponse>("Auth/UserGet", AuthNameRequest{name});
+      etcd.Call<etcdfilepb::NamesResponse>("Auth/UserList", etcdserverpb::AuthUserListRequest()));
+  for (const std::string& name : list.names()) {
+    const auto roles = etcd.Call<etcdfilepb::NamesResponse>("Auth/UserGet", RequestNaming(name));
     if (EtcdSays(roles.status(), "user name not found")) continue;  // just deleted
     PINTLE_RETURN_IF_ERROR(roles.status());
     listing.AddUser(name);
-    for (const std::string& role : roles->names) listing.AddGrant(name, role);
+    for (const std::string& role : roles->names()) listing.AddGrant(name, role);
   }
   return absl::OkStatus();
 }
@@ -70,10 +53,10 @@ absl::Status ListEtcdUsers(Client& etcd, takeover::AuthListing& listing) {
 absl::Status ListEtcdRoles(Client& etcd, takeover::AuthListing& listing) {
   PINTLE_ASSIGN_OR_RETURN(
       const auto list,
-      etcd.Call<AuthNamesResponse>("Auth/RoleList", etcdserverpb::AuthRoleListRequest()));
-  for (const std::string& name : list.names) {
+      etcd.Call<etcdfilepb::NamesResponse>("Auth/RoleList", etcdserverpb::AuthRoleListRequest()));
+  for (const std::string& name : list.names()) {
     const auto role =
-        etcd.Call<etcdserverpb::AuthRoleGetResponse>("Auth/RoleGet", AuthNameRequest{name});
+        etcd.Call<etcdserverpb::AuthRoleGetResponse>("Auth/RoleGet", RequestNaming(name));
     if (EtcdSays(role.status(), "role name not found")) continue;
     PINTLE_RETURN_IF_ERROR(role.status());
     listing.AddRole(name);

@@ -1,11 +1,14 @@
 #include "server/kube/storage/encryption/kms_envelope.h"
 
+#include <utility>
+
 #include "absl/status/status.h"
-#include "base/byte_codec.h"
 #include "base/crypto/value_cipher.h"
 #include "base/status_macros.h"
 #include "object/names.h"
 #include "object/text.h"
+#include "proto/kubernetes/kms.pb.h"
+#include "proto/parse.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -13,25 +16,6 @@ namespace {
 constexpr size_t kMaxKmsFieldBytes = 1024, kMaxKmsAnnotationBytes = size_t{32} << 10;
 
 }  // namespace
-
-void WrappedSeed::AddAnnotation(std::string_view entry) {
-  std::string_view name, value;
-  base::ByteReader reader(entry);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) name = field.bytes;
-    if (field.number == 2) value = field.bytes;
-  }
-  annotations.insert_or_assign(std::string(name), std::string(value));
-}
-
-void WrappedSeed::AppendAnnotations(uint32_t field, std::string& message) const {
-  for (const auto& [name, value] : annotations) {
-    std::string entry;
-    base::AppendBytesField(entry, 1, name);
-    base::AppendBytesField(entry, 2, value);
-    base::AppendMessageField(message, field, entry);
-  }
-}
 
 absl::Status ValidateKmsKeyId(std::string_view key_id) {
   if (!key_id.empty() && key_id.size() <= kMaxKmsFieldBytes) return absl::OkStatus();
@@ -55,34 +39,31 @@ absl::Status WrappedSeed::Validate() const {
 }
 
 absl::StatusOr<KmsEnvelope> KmsEnvelope::Parse(std::string_view stored) {
-  KmsEnvelope envelope{.wrapped = {.type = WrappedSeed::Type::kKey}, .data = {}};
-  base::ByteReader reader(stored);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) envelope.data = field.bytes;
-    if (field.number == 2) envelope.wrapped.key_id = field.bytes;
-    if (field.number == 3) envelope.wrapped.ciphertext = field.bytes;
-    if (field.number == 4) envelope.wrapped.AddAnnotation(field.bytes);
-    if (field.number != 5) continue;
-    if (field.integer > 1)
-      return absl::InvalidArgumentError(StrCat("unknown encryptedDEKSourceType: ", field.integer));
-    envelope.wrapped.type = static_cast<WrappedSeed::Type>(field.integer);
-  }
-  if (!reader.ok() || envelope.data.empty())
+  kmspb::EncryptedObject object;
+  const bool is_parsed = proto::Parse(stored, object);
+  if (object.source_type() > 1)
+    return absl::InvalidArgumentError(
+        StrCat("unknown encryptedDEKSourceType: ", object.source_type()));
+  if (!is_parsed || object.data().empty())
     return absl::InvalidArgumentError("the encrypted object is malformed");
+  KmsEnvelope envelope{.wrapped = {.type = static_cast<WrappedSeed::Type>(object.source_type()),
+                                   .key_id = std::move(*object.mutable_key_id()),
+                                   .ciphertext = std::move(*object.mutable_encrypted_source())},
+                       .data = std::move(*object.mutable_data())};
+  envelope.wrapped.TakeAnnotationsOf(object);
   PINTLE_RETURN_IF_ERROR(envelope.wrapped.Validate());
   return envelope;
 }
 
 std::string KmsEnvelope::Seal(const WrappedSeed& wrapped, std::string_view seed,
                               std::string_view value, std::string_view place) {
-  std::string stored;
-  base::AppendBytesField(stored, 1,
-                         crypto::MakeSeededAesGcm(std::string(seed))->Encrypt(value, place));
-  base::AppendBytesField(stored, 2, wrapped.key_id);
-  base::AppendBytesField(stored, 3, wrapped.ciphertext);
-  wrapped.AppendAnnotations(4, stored);
-  base::AppendVarintField(stored, 5, static_cast<uint64_t>(wrapped.type));
-  return stored;
+  kmspb::EncryptedObject object;
+  object.set_data(crypto::MakeSeededAesGcm(std::string(seed))->Encrypt(value, place));
+  object.set_key_id(wrapped.key_id);
+  object.set_encrypted_source(wrapped.ciphertext);
+  wrapped.AddAnnotationsTo(object);
+  object.set_source_type(static_cast<uint64_t>(wrapped.type));
+  return object.SerializeAsString();
 }
 
 absl::StatusOr<std::string> KmsEnvelope::Open(std::string_view seed, std::string_view place) const {

@@ -1,5 +1,5 @@
 // The stored form of a value under KMS v2, as kube-apiserver writes it. Pure; any thread.
-// Source: k8s.io/apiserver, pkg/storage/value/encrypt/envelope/kmsv2/v2/api.proto.
+// Its schema is in proto/kubernetes/kms.proto.
 #pragma once
 
 #include <cstdint>
@@ -25,16 +25,24 @@ struct WrappedSeed {
 
   auto operator<=>(const WrappedSeed&) const = default;
 
-  // An entry of a protobuf map.
-  void AddAnnotation(std::string_view entry);
-  void AppendAnnotations(uint32_t field, std::string& message) const;
+  // Each takes a message of kms.proto that has annotations.
+  void TakeAnnotationsOf(const auto& message) {
+    for (const auto& entry : message.annotations()) annotations[entry.key()] = entry.value();
+  }
+  void AddAnnotationsTo(auto& message) const {
+    for (const auto& [key, value] : annotations) {
+      auto* entry = message.add_annotations();
+      entry->set_key(key);
+      entry->set_value(value);
+    }
+  }
   absl::Status Validate() const;
 };
 
 absl::Status ValidateKmsKeyId(std::string_view key_id);
 
 struct KmsEnvelope {
-  // INVALID_ARGUMENT. The result points into `stored`.
+  // INVALID_ARGUMENT.
   static absl::StatusOr<KmsEnvelope> Parse(std::string_view stored);
   // `seed` is what `wrapped` holds; `place` is the key in the store.
   static std::string Seal(const WrappedSeed& wrapped, std::string_view seed, std::string_view value,
@@ -42,7 +50,7 @@ struct KmsEnvelope {
   absl::StatusOr<std::string> Open(std::string_view seed, std::string_view place) const;
 
   WrappedSeed wrapped;
-  std::string_view data;
+  std::string data;
 };
 
 }  // namespace pintle::server::kube

@@ -1,4 +1,3 @@
-// Source: k8s.io/kms, apis/v2/api.proto.
 #include "server/kube/storage/encryption/kms_plugin.h"
 
 #include <algorithm>
@@ -7,7 +6,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
-#include "base/byte_codec.h"
 #include "base/crypto/digest.h"
 #include "base/crypto/value_cipher.h"
 #include "base/log.h"
@@ -15,6 +13,8 @@
 #include "net/client/grpc_client.h"
 #include "net/server.h"
 #include "object/text.h"
+#include "proto/kubernetes/kms.pb.h"
+#include "proto/parse.h"
 #include "server/kube/meta/random.h"
 #include "server/replica/clock.h"
 
@@ -26,13 +26,11 @@ constexpr size_t kMaxKmsCalls = 1000;
 
 absl::Time SteadyNow() { return replica::SteadyClock().Now(); }
 
-std::string_view KmsField(std::string_view message, uint32_t number) {
-  std::string_view found;
-  base::ByteReader reader(message);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == number) found = field.bytes;
-  }
-  return found;
+template <typename Response>
+absl::StatusOr<Response> KmsResponse(const absl::StatusOr<std::string>& bytes) {
+  if (!bytes.ok()) return bytes.status();
+  if (Response response; proto::Parse(*bytes, response)) return response;
+  return absl::UnknownError("the response is malformed");
 }
 
 // A key ID may be an ARN or a URL, which logs and metrics should not show.
@@ -119,19 +117,20 @@ void KmsPlugin::CallPlugin(const char* method, std::string request,
 }
 
 void KmsPlugin::Unwrap(const WrappedSeed& wrapped, uint64_t call) {
-  std::string request;
-  base::AppendBytesField(request, 1, wrapped.ciphertext);
-  base::AppendBytesField(request, 2, RandomUid());
-  base::AppendBytesField(request, 3, wrapped.key_id);
-  wrapped.AppendAnnotations(4, request);
-  CallPlugin("Decrypt", std::move(request),
-             [this, wrapped, call](absl::StatusOr<std::string> response) {
-               const std::string_view bytes = response.ok() ? KmsField(*response, 1) : "";
+  kmspb::DecryptRequest request;
+  request.set_ciphertext(wrapped.ciphertext);
+  request.set_uid(RandomUid());
+  request.set_key_id(wrapped.key_id);
+  wrapped.AddAnnotationsTo(request);
+  CallPlugin("Decrypt", request.SerializeAsString(),
+             [this, wrapped, call](const absl::StatusOr<std::string>& body) {
+               auto response = KmsResponse<kmspb::DecryptResponse>(body);
+               const std::string bytes = response.ok() ? response->plaintext() : "";
                if (response.ok() && (bytes.empty() || bytes.size() > 1024))
                  response = absl::UnknownError("the response has no usable plaintext");
                Seed seed{KmsError("failed to decrypt DEK, error", response.status()),
                          SteadyNow() + timing_.failure_lifetime};
-               if (response.ok()) seed = {std::string(bytes), SteadyNow() + timing_.cache_lifetime};
+               if (response.ok()) seed = {bytes, SteadyNow() + timing_.cache_lifetime};
                {
                  const base::MutexLock lock(mutex_);
                  seeds_.insert_or_assign(wrapped, std::move(seed));
@@ -165,15 +164,16 @@ void KmsPlugin::ProbeIfOlderThan(absl::Duration age) {
 }
 
 void KmsPlugin::Probe() {
-  CallPlugin("Status", "", [this](const absl::StatusOr<std::string>& response) {
+  CallPlugin("Status", "", [this](const absl::StatusOr<std::string>& body) {
+    const auto response = KmsResponse<kmspb::StatusResponse>(body);
     response.ok() ? OnStatus(*response) : EndProbe(response.status());
   });
 }
 
 // As upstream, a plugin that calls itself unhealthy still keeps its key in use.
-void KmsPlugin::OnStatus(std::string_view response) {
-  const std::string_view version = KmsField(response, 1), healthz = KmsField(response, 2);
-  const std::string key_id(KmsField(response, 3));
+void KmsPlugin::OnStatus(const kmspb::StatusResponse& response) {
+  const std::string_view version = response.version(), healthz = response.healthz();
+  const std::string& key_id = response.key_id();
   if (version != "v2" && version != "v2beta1")
     return EndProbe(absl::UnknownError(
         StrCat("expected KMSv2 API version v2, got ", Quoted(version.substr(0, 100)))));
@@ -194,33 +194,32 @@ void KmsPlugin::OnStatus(std::string_view response) {
 void KmsPlugin::WrapNewSeed(const std::string& key_id, const absl::Status& health) {
   const auto seed = std::make_shared<WritingSeed>(WritingSeed{{}, crypto::NewSeed()});
   const absl::Time expires = SteadyNow() + timing_.write_lifetime;
-  std::string request;
-  base::AppendBytesField(request, 1, seed->bytes);
-  base::AppendBytesField(request, 2, RandomUid());
-  CallPlugin("Encrypt", std::move(request), [=, this](const absl::StatusOr<std::string>& response) {
-    if (!response.ok()) return EndProbe(KmsError("failed to encrypt a seed", response.status()));
-    WrappedSeed& wrapped = seed->wrapped;
-    base::ByteReader reader(*response);
-    for (base::WireField field; base::NextField(reader, field);) {
-      if (field.number == 1) wrapped.ciphertext = field.bytes;
-      if (field.number == 2) wrapped.key_id = field.bytes;
-      if (field.number == 3) wrapped.AddAnnotation(field.bytes);
-    }
-    if (const absl::Status valid = wrapped.Validate(); !valid.ok()) return EndProbe(valid);
-    if (wrapped.key_id != key_id)
-      return EndProbe(absl::UnknownError("Encrypt used another key ID than Status reported"));
-    {
-      const base::MutexLock lock(mutex_);
-      if (writing_ != nullptr)
-        seeds_.insert_or_assign(writing_->wrapped,
-                                Seed{writing_->bytes, SteadyNow() + timing_.cache_lifetime});
-      writing_ = seed;
-      writing_expires_ = expires;
-    }
-    base::LogInfo("the KMS provider {} writes with the key ID {}", settings_.name,
-                  HashOfKeyId(key_id));
-    EndProbe(health);
-  });
+  kmspb::EncryptRequest request;
+  request.set_plaintext(seed->bytes);
+  request.set_uid(RandomUid());
+  CallPlugin(
+      "Encrypt", request.SerializeAsString(), [=, this](const absl::StatusOr<std::string>& body) {
+        const auto response = KmsResponse<kmspb::EncryptResponse>(body);
+        if (!response.ok())
+          return EndProbe(KmsError("failed to encrypt a seed", response.status()));
+        WrappedSeed& wrapped = seed->wrapped;
+        wrapped = {.key_id = response->key_id(), .ciphertext = response->ciphertext()};
+        wrapped.TakeAnnotationsOf(*response);
+        if (const absl::Status valid = wrapped.Validate(); !valid.ok()) return EndProbe(valid);
+        if (wrapped.key_id != key_id)
+          return EndProbe(absl::UnknownError("Encrypt used another key ID than Status reported"));
+        {
+          const base::MutexLock lock(mutex_);
+          if (writing_ != nullptr)
+            seeds_.insert_or_assign(writing_->wrapped,
+                                    Seed{writing_->bytes, SteadyNow() + timing_.cache_lifetime});
+          writing_ = seed;
+          writing_expires_ = expires;
+        }
+        base::LogInfo("the KMS provider {} writes with the key ID {}", settings_.name,
+                      HashOfKeyId(key_id));
+        EndProbe(health);
+      });
 }
 
 void KmsPlugin::EndProbe(const absl::Status& result) {

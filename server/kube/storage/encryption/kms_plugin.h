@@ -27,6 +27,10 @@ class GrpcChannel;
 class IoThreads;
 }  // namespace pintle::net
 
+namespace kmspb {
+class StatusResponse;
+}  // namespace kmspb
+
 namespace pintle::server::kube {
 
 // The seed has been asked for: read the value again after KmsPlugins::WhenSettled.
@@ -96,7 +100,7 @@ class KmsPlugin {
                   absl::AnyInvocable<void(absl::StatusOr<std::string>)> done);
   void Unwrap(const WrappedSeed& wrapped, uint64_t call);
   void Probe();
-  void OnStatus(std::string_view response);
+  void OnStatus(const kmspb::StatusResponse& response);
   void WrapNewSeed(const std::string& key_id, const absl::Status& health);
   void EndProbe(const absl::Status& result);
 

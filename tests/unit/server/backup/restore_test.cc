@@ -23,7 +23,9 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/sha256.h"
 #include "server/backup/status_text.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
+#include "server/replica/previous_release/fixed_layouts.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/segment_store.h"
@@ -42,7 +44,7 @@ class Source {
  public:
   Source() : store_(*kv::Store::Open(backend_, {})) {
     store_->PutMeta(replica::kMembersMeta,
-                    replica::EncodeMemberList(
+                    replica::EncodeFixedMemberList(
                         {.members = {{.id = 7, .name = "old", .peer_urls = {"http://o:2380"}}}}));
     store_->PutMeta(replica::kConfStateMeta,
                     raft::EncodeConfChange({.voters = {raft::MemberId(7)}}, {}));
@@ -201,8 +203,7 @@ TEST_F(RestoreTest, MakesTheSameStoreForEveryMember) {
     ASSERT_TRUE(RestoreFile(file, options).ok());
     contents.push_back(Scan(*OpenStore(options), "", std::string(4, '\xff')));
     const auto store = *kv::Store::Open(OpenStore(options), {});
-    replica::MemberList list;
-    ASSERT_TRUE(replica::DecodeMemberList(*store->GetMeta(replica::kMembersMeta), list));
+    const replica::MemberList list = replica::ReadMemberList(*store).value();
     ASSERT_EQ(list.members.size(), 2U);
     EXPECT_EQ(list.members[1].peer_urls.front(), "http://b:1");
     storage::WalContents log;

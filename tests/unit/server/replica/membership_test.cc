@@ -12,10 +12,12 @@
 #include "server/replica/cluster/cluster.h"
 #include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/replica/core/cluster_requests.h"
 #include "server/replica/errors.h"
 #include "server/replica/membership/member_list.h"
 #include "server/replica/membership/member_rules.h"
 #include "server/replica/peers/peer_greeting.h"
+#include "server/replica/previous_release/fixed_layouts.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -23,6 +25,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using std::string_literals::operator""s;
 using ChangeKind = MemberChange::Kind;
 
 ClusterMember Started(uint64_t id) {
@@ -53,16 +56,17 @@ TEST(MemberList, ComesBackAndNothingShorterIsTaken) {
   list.members[2].replaces = 1;
   list.removed = {7, 5};
   list.feature_level = 3;
-  const std::string plain = EncodeMemberList(list);
+  const std::string plain = EncodeFixedMemberList(list);
   list.pending = {99, Add(9)};
-  const std::string bytes = EncodeMemberList(list);
+  const std::string bytes = EncodeFixedMemberList(list);
   MemberList back;
-  ASSERT_TRUE(DecodeMemberList(bytes, back));
-  EXPECT_EQ(EncodeMemberList(back), bytes);
+  ASSERT_TRUE(DecodeFixedMemberList(bytes, back));
+  EXPECT_EQ(EncodeFixedMemberList(back), bytes);
   for (size_t length = 0; length < bytes.size(); ++length) {
-    EXPECT_EQ(DecodeMemberList(bytes.substr(0, length), back), length == plain.size()) << length;
+    EXPECT_EQ(DecodeFixedMemberList(bytes.substr(0, length), back), length == plain.size())
+        << length;
   }
-  EXPECT_FALSE(DecodeMemberList(bytes + "x", back));
+  EXPECT_FALSE(DecodeFixedMemberList(bytes + "x", back));
 }
 
 TEST(MemberList, AMemberIsAddedPromotedAndRemovedForEver) {
@@ -343,13 +347,13 @@ class ClusterTest : public ::testing::Test {
 TEST_F(ClusterTest, OnlyTheLogCountsOnceItSaysWhoTheMembersAre) {
   EXPECT_FALSE(cluster_->recorded());
   cluster_->Publish(EncodeAttributes(Started(1)));
-  cluster_->RaiseFeatureLevel(EncodeFeatureLevel(5));
+  cluster_->RaiseFeatureLevel(FeatureLevelRequest(5));
   EXPECT_EQ(observer_.changes, 0) << "some would know the member and some not";
   MemberList other = Three();
   other.members.erase(other.members.begin());
-  cluster_->Begin(EncodeMemberList(other));
+  cluster_->Begin(InitialMembersRequest(other));
   EXPECT_THAT(Ids(*cluster_->list()), ElementsAre(2, 3));
-  cluster_->Begin(EncodeMemberList(Three()));
+  cluster_->Begin(InitialMembersRequest(Three()));
   EXPECT_EQ(observer_.changes, 1) << "once";
   Write();
   Open();
@@ -358,7 +362,7 @@ TEST_F(ClusterTest, OnlyTheLogCountsOnceItSaysWhoTheMembersAre) {
 }
 
 TEST_F(ClusterTest, AMemberWithoutItsDataCannotSpeakForTheOneThatItWas) {
-  cluster_->Begin(EncodeMemberList({.members = {{.id = 1}, {.id = 2}}}));
+  cluster_->Begin(InitialMembersRequest({.members = {{.id = 1}, {.id = 2}}}));
   ClusterMember self = Started(1);
   EXPECT_FALSE(cluster_->Published(self));
   cluster_->Publish(EncodeAttributes(self));
@@ -377,11 +381,11 @@ TEST_F(ClusterTest, AMemberWithoutItsDataCannotSpeakForTheOneThatItWas) {
 }
 
 TEST_F(ClusterTest, AChangeOfVotersCountsWhenTheJointConfigurationIsLeft) {
-  cluster_->Begin(EncodeMemberList(Three()));
-  EXPECT_TRUE(cluster_->Change(10, EncodeMemberChange(Add(4)), /*joint=*/false));
+  cluster_->Begin(InitialMembersRequest(Three()));
+  EXPECT_TRUE(cluster_->Change(10, MemberChangeRequest(Add(4), 4), /*joint=*/false));
   EXPECT_EQ(cluster_->FinishChange(), std::nullopt);
   const MemberChange remove{.kind = ChangeKind::kRemove, .id = 2};
-  EXPECT_FALSE(cluster_->Change(11, EncodeMemberChange(remove), /*joint=*/true));
+  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove, 4), /*joint=*/true));
   EXPECT_THAT(Ids(*cluster_->list()), ElementsAre(1, 2, 3, 4));
   Write();
   Open();  // a crash in between
@@ -392,11 +396,31 @@ TEST_F(ClusterTest, AChangeOfVotersCountsWhenTheJointConfigurationIsLeft) {
 }
 
 TEST_F(ClusterTest, TheFeatureLevelOnlyRises) {
-  cluster_->Begin(EncodeMemberList(Three()));
-  cluster_->RaiseFeatureLevel(EncodeFeatureLevel(2));
-  cluster_->RaiseFeatureLevel(EncodeFeatureLevel(1));
-  cluster_->RaiseFeatureLevel("");
+  cluster_->Begin(InitialMembersRequest(Three()));
+  cluster_->RaiseFeatureLevel(FeatureLevelRequest(2));
+  cluster_->RaiseFeatureLevel(FeatureLevelRequest(1));
+  cluster_->RaiseFeatureLevel({RequestKind::kFeatureLevel, ""});
   EXPECT_EQ(cluster_->list()->feature_level, 2U);
+}
+
+TEST_F(ClusterTest, TheRiseConvertsTheRecordAndKeepsAChangeInProgress) {
+  MemberList list = Three();
+  list.feature_level = 4;
+  cluster_->Begin(InitialMembersRequest(list));
+  const MemberChange remove{.kind = ChangeKind::kRemove, .id = 2};
+  EXPECT_FALSE(cluster_->Change(11, MemberChangeRequest(remove, 4), /*joint=*/true));
+  EXPECT_EQ(store_->GetMeta(kMemberListMeta), std::nullopt);
+  cluster_->RaiseFeatureLevel(FeatureLevelRequest(6));
+  Write();
+  Open();
+  EXPECT_EQ(cluster_->list()->feature_level, 6U);
+  EXPECT_FALSE(DecodeFixedMemberList(store_->GetMeta(kMembersMeta).value(), list))
+      << "release 1.2.0 must stop at this record";
+  EXPECT_EQ(cluster_->FinishChange(), 11U);
+  // A change may have been proposed before the rise was applied.
+  EXPECT_TRUE(cluster_->Change(12, MemberChangeRequest(Add(4), 4), /*joint=*/false));
+  EXPECT_TRUE(cluster_->Change(13, MemberChangeRequest(Add(5), 6), /*joint=*/false));
+  EXPECT_THAT(Ids(ReadMemberList(*store_).value()), ElementsAre(1, 3, 4, 5));
 }
 
 TEST_F(ClusterTest, ADowngradeIsKeptUntilItIsTakenBack) {
@@ -416,7 +440,7 @@ TEST_F(ClusterTest, ADowngradeIsKeptUntilItIsTakenBack) {
 
 // etcd 3.4 has each member hash a password with a salt of its own.
 TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
-  const auto chain_of = [](const std::string& own_hash) {
+  const auto chain_of = [](const std::string& own_hash, const ClusterRequest& end) {
     kv::MemoryBackend backend;
     const auto store = *kv::Store::Open(backend, {});
     store->PutMeta(kTakenOverMeta, "1");
@@ -426,17 +450,27 @@ TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
     Cluster cluster({}, *store);
     cluster.SetObserver(observer);
     EXPECT_TRUE(cluster.taking_over());
-    cluster.FinishTakeOver("\5alice\6leader");
+    cluster.FinishTakeOver(end);
     EXPECT_FALSE(cluster.taking_over());
     store->EndEntry(kv::Sequence(2), 1);
-    cluster.FinishTakeOver("\5alice\5again");  // of another leader, too late
+    cluster.FinishTakeOver(
+        {RequestKind::kTakenOver, "\5alice\5again"});  // of another leader, too late
     EXPECT_TRUE(store->Write(kv::Sequence(3), 1).ok());
     store->Publish();
     EXPECT_EQ(store->GetMeta(kTakenOverMeta), std::nullopt);
-    EXPECT_EQ(EncodePasswords(store->view()->auth()), "\5alice\6leader");
+    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 3).body, "\5alice\6leader");
+    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 4).body, "\0\0\5alice\6leader"s);
+    EXPECT_EQ(MigrationEndRequest(store->view()->auth(), 6).body, "\n\17\n\5alice\22\6leader");
     return store->hash();
   };
-  EXPECT_EQ(chain_of("mine"), chain_of("yours"));
+  const ClusterRequest level_3{RequestKind::kTakenOver, "\5alice\6leader"};
+  const ClusterRequest level_4{RequestKind::kTakenOver, "\0\0\5alice\6leader"s};
+  const ClusterRequest level_6{RequestKind::kMigrationEnd, "\n\17\n\5alice\22\6leader"};
+  for (const ClusterRequest& end : {level_3, level_4, level_6})
+    EXPECT_EQ(chain_of("mine", end), chain_of("yours", end));
+  EXPECT_FALSE(PasswordsIn(level_3).at(0).keeps_revision);
+  EXPECT_TRUE(PasswordsIn(level_4).at(0).keeps_revision);
+  EXPECT_TRUE(PasswordsIn(level_6).at(0).keeps_revision);
 }
 
 TEST(JoinFacts, ComeBackAndAMemberIsFoundByItsUrls) {

@@ -8,6 +8,7 @@
 
 #include "kv/hash/content_hash.h"
 #include "kv/record/record.h"
+#include "server/replica/membership/member_codec.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {

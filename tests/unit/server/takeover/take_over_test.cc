@@ -19,6 +19,7 @@
 #include "raft/membership.h"
 #include "server/backup/etcd_export.h"
 #include "server/replica/codec/proposal_codec.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/wal.h"
@@ -158,8 +159,7 @@ TEST_F(TakeOverTest, TheMemberIsWhoItWasAndHasWhatItHad) {
   EXPECT_EQ(store->view()->revision(), 3);
   EXPECT_THAT(store->view()->Alarms(), ElementsAre(kAlarm));
   EXPECT_EQ(store->hash(), 0U);  // it has none until the cluster begins one
-  replica::MemberList members;
-  ASSERT_TRUE(replica::DecodeMemberList(*store->GetMeta(replica::kMembersMeta), members));
+  const replica::MemberList members = replica::ReadMemberList(*store).value();
   ASSERT_EQ(members.members.size(), 1U);
   EXPECT_THAT(members.members.front().peer_urls, ElementsAre("http://a:2380"));
 }

@@ -1,0 +1,101 @@
+#include "server/replica/previous_release/fixed_layouts.h"
+
+#include <string_view>
+#include <vector>
+
+#include "base/byte_codec.h"
+#include "proto/pintle/state.pb.h"
+#include "server/replica/membership/member_codec.h"
+
+namespace pintle::server::replica {
+namespace {
+
+void PutText(std::string& out, std::string_view text) {
+  base::AppendFixed32(out, static_cast<uint32_t>(text.size()));
+  out += text;
+}
+
+void PutTexts(std::string& out, const std::vector<std::string>& texts) {
+  base::AppendFixed32(out, static_cast<uint32_t>(texts.size()));
+  for (const std::string& text : texts) PutText(out, text);
+}
+
+void PutMember(std::string& out, const ClusterMember& member) {
+  base::AppendFixed64(out, member.id);
+  out.push_back(static_cast<char>((member.is_learner ? kFixedLearnerFlag : 0) |
+                                  (member.promotes_itself ? kFixedPromotesItselfFlag : 0)));
+  base::AppendFixed64(out, member.replaces);
+  base::AppendFixed64(out, member.data_dir.high);
+  base::AppendFixed64(out, member.data_dir.low);
+  base::AppendFixed32(out, member.feature_level);
+  PutText(out, member.name);
+  PutTexts(out, member.peer_urls);
+  PutTexts(out, member.client_urls);
+}
+
+}  // namespace
+
+std::string EncodeFixedMemberList(const MemberList& list) {
+  std::string out(1, kFixedListFormat);
+  base::AppendFixed32(out, list.feature_level);
+  base::AppendFixed32(out, static_cast<uint32_t>(list.members.size()));
+  for (const ClusterMember& member : list.members) PutMember(out, member);
+  base::AppendFixed32(out, static_cast<uint32_t>(list.removed.size()));
+  for (const uint64_t id : list.removed) base::AppendFixed64(out, id);
+  if (!list.pending) return out;
+  base::AppendFixed64(out, list.pending->request_id);
+  return out + EncodeFixedMemberChange(list.pending->change);
+}
+
+std::string EncodeFixedMemberChange(const MemberChange& change) {
+  std::string out(1, static_cast<char>(change.kind));
+  base::AppendFixed64(out, change.id);
+  out.push_back(change.learner ? '\1' : '\0');
+  base::AppendFixed64(out, change.replaces);
+  PutTexts(out, change.peer_urls);
+  return out;
+}
+
+std::string EncodeFixedFeatureLevel(uint32_t level) {
+  std::string out;
+  base::AppendFixed32(out, level);
+  return out;
+}
+
+std::string EncodeFixedPasswords(const kv::auth::AuthState& auth, uint32_t feature_level) {
+  std::string out(feature_level >= 4 ? 2 : 0, '\0');  // an empty pair: the auth revision stays
+  for (const auto& [name, user] : auth.users()) {
+    if (user->no_password || user->password_hash.empty()) continue;
+    for (const std::string& text : {name, user->password_hash}) {
+      base::AppendVarint(out, text.size());
+      out += text;
+    }
+  }
+  return out;
+}
+
+std::string EncodeFixedTimeline(const Timeline& timeline) {
+  pintlepb::Timeline message;
+  ToProto(timeline, message);
+  message.clear_dropped();
+  if (!timeline.dropped.empty())
+    message.set_dropped_fixed_layout(EncodeFixedMemberList({.members = timeline.dropped}));
+  return message.SerializeAsString();
+}
+
+std::string EncodeJoinFacts(const JoinFacts& facts) {
+  std::string out;
+  base::AppendFixed64(out, facts.cluster_id);
+  base::AppendFixed64(out, facts.applied.value());
+  return out + EncodeFixedMemberList(facts.list);
+}
+
+bool DecodeJoinFacts(std::string_view body, JoinFacts& facts) {
+  base::ByteReader reader(body);
+  uint64_t applied = 0;
+  if (!reader.TakeFixed64(facts.cluster_id) || !reader.TakeFixed64(applied)) return false;
+  facts.applied = raft::Index(applied);
+  return DecodeFixedMemberList(reader.rest(), facts.list);
+}
+
+}  // namespace pintle::server::replica
