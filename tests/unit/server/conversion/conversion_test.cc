@@ -11,6 +11,7 @@
 #include "kv/record/record.h"
 #include "kv/store.h"
 #include "server/cli/salvage/missing_records.h"
+#include "server/storage/log/checked_text.h"
 #include "tests/sim/disk.h"
 #include "tests/unit/server/conversion/contents.h"
 #include "tests/unit/server/conversion/leveldb_writer.h"
