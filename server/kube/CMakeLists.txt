@@ -255,7 +255,6 @@ pintle_sources(pintle_kube
     storage/encryption/encryption_config.cc
     storage/encryption/kms_envelope.cc
     storage/encryption/kms_plugin.cc
-    storage/feature_levels.cc
     storage/older_releases.cc
     storage/server_leases.cc
     storage/store_owner.cc

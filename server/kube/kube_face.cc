@@ -31,8 +31,7 @@
 namespace pintle::server::kube {
 namespace {
 
-absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options, const Store* store) {
-  constexpr uint32_t kLevelWithoutBitmap = 4;
+absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options) {
   PINTLE_ASSIGN_OR_RETURN(std::vector<IpPrefix> ranges,
                           ParseServiceRanges(options.service_cluster_ip_range));
   const std::optional<PortRange> ports = PortRange::Parse(options.service_node_port_range);
@@ -40,8 +39,7 @@ absl::StatusOr<ServiceAddresses> AddressesOf(const KubeOptions& options, const S
     return absl::InvalidArgumentError(StrCat("service-node-port-range '",
                                              options.service_node_port_range,
                                              "' is not a port range like 30000-32767"));
-  return ServiceAddresses{std::move(ranges), *ports,
-                          [store] { return store->feature_level() < kLevelWithoutBitmap; }};
+  return ServiceAddresses{std::move(ranges), *ports};
 }
 
 absl::StatusOr<AdmissionPlugins> PluginsOf(const KubeOptions& options) {
@@ -194,7 +192,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
   auto store = std::make_unique<Store>(member, options.encryption, options.is_implied);
-  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options, store.get()));
+  PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())
     return absl::InvalidArgumentError("bookmark interval and watch timeout must be positive");
@@ -219,7 +217,7 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
 }
 
 absl::Status KubeFace::Check(const KubeOptions& options) {
-  absl::Status errors = AddressesOf(options, nullptr).status();
+  absl::Status errors = AddressesOf(options).status();
   base::AddErrors(errors, PluginsOf(options).status());
   base::AddErrors(errors, ServedResources(options.runtime_config).status());
   for (const auto& [plugin, directory] : options.admission.manifest_directories)

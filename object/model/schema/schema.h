@@ -59,7 +59,6 @@ struct History {
   int16_t since = 0;      // the first that has it at all
   int16_t on = 0;         // the first that has its feature gate on by default
   int16_t removed = 0;    // the first that lacks it
-  int16_t level = 0;      // the Pintle feature level that a member needs to know it
   bool is_alpha = false;  // no release has its gate on, but Pintle keeps it
 };
 

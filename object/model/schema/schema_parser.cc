@@ -82,10 +82,7 @@ absl::Status ParseFieldNumber(std::string_view text, Field& field) {
 // False: `word` is not about the history.
 absl::StatusOr<bool> ParseHistory(std::string_view word, History& history) {
   static constexpr std::pair<std::string_view, int16_t History::*> kNumbers[] = {
-      {"since=", &History::since},
-      {"on=", &History::on},
-      {"removed=", &History::removed},
-      {"level=", &History::level}};
+      {"since=", &History::since}, {"on=", &History::on}, {"removed=", &History::removed}};
   for (const auto& [name, number] : kNumbers) {
     if (!word.starts_with(name)) continue;
     const char* const end = word.data() + word.size();

@@ -15,7 +15,7 @@
 // embedded messages behind the points, and '?': a zero there is told from nothing; and the rules of
 // field_rules.h.
 // History, of a field or a kind, in minor versions of Kubernetes (History in schema.h): since=34
-// on=35 removed=37 alpha level=5; gate=<feature gate>, which tests/lib/kube_apiserver.py switches
+// on=35 removed=37 alpha; gate=<feature gate>, which tests/lib/kube_apiserver.py switches
 // on in an older kube-apiserver; and of a kind stored=<version,…>. Used once at start; an error
 // names the line.
 #pragma once

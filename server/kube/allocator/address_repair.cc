@@ -122,19 +122,10 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
     }
   }
 
+  // The bitmap goes once every Service has been read, and has its IPAddress.
   Result<Done> PlanLegacyBitmap() {
-    const bool is_needed = repair_.addresses_.needs_legacy_bitmap();
-    KUBE_ASSIGN_OR_RETURN(
-        LegacyIpBitmap bitmap,
-        LegacyIpBitmap::Load(view_, repair_.addresses_.ranges.front(), is_needed));
-    const bool is_converted = txns_.empty() && found_.is_complete;
-    StoreTxn& txn = txns_.emplace_back();
-    if (is_needed) {
-      for (const auto& [text, holder] : found_.holders) bitmap.Mark(holder.ip, true);
-      bitmap.AddTo(txn);
-    } else if (is_converted) {
-      bitmap.AddRemovalTo(txn);
-    }
+    KUBE_ASSIGN_OR_RETURN(const LegacyIpBitmap bitmap, LegacyIpBitmap::Load(view_));
+    if (txns_.empty() && found_.is_complete) bitmap.AddRemovalTo(txns_.emplace_back());
     return Done{};
   }
 

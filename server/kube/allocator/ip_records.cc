@@ -87,13 +87,11 @@ void DeleteIpRecord(std::string_view ip, int64_t mod_revision, StoreTxn& txn) {
   txn.deletes.push_back(std::move(key));
 }
 
-Result<LegacyIpBitmap> LegacyIpBitmap::Load(const StoreView& view, const IpPrefix& range,
-                                            bool is_needed) {
+Result<LegacyIpBitmap> LegacyIpBitmap::Load(const StoreView& view) {
   LegacyIpBitmap bitmap;
   RangeAllocation& stored = bitmap.stored_;
   KUBE_ASSIGN_OR_RETURN(stored, RangeAllocation::Load(view, "/registry/ranges/serviceips"));
-  if (!is_needed && !stored.is_own) return bitmap;
-  if (stored.mod_revision == 0) stored.range = range.ToString();
+  if (!stored.is_own) return bitmap;
   const std::optional<IpPrefix> covered = IpPrefix::Parse(stored.range);
   if (covered && FitsLegacyBitmap(*covered)) bitmap.range_ = covered->Masked();
   return bitmap;
@@ -102,11 +100,6 @@ Result<LegacyIpBitmap> LegacyIpBitmap::Load(const StoreView& view, const IpPrefi
 bool LegacyIpBitmap::IsTaken(const IpAddress& ip) const {
   const std::optional<uint64_t> offset = range_ ? OffsetIn(*range_, ip) : std::nullopt;
   return offset && stored_.bits.Test(*offset);
-}
-
-void LegacyIpBitmap::Mark(const IpAddress& ip, bool taken) {
-  if (const auto offset = range_ ? OffsetIn(*range_, ip) : std::nullopt)
-    stored_.Mark(*offset, taken);
 }
 
 void LegacyIpBitmap::AddRemovalTo(StoreTxn& txn) const {

@@ -1,5 +1,5 @@
 // What records that a cluster IP is taken: an IPAddress object, as in kube-apiserver. Releases up
-// to 9b2948c know only a bitmap, which is kept current while one of them may run. One thread.
+// before 1.0.0 stored a bitmap, which counts until AddressRepair has converted it. One thread.
 #pragma once
 
 #include <optional>
@@ -38,13 +38,10 @@ void DeleteIpRecord(std::string_view ip, int64_t mod_revision, StoreTxn& txn);
 
 class LegacyIpBitmap {
  public:
-  // `is_needed`: an old release may run. Then an absent bitmap is made for `range`. Otherwise
-  // Pintle's own stays in force until it is removed, and kube-apiserver's is left alone.
-  static Result<LegacyIpBitmap> Load(const StoreView& view, const IpPrefix& range, bool is_needed);
+  // Only Pintle's own bitmap is in force. One that kube-apiserver wrote is left alone.
+  static Result<LegacyIpBitmap> Load(const StoreView& view);
 
   bool IsTaken(const IpAddress& ip) const;
-  void Mark(const IpAddress& ip, bool taken);
-  void AddTo(StoreTxn& txn) const { stored_.AddTo(txn); }
   // Once every Service has its IPAddress. Does nothing to kube-apiserver's.
   void AddRemovalTo(StoreTxn& txn) const;
 

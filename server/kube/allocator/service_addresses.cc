@@ -25,9 +25,9 @@ struct IpChange {
   const StoreView& view;
   const absl::Time now;
   StoreTxn& txn;
-  LegacyIpBitmap bitmap;
+  LegacyIpBitmap bitmap{};
 
-  // A member of an old release deletes a Service without its record.
+  // A record outlives its Service if kube-apiserver died between its two writes.
   Result<bool> IsFree(const IpAddress& ip, const IpRecord& record) const {
     if (bitmap.IsTaken(ip)) return false;
     if (record.mod_revision == 0) return true;
@@ -55,7 +55,6 @@ struct IpChange {
     KUBE_ASSIGN_OR_RETURN(const bool is_free, IsFree(*ip, record));
     if (is_reserved || !is_free) return refuse("provided IP is already allocated");
     PutIpRecord(*ip, key, record.mod_revision, now, txn);
-    bitmap.Mark(*ip, true);
     return Done{};
   }
 
@@ -77,7 +76,6 @@ struct IpChange {
       if (!offset) continue;
       const IpAddress ip = AddressAt(range, *offset);
       PutIpRecord(ip, KeyOfService(service), 0, now, txn);
-      bitmap.Mark(ip, true);
       return ip.ToString();
     }
     return InternalError(StrCat("failed to allocate a serviceIP for Service ",
@@ -112,9 +110,7 @@ struct IpChange {
       KUBE_ASSIGN_OR_RETURN(const IpRecord record, IpRecord::Read(view, ip, now));
       if (record.service_key == StorageKey(ServiceResource(), KeyOfService(old)))
         DeleteIpRecord(ip.ToString(), record.mod_revision, txn);
-      bitmap.Mark(ip, false);
     }
-    bitmap.AddTo(txn);
     return Done{};
   }
 };
@@ -127,8 +123,7 @@ Result<Done> ServiceAddresses::Allocate(const StoreView& view, Json& service, co
   const Json& before = old == nullptr ? none : *old;
   KUBE_ASSIGN_OR_RETURN(const ServiceRanges current, ServiceRanges::Read(view, ranges));
   KUBE_RETURN_IF_ERROR(SettleIpFamilies(service, old, current.defaults));
-  KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
-                        LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
+  KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap, LegacyIpBitmap::Load(view));
   IpChange ips{view, now, txn, std::move(bitmap)};
   const size_t held = NeedsClusterIp(before) ? At(before, {"spec", "clusterIPs"}).size() : 0;
   KUBE_RETURN_IF_ERROR(ips.TakeAll(service, held, current));
@@ -137,10 +132,7 @@ Result<Done> ServiceAddresses::Allocate(const StoreView& view, Json& service, co
 
 Result<Done> ServiceAddresses::Release(const StoreView& view, const Json& old, absl::Time now,
                                        StoreTxn& txn) const {
-  KUBE_ASSIGN_OR_RETURN(LegacyIpBitmap bitmap,
-                        LegacyIpBitmap::Load(view, ranges.front(), needs_legacy_bitmap()));
-  IpChange ips{view, now, txn, std::move(bitmap)};
-  return ips.Release(old, {});
+  return IpChange{view, now, txn}.Release(old, {});
 }
 
 std::string ServiceAddresses::FirstIp(const StoreView& view) const {

@@ -2,7 +2,6 @@
 // or removes the Service. Node ports are in service_ports.h. Immutable; any thread.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,7 +18,6 @@ namespace pintle::server::kube {
 struct ServiceAddresses {
   std::vector<IpPrefix> ranges;  // as configured (service_ranges.h)
   PortRange node_ports;
-  std::function<bool()> needs_legacy_bitmap;  // ip_records.h
 
   // Whether objects of this kind hold addresses at all.
   static bool Concerns(const Resource& resource) {

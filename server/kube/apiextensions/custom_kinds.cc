@@ -10,7 +10,6 @@
 #include "server/kube/apiextensions/definition_cleanup.h"
 #include "server/kube/apiextensions/definition_status.h"
 #include "server/kube/apiextensions/name_retry.h"
-#include "server/kube/storage/feature_levels.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -45,9 +44,7 @@ CustomKinds::CustomKinds(Store& store, std::vector<const Resource*> built_in)
       registry_(std::make_shared<const Registry>(built_in_, Registry::Resources())) {}
 
 RegistryPtr CustomKinds::registry() {
-  const uint32_t level = store_.shared_feature_level();
   const std::lock_guard lock(mutex_);
-  changed_ = std::exchange(level_, level) != level || changed_;
   if (!follower_.has_news() && !changed_) return registry_;
   follower_.CatchUp();
   if (std::exchange(changed_, false) || registry_->gap() != follower_.gap()) {
@@ -83,10 +80,7 @@ void CustomKinds::MakeRegistry() {
   // Groups in the alphabet's order, as discovery shows them.
   std::stable_sort(rows.begin(), rows.end(),
                    [](const auto& a, const auto& b) { return a->group < b->group; });
-  std::vector<const Resource*> built_in = built_in_;
-  std::erase_if(built_in, [this](const Resource* row) { return !IsServedAtLevel(*row, level_); });
-  registry_ =
-      std::make_shared<const Registry>(std::move(built_in), std::move(rows), follower_.gap());
+  registry_ = std::make_shared<const Registry>(built_in_, std::move(rows), follower_.gap());
 }
 
 void CustomKinds::OfferFreedNames() {

@@ -53,7 +53,6 @@ class CustomKinds {
   std::mutex mutex_;  // guards what follows; held while definitions are parsed
   std::map<std::string, Definition, std::less<>> definitions_;
   bool changed_ = false;
-  uint32_t level_ = 0;  // the members' shared feature level that the registry was made for
   StoreFollower follower_;
   RegistryPtr registry_;
 };

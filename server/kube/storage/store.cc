@@ -132,8 +132,6 @@ bool Store::in_step() const { return member_.in_step(); }
 bool Store::has_leader() const { return member_.has_leader(); }
 int64_t Store::leader_changes() const { return member_.status().leader_changes; }
 bool Store::has_etcd_authentication() const { return member_.auth_enabled(); }
-uint32_t Store::feature_level() const { return member_.feature_level(); }
-uint32_t Store::shared_feature_level() const { return member_.shared_feature_level(); }
 
 bool Store::cannot_commit() const { return member_.cannot_commit(); }
 

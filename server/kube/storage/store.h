@@ -88,8 +88,6 @@ class Store {
   bool awaits_listing() const;
   bool cannot_commit() const;
   bool has_etcd_authentication() const;
-  uint32_t feature_level() const;
-  uint32_t shared_feature_level() const;
 
  private:
   StoreView ViewOf(std::shared_ptr<const kv::ReadView> view) const;

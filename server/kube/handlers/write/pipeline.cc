@@ -26,7 +26,6 @@
 #include "server/kube/metrics/measured_exchange.h"
 #include "server/kube/registry/server_write.h"
 #include "server/kube/request/object_body.h"
-#include "server/kube/storage/feature_levels.h"
 #include "server/kube/storage/server_leases.h"
 
 namespace pintle::server::kube {
@@ -168,16 +167,6 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
     Continue(Done{});
   }
 
-  void DropNewerFields() {
-    const Definition* const type = context_.definition;
-    const uint32_t level = face_.store.shared_feature_level();
-    if (level >= kSchemaFeatureLevel || type == nullptr || info_.resource->crd != nullptr)
-      return Continue(Done{});
-    for (std::string& warning : DropFieldsAboveLevel(*type, level, attempt_->object, attempt_->old))
-      attempt_->warnings.push_back(std::move(warning));
-    Continue(Done{});
-  }
-
   Result<Done> ValidateObject() { return operation_.Validate(*attempt_); }
 
   Result<Done> ValidateByPlugins() {
@@ -291,7 +280,6 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       kDecide<&WritePipeline::MutateByPolicies>,
       &WritePipeline::MutateByWebhooks,
       &WritePipeline::Reinvoke,
-      &WritePipeline::DropNewerFields,
       kDecide<&WritePipeline::ValidateObject>,
       kDecide<&WritePipeline::ValidateByPlugins>,
       &WritePipeline::ValidateImages,

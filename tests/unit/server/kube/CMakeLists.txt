@@ -58,7 +58,6 @@ pintle_test(kube_selection_test
     selection/face_selection_test.cc
     selection/projection_test.cc
     storage/face_damage_test.cc
-    storage/face_feature_levels_test.cc
   THREADED
     authorization/node_graph_test.cc
     authorization/role_rules_test.cc

@@ -36,11 +36,6 @@ class AddressTest : public FaceTest {
     service["metadata"]["namespace"] = "default";
     PutValue("/registry/services/specs/default/" + name, service.dump());
   }
-  bool IsInBitmap(const char* ip) {
-    return LegacyIpBitmap::Load(StoreView(member_.view(), nullptr),
-                                *IpPrefix::Parse("10.96.0.0/24"), true)
-        ->IsTaken(*IpAddress::Parse(ip));
-  }
   void Wait(absl::Duration time) {
     for (; time > absl::ZeroDuration(); time -= absl::Seconds(5)) {
       now_ += absl::Seconds(5);
@@ -74,32 +69,26 @@ TEST_F(AddressTest, ServicesWithoutRecordsAreFoundBeforeTheFirstAllocation) {
       "s599");
 }
 
-TEST_F(AddressTest, TheBitmapStaysCurrentUntilTheFeatureLevelRises) {
-  member_.level = 3;
-  face_->KeepUp(executor_);
-  Create(201, "a", {{"clusterIP", "10.96.0.50"}});
-  Create(201, "b", {{"clusterIP", "10.96.0.51"}});
-  Must(200, "DELETE", std::string(kServices) + "/b");
-  EXPECT_TRUE(IsInBitmap("10.96.0.50"));
-  EXPECT_FALSE(IsInBitmap("10.96.0.51"));
-
-  // A member of the old release creates one Service and deletes another.
-  StoreService("old", {{"clusterIP", "10.96.0.60"}});
-  PutValue("/registry/services/specs/default/a", "");
-  LegacyIpBitmap bitmap = *LegacyIpBitmap::Load(StoreView(member_.view(), nullptr),
-                                                *IpPrefix::Parse("10.96.0.0/24"), true);
-  bitmap.Mark(*IpAddress::Parse("10.96.0.60"), true);
-  bitmap.Mark(*IpAddress::Parse("10.96.0.50"), false);
+TEST_F(AddressTest, TheBitmapOfAnOldReleaseCountsUntilEveryServiceHasItsRecord) {
+  RangeAllocation bitmap = *RangeAllocation::Load(StoreView(member_.view(), nullptr), kIpBitmap);
+  bitmap.range = "10.96.0.0/24";
+  for (const uint64_t offset : {59, 60}) bitmap.Mark(offset, true);
   StoreTxn txn;
   bitmap.AddTo(txn);
-  PutValue(kIpBitmap, txn.puts.at(0).value);
-  Create(201, "c", {{"clusterIP", "10.96.0.50"}});
+  const std::string stored = txn.puts.at(0).value;
+  PutValue(kIpBitmap, stored);
+  StoreService("old", {{"clusterIP", "10.96.0.60"}});
+  PutValue("/registry/services/specs/default/unreadable", "{");
+  Restart("10.96.0.0/24");
+  Create(422, "a", {{"clusterIP", "10.96.0.61"}});
+  Create(201, "a", {{"clusterIP", "10.96.0.62"}});
+  EXPECT_EQ(ValueAt(kIpBitmap), stored);
 
-  member_.level = 4;
-  Create(422, "d", {{"clusterIP", "10.96.0.60"}});
-  Wait(absl::Seconds(70));
+  PutValue("/registry/services/specs/default/unreadable", "");
+  Restart("10.96.0.0/24");
+  Create(422, "b", {{"clusterIP", "10.96.0.60"}});
+  Create(201, "b", {{"clusterIP", "10.96.0.61"}});
   EXPECT_EQ(ValueAt(kIpBitmap), "");
-  Create(422, "d", {{"clusterIP", "10.96.0.60"}});
 }
 
 TEST_F(AddressTest, WhatKubeApiServerHasJustTakenIsReleasedOnlyAfterAMinute) {
