@@ -73,7 +73,10 @@ absl::StatusOr<replica::ClusterLevel> LevelToRestore(const BoltReader& database)
     source = {.level = replica::kFeatureLevel};
     return absl::OkStatus();
   }));
-  source.level = source.level >= replica::kFeatureLevel ? replica::kFeatureLevel : 0;
+  // Release 1.2.0 restores at level 0, and its members reject a peer whose restored store differs.
+  // With a hold it differs anyway, and 1.2.0 could not cancel the hold at that level.
+  const uint32_t lower = source.downgrade_target.empty() ? 0 : replica::kRollbackFeatureLevel;
+  source.level = source.level >= replica::kFeatureLevel ? replica::kFeatureLevel : lower;
   return source;
 }
 

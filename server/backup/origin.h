@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "kv/backend.h"
 #include "server/backup/bolt_reader.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/membership/timeline.h"
 
 namespace pintle::server::backup {
@@ -25,6 +26,7 @@ struct BackupOrigin {
   replica::Timeline timeline{};
   // Of the members. Unlike the IDs above, they differ between clusters with the same flags.
   std::vector<uint64_t> data_dirs{};
+  replica::ClusterLevel level{};  // release 1.2.0 wrote none
 
   std::string Text() const;
 };
@@ -32,10 +34,14 @@ struct BackupOrigin {
 inline constexpr char kTakenWithoutLeader[] =
     "the backup was taken from a member that had no leader, so it may lack acknowledged writes";
 
-// With the timeline, data directories and position of `content`, whatever `origin` has.
+// With the timeline, data directories and position of `content`, whatever `origin` has. Its
+// feature level and hold count too, if it has a member list.
 absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
                                          const kv::BackendReader& content, uint64_t index);
 // nullopt: etcd or release 1.0.0 has written the file.
 absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& database);
+// What a store that is restored from the file starts with. etcd's backup founds a new cluster. From
+// level 0, the members move to kRollbackFeatureLevel as soon as they run.
+absl::StatusOr<replica::ClusterLevel> LevelToRestore(const BoltReader& database);
 
 }  // namespace pintle::server::backup

@@ -48,6 +48,7 @@ absl::StatusOr<Restored> BuildRestored(storage::FileSystem& files, const EtcdSna
   PINTLE_RETURN_IF_ERROR(member.Clear());
   PINTLE_ASSIGN_OR_RETURN(const std::optional<BackupOrigin> origin,
                           ReadOrigin(snapshot.database()));
+  PINTLE_ASSIGN_OR_RETURN(const replica::ClusterLevel level, LevelToRestore(snapshot.database()));
   const StoreBeginning beginning{.position = kFirst,
                                  .conf_state = ConfStateOf(options),
                                  .members = options.members,
@@ -55,7 +56,8 @@ absl::StatusOr<Restored> BuildRestored(storage::FileSystem& files, const EtcdSna
                                  .mark_compacted = options.mark_compacted,
                                  .parent = origin ? std::optional(origin->timeline) : std::nullopt,
                                  .former_cluster = origin ? origin->cluster_id : 0,
-                                 .raise_revision = options.raise_revision};
+                                 .raise_revision = options.raise_revision,
+                                 .level = level};
   const auto go_on = [&progress](const char* what, uint64_t done, uint64_t all) {
     progress(what, done, all);
     return absl::OkStatus();

@@ -2,8 +2,8 @@
 //
 // All members that are restored from the same file with the same settings hold the same, at the
 // same position of an empty log, and so form the cluster (docs/formats/backup.md). What is taken
-// over: keys with their revisions and history, leases, users and roles, compactions. The old
-// cluster's members, alarms and versions are not.
+// over: keys with their revisions and history, leases, users and roles, compactions, and the
+// feature level with its hold. The old cluster's members, alarms and etcd versions are not.
 //
 // The files are built by storage::NewMember. An attempt that fails leaves its staging directory
 // empty, so that a member without data does not start, unless it rejects the snapshot as corrupt.

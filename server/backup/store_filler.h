@@ -15,6 +15,7 @@
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/progress.h"
 #include "server/backup/restore.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
 #include "server/replica/membership/timeline.h"
 
@@ -36,6 +37,7 @@ struct StoreBeginning {
   std::optional<replica::Timeline> parent{};
   uint64_t former_cluster = 0;
   bool raise_revision = false;
+  replica::ClusterLevel level{};
 };
 
 absl::StatusOr<Restored> FillStore(kv::Backend& backend, const EtcdSnapshot& snapshot,

@@ -108,6 +108,7 @@ pintle_sources(pintle_server
     status/status_command.cc
     status/status_output.cc
     status/trials.cc
+    status/upgrade_state.cc
     top/top_command.cc
     top/top_screen.cc
     undo/apply/backends.cc
@@ -138,6 +139,7 @@ pintle_sources(pintle_server
     undo/versions/undo_scope.cc
     undo/versions/undo_start.cc
     upgrade/differences.cc
+    upgrade/level_command.cc
     upgrade/member_check.cc
     upgrade/store_probe.cc
     upgrade/upgrade_command.cc

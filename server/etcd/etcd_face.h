@@ -41,7 +41,8 @@ struct AuthOptions {
 // How much larger than --max-request-bytes a message may be, as with etcd.
 inline constexpr size_t kMessageAllowance = size_t{512} << 10;
 
-inline constexpr char kTopMethod[] = "/pintle.Activity/Top";  // cluster/top_service.h
+inline constexpr char kTopMethod[] = "/pintle.Activity/Top";              // cluster/top_service.h
+inline constexpr char kFinishUpgradeMethod[] = "/pintle.Upgrade/Finish";  // cluster/downgrade.h
 
 struct EtcdFaceOptions {
   std::string version{ReportedVersion()};

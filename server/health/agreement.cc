@@ -58,7 +58,7 @@ void CompareReleases(const Survey& survey, std::vector<Finding>& found) {
   if (downgrade.empty()) return;
   found.push_back(Warning(kinds::kLevelHeld,
                           absl::StrCat("a downgrade to ", downgrade, " holds the feature level"),
-                          "When you no longer need the way back, run `etcdctl downgrade cancel`."));
+                          "When you no longer need a rollback, run `pintle upgrade finish`."));
 }
 
 void CompareSettings(const Survey& survey, std::vector<Finding>& found) {

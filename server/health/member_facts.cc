@@ -33,6 +33,7 @@ json DetailsJson(const Details& details) {
                  {"restoredHash", details.restored.hash},
                  {"featureLevel", details.feature_level},
                  {"supportedLevel", details.supported_level},
+                 {"upgradeWaitSeconds", absl::ToInt64Seconds(details.upgrade_wait)},
                  {"authRevision", details.auth_revision},
                  {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
                  {"dataAgeSeconds", absl::ToInt64Seconds(details.data_age)},
@@ -115,6 +116,7 @@ Details ParseDetails(const json& object) {
   ReadField(object, "restoredHash", details.restored.hash);
   ReadField(object, "featureLevel", details.feature_level);
   ReadField(object, "supportedLevel", details.supported_level);
+  ReadField(object, "upgradeWaitSeconds", details.upgrade_wait);
   ReadField(object, "authRevision", details.auth_revision);
   ReadField(object, "uptimeSeconds", details.uptime);
   ReadField(object, "dataAgeSeconds", details.data_age);

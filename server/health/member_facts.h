@@ -58,10 +58,11 @@ struct Details {
   std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
   std::map<uint64_t, std::vector<std::string>> clones{};  // by peer: their source addresses
 
-  // Release 1.2.0 does not publish these three. Level 5 is the highest that it supports.
+  // Release 1.2.0 does not publish these four. Level 5 is the highest that it supports.
   replica::RestoreOrigin restored{};
   uint32_t feature_level = 0;  // the cluster's
   uint32_t supported_level = 5;
+  absl::Duration upgrade_wait{};  // until the cluster's level rises, if all members stay connected
 
   uint64_t auth_revision = 0;  // 0: a release up to 1.2.0
 

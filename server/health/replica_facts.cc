@@ -18,6 +18,7 @@ MemberFacts ReplicaFacts(const replica::Member& member, Details details) {
   details.restored = member.restore_origin();
   details.feature_level = member.feature_level();
   details.supported_level = member.supported_level();
+  details.upgrade_wait = member.upgrade_wait();
   details.progress = member.write_progress();
   const auto peers = member.peer_stats();
   details.links = peers.link_errors;

@@ -4,8 +4,8 @@
 // stored formats are in use, so a binary that supports only a lower one cannot be a member. A new
 // cluster starts at kFeatureLevel; workers/level_keeper.h raises the level of an upgraded one.
 //
-//   0 to 3  occur in data of releases before 1.0.0, and for a moment after a restore or a migration
-//   4       is what release 1.2.0 runs at, although it claims 5 in its handshake
+//   0 to 4  are found in old data, and for a moment after a restore or a migration
+//   5       is the highest that release 1.2.0 supports, although it leaves its own clusters at 4
 //   6       has protobuf for the member list and its changes
 //
 // Plain values; any thread.
@@ -20,8 +20,9 @@ namespace pintle::server::replica {
 
 // The highest level that this binary supports.
 inline constexpr uint32_t kFeatureLevel = 6;
-// An upgraded cluster stays at this level until it rises, so the previous release can return.
-inline constexpr uint32_t kRollbackFeatureLevel = 4;
+// An upgraded cluster moves to this level at once, and stays there while the previous release may
+// return. At level 4, a hold would make release 1.2.0 hide the kinds of Kubernetes 1.37.
+inline constexpr uint32_t kRollbackFeatureLevel = 5;
 
 // The part of the replicated state that backups and archives carry over into a restored cluster.
 struct ClusterLevel {

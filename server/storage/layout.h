@@ -25,6 +25,7 @@ inline constexpr char kRecoverTimePath[] = "/member/recover_time";
 inline constexpr char kMeetingPath[] = "/member/meeting";
 inline constexpr char kStandingPath[] = "/member/standing";
 inline constexpr char kAbstainsPath[] = "/member/abstains";
+inline constexpr char kUpgradeTimePath[] = "/member/upgrade_time";
 inline constexpr char kDamagePath[] = "/member/damage";
 inline constexpr char kLastBackupPath[] = "/member/last_backup";
 // Below --data-dir.

@@ -71,6 +71,7 @@ constexpr auto kPaths = std::to_array<const char*>({
     "/grpc.health.v1.Health/Check",
     "/grpc.health.v1.Health/Watch",
     "/pintle.Backup/Stored",
+    "/pintle.Upgrade/Finish",
 });
 
 void CheckThatAllAreHere(const net::GrpcRouter& router) {

@@ -100,8 +100,6 @@ pintle_process_test(sim_yielded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle
 pintle_process_test(sim_unreachable_rival LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000683)
 # A leadership transfer fails right after the trial's write.
 pintle_process_test(sim_election_after_trial LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000691)
-# A clone with a newer release raises the feature level above its original's.
-pintle_process_test(sim_upgraded_clone LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002074)
 # A snapshot covers the point where two histories part, and its receiver then leads.
 pintle_process_test(sim_fork_behind_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002849)
 # The last member of a history has a hanging disk.

@@ -80,6 +80,13 @@ PeerTransport::Stats VirtualNetwork::Transport::stats() const {
     if (peer.id != id)
       stats.link_errors[peer.id.value()] = network.LinkError(*network.attached_.at(place), peer.id);
   }
+  for (const Place other : heard) {
+    const Transport* const peer = network.ProcessAt(other);
+    const auto link =
+        peer == nullptr ? stats.link_errors.end() : stats.link_errors.find(peer->id.value());
+    if (link != stats.link_errors.end() && link->second.empty())
+      stats.feature_levels[link->first] = peer->self.feature_level;
+  }
   stats.clones = processes.CloneSources(now());
   return stats;
 }

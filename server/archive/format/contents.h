@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "server/replica/archive_feed.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/membership/timeline.h"
 
 namespace pintle::server::archive {
@@ -21,6 +22,7 @@ struct Origin {
   // By these, a member without data recognizes its cluster (reader/own_series.h). Release 1.2.0
   // wrote none.
   std::vector<uint64_t> settings_ids{};
+  replica::ClusterLevel level{};  // release 1.2.0 wrote none
 
   bool SharesDataWith(const Origin& other) const;
 };

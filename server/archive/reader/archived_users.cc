@@ -17,7 +17,10 @@ uint64_t AuthRevisionOf(const std::string& auth) {
 
 void ArchivedUsers::Take(const FileName& name, const Contents& contents) {
   if (contents.auth.empty()) return;
-  if (contents.index >= newest_.index) newest_ = {name, contents.index, contents.auth};
+  if (contents.index >= newest_.index) {
+    newest_ = {name, contents.index, contents.auth};
+    level_ = contents.origin.level;
+  }
   if (contents.has_users && contents.index >= of_entries_.index) TakeEntries(name, contents);
 }
 

@@ -1,5 +1,6 @@
-// ArchivedUsers: etcd's users and roles, from the files of a replay. Overlapping files may come in
-// any order, so the Raft index decides. One thread.
+// ArchivedUsers: etcd's users and roles, and the cluster's feature level, from the files of a
+// replay. These change without a revision, and overlapping files may come in any order, so the Raft
+// index decides. One thread.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,7 @@ class ArchivedUsers {
                                                             const Series& series);
   // A file after the newest one that was taken is unreadable, and may have changed them.
   bool may_be_outdated() const { return !fault_.ok() && EndsBefore(newest_.name, missed_); }
+  const replica::ClusterLevel& level() const { return level_; }
 
  private:
   struct Source {
@@ -37,6 +39,7 @@ class ArchivedUsers {
   void TakeEntries(const FileName& name, const Contents& contents);
 
   Source newest_;
+  replica::ClusterLevel level_;  // of newest_
   Source of_entries_;
   std::map<std::string, std::string> entries_;
   FileName missed_;  // the last

@@ -47,6 +47,7 @@ class Replayer {
     if (moment_.revision >= base.last) PINTLE_RETURN_IF_ERROR(ReadSegmentsAfter(base));
     PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
     replayed_.auth_may_be_outdated = users_.may_be_outdated();
+    replayed_.origin.level = users_.level();
     const bool is_later = base.last > moment_.revision || EndsBefore(moment_.base, base);
     if (is_later && !moment_.keeps_base && !options_.skips_base) {
       PINTLE_ASSIGN_OR_RETURN(const bool has_users, ReadEarlierUsersAndLeases());
@@ -91,6 +92,7 @@ class Replayer {
     if (!auth.ok() || auth->empty()) return false;
     replayed_.auth = *std::move(auth);
     replayed_.auth_may_be_outdated = users.may_be_outdated();
+    replayed_.origin.level = users.level();
     return true;
   }
 

@@ -16,6 +16,7 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
   Capture capture{.store = std::move(store),
                   .origin = {standing.cluster_id, std::move(standing.timeline)},
                   .status = member.status()};
+  capture.origin.level = {member.feature_level(), member.downgrade_target()};
   std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
   for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
   capture.has_all_data_dirs = data_dirs.erase(0) == 0;

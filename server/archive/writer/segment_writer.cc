@@ -50,12 +50,13 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   if (absl::IsOutOfRange(last.status())) unreadable_after_ = end.last;
   PINTLE_RETURN_IF_ERROR(last.status());
 
+  const bool has_news = contents.has_users || archived_level_ != contents.origin.level;
   FileName name{.first = end.last + 1, .last = *last, .writer = capture.status.member_id};
   if (name.has_records()) {
     contents.marks = feed_.Marks(name.first, name.last, capture.time);
     contents.authors = feed_.Authors(name.first, name.last);
     name.time = std::ranges::max(contents.marks, {}, &replica::TimeMark::time).time;
-  } else if (!capture.is_current || !(is_wanted || contents.has_users)) {
+  } else if (!capture.is_current || !(is_wanted || has_news)) {
     return std::nullopt;
   }
   if (capture.is_current && name.last == capture.store.revision)
@@ -63,6 +64,7 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   PINTLE_ASSIGN_OR_RETURN(name.bytes, files_.Write(PathOf(series, name), contents));
   last_path_ = PathOf(series, name);
   if (contents.has_users) archived_auth_ = contents.auth;
+  archived_level_ = contents.origin.level;
   indexer_.Note(series, name, contents);
   return name;
 }

@@ -22,7 +22,7 @@ class SegmentWriter {
   // Whether this member still has every record that follows `archived`.
   bool CanContinue(const Capture& capture, int64_t archived) const;
   // One segment, which requires CanContinue. Without new revisions it is empty, and is written only
-  // for a change of users or roles, or if `is_wanted`.
+  // for a change of users, roles, the feature level or its hold, or if `is_wanted`.
   absl::StatusOr<std::optional<FileName>> WriteAfter(const std::string& series, const FileName& end,
                                                      const Capture& capture, bool is_wanted);
 
@@ -35,7 +35,8 @@ class SegmentWriter {
   Indexer& indexer_;
   const size_t segment_bytes_;
   std::string last_path_;
-  std::string archived_auth_;      // by the unbroken run of own segments that ends with last_path_
+  std::string archived_auth_;  // by the unbroken run of own segments that ends with last_path_
+  replica::ClusterLevel archived_level_;  // in the file at last_path_
   int64_t unreadable_after_ = -1;  // the store cannot continue this revision, or an earlier one
 };
 

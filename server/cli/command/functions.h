@@ -13,7 +13,8 @@ CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreComma
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;
 CommandFunction HistoryCommand, UndoCommand, SalvageCommand;
 CommandFunction InspectWalCommand, InspectStoreCommand, InspectSnapshotCommand;
-CommandFunction MigrateCommand, RollbackCommand, UpgradeCheckCommand;
+CommandFunction MigrateCommand, RollbackCommand;
+CommandFunction UpgradeCheckCommand, UpgradeHoldCommand, UpgradeFinishCommand;
 CommandFunction ControllersCommand, EnvtestCommand;
 
 }  // namespace pintle::server::cli

@@ -34,6 +34,7 @@ class BackupPast final : public Past {
                             backup::ReadOrigin(database));
     state_.time = origin ? origin->time : absl::InfiniteFuture();
     if (origin) state_.origin = {origin->cluster_id, origin->timeline, origin->data_dirs};
+    PINTLE_ASSIGN_OR_RETURN(state_.origin.level, backup::LevelToRestore(database));
     PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMetaBucket, [&](auto key, auto value) {
       const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(value);
       if (id && (key == backup::kScheduledCompactionName || key == backup::kFinishedCompactionName))
@@ -94,7 +95,8 @@ class BackupPast final : public Past {
       return absl::InvalidArgumentError(
           "a backup is used whole, without --at; `etcdctl get --rev` reads its earlier revisions");
     }
-    const backup::StoreBeginning beginning{.position = {raft::Term(1), raft::Index(1)}};
+    const backup::StoreBeginning beginning{.position = {raft::Term(1), raft::Index(1)},
+                                           .level = state_.origin.level};
     const auto go_on = [](const char*, uint64_t, uint64_t) {
       return Interrupted() ? absl::CancelledError("interrupted") : absl::OkStatus();
     };

@@ -19,7 +19,8 @@ absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment&
   const backup::BackupOrigin origin{.time = state.time,
                                     .cluster_id = state.origin.cluster_id,
                                     .member = "archive",
-                                    .had_leader = true};
+                                    .had_leader = true,
+                                    .level = state.origin.level};
   PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(files, store->NewSnapshot(), origin, path));
   return DescribeState(moment.revision, state.time);
 }

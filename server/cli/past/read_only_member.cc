@@ -50,6 +50,7 @@ class ReadOnlyMember final : public replica::LocalMember {
   std::vector<replica::ClusterMember> members() const override { return {{kId, "past"}}; }
   std::string downgrade_target() const override { return ""; }
   uint32_t feature_level() const override { return replica::kFeatureLevel; }
+  absl::Status CheckAllUpgraded() const override { return absl::OkStatus(); }
   bool is_learner() const override { return false; }
 
   void LeaseTimeToLive(kv::LeaseId id, TimeToLiveDone done) override {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "server/backup/status_text.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/status/upgrade_state.h"
 #include "server/health/archive_findings.h"
 #include "server/health/archive_json.h"
 #include "server/health/causes.h"
@@ -97,7 +98,9 @@ std::string StatusTable(const StatusReport& report) {
     TableRows members = {{"NAME", "ID", "STATE", "RELEASE", "LAG", "SIZE", "PEER URL"}};
     for (const MemberReport& member : report.survey.members)
       members.push_back(RowOf(report.survey, member));
-    text = absl::StrCat(Aligned(members), "\n", HistoryText(report.survey));
+    const std::optional<UpgradeState> upgrade = UpgradeState::Of(report.survey);
+    text = absl::StrCat(Aligned(members), "\n", upgrade ? upgrade->Text() + "\n" : "",
+                        HistoryText(report.survey));
   }
   TableRows machine;
   for (const DiskReport& disk : report.machine.disks)
@@ -129,7 +132,9 @@ std::string StatusJson(const StatusReport& report) {
       {"write", survey.write ? TrialJson(*survey.write) : json()},
       {"machine", report.machine.name},
       {"lastBackupAgeSeconds", nullptr},
-      {"archive", nullptr}};
+      {"archive", nullptr},
+      {"upgrade", nullptr}};
+  if (const auto upgrade = UpgradeState::Of(survey)) object["upgrade"] = upgrade->Json();
   if (const health::Details* best = survey.BestArchive())
     object["archive"] = health::ArchiveJson(*best->archive);
   if (const std::optional<absl::Duration> age = survey.LastBackupAge())

@@ -1,5 +1,7 @@
 #include "server/etcd/cluster/downgrade.h"
 
+#include <google/protobuf/empty.pb.h>
+
 #include <memory>
 #include <utility>
 #include <vector>
@@ -10,6 +12,8 @@
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/kv/replies.h"
 #include "server/replica/codec/downgrade_codec.h"
+#include "server/replica/core/cluster_requests.h"
+#include "server/replica/feature_level.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -97,6 +101,19 @@ void Downgrade(const ServicePtr& service, const DowngradeRequest& request, const
   }
 }
 
+// The hold is released last, so that a call that fails halfway does not start the automatic rise.
+void FinishUpgrade(const ServicePtr& service, const google::protobuf::Empty&, const std::string&,
+                   const CallPtr& call) {
+  WithView(*service, /*serializable=*/false, call, [service, call](const kv::ReadView&) {
+    if (service->member.feature_level() >= replica::kFeatureLevel) return Cancel(service, call);
+    const absl::Status upgraded = service->member.CheckAllUpgraded();
+    if (!upgraded.ok()) return call->Finish(upgraded);
+    const replica::ClusterRequest rise = replica::FeatureLevelRequest(replica::kFeatureLevel);
+    ProposeThen(*service, rise.kind, rise.body, call,
+                [service, call](const replica::Applied&, const auto&) { Cancel(service, call); });
+  });
+}
+
 }  // namespace
 
 std::optional<std::string> ParseClusterVersion(std::string_view text) {
@@ -127,6 +144,7 @@ std::string VersionJson(const std::string& version, const std::string& cluster) 
 }
 
 void RegisterDowngrade(net::GrpcRouter& router, ServicePtr service) {
+  AddUnary<google::protobuf::Empty>(router, kFinishUpgradeMethod, service, FinishUpgrade);
   AddUnary<DowngradeRequest>(router, "/etcdserverpb.Maintenance/Downgrade", std::move(service),
                              Downgrade);
 }

@@ -1,10 +1,8 @@
-// Maintenance.Downgrade: operators announce that they want to go back to the minor version before,
-// or no longer.
+// Holding and raising the cluster's feature level (docs/decisions/0012-downgrade.md).
 //
-// What it is to us: replicated state that every member tells, and the cluster's feature level stays
-// where it is, so that a binary of before can still take a member over (docs/decisions/0012). Who
-// validates, then enables: a linearizable read, then an entry of the log. Errors: below, and
-// "etcdserver: not capable" while a member does not know the entry.
+// An enabled Maintenance.Downgrade is replicated state that every member reports, and that holds
+// the level. kFinishUpgradeMethod raises the level at once, and cancels the downgrade. Each call
+// makes a linearizable read, and then proposes its entries.
 #pragma once
 
 #include <optional>

@@ -180,13 +180,4 @@ int64_t Member::min_lease_ttl_seconds() const {
   return MinLeaseTtlSeconds(options_->election_timeout_ms, options_->heartbeat_interval_ms);
 }
 
-uint32_t Member::shared_feature_level() const {
-  const auto list = cluster_.list();
-  uint32_t level = options_->feature_level;
-  for (const ClusterMember& member : list->members) {
-    if (member.feature_level != 0) level = std::min(level, member.feature_level);
-  }
-  return level;
-}
-
 }  // namespace pintle::server::replica

@@ -4,7 +4,6 @@
 
 #include "raft/membership.h"
 #include "server/replica/errors.h"
-#include "server/replica/feature_level.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -12,13 +11,8 @@ namespace {
 // Joint configurations count members twice (raft::kMaxMembers).
 constexpr size_t kMostMembers = raft::kMaxMembers / 2 - 1;
 constexpr uint64_t kMostBehind = 500;
-// No release publishes 0 for anything else: the first one has level 2.
-constexpr uint32_t kLevelPublishedAsZero = 5;
 
 bool IsStarted(const ClusterMember& member) { return !member.name.empty(); }
-
-// A member that was etcd's has a name before it has published anything.
-bool HasPublished(const ClusterMember& member) { return member.data_dir != storage::DataDirId{}; }
 
 size_t Quorum(size_t voters) { return voters / 2 + 1; }
 
@@ -171,27 +165,6 @@ MemberChange DuePromotion(const MemberFacts& facts) {
   return {};
 }
 
-uint32_t CommonFeatureLevel(const MemberList& list) {
-  if (list.members.empty()) return 0;
-  uint32_t common = UINT32_MAX;
-  for (const ClusterMember& member : list.members) {
-    if (!HasPublished(member)) return 0;
-    const uint32_t published = member.feature_level;
-    common = std::min(common, published == 0 ? kLevelPublishedAsZero : published);
-  }
-  return common;
-}
-
-uint32_t LevelToPublish(const MemberList& list, uint64_t self, uint32_t level) {
-  if (level != kLevelPublishedAsZero) return level;
-  if (list.feature_level >= kMaxClusterFeatureLevel) return 0;
-  bool has_earlier_release = false;
-  for (const ClusterMember& member : list.members) {
-    if (member.id == self) continue;
-    if (!HasPublished(member)) return 0;  // no leader raises the level yet
-    has_earlier_release = has_earlier_release || member.feature_level != 0;
-  }
-  return has_earlier_release ? kMaxClusterFeatureLevel : 0;
-}
+bool HasPublished(const ClusterMember& member) { return member.data_dir != storage::DataDirId{}; }
 
 }  // namespace pintle::server::replica

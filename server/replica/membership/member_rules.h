@@ -32,14 +32,8 @@ bool IsInSync(const raft::Status& status, uint64_t id);
 // the voters that would be there then have a quorum connected. id 0: none is.
 MemberChange DuePromotion(const MemberFacts& facts);
 
-// The feature level that every member has said it knows; 0 while one has said nothing.
-uint32_t CommonFeatureLevel(const MemberList& list);
-
-// What member `self`, which knows `level`, has the list say about it. Never 5: once the list says
-// so of all members, a leader of release 1.0.0 raises the cluster to 5, and stops for good. Level 5
-// is published as 0, which keeps that leader from raising anything, and does not make 1.1.0 hold
-// back level 5's kinds. It is published as 4 while an earlier release may have to raise the
-// cluster.
-uint32_t LevelToPublish(const MemberList& list, uint64_t self, uint32_t level);
+// Whether it has ever run as a member of this cluster. Its name does not show that, since a member
+// that was etcd's has one from the start.
+bool HasPublished(const ClusterMember& member);
 
 }  // namespace pintle::server::replica

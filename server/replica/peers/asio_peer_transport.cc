@@ -234,7 +234,13 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
                 const auto contact = contacts_.find(from.peer());
                 if (contact != contacts_.end()) ++contact->second.counters->receive_failures;
               },
-          .on_closed = [this](PeerSession& closed) { sessions_.erase(closed.shared_from_this()); },
+          .on_closed =
+              [this](PeerSession& closed) {
+                const raft::MemberId peer = closed.peer();
+                sessions_.erase(closed.shared_from_this());
+                if (contacts_.contains(peer) && SessionOf(peer) == nullptr)
+                  contacts_.at(peer).counters->feature_level = 0;
+              },
           .is_news = [this](const std::string& sentence) { return complaints_.IsNews(sentence); },
       });
   sessions_.insert(session);
@@ -250,6 +256,7 @@ void AsioPeerTransport::OnGreeted(PeerSession& session, const Hello& hello) {
     if (other.get() != &session && other->peer() == session.peer()) older.push_back(other);
   }
   for (const auto& other : older) other->Close();
+  contacts_.at(hello.from).counters->feature_level = hello.self.feature_level;
 }
 
 bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
@@ -409,6 +416,9 @@ PeerTransport::Stats AsioPeerTransport::stats() const {
     stats.send_failures[peer.value()] = contact.counters->send_failures;
     stats.receive_failures[peer.value()] = contact.counters->receive_failures;
     stats.link_errors[peer.value()] = contact.link->error();
+    const uint32_t level = contact.counters->feature_level;
+    if (level > 0 && stats.link_errors[peer.value()].empty())
+      stats.feature_levels[peer.value()] = level;
   }
   stats.clones = processes_.CloneSources(base::MonotonicNow());
   return stats;

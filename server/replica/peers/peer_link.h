@@ -31,6 +31,7 @@ struct PeerCounters {
   std::atomic<uint64_t> received_bytes{0};
   std::atomic<uint64_t> send_failures{0};
   std::atomic<uint64_t> receive_failures{0};
+  std::atomic<uint32_t> feature_level{0};  // from the peer's handshake; 0: it has no session
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {

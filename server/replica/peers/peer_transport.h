@@ -145,6 +145,8 @@ class PeerTransport {
     std::map<uint64_t, uint64_t> receive_failures;
     // Why this member cannot send to the peer; empty: it is connected.
     std::map<uint64_t, std::string> link_errors;
+    // From the handshakes of the peers that are connected in both directions.
+    std::map<uint64_t, uint32_t> feature_levels;
     // The source addresses of further processes that have lately used the peer's ID.
     std::map<uint64_t, std::vector<std::string>> clones;
   };

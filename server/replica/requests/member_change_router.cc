@@ -5,6 +5,7 @@
 
 #include "server/replica/errors.h"
 #include "server/replica/peers/peer_questions.h"
+#include "server/replica/previous_release/fixed_layouts.h"
 
 namespace pintle::server::replica {
 
@@ -14,7 +15,7 @@ void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone do
   if (state.leader == raft::kNoMember) return done(ErrNoLeader());
   if (state.role != raft::Role::kLeader) return Forward(state.leader, change, std::move(done));
   deps_.proposer.ProposeMemberChange(
-      std::move(change),
+      std::move(change), deps_.cluster.list()->feature_level,
       [this, done = std::move(done)](const absl::StatusOr<Applied>& applied) mutable {
         Respond(applied.status(), done);
       });
@@ -23,7 +24,7 @@ void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone do
 void MemberChangeRouter::Forward(raft::MemberId leader, const MemberChange& change,
                                  LocalMember::MembersDone done) {
   deps_.transport.Ask(
-      leader, {PeerTopic::kMemberChange, EncodeMemberChange(change)},
+      leader, {PeerTopic::kMemberChange, EncodeFixedMemberChange(change)},
       deps_.options.request_timeout(),
       [this, done = std::move(done)](const absl::StatusOr<std::string>& body) mutable {
         absl::Status status;

@@ -11,9 +11,6 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
                             ProposeDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   if (deps_.lifecycle.repairing()) return done(ErrStoreUnderRepair());
-  // An older member would have to stop at this entry.
-  const uint32_t level = FeatureLevelOf(kind);
-  if (level > 0 && level > deps_.cluster.list()->feature_level) return done(ErrNotCapable());
   if (const absl::Status full = deps_.disk_space.Check(kind, body); !full.ok()) return done(full);
   if (body.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());

@@ -18,11 +18,11 @@ bool HasAttributes(const ClusterMember& listed, const MemberOptions& options) {
 }  // namespace
 
 void MembershipDuties::Run(Replica& replica, const RaftControl& control) {
+  deps_.level_keeper.Tick(replica);
   PublishAttributes();
   if (replica.node().soft_state().role != raft::Role::kLeader) return;
   if (!deps_.cluster.recorded()) return RecordFirstMembers(replica);
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
-  RaiseFeatureLevel(*list, replica);
   if (deps_.cluster.taking_over()) FinishMigration(*list, replica);
   PromoteNewMember(*list, replica, control);
 }
@@ -31,6 +31,7 @@ void MembershipDuties::HurryListing(Replica& replica) {
   kLoopThread.Check();
   const raft::RawNode& node = replica.node();
   if (was_listed_ || node.soft_state().leader == raft::kNoMember) return;
+  deps_.level_keeper.Tick(replica);
   if (deps_.cluster.recorded()) return PublishAttributes();
   // An entry that is still to be applied may be the record of the first members.
   if (node.soft_state().role == raft::Role::kLeader &&
@@ -51,17 +52,16 @@ void MembershipDuties::PublishAttributes() {
   const MemberOptions& options = deps_.options;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   const ClusterMember* listed = deps_.cluster.recorded() ? list->Find(options.member_id) : nullptr;
-  const uint32_t level = LevelToPublish(*list, options.member_id, options.feature_level);
   if (listed == nullptr) return;
   // A clone may have published its own while this member was down.
   const bool is_current = HasAttributes(*listed, options);
   if (published_ && is_current && deps_.lifecycle.Serves(Access::kKeys)) was_listed_ = true;
-  if (published_ && is_current && listed->feature_level == level) return;
+  if (published_ && is_current && listed->feature_level == options.feature_level) return;
   const ClusterMember self{.id = options.member_id,
                            .name = options.name,
                            .client_urls = options.client_urls,
                            .data_dir = deps_.data_dir.id(),
-                           .feature_level = level};
+                           .feature_level = options.feature_level};
   published_ = deps_.cluster.Published(self);
   if (published_ || deps_.clock.Now() < next_publish_) return;
   // Publishing twice does no harm, so a lost proposal is not waited for until it times out.
@@ -72,27 +72,21 @@ void MembershipDuties::PublishAttributes() {
 
 void MembershipDuties::RecordFirstMembers(Replica& replica) {
   base::FaultPoint("member.first_members_proposed");
-  const raft::Payload payload = deps_.proposer.NewPayload(
-      RequestKind::kFirstMembers, EncodeMemberList({.members = deps_.cluster.members()}));
+  const raft::Payload payload = deps_.proposer.NewPayload(InitialMembersRequest(
+      {.members = deps_.cluster.members(), .feature_level = deps_.level_keeper.FoundingLevel()}));
   (void)replica.node().ProposeConfChange(replica.node().conf_state(), *payload);
 }
 
-void MembershipDuties::RaiseFeatureLevel(const MemberList& list, Replica& replica) {
-  const uint32_t common = std::min(CommonFeatureLevel(list), kMaxClusterFeatureLevel);
-  if (common <= list.feature_level || !deps_.cluster.downgrade_target().empty()) return;
-  base::FaultPoint("member.feature_level_proposed");
-  (void)replica.node().Propose(
-      deps_.proposer.NewPayload(RequestKind::kFeatureLevel, EncodeFeatureLevel(common)));
-}
-
-// The hash check that follows finds a member whose etcd had different data.
+// It waits until every member has started, and until the level is set, which happens only during
+// the migration. The hash check that follows finds a member whose etcd had different data.
 void MembershipDuties::FinishMigration(const MemberList& list, Replica& replica) {
-  constexpr RequestKind kKind = RequestKind::kTakenOver;
-  if (list.feature_level < FeatureLevelOf(kKind) || deps_.lifecycle.repairing()) return;
+  if (!std::ranges::all_of(list.members, HasPublished) || list.feature_level == 0 ||
+      deps_.lifecycle.repairing())
+    return;
   // etcd may keep checkpoints only in memory, so a member has those that came from its WAL.
   if (!deps_.lease_expiry.CheckpointAll(replica)) return;
   (void)replica.node().Propose(deps_.proposer.NewPayload(
-      kKind, EncodePasswords(deps_.store.view()->auth(), list.feature_level)));
+      MigrationEndRequest(deps_.store.view()->auth(), list.feature_level)));
   (void)replica.node().Propose(deps_.proposer.NewPayload(RequestKind::kHashCheck, ""));
 }
 
@@ -105,7 +99,7 @@ void MembershipDuties::PromoteNewMember(const MemberList& list, Replica& replica
   if (promotion.id == 0) return;
   base::FaultPoint("member.promotion_proposed");
   const raft::Payload payload =
-      deps_.proposer.NewPayload(RequestKind::kMemberChange, EncodeMemberChange(promotion));
+      deps_.proposer.NewPayload(MemberChangeRequest(promotion, list.feature_level));
   (void)replica.node().ProposeConfChange(
       TargetOf(promotion, list.Find(promotion.id), status.conf_state), *payload);
 }

@@ -1,6 +1,6 @@
 // MembershipDuties: the membership changes that a member makes by itself. Every member publishes
-// its name and URLs. The leader also records the first members, raises the feature level, finishes
-// a migration from etcd and promotes new members. Each is retried until the member list shows it.
+// its name and URLs. The leader also records the first members, finishes a migration from etcd and
+// promotes new members. Each is retried until the member list shows it.
 //
 // Thread: the main loop, unless noted.
 #pragma once
@@ -21,6 +21,7 @@
 #include "server/replica/leases/lease_expiry.h"
 #include "server/replica/membership/member_rules.h"
 #include "server/replica/requests/request_intake.h"
+#include "server/replica/workers/level_keeper.h"
 
 namespace pintle::server::replica {
 
@@ -35,6 +36,7 @@ class MembershipDuties {
     const Cluster& cluster;
     const ApplyProgress& apply_progress;
     LeaseExpiry& lease_expiry;
+    LevelKeeper& level_keeper;
     LogProposer& proposer;
     RequestIntake& intake;
   };
@@ -55,7 +57,6 @@ class MembershipDuties {
  private:
   void PublishAttributes();
   void RecordFirstMembers(Replica& replica);
-  void RaiseFeatureLevel(const MemberList& list, Replica& replica);
   void FinishMigration(const MemberList& list, Replica& replica);
   void PromoteNewMember(const MemberList& list, Replica& replica, const RaftControl& control);
   MemberFacts FactsOf(const MemberList& list, const raft::Status& status,

@@ -31,9 +31,9 @@ void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
       respond(EncodeLeaseAnswers(answers));
     });
   } else if (question.topic == PeerTopic::kMemberChange &&
-             DecodeMemberChange(question.body, change)) {
+             DecodeFixedMemberChange(question.body, change)) {
     deps_.proposer.ProposeMemberChange(
-        std::move(change),
+        std::move(change), deps_.cluster.list()->feature_level,
         [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
           respond(EncodeStatus(applied.status()));
         });

@@ -24,11 +24,11 @@ ARGUMENTS = {
     "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",
     "archive serve": "", "history": "--etcd-key=k", "undo": "--etcd-key=k", "salvage": "out.db", "inspect wal": "",
     "inspect store": "", "migrate": "", "migrate check": "", "migrate abort": "", "rollback": "",
-    "upgrade check": ""}
+    "upgrade check": "", "upgrade hold": "--cancel", "upgrade finish": ""}
 WITHOUT_MEMBER = {"member run", "certs", "snapshot status", "inspect snapshot", "controllers", "envtest"}
 NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback"}
-CHANGING = {"join-command", "snapshot restore", "undo", "rollback",
+CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "upgrade hold", "upgrade finish",
             *(name for name in ARGUMENTS if name.startswith(("member", "migrate")))}
 # A command takes all of a group, or none.
 GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],

@@ -4,10 +4,8 @@ if(NOT PINTLE_BENCH OR NOT TARGET pintle)
 endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 pintle_process_test(upgrade_data LABELS e2e NEEDS pintle COMMAND ${PINTLE_PYTHON} ${here}/test_data.py)
-# The first run of these builds the earlier releases.
+# The first run of these builds the previous release.
 pintle_process_test(upgrade_rolling LABELS upgrade NEEDS pintle e2e_load check_history TIMEOUT 14400 ALONE COMMAND ${here}/run)
-pintle_process_test(upgrade_repair LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_mixed_repair.py)
+pintle_process_test(upgrade_level LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_feature_level.py)
 pintle_process_test(upgrade_archive LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_archive.py)
 pintle_process_test(upgrade_workloads LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_stored_workloads.py)
-pintle_process_test(upgrade_standby LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_older_standby.py)
-pintle_process_test(upgrade_machines LABELS upgrade NEEDS pintle TIMEOUT 3600 ALONE COMMAND ${here}/machines_run)

@@ -8,12 +8,10 @@ import subprocess
 import sys
 
 ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
-# Oldest first. Their data opens in every later version, and their clusters can be upgraded in place.
+# Oldest first. Their data opens in every later version.
 RELEASES = ("d854916", "e2d60fe", "9b2948c", "ecc4a477", "e7457e30", "80c55c04")
-
-
-def includes(commit: str, release: str) -> bool:
-    return subprocess.run(["git", "-C", ROOT, "merge-base", "--is-ancestor", release, commit], check=False).returncode == 0
+# Only its members run beside those of this version, and can take over again.
+PREVIOUS = RELEASES[-1]
 
 
 def build(folder: str, *targets: str, options: tuple[str, ...] = ()) -> None:

@@ -1,4 +1,4 @@
-"""Release 1.1.0 restores, verifies and continues an archive with key indexes, and this build reads what both have written."""
+"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both have written."""
 
 import re
 
@@ -24,7 +24,7 @@ class MixedArchiveTest(ArchiveTest):
         wait_for("a key index", written)
 
     def test_there_and_back(self) -> None:
-        old, key = released.binary("e7457e30"), f"--archive-key-file={new_key(self.folder)}"
+        old, key = released.binary(released.PREVIOUS), f"--archive-key-file={new_key(self.folder)}"
         series = self.start(key)["series"]
         put(self.cluster, "key", "value-1")
         self.write_indexes(1)

@@ -2,35 +2,21 @@
 """Data-dirs that released versions have left (data/<commit>, by make_data) open with this one: every answer is the one that was
 written down then, again after a restart, by when this version has written the files; and they can be written to."""
 
-import fcntl
 import glob
 import json
 import lzma
 import os
 import re
 import shutil
-import signal
-import subprocess
-import tempfile
 import unittest
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.lib.member import Member
-from tests.lib.processes import (
-    BINARY,
-    main,
-    pintle,
-    run,
-    temporary_directory,
-)
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, pintle, temporary_directory
 from tests.release.upgrade import kept, released
 from tests.release.upgrade.kept import ROOT_USER, KeptCluster, encoded, first_difference, member
-
-
-def downgrade(data_dir: str) -> subprocess.CompletedProcess[str]:
-    return pintle("downgrade", "--data-dir", data_dir, check=False)
 
 
 def format_of(data_dir: str) -> str:
@@ -122,6 +108,7 @@ class DataTest(unittest.TestCase):
                *(a for a in cluster.member_arguments(0) if a.startswith(("--name", "--initial"))))
         cluster.start()
         now = member(cluster, 0).content(told["content"]["revision"], told["content"]["objects"])
+        wait_for("the level of the previous release", lambda: self.upgrade_state(cluster) == ("rising", 5))
         its_own = {key: now[key] for key in ("cluster", "members")}
         self.compare({**told["content"], **its_own}, now)
 
@@ -173,13 +160,15 @@ class DataTest(unittest.TestCase):
                 check(commit, *arguments)
 
     def test_a_member_alone(self) -> None:
-        self.for_every_release(self.check_data_dirs, "single", until="e7457e30")
+        self.for_every_release(self.check_data_dirs, "single", until="80c55c04")
 
     def test_three_members(self) -> None:
         self.for_every_release(self.check_data_dirs, "three")
+        self.check_data_dirs("80c55c04", "three")
 
     def test_backup(self) -> None:
         self.for_every_release(self.check_backup)
+        self.check_backup("80c55c04")
 
     def test_index_file(self) -> None:
         self.for_every_release(self.check_indexed, since="e2d60fe", until="e7457e30")
@@ -190,33 +179,19 @@ class DataTest(unittest.TestCase):
     def test_crds_and_encrypted_secrets(self) -> None:
         self.for_every_release(self.check_encrypted, since="e2d60fe")
 
-    def test_downgrade_and_upgrade_again(self) -> None:
-        folder, told = self.unpack("9b2948c", "migrated")
-        cluster = self.cluster(folder, 1)
-        data_dir, own = cluster.data_dir(0), cluster.data_dir(0) + "/pintle"
-        arguments = cluster.members[0].arguments
-        arguments[:] = [word for each in arguments for word in ([each, "member", "run"] if each == BINARY else [each])]
-        cluster.start()
-        self.assertTrue(os.path.exists(data_dir + "/format-3"))
-        self.assertIn("upgrading the data directory", cluster.members[0].log_tail(1000))
-        member(cluster, 0).put("new", "only in the WAL")
-        self.assertIn("a member is running", downgrade(data_dir).stderr)
-        self.assertIn("found no member's data", downgrade(folder).stderr)
-        cluster.members[0].stop(signal.SIGKILL)
-        self.assertEqual(format_of(own), "format 3")
-        owner = 12345 if os.getuid() == 0 else os.getuid()
-        run("chown", "-R", owner, data_dir)
-        for _ in range(2):
-            self.assertEqual(downgrade(data_dir).returncode, 0)
-            self.assertEqual((format_of(own), len(glob.glob(own + "/member/store-*/CURRENT"))), ("format 2", 1))
-            self.assertFalse(os.path.exists(data_dir + "/format-3"))
-        self.assertEqual({os.stat(path).st_uid for path in glob.glob(own + "/**", recursive=True)}, {owner})
-        for command in (["inspect", "store", own], ["rollback", "--dry-run", "--data-dir", data_dir]):
-            pintle(*command)
-        self.assertEqual(format_of(own), "format 2")
-        cluster.start()
-        self.assertEqual(member(cluster, 0).content(told["content"]["revision"], [])["history"], told["content"]["history"])
-        self.assertEqual(member(cluster, 0).pairs_at(0)["new"]["value"], "only in the WAL")
+    def test_old_data_stays_at_the_level_of_the_previous_release(self) -> None:
+        for commit in ("d854916", "9b2948c", "80c55c04"):
+            with self.subTest(commit):
+                cluster = self.cluster(self.unpack(commit, "three")[0], 3)
+                Path(cluster.data_dir(0), "format-3").touch()  # `pintle member run` of 1.1.0 and 1.2.0 left it
+                cluster.start()
+                wait_for("level 5", lambda cluster=cluster: self.upgrade_state(cluster) == ("rising", 5))
+                cluster.stop()
+
+    def upgrade_state(self, cluster: KeptCluster) -> tuple[str | None, int | None]:
+        done = pintle("status", "--json", "--data-dir", cluster.data_dir(0), cwd=cluster.folder, check=False)
+        upgrade = json.loads(done.stdout)["upgrade"] or {}
+        return upgrade.get("state"), upgrade.get("featureLevel")
 
     def corrupt_store(self, data_dir: str) -> None:
         tables = glob.glob(data_dir + "/member/store-*/*.ldb")
@@ -224,41 +199,6 @@ class DataTest(unittest.TestCase):
         for path in tables:
             with open(path, "r+b") as file:
                 file.write(b"garbage")
-
-    def test_downgrade_of_a_member_that_never_joined(self) -> None:
-        with tempfile.TemporaryDirectory() as data_dir:
-            self.assertIn("found no member's data", downgrade(data_dir + "/mistyped").stderr)
-            os.mkdir(data_dir + "/foreign")
-            self.assertIn("found no member's data", downgrade(data_dir).stderr)
-            os.rmdir(data_dir + "/foreign")
-            with open(data_dir + "/format-3", "w", encoding="ascii") as guard:
-                fcntl.flock(guard, fcntl.LOCK_EX)  # as `pintle member run` does
-                self.assertIn("a member is running", downgrade(data_dir).stderr)
-                started = pintle("member", "run", f"--data-dir={data_dir}", check=False)
-                self.assertIn("format-3 is locked", started.stderr)
-            os.makedirs(data_dir + "/moved/member")
-            self.assertIn("found no member's data", downgrade(data_dir).stderr)
-            os.removedirs(data_dir + "/moved/member")
-            for _ in range(2):
-                self.assertEqual(downgrade(data_dir).returncode, 0)
-                self.assertEqual(os.listdir(data_dir), [])
-
-    def test_downgrade_of_a_single_member_whose_wal_is_unreadable(self) -> None:
-        one = Member(temporary_directory(self.addCleanup))
-        self.addCleanup(one.stop)
-        wal = Path(one.directory, "wal")
-        one.start(f"--wal-dir={wal}").stop()
-        one.start(f"--wal-dir={wal}")
-        for value in ("only in the WAL", "later", "last"):
-            one.gateway.put("key", value)
-        one.stop(signal.SIGKILL)
-        for segment in wal.glob("*.wal"):
-            segment.write_bytes(segment.read_bytes().replace(b"only in", b"Only in"))
-        self.assertIn("the only voter's WAL is corrupt", downgrade(one.data_dir).stderr)
-        self.assertEqual(format_of(one.data_dir), "format 3")
-        shutil.rmtree(wal)
-        (wal / "lost+found").mkdir(parents=True)
-        self.assertIn("only the store was checked", downgrade(one.data_dir).stderr)
 
     def test_a_corrupt_store_is_rebuilt_from_peers(self) -> None:
         folder, told = self.unpack("9b2948c", "three")

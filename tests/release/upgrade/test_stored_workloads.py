@@ -1,4 +1,4 @@
-"""Pods and workloads that release 1.1.0 accepted, and that break a newer rule, before and after the upgrade."""
+"""Pods and workloads that the previous release accepted, and that break a newer rule, before and after the upgrade."""
 
 import json
 import pathlib
@@ -56,7 +56,7 @@ class StoredWorkloadsTest(unittest.TestCase):
     def setUp(self) -> None:
         self.cluster = Cluster(temporary_directory(self.addCleanup), 1, secure=True)
         self.addCleanup(self.cluster.stop)
-        self.run_binary(released.binary("e7457e30"))
+        self.run_binary(released.binary(released.PREVIOUS))
         self.api = self.cluster.api()
         self.api.request("POST", CORE + "/serviceaccounts", {"metadata": {"name": "default"}})
 

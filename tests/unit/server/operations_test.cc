@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -10,6 +11,8 @@
 #include "server/cli/member/keyring_update.h"
 #include "server/cli/status/machine_findings.h"
 #include "server/cli/status/status_output.h"
+#include "server/health/causes.h"
+#include "server/health/diagnosis.h"
 #include "server/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
@@ -178,7 +181,7 @@ TEST(Findings, ShowSettingsThatDifferOrAreIgnored) {
   const std::string text = FindingsText(survey);
   EXPECT_THAT(text, HasSubstr("differ in max-txn-ops (m1, m2: 128; m3: 9)"));
   EXPECT_THAT(text, testing::ContainsRegex("m2 ignores an unknown key.*: quota"));
-  EXPECT_THAT(text, HasSubstr("etcdctl downgrade cancel"));
+  EXPECT_THAT(text, HasSubstr("pintle upgrade finish"));
   EXPECT_THAT(text, Not(HasSubstr("api-audiences")));
 }
 
@@ -231,6 +234,75 @@ TEST(Findings, ShowADayWithoutBackupOrArchive) {
   EXPECT_EQ(FindingsText(archived), "");
 }
 
+// For example "DiskFull m1".
+std::vector<std::string> KindsAndSubjects(const std::vector<Finding>& findings) {
+  std::vector<std::string> all;
+  for (const nlohmann::json& each : health::FindingsJson(findings)) {
+    all.push_back(each.at("kind"));
+    if (!each.at("subject").is_null()) all.back() += " " + each.at("subject").get<std::string>();
+  }
+  return all;
+}
+
+TEST(Findings, HaveAKindAndASubject) {
+  Survey survey = HealthyCluster(3);
+  FactsOf(survey, 0).alarms = {{"NOSPACE", 0}};
+  FactsOf(survey, 1).disk_full = true;
+  DetailsOf(survey, 0).settings = {{"quota-backend-bytes", "1"}};
+  DetailsOf(survey, 1).settings = {{"quota-backend-bytes", "2"}};
+  Lose(survey.members[2]);
+  EXPECT_THAT(KindsAndSubjects(health::Diagnose(survey)),
+              ElementsAre("DiskFull m2", "MemberUnreachable m3", "StoreFull",
+                          "SettingDiffers quota-backend-bytes"));
+}
+
+TEST(Findings, DoNotDependOnTheWordsOfAnError) {
+  Survey survey = HealthyCluster(3);
+  Lose(survey.members[2]);
+  survey.members[2].error = "https://certificates.example:2380: timed out";
+  EXPECT_THAT(FindingsText(survey), HasSubstr("pintle member replace m3"));
+  survey.members[2].has_tls_error = true;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("Check the certificates"));
+
+  survey = HealthyCluster(3);
+  DetailsOf(survey, 0).links = {{2, "refused"}};
+  EXPECT_THAT(FindingsText(survey), Not(HasSubstr("Upgrade")));
+  DetailsOf(survey, 1).feature_level = DetailsOf(survey, 0).supported_level + 1;
+  EXPECT_THAT(FindingsText(survey), HasSubstr("Upgrade m1"));
+}
+
+TEST(Findings, CompareWhatTheMembersHaveRestored) {
+  Survey survey = HealthyCluster(2);
+  for (size_t i = 0; i < 2; ++i) {
+    FactsOf(survey, i).has_leader = FactsOf(survey, i).is_leader = false;
+    DetailsOf(survey, i).standing.timeline.kind = replica::Timeline::Kind::kRestored;
+    DetailsOf(survey, i).standing.member.name = survey.members[i].member.name;
+    DetailsOf(survey, i).restored = {.revision = 7, .hash = 1};
+  }
+  const std::vector<Finding> same = health::Diagnose(survey);
+  ASSERT_THAT(KindsAndSubjects(same),
+              ElementsAre("NoQuorum", "RestorePending m1", "RestorePending m2"));
+  EXPECT_EQ(same[0].remedy, Finding::Remedy::kOther);
+  EXPECT_EQ(same[1].remedy, Finding::Remedy::kRecovery);
+  DetailsOf(survey, 1).restored.hash = 2;
+  EXPECT_THAT(FindingsText(survey),
+              HasSubstr("m1 was restored to revision 7, but m2 to other data of revision 7"));
+}
+
+TEST(Findings, CallADiskSlowUnlessThatMembersDiskHangs) {
+  Survey survey = HealthyCluster(2);
+  survey.members[1].member.name = "m1";  // names need not be unique
+  DetailsOf(survey, 0).progress = replica::WriteProgress{.sync_wait = absl::Minutes(1)};
+  std::vector<Finding> findings = health::Diagnose(survey);
+  health::AddCauses(nlohmann::json::parse(R"({"delays": [], "members": [
+      {"name": "m1", "id": "1", "pendingWalSyncSeconds": 60},
+      {"name": "m1", "id": "2", "pendingWalSyncSeconds": 3}]})"),
+                    findings);
+  ASSERT_THAT(KindsAndSubjects(findings), testing::IsSupersetOf({"DiskHangs m1", "DiskSlow m1"}));
+  EXPECT_TRUE(findings.back().IsAbout(health::kinds::kDiskSlow, 2));
+  EXPECT_EQ(std::ranges::count(findings, health::kinds::kDiskSlow, &Finding::kind), 1);
+}
+
 TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   Survey survey = HealthyCluster(1);
   DetailsOf(survey, 0) = {
@@ -240,6 +312,9 @@ TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
       .encryption = health::KeyIds{{"secrets", {"k"}}},
       .progress = replica::WriteProgress{{1, 2}, {3, 4}, 5, absl::Seconds(6)},
       .links = {{1, ""}, {UINT64_MAX, "refused"}},
+      .restored = {7, UINT64_MAX},
+      .feature_level = 6,
+      .supported_level = 7,
       .backup_age = absl::Hours(1),
       .free_bytes = 5};
   const std::string json = FactsJson(FactsOf(survey, 0));

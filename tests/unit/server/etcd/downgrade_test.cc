@@ -97,8 +97,8 @@ TEST_F(DowngradeTest, NothingIsDecidedWithoutTheOthers) {
     EXPECT_EQ(Ask(action, "3.6"), "UNAVAILABLE: etcdserver: request timed out") << action;
   }
   harness_.member.refuse_reads = absl::OkStatus();
-  harness_.member.refuse = replica::ErrNotCapable();
-  EXPECT_EQ(Ask("ENABLE", "3.6"), "FAILED_PRECONDITION: etcdserver: not capable");
+  harness_.member.refuse = replica::ErrNoLeader();
+  EXPECT_EQ(Ask("ENABLE", "3.6"), "UNAVAILABLE: etcdserver: no leader");
 }
 
 }  // namespace

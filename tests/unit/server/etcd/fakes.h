@@ -332,6 +332,7 @@ class FakeMember final : public replica::LocalMember {
   replica::MemberStatus status() const override { return facts; }
   std::vector<replica::ClusterMember> members() const override { return member_list; }
   uint32_t feature_level() const override { return level; }
+  absl::Status CheckAllUpgraded() const override { return all_upgraded; }
   std::string downgrade_target() const override { return downgrade; }
 
   bool is_learner() const override { return learner; }
@@ -393,6 +394,7 @@ class FakeMember final : public replica::LocalMember {
   watch::testing::ApplyLoop loop;
   std::string downgrade;
   std::atomic<uint32_t> level = replica::kFeatureLevel;
+  absl::Status all_upgraded;
   absl::Status refuse;        // not OK: the answer to everything that needs the others
   absl::Status refuse_reads;  // the same, to reads only
   absl::Status refuse_room;   // the same, to what takes room

@@ -279,44 +279,6 @@ TEST_F(MemberRules, WhoPromotesItselfIsPromotedOnceItIsThereAndInSync) {
   EXPECT_EQ(DuePromotion(Facts()).id, 0U) << "under way already";
 }
 
-TEST(FeatureLevel, IsWhatEverybodyKnows) {
-  MemberList list = Three();
-  EXPECT_EQ(CommonFeatureLevel(list), 1U);
-  for (ClusterMember& member : list.members) member.feature_level = 4;
-  list.members[1].feature_level = 2;
-  EXPECT_EQ(CommonFeatureLevel(list), 2U);
-  list.members.push_back({.id = 9});
-  EXPECT_EQ(CommonFeatureLevel(list), 0U) << "it has said nothing yet";
-  EXPECT_EQ(CommonFeatureLevel({}), 0U);
-}
-
-TEST(FeatureLevel, IsFiveForAMemberThatHasPublishedZero) {
-  MemberList list = Three();
-  for (ClusterMember& member : list.members) member.feature_level = 0;
-  EXPECT_EQ(CommonFeatureLevel(list), 5U);
-  list.members[0].feature_level = 3;
-  EXPECT_EQ(CommonFeatureLevel(list), 3U);
-  list.members[1].data_dir = {};
-  EXPECT_EQ(CommonFeatureLevel(list), 0U) << "its name is from etcd";
-}
-
-TEST(FeatureLevel, IsNeverPublishedAsFive) {
-  const auto published = [](uint32_t of_cluster, uint32_t second, std::optional<uint32_t> third) {
-    MemberList list = Three();
-    list.feature_level = of_cluster;
-    list.members[1].feature_level = second;
-    list.members[2].feature_level = third.value_or(0);
-    if (!third) list.members[2].data_dir = {};
-    return LevelToPublish(list, 1, 5);
-  };
-  for (const uint32_t others : {0, 4, 5}) EXPECT_EQ(published(4, others, others), 0U);
-  EXPECT_EQ(published(0, 0, 0), 0U);
-  EXPECT_EQ(published(0, 5, std::nullopt), 0U);
-  EXPECT_EQ(published(0, 0, 5), 4U) << "a leader of 1.1.0 has to raise the level";
-  EXPECT_EQ(published(3, 4, 0), 4U) << "a leader of 1.0.0 has to raise the level";
-  EXPECT_EQ(LevelToPublish(Three(), 1, 3), 3U);
-}
-
 struct CountingObserver final : Cluster::Observer {
   void MembersChanged() override { ++changes; }
   int changes = 0;

@@ -16,7 +16,6 @@
 #include "absl/time/clock.h"
 #include "kv/record/memory_backend.h"
 #include "proto/etcd/rpc.pb.h"
-#include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/errors.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/asio_peer_transport.h"
@@ -103,6 +102,7 @@ class ReplicaNodeTest : public ::testing::Test {
     member.election_timeout_ms = 500;
     options.host = host_;
     member.feature_level = feature_levels_[place];
+    member.founding_level = founding_level_;
     options.make_transport = [peers](net::EventLoop& loop) {
       return std::make_unique<AsioPeerTransport>(loop, peers);
     };
@@ -163,6 +163,7 @@ class ReplicaNodeTest : public ::testing::Test {
   std::vector<ClusterMember> members_;
   uint64_t cluster_id_ = 0;
   std::array<uint32_t, kMembers> feature_levels_{kFeatureLevel, kFeatureLevel, kFeatureLevel};
+  uint32_t founding_level_ = kFeatureLevel;
   std::array<std::unique_ptr<ReplicaNode>, kMembers> nodes_;
 };
 
@@ -249,83 +250,28 @@ TEST_F(ReplicaNodeTest, AStoreOnDiskGoesOnWhereItWas) {
   }
 }
 
-// Member 2 is of an older version, is updated, and may not go back.
-TEST_F(ReplicaNodeTest, TheFeatureLevelWaitsForTheLastMember) {
+TEST_F(ReplicaNodeTest, TheLiveHandshakeDecidesWhetherAMemberIsUpgraded) {
   KeepStoresOnDisk();
-  feature_levels_ = {2, 3, 1};
+  feature_levels_[2] = kRollbackFeatureLevel;
+  founding_level_ = kRollbackFeatureLevel;
   ASSERT_NO_FATAL_FAILURE(StartAll());
-  const auto all_have = [this](uint32_t level) {
-    return std::ranges::all_of(
-        nodes_, [&](const auto& each) { return each->member().feature_level() == level; });
+  const auto says = [this](std::string_view text) {
+    return Eventually([&] { return node(0).CheckAllUpgraded().message() == text; });
   };
-  ASSERT_TRUE(Eventually([&] { return all_have(1); }));
-  ASSERT_NO_FATAL_FAILURE(MustPut(0, "key"));
-  EXPECT_TRUE(all_have(1));
+  EXPECT_TRUE(says("member m2 runs an earlier release"));
   nodes_[2].reset();
-  feature_levels_[2] = 5;
+  EXPECT_TRUE(says("member m2 is not connected"));
+  feature_levels_[2] = kFeatureLevel;
   ASSERT_NO_FATAL_FAILURE(Start(2));
-  EXPECT_TRUE(Eventually([&] { return all_have(2); }));
-  nodes_[2].reset();
-  feature_levels_[2] = 1;
-  const auto old = ReplicaNode::Start(Options(2));
-  ASSERT_FALSE(old.ok());
-  EXPECT_THAT(std::string(old.status().message()),
-              HasSubstr("uses feature level 2, but this version supports only up to 1"));
-}
+  EXPECT_TRUE(says(""));
 
-TEST_F(ReplicaNodeTest, PublishesLevelFiveAsZeroOnceTheClusterHasLevelFour) {
-  KeepStoresOnDisk();
-  feature_levels_ = {5, 5, 3};
-  ASSERT_NO_FATAL_FAILURE(StartAll());
-  const auto published_as = [this](uint32_t level) {
-    return std::ranges::count(node(0).members(), level, &ClusterMember::feature_level);
-  };
-  ASSERT_TRUE(Eventually([&] { return published_as(4) == 2 && published_as(3) == 1; }));
-  EXPECT_EQ(node(0).shared_feature_level(), 3U);
-  nodes_[2].reset();
-  feature_levels_[2] = 5;
+  for (const size_t place : {1, 2}) nodes_[place].reset();
+  feature_levels_[2] = kRollbackFeatureLevel;
   ASSERT_NO_FATAL_FAILURE(Start(2));
-  ASSERT_TRUE(Eventually([&] { return published_as(0) == 3; }));
-  EXPECT_EQ(node(0).feature_level(), 4U);
-  EXPECT_EQ(node(0).shared_feature_level(), 5U);
-}
-
-// Member 2 does not know what a downgrade is: it would have to stop at the entry.
-TEST_F(ReplicaNodeTest, ADowngradeWaitsForTheFeatureLevelThenHoldsItAndIsKept) {
-  KeepStoresOnDisk();
-  feature_levels_ = {3, 3, 1};
-  ASSERT_NO_FATAL_FAILURE(StartAll());
-  const auto all_have = [this](uint32_t level) {
-    return std::ranges::all_of(
-        nodes_, [&](const auto& each) { return each->member().feature_level() == level; });
-  };
-  const auto restart = [this](size_t place, uint32_t level) {
-    nodes_[place].reset();
-    feature_levels_[place] = level;
-    Start(place);
-  };
-  ASSERT_TRUE(Eventually([&] { return all_have(1); }));
-  const std::string body = EncodeDowngrade("3.6.0");
-  EXPECT_EQ(Propose(node(0), RequestKind::kDowngrade, body).get().status(), ErrNotCapable());
-  ASSERT_NO_FATAL_FAILURE(restart(2, 2));
-  ASSERT_TRUE(Eventually([&] { return all_have(2); }));
-  ASSERT_TRUE(
-      Eventually([&] { return Propose(node(2), RequestKind::kDowngrade, body).get().ok(); }));
-  ASSERT_NO_FATAL_FAILURE(restart(2, 3));
-  ASSERT_TRUE(Eventually([this] {
-    return std::ranges::all_of(node(0).members(),
-                               [](const auto& member) { return member.feature_level == 3; });
+  EXPECT_TRUE(Eventually([this] {
+    return node(0).peer_stats().feature_levels ==
+           std::map<uint64_t, uint32_t>{{members_[2].id, kRollbackFeatureLevel}};
   }));
-  ASSERT_NO_FATAL_FAILURE(MustPut(0, "key"));
-  EXPECT_TRUE(all_have(2)) << "whoever wants to go back must be able to";
-  for (auto& node : nodes_) node.reset();
-  ASSERT_NO_FATAL_FAILURE(StartAll());
-  for (size_t place = 0; place < kMembers; ++place) {
-    EXPECT_TRUE(Eventually([&] { return node(place).downgrade_target() == "3.6.0"; }));
-  }
-  ASSERT_TRUE(Eventually(
-      [&] { return Propose(node(0), RequestKind::kDowngrade, EncodeDowngrade("")).get().ok(); }));
-  EXPECT_TRUE(Eventually([&] { return all_have(3); }));
 }
 
 TEST_F(ReplicaNodeTest, WithoutAQuorumRequestsTimeOutAndNothingIsReadThatMayBeOld) {

@@ -61,7 +61,8 @@ class Outbox final : public PeerTransport {
     if (question.topic == PeerTopic::kReport) reports_.push_back({to, std::move(question.body)});
     done(absl::UnavailableError("no network"));
   }
-  Stats stats() const override { return {}; }
+  Stats stats() const override { return {.feature_levels = peer_levels}; }
+  std::map<uint64_t, uint32_t> peer_levels;  // as if from handshakes
   std::vector<raft::Message> TakeAll() { return std::exchange(messages_, {}); }
   struct Report {
     raft::MemberId to;
@@ -125,6 +126,10 @@ class VirtualMember {
   // From the next start on: --force-new-cluster.
   void ForceAlone(bool on = true) { force_alone_ = on; }
   void AvoidLeadership() { avoids_leadership_ = true; }  // likewise
+  // From the next start on. It founds a cluster that is as after an upgrade.
+  void RunRelease(uint32_t feature_level) { feature_level_ = feature_level; }
+  void SeePeers(std::map<uint64_t, uint32_t> levels) { outbox_.peer_levels = std::move(levels); }
+  const Member& whole() const { return *member_; }
   absl::Status TryStart();
   void Crash();
   bool running() const { return member_ != nullptr; }
@@ -197,6 +202,7 @@ class VirtualMember {
   bool crashing_ = false;
   bool force_alone_ = false;
   bool avoids_leadership_ = false;
+  std::optional<uint32_t> feature_level_;
   std::unique_ptr<Member> member_;
 };
 
