@@ -104,6 +104,7 @@ SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server
 LIBRARY_NAMESPACES = {"base/crypto/": "pintle::crypto", "object/model/": "pintle::model"}
 # The installed client library is built from these directories, and must not need those libraries.
 INSTALLED = ("client/", "net/")
+NOT_INSTALLED = (*LIBRARY_NAMESPACES, "base/crc32c.h")
 
 # Third-party headers that only these folders may see.
 THIRD_PARTY = [
@@ -177,7 +178,7 @@ def check_layers(path, text):
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")
-        if path.startswith(INSTALLED) and inc.startswith(tuple(LIBRARY_NAMESPACES)) and inc != "base/crypto/openssl_pointer.h":
+        if path.startswith(INSTALLED) and inc.startswith(NOT_INSTALLED) and inc != "base/crypto/openssl_pointer.h":
             out.append(f"{path}: may not include {inc}, which is not installed with the client library")
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):
