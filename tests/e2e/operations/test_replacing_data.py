@@ -60,7 +60,7 @@ ROWS = {
 WITHOUT_ROW = {
     "they change no files": "status, top, kubeconfig, join-command, web-ui, snapshot status, archive list, archive verify, "
                             "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
-                            "upgrade check",
+                            "upgrade check, upgrade hold, upgrade finish",
     "they replace only single files": "member remove, member sync, member resume, member recover, member start-empty, envtest",
     "it runs `member replace`": "member run",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
@@ -101,7 +101,7 @@ class Machine(unittest.TestCase):
         self.flags = [f"--wal-dir={directory}/disk/wal"]
         self.both = f"--initial-cluster=m={self.member.peer_url},other={self.other.peer_url}"
         self.lost = ""
-        self.pairs: list[dict[str, str]] = []
+        self.converted = (0, "")
 
     def prepare(self, before: str) -> None:
         for name in before.split():
@@ -161,20 +161,19 @@ class Machine(unittest.TestCase):
 
     def given_leveldb(self) -> None:
         """A data directory of release 1.0.0, which has its WAL inside."""
-        run("tar", "--extract", f"--file={ROOT}/tests/release/upgrade/data/ecc4a477/single.tar.xz")
+        run("tar", "--extract", f"--file={ROOT}/tests/release/upgrade/data/ecc4a477/indexed.tar.xz")
         shutil.move("m1.etcd", "disk/data")
         os.unlink("disk/data/member/reserve")
         self.flags = []
         copy("disk", "unconverted")
-        self.pairs = self.served_pairs()
-        self.assertTrue(self.pairs)
+        self.converted = self.served_hash()
         copy("unconverted", "disk")
 
-    def served_pairs(self) -> list[dict[str, str]]:
-        everything = {"key": "AA==", "range_end": "AA=="}
-        pairs = self.member.start(*self.flags, *QUICK).gateway.must("kv/range", everything)["kvs"]
+    def served_hash(self) -> tuple[int, str]:
+        response = self.member.start(*self.flags, *QUICK).gateway.must("maintenance/hashkv")
         self.stop(signal.SIGKILL)
-        return [pair for pair in pairs if "lease" not in pair]
+        self.assertGreater(int(response["header"]["revision"]), 10000)
+        return response["hash"], response["header"]["revision"]
 
     def given_half_restore(self) -> None:
         os.makedirs("disk/data/restoring")
@@ -239,7 +238,7 @@ class FaultTest(Machine):
         return NEW if by_etcd == OLD else self.served()
 
     def by_conversion(self) -> str:
-        self.assertEqual(self.served_pairs(), self.pairs)
+        self.assertEqual(self.served_hash(), self.converted)
         return NEW
 
     def by_file(self) -> str:
