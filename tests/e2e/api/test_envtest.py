@@ -190,6 +190,8 @@ class ProgramsTest(EnvtestCase):
             "--insecure=true": "--insecure is unknown",
             "--tls-sni-cert-key=a,b": "--tls-sni-cert-key=a,b is not supported",
             "--etcd-prefix=/other": "only /registry",
+            "--goaway-chance=0.5": "--goaway-chance",
+            "--request-timeout=soon": "--request-timeout",
             "--authorization-mode=ABAC": "is not one of Node, RBAC",
             "--enable-admission-plugins=NoSuchPlugin": "NoSuchPlugin",
             "word": "unexpected argument",
