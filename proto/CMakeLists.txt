@@ -11,6 +11,7 @@ set(cold_protos
   etcd/lock.proto
   kubernetes/kms.proto
   pintle/archive.proto
+  pintle/peer.proto
   pintle/state.proto
   pintle/web_ui.proto)
 

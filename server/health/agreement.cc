@@ -32,28 +32,28 @@ std::string RolloutAdvice(const Survey& survey, const std::string& advice) {
 
 void CompareReleases(const Survey& survey, std::vector<Finding>& found) {
   Groups releases;
-  std::vector<std::string> unexamined;
+  std::vector<std::string> too_old;
   std::string downgrade;
   for (const MemberReport& report : survey.members) {
     if (!report.facts) continue;
     releases[report.facts->ReleaseText()].push_back(report.label());
     if (const Details* details = report.details()) {
       downgrade = std::max(downgrade, details->downgrade_target);
-    } else {
-      unexamined.push_back(report.label());
     }
+    if (report.facts->is_too_old()) too_old.push_back(report.label());
   }
   const std::string finish = RolloutAdvice(survey, "Finish the upgrade, one member at a time.");
-  if (releases.size() > 1) {
+  if (!too_old.empty()) {
+    found.push_back(Problem(
+        kinds::kReleaseTooOld,
+        absl::StrCat("the release of ", absl::StrJoin(too_old, ", "),
+                     " is older than 1.2.0, and cannot be in one cluster with 1.3.0 or later (",
+                     GroupsText(releases), ")"),
+        "Upgrade those members to 1.2.0 first, or stop all members and upgrade them together."));
+  } else if (releases.size() > 1) {
     found.push_back(Warning(
         kinds::kReleasesDiffer,
         absl::StrCat("the members run different releases (", GroupsText(releases), ")"), finish));
-  } else if (!unexamined.empty()) {
-    found.push_back(
-        Warning(kinds::kReleasesDiffer,
-                absl::StrCat("the settings and keys of ", absl::StrJoin(unexamined, ", "),
-                             " cannot be checked, because the release is too old"),
-                finish));
   }
   if (downgrade.empty()) return;
   found.push_back(Warning(kinds::kLevelHeld,

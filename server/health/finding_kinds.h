@@ -55,6 +55,7 @@ inline constexpr FindingKind kSettingIgnored{"SettingIgnored", "settings"};
 inline constexpr FindingKind kForcedNewCluster{"ForcedNewCluster", "settings"};
 inline constexpr FindingKind kSettingDiffers{"SettingDiffers", "settings"};
 inline constexpr FindingKind kReleasesDiffer{"ReleasesDiffer", "release"};
+inline constexpr FindingKind kReleaseTooOld{"ReleaseTooOld", "release"};
 inline constexpr FindingKind kLevelHeld{"LevelHeld", "release"};
 inline constexpr FindingKind kKeyMissing{"KeyMissing", "encryption"};
 inline constexpr FindingKind kKeysDiffer{"KeysDiffer", "encryption"};

@@ -71,6 +71,7 @@ MemberReport ReportOn(const replica::ClusterMember& member, uint64_t cluster_id,
   report.responds = true;
   report.applied = response.listing.ok() ? response.listing->applied.value() : 0;
   report.facts = response.facts;
+  report.error = response.facts_error;
   return report;
 }
 

@@ -18,8 +18,9 @@ namespace pintle::server::health {
 struct PeerResponse {
   absl::StatusOr<replica::JoinFacts> listing;
   std::optional<MemberFacts> facts{};
+  std::string facts_error{};  // why there are none
 
-  // Null: it does not say who it is, as release 1.0.0.
+  // Null: it does not say who it is.
   const replica::Standing* standing() const {
     return facts && facts->details ? &facts->details->standing : nullptr;
   }

@@ -82,6 +82,16 @@ absl::Status CheckNoConflict(const Survey& survey, const Joiner& self, const Mem
   return absl::OkStatus();
 }
 
+absl::Status CheckReleasesAllowJoin(const Survey& survey, const MemberReport* old) {
+  for (const MemberReport& report : survey.members) {
+    if (&report == old || !report.facts || !report.facts->is_too_old()) continue;
+    return Obstacle(absl::StrCat(report.label(), " runs release ", report.facts->ReleaseText(),
+                                 ", to which a member of this release cannot connect"),
+                    "Upgrade the cluster to 1.2.0 or later first.");
+  }
+  return absl::OkStatus();
+}
+
 // Members that will promote themselves count as voters already.
 absl::Status CheckCanGrow(const Survey& survey, const MemberReport* old) {
   size_t voters = 0;
@@ -121,6 +131,7 @@ absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self) {
   PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
   JoinSteps steps{.own = survey.FindByUrls(self.urls)};
   PINTLE_ASSIGN_OR_RETURN(steps.old, FindReplaced(survey, self));
+  PINTLE_RETURN_IF_ERROR(CheckReleasesAllowJoin(survey, steps.old));
   PINTLE_RETURN_IF_ERROR(CheckNoConflict(survey, self, steps.old));
   if (steps.adds()) {
     PINTLE_RETURN_IF_ERROR(CheckCanGrow(survey, steps.old));

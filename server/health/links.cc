@@ -27,6 +27,7 @@ bool IsLinkBroken(const MemberReport& from, const MemberReport& to) {
 }
 
 std::string LinkAdvice(const MemberReport& from, const MemberReport& to) {
+  if (to.facts && to.facts->is_too_old()) return absl::StrCat("Upgrade ", to.label(), ".");
   if (to.details() != nullptr && from.details()->supported_level < to.details()->feature_level)
     return absl::StrCat("Upgrade ", from.label(), " to the release of the other members.");
   return "Check the network between them, their certificates and clocks.";

@@ -6,7 +6,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/bounded_json.h"
 #include "server/health/archive_json.h"
 
@@ -133,13 +132,6 @@ Details ParseDetails(const json& object) {
   return details;
 }
 
-std::string LabelValue(const std::string& line, const std::string& label) {
-  const size_t start = line.find(label + "=\"");
-  if (start == std::string::npos) return "";
-  const size_t from = start + label.size() + 2;
-  return line.substr(from, line.find('"', from) - from);
-}
-
 }  // namespace
 
 json ProgressJson(const replica::WriteProgress& progress) {
@@ -193,27 +185,6 @@ std::optional<MemberFacts> ParseFacts(std::string_view text) {
     return std::nullopt;
   }
   return facts;
-}
-
-MemberFacts ParseMetrics(const std::string& text) {
-  MemberFacts metrics;
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  for (const std::string& line : lines) {
-    double value = 0;
-    if (!absl::SimpleAtod(line.substr(line.rfind(' ') + 1), &value) || !(value > 0 && value < 1e19))
-      continue;
-    const std::string name = line.substr(0, line.find_first_of(" {"));
-    const auto count = static_cast<uint64_t>(value);
-    if (name == "pintle_build_info") metrics.release = LabelValue(line, "release");
-    if (name == "etcd_server_has_leader") metrics.has_leader = true;
-    if (name == "etcd_server_is_leader") metrics.is_leader = true;
-    if (name == "pintle_disk_full") metrics.disk_full = true;
-    if (name == "etcd_mvcc_db_total_size_in_use_in_bytes") metrics.used_bytes = count;
-    if (name == "etcd_server_quota_backend_bytes") metrics.quota_bytes = count;
-    if (name == "etcd_debugging_server_alarms")
-      metrics.alarms.try_emplace(LabelValue(line, "alarm_type"), 0);
-  }
-  return metrics;
 }
 
 }  // namespace pintle::server::health

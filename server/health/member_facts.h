@@ -37,7 +37,6 @@ struct Damage {
   bool any() const { return unreadable_records > 0 || stops_member(); }
 };
 
-// Releases up to 1.0.0 do not publish these.
 struct Details {
   replica::Standing standing{};
   std::optional<Finding> meeting{};               // with another timeline
@@ -53,7 +52,6 @@ struct Details {
   Damage damage{};
   bool wants_archive = false;  // false with --archive=none
   std::optional<archive::Report> archive{};
-  // Build e7457e30 of 1.1.0 does not publish these three.
   std::optional<replica::WriteProgress> progress{};
   std::map<uint64_t, std::string> links{};  // by peer: why there is no connection; empty: there is
   std::map<uint64_t, std::vector<std::string>> clones{};  // by peer: their source addresses
@@ -87,7 +85,6 @@ struct MemberFacts {
   std::string version{};  // of etcd's API
   std::string release{};  // empty: before 1.0.0
   std::string commit{};
-  // Of releases up to 1.0.0, only their metrics tell these.
   bool has_leader = false;
   bool is_leader = false;
   bool disk_full = false;
@@ -96,6 +93,8 @@ struct MemberFacts {
   std::optional<Details> details{};
 
   std::string ReleaseText() const { return release.empty() ? "before 1.0.0" : release; }
+  // Its release is older than 1.2.0, so a member of this one does not connect to it.
+  bool is_too_old() const { return !details || release.starts_with("1.1."); }
 };
 
 nlohmann::json ProgressJson(const replica::WriteProgress& progress);
@@ -103,7 +102,5 @@ nlohmann::json LinksJson(const Details& details);
 std::string FactsJson(const MemberFacts& facts);
 // nullopt: it is not a JSON object, or has a field of the wrong type.
 std::optional<MemberFacts> ParseFacts(std::string_view json);
-// From Prometheus text.
-MemberFacts ParseMetrics(const std::string& text);
 
 }  // namespace pintle::server::health

@@ -42,8 +42,8 @@ class NoPeers final : public replica::PeerTransport {
   void SetPeers(replica::PeerSet) override {}
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
-  void Ask(raft::MemberId, replica::PeerQuestion, absl::Duration, AskDone done) override {
-    done(absl::UnavailableError("the member is stopped"));
+  void Ask(raft::MemberId, const pintlepb::PeerRequest&, absl::Duration, AskDone done) override {
+    done(nullptr);
   }
   Stats stats() const override { return {}; }
 };

@@ -20,7 +20,6 @@ pintle_sources(pintle_member
     core/stall_watch.cc
     counters.cc
     errors.cc
-    integrity/checkpoint.cc
     integrity/content_check.cc
     integrity/hash_votes.cc
     integrity/integrity.cc
@@ -53,7 +52,6 @@ pintle_sources(pintle_member
     peers/founder_port.cc
     peers/peer_join.cc
     peers/peer_link.cc
-    peers/peer_questions.cc
     peers/peer_session.cc
     peers/peer_stream.cc
     peers/raft_codec.cc
@@ -106,11 +104,12 @@ pintle_sources(pintle_member
     damage/record_repair.cc
     damage/record_source.cc
     damage/scrubber.cc
-    damage/snapshot_trial.cc
     integrity/abstention.cc
     membership/member_codec.cc
     membership/timeline.cc
     previous_release/fixed_layouts.cc
     peers/asio_peer_processes.cc
+    peers/peer_codec.cc
     peers/peer_processes.cc
+    previous_release/peer_protocol.cc
     workers/level_keeper.cc)

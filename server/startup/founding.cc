@@ -97,7 +97,8 @@ absl::StatusOr<std::vector<replica::FounderResponse>> AskOtherFounders(
   std::vector<replica::FounderResponse> responses;
   for (const InitialMember& member : config.initial_cluster) {
     if (member.name == config.name) continue;
-    absl::StatusOr<std::string> body = absl::UnavailableError("it has no valid peer URL");
+    absl::StatusOr<replica::MemberListResponse> body =
+        absl::UnavailableError("it has no valid peer URL");
     for (const replica::PeerAddress& address : replica::PeerAddressesOf(member.peer_urls)) {
       if (!body.ok())
         body = replica::AskForMemberList(address, options.peer_tls.get(), options.wait);

@@ -31,9 +31,8 @@ health::PeerResponse ResponseOf(const absl::StatusOr<SimMember*>& reached) {
   Member& member = (*reached)->member();
   health::PeerResponse response{absl::NotFoundError("it has no member list"),
                                 health::ParseFacts(FactsJson(health::ReplicaFacts(member, {})))};
-  server::replica::JoinFacts listing;
-  if (DecodeJoinFacts(member.peer_handler().OnMembersQuestion(), listing))
-    response.listing = std::move(listing);
+  if (auto listing = member.peer_handler().OnMemberListRequest().facts)
+    response.listing = *std::move(listing);
   return response;
 }
 

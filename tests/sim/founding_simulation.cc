@@ -144,9 +144,8 @@ class FoundingSimulation final : public ScriptedCluster {
     std::vector<server::replica::FounderResponse> responses;
     for (const Place other : AllPlaces()) {
       if (other == place) continue;
-      absl::StatusOr<std::string> body = network_.AskMembers(place, UrlOf(other));
-      if (waiting_.contains(other) && !network_.IsCut(place, other))
-        body = std::string(server::replica::kNoDataResponse);
+      server::replica::MemberListResponse body = network_.AskMembers(place, UrlOf(other));
+      if (waiting_.contains(other) && !network_.IsCut(place, other)) body = {.has_no_data = true};
       responses.push_back({other + 1, machines_[other]->name(), std::move(body)});
     }
     return responses;

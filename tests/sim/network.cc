@@ -3,6 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "proto/pintle/peer.pb.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/peer_processes.h"
@@ -15,9 +18,33 @@ using server::replica::Hello;
 using server::replica::HelloOk;
 using server::replica::HelloRefused;
 using server::replica::PeerProcesses;
-using server::replica::PeerQuestion;
 using server::replica::PeerSelf;
 using server::replica::PeerTransport;
+
+namespace {
+
+// Some pairs of members use protocol 2, as if one of the two were of the previous release.
+uint32_t ProtocolBetween(VirtualNetwork::Place one, VirtualNetwork::Place other) {
+  return (one + other) % 2 == 0 ? server::replica::kLowestPeerProtocol
+                                : server::replica::kHighestPeerProtocol;
+}
+
+server::replica::Frame FrameIn(const std::string& bytes) {
+  server::replica::Frame frame;
+  PINTLE_CHECK(TakeFrame(bytes, bytes.size(), frame) == server::replica::FrameCheck::kWhole,
+               "a frame is not whole");
+  return frame;
+}
+
+pintlepb::PeerMessage OverTheWire(const pintlepb::PeerMessage& sent, VirtualNetwork::Place from,
+                                  VirtualNetwork::Place to) {
+  const std::string bytes = server::replica::EncodeFrame(sent, ProtocolBetween(from, to));
+  pintlepb::PeerMessage received;
+  PINTLE_CHECK(DecodeFrame(FrameIn(bytes), received), "a peer cannot decode a message");
+  return received;
+}
+
+}  // namespace
 
 class VirtualNetwork::Transport final : public PeerTransport {
  public:
@@ -46,7 +73,7 @@ class VirtualNetwork::Transport final : public PeerTransport {
     }
     book.Follow(std::move(peers), network.events_.now());
   }
-  void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
+  void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request, absl::Duration timeout,
            AskDone done) override;
   Stats stats() const override;
   absl::Time now() const { return absl::UnixEpoch() + network.events_.now(); }
@@ -308,12 +335,18 @@ bool VirtualNetwork::Greet(Transport& from, Transport& to) {
   return true;
 }
 
-std::string VirtualNetwork::AskMembers(Place place, const std::string& url) {
+server::replica::MemberListResponse VirtualNetwork::AskMembers(Place place,
+                                                               const std::string& url) {
   const auto listener = listeners_.find(url);
-  if (listener == listeners_.end()) return "";
+  if (listener == listeners_.end()) return {};
   const Transport* const process = ProcessAt(listener->second);
-  if (process == nullptr || IsCut(place, process->place) || IsCut(process->place, place)) return "";
-  return process->handler->OnMembersQuestion();
+  if (process == nullptr || IsCut(place, process->place) || IsCut(process->place, place)) return {};
+  const std::string request = server::replica::EncodeMemberListRequest();
+  const std::string bytes =
+      EncodeMemberListResponse(process->handler->OnMemberListRequest(), FrameIn(request).body);
+  server::replica::MemberListResponse response;
+  PINTLE_CHECK(DecodeMemberListResponse(FrameIn(bytes), response), "a member list is malformed");
+  return response;
 }
 
 void VirtualNetwork::Probe(Transport& dialer, Transport& acceptor) {
@@ -385,8 +418,8 @@ void VirtualNetwork::Send(Transport& sender, raft::Message message) {
 bool VirtualNetwork::SurvivesDamage(const raft::Message& message) {
   using server::replica::FrameKind;
   std::string bytes;
-  const size_t begun = server::replica::BeginFrame(bytes, FrameKind::kMessage);
-  server::replica::EncodeMessage(message, server::replica::kHighestPeerProtocol, bytes);
+  const size_t begun = server::replica::BeginFrame(bytes, FrameKind::kRaftMessage);
+  server::replica::EncodeMessage(message, bytes);
   server::replica::FinishFrame(bytes, begun);
   const size_t at = random_.Below(bytes.size());
   bytes[at] = static_cast<char>(bytes[at] ^ static_cast<char>(1 << random_.Below(8)));
@@ -414,29 +447,37 @@ void VirtualNetwork::Deliver(Place from, Place to, const raft::Message& message)
   });
 }
 
-void VirtualNetwork::Transport::Ask(raft::MemberId peer, PeerQuestion question,
+void VirtualNetwork::Transport::Ask(raft::MemberId peer, const pintlepb::PeerRequest& request,
                                     absl::Duration timeout, AskDone done) {
   VirtualNetwork& net = network;
   // Answered once: by the peer, or when the time is up; not when the asker's process is gone.
   const auto shared = std::make_shared<AskDone>(std::move(done));
-  const auto finish = [shared, asker = std::weak_ptr(alive)](absl::StatusOr<std::string> answer) {
-    if (!asker.expired() && *shared) std::exchange(*shared, nullptr)(std::move(answer));
+  const auto finish = [shared,
+                       asker = std::weak_ptr(alive)](const pintlepb::PeerResponse* response) {
+    if (!asker.expired() && *shared) std::exchange(*shared, nullptr)(response);
   };
-  net.events_.After(timeout, [finish] { finish(absl::UnavailableError("no answer")); });
+  net.events_.After(timeout, [finish] { finish(nullptr); });
   const Transport* const receiver = net.Dial(*this, peer);
   if (receiver == nullptr) return;
   const Place to = receiver->place;
   if (net.IsCut(place, to) || net.random_.Chance(net.faults_.loss)) return;
+  pintlepb::PeerMessage sent;
+  *sent.mutable_request() = request;
+  const pintlepb::PeerRequest question = OverTheWire(sent, place, to).request();
   net.events_.After(net.DelayOf(place, to), [&net, from = place, to, question, finish] {
     Transport* const process = net.ProcessAt(to);
     if (process == nullptr || net.IsCut(to, from) || !net.IsHeard(from, *process)) {
-      return finish(absl::UnavailableError("connection lost"));
+      return finish(nullptr);
     }
     net.run_at(to, [&net, from, to, question, finish, its = process->handler] {
-      its->OnQuestion(question, [&net, from, to, finish](std::string answer) {
+      its->OnRequest(question, [&net, from, to, id = question.id(), finish](const auto& response) {
         if (net.frozen_.contains(to) || net.IsCut(to, from)) return;
-        net.events_.After(net.DelayOf(to, from),
-                          [finish, answer = std::move(answer)] { finish(answer); });
+        pintlepb::PeerMessage answer;
+        *answer.mutable_response() = response;
+        answer.mutable_response()->set_id(id);
+        net.events_.After(net.DelayOf(to, from), [finish, got = OverTheWire(answer, to, from)] {
+          finish(&got.response());
+        });
       });
     });
   });

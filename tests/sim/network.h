@@ -62,8 +62,8 @@ class VirtualNetwork {
       Place place, raft::MemberId id = raft::kNoMember, std::vector<std::string> listen_urls = {});
   // The source address of its connections.
   static std::string AddressOf(Place place);
-  // What whoever listens at `url` tells somebody at `place` who wants to join; empty: nothing.
-  std::string AskMembers(Place place, const std::string& url);
+  // What whoever listens at `url` tells somebody at `place` who wants to join.
+  server::replica::MemberListResponse AskMembers(Place place, const std::string& url);
   // Real links are dialed though nobody has anything to say: so whoever has moved, or joined, is
   // reached.
   void GreetPeers(Place place);

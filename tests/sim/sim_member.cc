@@ -190,8 +190,7 @@ bool SimMember::has_data() {
 server::replica::JoinAnswers SimMember::AskPeers() {
   server::replica::JoinAnswers answers;
   for (const std::string& url : hooks_.urls()) {
-    server::replica::JoinFacts facts;
-    if (DecodeJoinFacts(network_.AskMembers(place_, url), facts)) answers.Add(std::move(facts));
+    if (auto facts = network_.AskMembers(place_, url).facts) answers.Add(*std::move(facts));
   }
   return answers;
 }

@@ -37,7 +37,8 @@ PeerResponse AskPeer(const Connector& connector, const std::string& url) {
     // A member has no list while it joins, or rebuilds its store.
     if (!response.listing.ok() && !absl::IsNotFound(response.listing.status())) continue;
     absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-    if (facts.ok() && facts->details) response.facts = *std::move(facts);
+    response.facts_error = std::string(facts.status().message());
+    if (facts.ok()) response.facts = *std::move(facts);
     break;
   }
   if (absl::IsFailedPrecondition(response.listing.status()))
@@ -53,32 +54,6 @@ void AskPeers(const Connector& connector, const std::vector<std::string>& urls,
     asked[url] = std::async(std::launch::async, AskPeer, std::cref(connector), url);
   }
   for (auto& [url, response] : asked) responses[url] = response.get();
-}
-
-absl::StatusOr<health::MemberFacts> FetchMetrics(const Connector& connector,
-                                                 const std::string& url) {
-  PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client, connector.Connect(url));
-  // On this machine, another member may have a socket of that name.
-  if (!client->endpoint().socket_path.empty()) return absl::UnavailableError("not a TCP address");
-  PINTLE_ASSIGN_OR_RETURN(const net::HttpClientResponse response,
-                          client->Send({.target = "/metrics"}));
-  if (response.status != 200)
-    return absl::UnavailableError(absl::StrCat("HTTP status ", response.status));
-  return health::ParseMetrics(response.body);
-}
-
-// Releases up to 1.0.0 publish no facts.
-void AddMetrics(const Connector& connector, MemberReport& report) {
-  report.error = "it has not published a client URL yet";
-  for (const std::string& url : report.member.client_urls) {
-    absl::StatusOr<health::MemberFacts> metrics = FetchMetrics(connector, url);
-    if (metrics.ok()) {
-      report.facts = *std::move(metrics);
-      report.error.clear();
-      break;
-    }
-    report.error = absl::StrCat(url, "/metrics: ", metrics.status().message());
-  }
 }
 
 }  // namespace
@@ -120,15 +95,7 @@ absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
   const auto ask = [&](const std::vector<std::string>& urls, PeerResponses& responses) {
     AskPeers(connector, urls, responses);
   };
-  PINTLE_ASSIGN_OR_RETURN(Survey survey, health::GatherSurvey(ask, peer_urls, cluster_id));
-  std::vector<std::future<void>> running;
-  for (MemberReport& report : survey.members) {
-    if (!report.responds || report.facts) continue;
-    running.push_back(
-        std::async(std::launch::async, AddMetrics, std::cref(connector), std::ref(report)));
-  }
-  for (std::future<void>& each : running) each.get();
-  return survey;
+  return health::GatherSurvey(ask, peer_urls, cluster_id);
 }
 
 absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,

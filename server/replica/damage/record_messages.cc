@@ -1,94 +1,75 @@
 #include "server/replica/damage/record_messages.h"
 
-#include "base/byte_codec.h"
+#include "proto/pintle/peer.pb.h"
 
 namespace pintle::server::replica {
 namespace {
 
-constexpr char kRecordsTag = 'r';
-
-void AppendRecordRevision(std::string& out, kv::Revision revision) {
-  base::AppendVarint(out, static_cast<uint64_t>(revision.main));
-  base::AppendVarint(out, static_cast<uint64_t>(revision.sub));
-}
-
-bool TakeRecordRevision(base::ByteReader& reader, kv::Revision& revision) {
-  uint64_t main = 0, sub = 0;
-  if (!reader.TakeVarint(main) || !reader.TakeVarint(sub)) return false;
-  revision = {static_cast<int64_t>(main), static_cast<int64_t>(sub)};
-  return revision.main >= 0 && sub <= UINT32_MAX && revision <= kv::kLastRevision;
+bool IsRecordRevision(kv::Revision revision) {
+  return revision.main >= 0 && revision.sub >= 0 && revision.sub <= UINT32_MAX &&
+         revision <= kv::kLastRevision;
 }
 
 }  // namespace
 
-std::string EncodeRecordRequest(const RecordRequest& request) {
-  std::string out(1, kRecordsTag);
-  base::AppendVarint(out, request.index);
-  base::AppendVarint(out, static_cast<uint64_t>(request.compacted));
+void ToProto(const RecordRequest& request, pintlepb::RecordRequest& out) {
+  out.set_index(request.index);
+  out.set_compacted(request.compacted);
   for (const kv::RevisionSpan& span : request.spans) {
-    AppendRecordRevision(out, span.first);
-    AppendRecordRevision(out, span.last);
+    pintlepb::RecordRequest::Span& added = *out.add_spans();
+    added.set_first_main(span.first.main);
+    added.set_first_sub(span.first.sub);
+    added.set_last_main(span.last.main);
+    added.set_last_sub(span.last.sub);
   }
-  return out;
 }
 
-std::optional<RecordRequest> DecodeRecordRequest(std::string_view body) {
-  if (!body.starts_with(kRecordsTag)) return std::nullopt;
-  base::ByteReader reader(body.substr(1));
-  RecordRequest request;
-  reader.TakeVarint(request.index);
-  uint64_t compacted = 0;
-  reader.TakeVarint(compacted);
-  request.compacted = static_cast<int64_t>(compacted);
-  do {
-    kv::RevisionSpan span;
-    if (request.spans.size() == RecordRequest::kMaxSpans ||
-        !TakeRecordRevision(reader, span.first) || !TakeRecordRevision(reader, span.last) ||
-        span.first > span.last ||
-        (!request.spans.empty() && span.first <= request.spans.back().last))
-      return std::nullopt;
-    request.spans.push_back(span);
-  } while (!reader.empty());
-  return request;
+bool FromProto(const pintlepb::RecordRequest& in, RecordRequest& request) {
+  request = {.index = in.index(), .spans = {}, .compacted = in.compacted()};
+  for (const pintlepb::RecordRequest::Span& span : in.spans()) {
+    const kv::Revision first{span.first_main(), span.first_sub()};
+    const kv::Revision last{span.last_main(), span.last_sub()};
+    if (request.spans.size() == RecordRequest::kMaxSpans || !IsRecordRevision(first) ||
+        !IsRecordRevision(last) || first > last ||
+        (!request.spans.empty() && first <= request.spans.back().last))
+      return false;
+    request.spans.push_back({first, last});
+  }
+  return !request.spans.empty();
 }
 
-std::string EncodeRecordResponse(const RecordResponse& response) {
-  std::string out;
-  const StorePosition& position = response.position;
-  for (const uint64_t number :
-       {position.timeline, position.index, position.hash, static_cast<uint64_t>(position.compacted),
-        response.hash_at_requested_index, uint64_t{response.met_gap}})
-    base::AppendVarint(out, number);
-  AppendRecordRevision(out, response.through);
+void ToProto(const RecordResponse& response, pintlepb::RecordResponse& out) {
+  out.set_timeline(response.position.timeline);
+  out.set_index(response.position.index);
+  out.set_hash(response.position.hash);
+  out.set_compacted(response.position.compacted);
+  out.set_hash_at_requested_index(response.hash_at_requested_index);
+  out.set_met_gap(response.met_gap);
+  out.set_through_main(response.through.main);
+  out.set_through_sub(response.through.sub);
   for (const RecordCopy& record : response.records) {
-    AppendRecordRevision(out, record.id.revision);
-    base::AppendVarint(out, record.value->size());
-    out.append(*record.value);
+    pintlepb::RecordResponse::Record& added = *out.add_records();
+    added.set_main(record.id.revision.main);
+    added.set_sub(record.id.revision.sub);
+    added.set_pair(std::string(*record.value));
   }
-  return out;
 }
 
-std::optional<RecordResponse> DecodeRecordResponse(std::string_view body) {
-  base::ByteReader reader(body);
-  RecordResponse response;
-  StorePosition& position = response.position;
-  uint64_t compacted = 0, met_gap = 0;
-  for (uint64_t* number : {&position.timeline, &position.index, &position.hash, &compacted,
-                           &response.hash_at_requested_index, &met_gap})
-    reader.TakeVarint(*number);
-  if (!TakeRecordRevision(reader, response.through) || met_gap > 1) return std::nullopt;
-  position.compacted = static_cast<int64_t>(compacted);
-  response.met_gap = met_gap == 1;
-  while (!reader.empty()) {
-    kv::Revision revision;
-    std::string_view value;
+bool FromProto(const pintlepb::RecordResponse& in, RecordResponse& response) {
+  response = {.position = {in.timeline(), in.index(), in.hash(), in.compacted()},
+              .hash_at_requested_index = in.hash_at_requested_index(),
+              .met_gap = in.met_gap(),
+              .through = {in.through_main(), in.through_sub()},
+              .records = {}};
+  for (const pintlepb::RecordResponse::Record& record : in.records()) {
+    const kv::Revision revision{record.main(), record.sub()};
     kv::KeyValueView pair;
-    if (!TakeRecordRevision(reader, revision) || !reader.TakeDelimited(value) ||
-        !kv::ParseKeyValue(value, pair) || pair.key.empty() || pair.mod_revision != revision.main)
-      return std::nullopt;
-    response.records.push_back({{revision, pair.version == 0}, base::SharedBytes(value)});
+    if (!IsRecordRevision(revision) || !kv::ParseKeyValue(record.pair(), pair) ||
+        pair.key.empty() || pair.mod_revision != revision.main)
+      return false;
+    response.records.push_back({{revision, pair.version == 0}, base::SharedBytes(record.pair())});
   }
-  return response;
+  return IsRecordRevision(response.through);
 }
 
 }  // namespace pintle::server::replica

@@ -1,18 +1,17 @@
-// A request for records and its response (docs/formats/peers.md, "Records"). Pure.
-//
-// The request travels as a report, to which earlier releases respond with nothing. Decoders return
-// nullopt for anything that the encoder cannot have made.
+// A request for records and its response, which travel as in proto/pintle/peer.proto. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "kv/record/gap.h"
 #include "server/storage/store/record_buffer.h"
+
+namespace pintlepb {
+class RecordRequest;
+class RecordResponse;
+}  // namespace pintlepb
 
 namespace pintle::server::replica {
 
@@ -43,9 +42,10 @@ struct RecordResponse {
   std::vector<RecordCopy> records;
 };
 
-std::string EncodeRecordRequest(const RecordRequest& request);
-std::optional<RecordRequest> DecodeRecordRequest(std::string_view body);
-std::string EncodeRecordResponse(const RecordResponse& response);
-std::optional<RecordResponse> DecodeRecordResponse(std::string_view body);
+// FromProto returns false for anything that ToProto cannot have made.
+void ToProto(const RecordRequest& request, pintlepb::RecordRequest& out);
+bool FromProto(const pintlepb::RecordRequest& in, RecordRequest& request);
+void ToProto(const RecordResponse& response, pintlepb::RecordResponse& out);
+bool FromProto(const pintlepb::RecordResponse& in, RecordResponse& response);
 
 }  // namespace pintle::server::replica

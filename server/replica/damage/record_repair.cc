@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "proto/pintle/peer.pb.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -25,8 +26,7 @@ constexpr uint64_t kMaxFetchBytes = uint64_t{128} << 20;
 void RecordRepair::Tick() {
   if (deps_.store.TakeNoticedDamage()) noticed_ = true;
   // The round's tasks also make a waiting apply try again.
-  const bool due = noticed_ || deps_.trial.passed() ||
-                   absl::ToUnixNanos(deps_.clock.Now()) >= due_ns_ ||
+  const bool due = noticed_ || absl::ToUnixNanos(deps_.clock.Now()) >= due_ns_ ||
                    (due_ns_ == INT64_MAX && deps_.counters.apply_waits_for_repair);
   if (due && running_.Claim()) deps_.apply_mailbox.Post([this] { Begin(); });
 }
@@ -105,11 +105,16 @@ void RecordRepair::Ask() {
                               round.missing.unknown.empty() ? -1 : round.position.compacted};
   if (request.spans.empty()) return EndFetch();
   const MemberOptions& options = deps_.options;
+  pintlepb::PeerRequest message;
+  ToProto(request, *message.mutable_records());
   deps_.transport.Ask(
-      round.peers[fetch.peer].id, {PeerTopic::kReport, EncodeRecordRequest(request)},
+      round.peers[fetch.peer].id, message,
       futile_rounds_ <= kPatientRounds ? options.election_timeout() : options.request_timeout(),
-      [this](absl::StatusOr<std::string> body) {
-        deps_.apply_mailbox.Post([this, body = std::move(body)] { Receive(body); });
+      [this](const pintlepb::PeerResponse* response) {
+        std::shared_ptr<const pintlepb::RecordResponse> records;
+        if (response != nullptr && response->has_records())
+          records = std::make_shared<const pintlepb::RecordResponse>(response->records());
+        deps_.apply_mailbox.Post([this, records] { Receive(records.get()); });
       });
 }
 
@@ -127,25 +132,25 @@ bool RecordRepair::Trusts(const Peer& peer, const RecordResponse& response) {
          (verdict == Verdict::kUnverifiable && futile_rounds_ >= kPatientRounds);
 }
 
-void RecordRepair::Receive(const absl::StatusOr<std::string>& body) {
+void RecordRepair::Receive(const pintlepb::RecordResponse* message) {
   kApplyThread.Check();
   Round& round = *round_;
   if (round.backend != deps_.store.write_queue()) return End();
   Fetch& fetch = round.fetch;
   Peer& peer = round.peers[fetch.peer];
-  if (body.ok() && body->empty() && peer.votes) round.older_voters.push_back(peer.id);
-  std::optional<RecordResponse> response = body.ok() ? DecodeRecordResponse(*body) : std::nullopt;
-  peer.given_up = !response || !Trusts(peer, *response) || response->through < fetch.next ||
-                  fetch.bytes > kMaxFetchBytes;
+  RecordResponse response;
+  peer.given_up = message == nullptr || !FromProto(*message, response) || !Trusts(peer, response) ||
+                  response.through < fetch.next || fetch.bytes > kMaxFetchBytes;
   if (!peer.given_up) {
-    deps_.counters.repair_bytes_received.Add(body->size());
-    fetch.bytes += body->size();
-    fetch.next = kv::RevisionAfter(response->through);
-    fetch.met_gap |= response->met_gap;
-    fetch.compacted_less |= response->position.compacted < round.position.compacted;
-    fetch.compacted_more |= response->position.compacted > round.position.compacted;
-    fetch.is_behind |= response->position.index < round.position.index;
-    for (RecordCopy& record : response->records) {
+    const size_t bytes = message->ByteSizeLong();
+    deps_.counters.repair_bytes_received.Add(bytes);
+    fetch.bytes += bytes;
+    fetch.next = kv::RevisionAfter(response.through);
+    fetch.met_gap |= response.met_gap;
+    fetch.compacted_less |= response.position.compacted < round.position.compacted;
+    fetch.compacted_more |= response.position.compacted > round.position.compacted;
+    fetch.is_behind |= response.position.index < round.position.index;
+    for (RecordCopy& record : response.records) {
       if (round.missing.Includes(record)) fetch.records.push_back(std::move(record));
     }
   }
@@ -201,7 +206,6 @@ void RecordRepair::End() {
     }
     if (!round.lacking.empty() && !round.made_progress) FallBack();
   }
-  if (!round.awaits_trial) deps_.trial.End();
   log_.EndRound(*store.view());
   const bool rebuilds = !deps_.repair.usable();
   if (!rebuilds) deps_.source.ReleaseKept();
@@ -231,15 +235,7 @@ void RecordRepair::FallBack() {
   }
   // The peers have compacted what this member needs before it can apply that compaction.
   const bool left_behind = stuck && round.snapshot_would_help;
-  if (!left_behind && !deps_.repair.log_is_whole()) {
-    if (round.older_voters.empty()) return;
-    if (deps_.counters.disk_full) {
-      if (round.rereads) base::LogWarning("keeping the damaged store: no space for a snapshot");
-      return;
-    }
-    round.awaits_trial = !deps_.trial.passed();
-    if (round.awaits_trial) return deps_.trial.Run(round.older_voters);
-  }
+  if (!left_behind && !deps_.repair.log_is_whole()) return;
   deps_.source.KeepDuringRebuild();
   deps_.repair.Rebuild(absl::DataLossError(
       absl::StrCat(round.lacking, " is corrupt, and no member can send its records")));

@@ -25,7 +25,6 @@
 #include "server/replica/damage/missing_records.h"
 #include "server/replica/damage/peer_history.h"
 #include "server/replica/damage/record_source.h"
-#include "server/replica/damage/snapshot_trial.h"
 #include "server/replica/integrity/abstention.h"
 
 namespace pintle::server::replica {
@@ -43,7 +42,6 @@ class RecordRepair {
     StoreRepair& repair;
     Abstention& abstention;
     RecordSource& source;
-    SnapshotTrial& trial;
     ApplyMailbox& apply_mailbox;
     SnapshotMailbox& snapshot_mailbox;
   };
@@ -84,16 +82,14 @@ class RecordRepair {
     bool made_progress = false;
     bool unfinished = false;
     bool has_unknown_keys = false;
-    std::string lacking;                       // a segment that still misses records
-    std::vector<raft::MemberId> older_voters;  // of an earlier release
-    bool awaits_trial = false;
+    std::string lacking;  // a segment that still misses records
     bool snapshot_would_help = false;
     size_t differing_voters = 0;
   };
 
   // Apply thread.
   void Begin();
-  void Receive(const absl::StatusOr<std::string>& body);
+  void Receive(const pintlepb::RecordResponse* message);  // null: there was no response
   bool Trusts(const Peer& peer, const RecordResponse& response);
   void End();
   void FallBack();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kv/record/record.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/damage/missing_records.h"
 
 namespace pintle::server::replica {
@@ -60,7 +61,9 @@ void RecordSource::Respond(RecordRequest request, PeerHandler::Respond respond) 
           DropCompacted(response.records, request.compacted, *view))
         response.position.compacted = request.compacted;
       --requests_;
-      (*respond)(EncodeRecordResponse(response));
+      pintlepb::PeerResponse message;
+      ToProto(response, *message.mutable_records());
+      (*respond)(message);
     });
   });
 }

@@ -6,11 +6,10 @@
 
 namespace pintle::server::replica {
 
-void HashVotes::Note(raft::MemberId member, const Checkpoint& checkpoint, bool from_leveldb) {
+void HashVotes::Note(raft::MemberId member, const Checkpoint& checkpoint) {
   Votes& votes = noted_[{member, checkpoint.kind}];
   Vote& vote = votes[checkpoint.index];
   if (vote.hash != checkpoint.hash) vote = {.hash = checkpoint.hash};
-  vote.from_leveldb = from_leveldb && checkpoint.kind == Checkpoint::Kind::kContent;
   if (votes.size() > kMaxPerKind) votes.erase(votes.begin());
 }
 
@@ -48,9 +47,7 @@ HashVotes::Verdict HashVotes::Look(raft::MemberId self, const std::vector<raft::
       if (is_content && before == Outcome::kOpen) verdict.compared_content = true;
       if (outcome == Outcome::kConfirmed) break;
       if (outcome != Outcome::kOdd && outcome == before) continue;
-      verdict.kind = outcome == Outcome::kOdd     ? Verdict::Kind::kOdd
-                     : outcome == Outcome::kSplit ? Verdict::Kind::kSplit
-                                                  : Verdict::Kind::kOutvotedByLeveldb;
+      verdict.kind = outcome == Outcome::kOdd ? Verdict::Kind::kOdd : Verdict::Kind::kSplit;
       verdict.own = own;
       return verdict;
     }
@@ -63,7 +60,6 @@ HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
                                     bool is_awaited) const {
   if (own.hash == Checkpoint::kNoWitness) return Outcome::kOpen;
   std::map<uint64_t, size_t> counts;
-  std::set<uint64_t> not_only_leveldb;
   size_t reported = 0;
   for (const raft::MemberId voter : voters) {
     const auto votes = noted_.find({voter, own.kind});
@@ -72,21 +68,14 @@ HashVotes::Outcome HashVotes::Judge(const Checkpoint& own, int& looks,
     if (vote == votes->second.end()) continue;
     ++reported;
     if (vote->second.hash != Checkpoint::kNoWitness) ++counts[vote->second.hash];
-    if (!vote->second.from_leveldb) not_only_leveldb.insert(vote->second.hash);
   }
   for (const auto& [hash, count] : counts) {
-    if (count <= voters.size() / 2) continue;
-    if (hash == own.hash) return Outcome::kConfirmed;
-    return not_only_leveldb.contains(hash) ? Outcome::kOdd : Outcome::kOutvotedByLeveldb;
+    if (count > voters.size() / 2) return hash == own.hash ? Outcome::kConfirmed : Outcome::kOdd;
   }
   const bool differ = counts.size() > 1 || (counts.size() == 1 && !counts.contains(own.hash));
   if (!differ) return Outcome::kOpen;
   if (!is_awaited) looks = std::min(looks + 1, kMostLooks + 1);
-  if (reported < voters.size() && looks <= kMostLooks) return Outcome::kOpen;
-  const bool only_leveldb_differs = std::ranges::none_of(counts, [&](const auto& count) {
-    return count.first != own.hash && not_only_leveldb.contains(count.first);
-  });
-  return only_leveldb_differs ? Outcome::kOutvotedByLeveldb : Outcome::kSplit;
+  return reported < voters.size() && looks <= kMostLooks ? Outcome::kOpen : Outcome::kSplit;
 }
 
 }  // namespace pintle::server::replica

@@ -4,9 +4,6 @@
 // hash is odd. Without a majority no member is odd; if there can be none (all have reported), or
 // has been none for long, that is a split.
 //
-// LevelDB stores alone cause neither of the two by their content hashes: they may all hold a
-// compacted record that came back, and that this member has removed.
-//
 // The two kinds are kept apart. A content hash arrives long after its entry, when the chain may
 // have moved on by any number of checkpoints.
 //
@@ -30,14 +27,14 @@ class HashVotes {
   // A difference that stays undecided for so many looks is a split.
   static constexpr int kMostLooks = 60;
 
-  void Note(raft::MemberId member, const Checkpoint& checkpoint, bool from_leveldb = false);
+  void Note(raft::MemberId member, const Checkpoint& checkpoint);
   // The member's store has been replaced.
   void Forget(raft::MemberId member);
   // The member's newest of one kind, oldest first.
   std::vector<Checkpoint> Newest(raft::MemberId member, Checkpoint::Kind kind, size_t max) const;
 
   struct Verdict {
-    enum class Kind { kNothing, kOdd, kSplit, kOutvotedByLeveldb };
+    enum class Kind { kNothing, kOdd, kSplit };
     Kind kind = Kind::kNothing;
     Checkpoint own;
     // A content hash of `self` has been decided for the first time, whichever way.
@@ -49,10 +46,9 @@ class HashVotes {
                const std::set<raft::Index>& awaited = {});
 
  private:
-  enum class Outcome { kOpen, kConfirmed, kOdd, kSplit, kOutvotedByLeveldb };
+  enum class Outcome { kOpen, kConfirmed, kOdd, kSplit };
   struct Vote {
     uint64_t hash = 0;
-    bool from_leveldb = false;
     // For the member that looks.
     Outcome outcome = Outcome::kOpen;
     int looks = 0;  // at an undecided difference

@@ -7,12 +7,16 @@
 #include "absl/strings/str_cat.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "proto/pintle/peer.pb.h"
 
 namespace pintle::server::replica {
 namespace {
 
 constexpr absl::Duration kCheckedLately = absl::Minutes(10);
 constexpr absl::Duration kTakeBackAfter = absl::Seconds(3);
+// In a status. Protocol 2 allows 16, and needs two of them for flags.
+constexpr size_t kMaxReportedHashes = 14;
+constexpr size_t kMaxReportedContentHashes = 2;
 
 std::string NameOf(const Checkpoint& checkpoint) {
   const bool chain = checkpoint.kind == Checkpoint::Kind::kChain;
@@ -44,42 +48,49 @@ void Integrity::SnapshotSent() {
   next_check_ = std::min(next_check_, now_);
 }
 
-void Integrity::Heard(std::string_view body) {
-  if (CheckNotice notice; DecodeCheckNotice(body, notice)) {
-    const std::lock_guard lock(mutex_);
-    running_[notice.from] = {.index = notice.index, .heard_at = now_};
-    return;
-  }
-  MemberReport report;
-  if (!DecodeReport(body, report) || report.from == self_) return;
-  const std::vector<raft::MemberId> voters = host_.Voters();
-  if (std::find(voters.begin(), voters.end(), report.from) == voters.end()) return;
+void Integrity::Heard(const pintlepb::CheckNotice& notice) {
   const std::lock_guard lock(mutex_);
-  NoteRoom(report.from, report);
-  for (const Checkpoint& checkpoint : report.checkpoints)
-    votes_.Note(report.from, checkpoint, report.from_leveldb);
-  const auto running = running_.find(report.from);
-  const auto is_its_result = [&](const Checkpoint& each) {
-    return each.kind == Checkpoint::Kind::kContent && each.index == running->second.index;
-  };
-  if (running != running_.end() && std::ranges::any_of(report.checkpoints, is_its_result))
-    running_.erase(running);
+  running_[raft::MemberId(notice.member())] = {raft::Index(notice.index()), now_};
 }
 
-std::vector<Checkpoint> Integrity::CheckpointsToReport() const {
-  std::vector<Checkpoint> all =
-      votes_.Newest(self_, Checkpoint::Kind::kContent, MemberReport::kMaxContentHashes);
-  const size_t room = MemberReport::kMostCheckpoints - all.size() - 2;  // the marks take two
-  const std::vector<Checkpoint> chain = votes_.Newest(self_, Checkpoint::Kind::kChain, room);
-  all.insert(all.end(), chain.begin(), chain.end());
-  return all;
+void Integrity::Heard(const pintlepb::MemberStatus& status) {
+  const raft::MemberId from(status.member());
+  if (from == self_ || std::ranges::count(host_.Voters(), from) == 0) return;
+  const std::lock_guard lock(mutex_);
+  NoteRoom(status);
+  for (const auto& chain : status.chain_hashes())
+    votes_.Note(from, {Checkpoint::Kind::kChain, raft::Index(chain.index()), chain.hash()});
+  for (const auto& content : status.content_hashes()) {
+    const raft::Index index(content.index());
+    votes_.Note(from, {Checkpoint::Kind::kContent, index, content.hash()});
+    const auto running = running_.find(from);
+    if (running != running_.end() && running->second.index == index) running_.erase(running);
+  }
+}
+
+void Integrity::AddHashes(pintlepb::MemberStatus& status) const {
+  const auto add = [this](Checkpoint::Kind kind, size_t max, auto& hashes) {
+    for (const Checkpoint& checkpoint : votes_.Newest(self_, kind, max)) {
+      pintlepb::MemberStatus::Hash& hash = *hashes.Add();
+      hash.set_index(checkpoint.index.value());
+      hash.set_hash(checkpoint.hash);
+    }
+  };
+  add(Checkpoint::Kind::kContent, kMaxReportedContentHashes, *status.mutable_content_hashes());
+  add(Checkpoint::Kind::kChain, kMaxReportedHashes - status.content_hashes().size(),
+      *status.mutable_chain_hashes());
 }
 
 void Integrity::AnnounceCheck(absl::Time now) {
   const std::optional<ContentCheck::Progress> progress = host_.CheckProgress();
   if (std::exchange(progress_, progress) != progress) progress_at_ = now;
   const bool is_running = progress && now - progress_at_ < kStalledAfter;
-  if (is_running) host_.Broadcast(EncodeCheckNotice({.from = self_, .index = progress->index}));
+  if (is_running) {
+    pintlepb::PeerRequest request;
+    request.mutable_check_notice()->set_member(self_.value());
+    request.mutable_check_notice()->set_index(progress->index.value());
+    host_.Broadcast(request);
+  }
   const std::lock_guard lock(mutex_);
   running_.erase(self_);
   if (is_running) running_[self_] = {.index = progress->index, .heard_at = now};
@@ -87,16 +98,18 @@ void Integrity::AnnounceCheck(absl::Time now) {
                 [now](const auto& one) { return now - one.second.heard_at > kSilentAfter; });
 }
 
-void Integrity::NoteRoom(raft::MemberId member, const MemberReport& report) {
-  room_changed_ |= peer_space_.Record(member, report.short_of_room, report.keeps_alarm,
-                                      report.avoids_leadership);
+void Integrity::NoteRoom(const pintlepb::MemberStatus& status) {
+  room_changed_ |= peer_space_.Record(raft::MemberId(status.member()), status.disk_is_full(),
+                                      status.keeps_alarm(), status.avoids_leadership());
 }
 
 void Integrity::Tick(absl::Time now, bool is_leader) {
-  MemberReport report{.from = self_,
-                      .short_of_room = host_.DiskIsFull(),
-                      .keeps_alarm = host_.QuotaKeepsAlarm(),
-                      .avoids_leadership = host_.AvoidsLeadership()};
+  pintlepb::PeerRequest request;
+  pintlepb::MemberStatus& status = *request.mutable_status();
+  status.set_member(self_.value());
+  status.set_disk_is_full(host_.DiskIsFull());
+  status.set_keeps_alarm(host_.QuotaKeepsAlarm());
+  status.set_avoids_leadership(host_.AvoidsLeadership());
   {
     const std::lock_guard lock(mutex_);
     if (now_ == absl::InfinitePast()) next_check_ = now + check_interval_;
@@ -104,14 +117,14 @@ void Integrity::Tick(absl::Time now, bool is_leader) {
     peer_space_.Tick(now);
     if (!is_leader) leader_since_ = absl::InfiniteFuture();
     if (is_leader && leader_since_ == absl::InfiniteFuture()) leader_since_ = now;
-    NoteRoom(self_, report);
+    NoteRoom(status);
     // Writes go on until everybody knows: that does not wait for its turn.
     if (now < next_report_ && !room_changed_) return;
     room_changed_ = false;
     next_report_ = now + kReportEvery;
-    report.checkpoints = CheckpointsToReport();
+    AddHashes(status);
   }
-  host_.Broadcast(EncodeReport(report));
+  host_.Broadcast(request);
   AnnounceCheck(now);
   LookAtHashes(is_leader);
   if (!is_leader) return;
@@ -143,12 +156,6 @@ void Integrity::LookAtHashes(bool is_leader) {
     }
     host_.ReportCorruption(absl::DataLossError(
         absl::StrCat(NameOf(verdict.own), " does not match the other members")));
-  }
-  if (verdict.kind == HashVotes::Verdict::Kind::kOutvotedByLeveldb) {
-    base::LogWarning(
-        "{} does not match the members of release 1.0.0 or earlier, which may hold compacted "
-        "records; keeping this store until another member is upgraded",
-        NameOf(verdict.own));
   }
   if (verdict.kind == HashVotes::Verdict::Kind::kSplit) {
     base::FaultPoint("integrity.split");

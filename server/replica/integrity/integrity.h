@@ -1,7 +1,7 @@
 // Integrity: members compare what they hold, and tell each other when they have no room.
 //
 // Once a second, and at once when its disk has become full or has room again, each member sends
-// every other one a report: the hash chain at the last multiples of
+// every other one its status: the hash chain at the last multiples of
 // kCheckpointEvery, the content hashes of the last checks, and whether its disk is full. Each
 // judges itself by what it has heard (hash_votes.h): the odd one of a majority does not trust its
 // store any more; without a majority the leader raises CORRUPT, and nobody is wiped. The leader
@@ -24,8 +24,6 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -36,6 +34,12 @@
 #include "server/replica/integrity/content_check.h"
 #include "server/replica/integrity/hash_votes.h"
 #include "server/replica/space/peer_space.h"
+
+namespace pintlepb {
+class CheckNotice;
+class MemberStatus;
+class PeerRequest;
+}  // namespace pintlepb
 
 namespace pintle::server::replica {
 
@@ -58,7 +62,7 @@ class Integrity {
     virtual bool AvoidsLeadership() const = 0;
     virtual std::optional<ContentCheck::Progress> CheckProgress() const = 0;
     // To every other member; it may be lost.
-    virtual void Broadcast(const std::string& report) = 0;
+    virtual void Broadcast(const pintlepb::PeerRequest& request) = 0;
     virtual void ReportCorruption(const absl::Status& why) = 0;
     virtual void Raise(const kv::Alarm& alarm) = 0;
     virtual void Clear(const kv::Alarm& alarm) = 0;
@@ -78,7 +82,8 @@ class Integrity {
   // By whomever. Whoever disarms it, however soon, knows of what was seen before.
   void Raised(const kv::Alarm& alarm);
 
-  void Heard(std::string_view report);
+  void Heard(const pintlepb::MemberStatus& status);
+  void Heard(const pintlepb::CheckNotice& notice);
   // From one thread.
   void Tick(absl::Time now, bool is_leader);
 
@@ -88,9 +93,9 @@ class Integrity {
     absl::Time heard_at;
   };
 
-  std::vector<Checkpoint> CheckpointsToReport() const;
+  void AddHashes(pintlepb::MemberStatus& status) const;
   void AnnounceCheck(absl::Time now);
-  void NoteRoom(raft::MemberId member, const MemberReport& report);
+  void NoteRoom(const pintlepb::MemberStatus& status);
   void LookAtHashes(bool is_leader);
   bool IsCorrupt() const;
   void LookAtRoom(absl::Time now);

@@ -11,12 +11,12 @@ std::optional<ContentCheck::Progress> IntegrityHost::CheckProgress() const {
   return deps_.content_check.progress();
 }
 
-void IntegrityHost::Broadcast(const std::string& report) {
+void IntegrityHost::Broadcast(const pintlepb::PeerRequest& request) {
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
   for (const ClusterMember& member : list->members) {
     if (member.id == deps_.options.member_id) continue;
-    deps_.transport.Ask(raft::MemberId(member.id), {PeerTopic::kReport, report},
-                        Integrity::kReportEvery, [](const absl::StatusOr<std::string>&) {});
+    deps_.transport.Ask(raft::MemberId(member.id), request, Integrity::kReportEvery,
+                        [](const pintlepb::PeerResponse*) {});
   }
 }
 

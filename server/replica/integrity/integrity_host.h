@@ -4,7 +4,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "server/replica/clock.h"
@@ -44,7 +43,7 @@ class IntegrityHost final : public Integrity::Host {
   bool QuotaKeepsAlarm() const override;
   bool AvoidsLeadership() const override { return deps_.options.avoid_leadership; }
   std::optional<ContentCheck::Progress> CheckProgress() const override;
-  void Broadcast(const std::string& report) override;
+  void Broadcast(const pintlepb::PeerRequest& request) override;
   void ReportCorruption(const absl::Status& why) override;
   void Raise(const kv::Alarm& alarm) override;
   void Clear(const kv::Alarm& alarm) override;

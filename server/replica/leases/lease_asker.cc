@@ -1,22 +1,12 @@
 #include "server/replica/leases/lease_asker.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
-
-// The messages of one try. Each fills its own positions of the answers, on any thread, and the last
-// one to return takes the waiter.
-struct LeaseAsker::Attempt {
-  Waiter waiter;
-  raft::MemberId leader;
-  raft::Term term;
-  std::atomic<size_t> in_flight = 1;
-  std::atomic<bool> progressed = false;
-};
 
 void LeaseAsker::Ask(LeaseQuestion question, Done done) {
   LeaseAnswers answers(question.ids.size());
@@ -25,59 +15,41 @@ void LeaseAsker::Ask(LeaseQuestion question, Done done) {
 }
 
 void LeaseAsker::Try(Waiter waiter) {
-  std::vector<size_t> unanswered;
+  LeaseQuestion unanswered{waiter.question.kind, {}};
   for (size_t i = 0; i < waiter.answers.size(); ++i) {
-    if (!waiter.answers[i].is_leader) unanswered.push_back(i);
+    if (!waiter.answers[i].is_leader) unanswered.ids.push_back(waiter.question.ids[i]);
   }
-  if (unanswered.empty()) return waiter.done(std::move(waiter.answers));
-  // The term first: an old leader's response must not be credited to a newer term.
-  const raft::Term term = deps_.own.term();
+  if (unanswered.ids.empty()) return waiter.done(std::move(waiter.answers));
   const raft::MemberId leader = deps_.own.leader();
   if (leader == raft::kNoMember || closed()) return Wait(std::move(waiter));
-  const auto attempt = std::make_shared<Attempt>();
-  attempt->waiter = std::move(waiter);
-  attempt->leader = leader;
-  attempt->term = term;
-  if (leader == deps_.self || batching_term_ == term.value()) {
-    return Send(attempt, std::move(unanswered));
-  }
-  unanswered.resize(std::min(unanswered.size(), kMaxUnbatched));
-  attempt->in_flight = unanswered.size();
-  for (const size_t position : unanswered) Send(attempt, {position});
-}
-
-void LeaseAsker::Send(const std::shared_ptr<Attempt>& attempt, std::vector<size_t> positions) {
-  const Waiter& waiter = attempt->waiter;
-  LeaseQuestion question{waiter.question.kind, {}};
-  question.ids.reserve(positions.size());
-  for (const size_t position : positions) question.ids.push_back(waiter.question.ids[position]);
-  auto collect = [this, attempt, positions = std::move(positions)](const LeaseAnswers& answers) {
-    Collect(*attempt, positions, answers);
-  };
-  if (attempt->leader == deps_.self) return deps_.own.Answer(question, std::move(collect));
   const absl::Duration left = waiter.deadline - deps_.clock.Now();
-  deps_.transport.Ask(attempt->leader, EncodeLeaseQuestion(question),
-                      std::min(left, deps_.peer_patience),
-                      [collect = std::move(collect)](const absl::StatusOr<std::string>& body) {
-                        LeaseAnswers answers;
-                        if (!body.ok() || !DecodeLeaseAnswers(*body, answers)) answers.clear();
-                        collect(answers);
-                      });
+  auto collect = [this, waiter = std::move(waiter)](const LeaseAnswers& answers) mutable {
+    Collect(std::move(waiter), answers);
+  };
+  if (leader == deps_.self) return deps_.own.Answer(unanswered, std::move(collect));
+  pintlepb::PeerRequest request;
+  request.mutable_leases()->set_renews(unanswered.kind == LeaseQuestion::Kind::kKeepAlive);
+  for (const kv::LeaseId id : unanswered.ids) request.mutable_leases()->add_ids(id.value());
+  deps_.transport.Ask(
+      leader, request, std::min(left, deps_.peer_patience),
+      [collect = std::move(collect)](const pintlepb::PeerResponse* response) mutable {
+        LeaseAnswers answers;
+        if (response == nullptr) return collect(answers);
+        for (const auto& lease : response->leases().leases())
+          answers.push_back({lease.is_leader(), lease.ttl_seconds(), lease.granted_ttl_seconds()});
+        collect(answers);
+      });
 }
 
-void LeaseAsker::Collect(Attempt& attempt, const std::vector<size_t>& positions,
-                         const LeaseAnswers& answers) {
-  Waiter& waiter = attempt.waiter;
-  if (answers.size() == positions.size()) {
-    for (size_t i = 0; i < answers.size(); ++i) waiter.answers[positions[i]] = answers[i];
-    if (std::ranges::any_of(answers, &LeaseAnswer::is_leader)) attempt.progressed = true;
-    if (waiter.question.kind == LeaseQuestion::Kind::kKeepAlive &&
-        answers.front().granted_ttl_seconds > 0) {
-      batching_term_ = attempt.term.value();
-    }
+// `answers` are for the leases that had none, in their order.
+void LeaseAsker::Collect(Waiter waiter, const LeaseAnswers& answers) {
+  if (std::ssize(answers) != std::ranges::count(waiter.answers, false, &LeaseAnswer::is_leader) ||
+      std::ranges::none_of(answers, &LeaseAnswer::is_leader))
+    return Wait(std::move(waiter));
+  auto next = answers.begin();
+  for (LeaseAnswer& answer : waiter.answers) {
+    if (!answer.is_leader) answer = *next++;
   }
-  if (--attempt.in_flight > 0) return;
-  if (!attempt.progressed) return Wait(std::move(waiter));
   waiter.deadline = deps_.clock.Now() + deps_.patience;
   Try(std::move(waiter));
 }

@@ -7,33 +7,41 @@
 //   Retry   each tick: all that wait; those whose time is up are answered
 //           "request timed out", or "no leader" when none is known
 //
-// A question names a batch of leases, and only the unanswered ones are asked again. A leader of an
-// earlier release takes one lease per message, so each term starts that way, kMaxUnbatched at a
-// time, until a response shows that the leader takes batches (docs/formats/peers.md).
+// A question names a batch of leases, and only the unanswered ones are asked again.
 //
 // Asking twice is harmless: both questions may be repeated. Threads: any; one mutex, not held while
 // asking. `done` is called exactly once, also by Close. Bound: kMaxWaitingLeases.
 #pragma once
 
-#include <atomic>
-#include <memory>
+#include <cstdint>
 #include <mutex>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "kv/types.h"
 #include "raft/types.h"
 #include "server/replica/clock.h"
-#include "server/replica/peers/peer_questions.h"
 #include "server/replica/peers/peer_transport.h"
 
 namespace pintle::server::replica {
 
+struct LeaseQuestion {
+  enum class Kind : uint8_t { kKeepAlive, kTimeToLive };
+  Kind kind = Kind::kKeepAlive;
+  std::vector<kv::LeaseId> ids;  // 1 to LocalMember::kMaxRenewalBatch
+};
+struct LeaseAnswer {
+  bool is_leader = false;  // false: ask again, perhaps another member
+  int64_t ttl_seconds = 0;
+  int64_t granted_ttl_seconds = 0;
+};
+using LeaseAnswers = std::vector<LeaseAnswer>;  // one for each id of the question, in its order
+
 class LeaseAsker {
  public:
   static constexpr size_t kMaxWaitingLeases = 250'000;
-  static constexpr size_t kMaxUnbatched = 512;
 
   using Done = absl::AnyInvocable<void(absl::StatusOr<LeaseAnswers>)>;
   using OwnDone = absl::AnyInvocable<void(const LeaseAnswers&)>;
@@ -41,7 +49,6 @@ class LeaseAsker {
    public:
     virtual ~OwnMember() = default;
     virtual raft::MemberId leader() const = 0;
-    virtual raft::Term term() const = 0;
     // Called while this member leads, as far as it knows.
     virtual void Answer(const LeaseQuestion& question, OwnDone done) = 0;
   };
@@ -68,16 +75,12 @@ class LeaseAsker {
     absl::Time deadline;
     Done done;
   };
-  struct Attempt;
   void Try(Waiter waiter);
-  void Send(const std::shared_ptr<Attempt>& attempt, std::vector<size_t> positions);
-  void Collect(Attempt& attempt, const std::vector<size_t>& positions, const LeaseAnswers& answers);
+  void Collect(Waiter waiter, const LeaseAnswers& answers);
   void Wait(Waiter waiter);
   bool closed();
 
   const Dependencies deps_;
-  // The term whose leader takes batches. A leader cannot change its release within a term.
-  std::atomic<uint64_t> batching_term_ = 0;
   std::mutex mutex_;
   bool closed_ = false;
   std::vector<Waiter> waiting_;

@@ -15,7 +15,6 @@ LeaseAnswers AskAgain(const LeaseQuestion& question) { return LeaseAnswers(quest
 }  // namespace
 
 raft::MemberId LeaseLeader::leader() const { return deps_.raft_status.Get().soft_state.leader; }
-raft::Term LeaseLeader::term() const { return deps_.raft_status.Get().term; }
 
 void LeaseLeader::Answer(const LeaseQuestion& question, Done done) {
   Confirm(question, question.kind != LeaseQuestion::Kind::kKeepAlive, std::move(done));

@@ -39,7 +39,6 @@ class LeaseLeader final : public LeaseAsker::OwnMember {
   using Done = LeaseAsker::OwnDone;
   void Answer(const LeaseQuestion& question, Done done) override;
   raft::MemberId leader() const override;
-  raft::Term term() const override;
 
  private:
   // A renewal that is acknowledged only once the log has canceled the lease's checkpoint.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/errors.h"
 #include "server/replica/leases/min_lease_ttl.h"
 
@@ -80,6 +81,17 @@ void Member::Close() {
 void Member::FailWaiting() {
   intake_.FailAll();
   kv_hashes_.DropAll(ErrStopped());
+}
+
+void Member::AskActivity(uint64_t peer, absl::Duration timeout, ActivityDone done) {
+  pintlepb::PeerRequest request;
+  request.mutable_activity();
+  environment_.transport.Ask(
+      raft::MemberId(peer), request, timeout,
+      [done = std::move(done)](const pintlepb::PeerResponse* response) mutable {
+        if (response == nullptr) return done(absl::UnavailableError("the peer does not respond"));
+        done(response->activity_json());
+      });
 }
 
 bool Member::has_waiting_requests() const {

@@ -48,7 +48,6 @@
 #include "server/replica/leases/lease_expiry.h"
 #include "server/replica/leases/lease_leader.h"
 #include "server/replica/local_member.h"
-#include "server/replica/peers/peer_questions.h"
 #include "server/replica/recovery/recovery.h"
 #include "server/replica/requests/member_change_router.h"
 #include "server/replica/requests/request_intake.h"
@@ -143,11 +142,8 @@ class Member final : public LocalMember {
 
   // The peer's MemberHost::ActivityReport. It names users and keys, so it is no HTTP page: a peer
   // responds only on its own connection to a listed member. Any thread, and `done` on any.
-  void AskActivity(uint64_t peer, absl::Duration timeout, PeerTransport::AskDone done) {
-    environment_.transport.Ask(raft::MemberId(peer),
-                               {PeerTopic::kReport, std::string(kActivityQuestion)}, timeout,
-                               std::move(done));
-  }
+  using ActivityDone = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
+  void AskActivity(uint64_t peer, absl::Duration timeout, ActivityDone done);
 
   absl::Duration request_timeout() const { return options_->request_timeout(); }
   // Whether a client waits for a proposal or a read.
@@ -236,7 +232,6 @@ class Member final : public LocalMember {
 
   // damage/
   RecordSource record_source_;
-  SnapshotTrial snapshot_trial_;
   RecordRepair record_repair_;
   Scrubber scrubber_;
 

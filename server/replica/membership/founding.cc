@@ -56,16 +56,15 @@ absl::StatusOr<Founding> DecideFounding(const Founder& self,
   size_t lists = 0;
   std::vector<std::string> undecided;
   for (const FounderResponse& other : others) {
-    JoinFacts facts;
     if (!other.body.ok()) {
       undecided.push_back(absl::StrCat(other.name, " does not respond (",
                                        std::string(other.body.status().message()), ")"));
-    } else if (DecodeJoinFacts(*other.body, facts)) {
-      PINTLE_RETURN_IF_ERROR(CheckFounderIsExpected(self, other.name, facts));
-      has_started = has_started || MajorityHasStarted(facts.list, others);
+    } else if (const std::optional<JoinFacts>& facts = other.body->facts) {
+      PINTLE_RETURN_IF_ERROR(CheckFounderIsExpected(self, other.name, *facts));
+      has_started = has_started || MajorityHasStarted(facts->list, others);
       ++lists;
       if (!self.restores) undecided.push_back(other.name + " has data, but too few others do");
-    } else if (*other.body != kNoDataResponse) {
+    } else if (!other.body->has_no_data) {
       undecided.push_back(other.name +
                           " may have data or an archive, or runs release 1.2.0; see its log");
     }

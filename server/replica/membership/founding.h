@@ -4,17 +4,20 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/replica/membership/member_list.h"
 
 namespace pintle::server::replica {
 
-// In place of a member list (FrameKind::kMembersAnswer). An empty response says less: that member
-// may be rebuilding its store.
-inline constexpr std::string_view kNoDataResponse = "no data";
+// With neither, the member may have data, as while it rebuilds its store.
+struct MemberListResponse {
+  std::optional<JoinFacts> facts{};
+  bool has_no_data = false;
+};
 
 struct Founder {
   uint64_t cluster_id = 0;
@@ -27,7 +30,7 @@ struct Founder {
 struct FounderResponse {
   uint64_t id = 0;
   std::string name;
-  absl::StatusOr<std::string> body;
+  absl::StatusOr<MemberListResponse> body;
 };
 
 enum class Founding : uint8_t {

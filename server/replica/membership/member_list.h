@@ -43,14 +43,12 @@ struct MemberList {
   bool WasRemoved(uint64_t id) const;
 };
 
-// What somebody who wants to join is told (FrameKind::kMembersAnswer).
+// What somebody who wants to join is told.
 struct JoinFacts {
   uint64_t cluster_id = 0;
   raft::Index applied;  // the list is as of this entry, or of a later one
   MemberList list;
 };
-std::string EncodeJoinFacts(const JoinFacts& facts);
-bool DecodeJoinFacts(std::string_view body, JoinFacts& facts);
 
 // The member with exactly these peer URLs, in whatever order; nullptr: none.
 const ClusterMember* FindByPeerUrls(const MemberList& list, std::vector<std::string> peer_urls);

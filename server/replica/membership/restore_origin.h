@@ -21,7 +21,6 @@ struct RestoreOrigin {
 // Of a member that has begun, or begins now, without any file.
 inline constexpr RestoreOrigin kNotRestored{.revision = 0, .hash = 1};
 
-inline constexpr size_t kRestoreOriginBytes = 16;
 std::string EncodeRestoreOrigin(const RestoreOrigin& restored);
 bool DecodeRestoreOrigin(std::string_view bytes, RestoreOrigin& restored);
 

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/peers/asio_peer_transport.h"
+#include "server/replica/previous_release/peer_protocol.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -83,6 +85,18 @@ Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
           .process = process_};
 }
 
+// Release 1.2.0 closes a connection that begins in protocol 3. So a hello offers protocol 2 as well
+// while the peer may run that release; a peer of this one still responds in protocol 3.
+void AsioPeerTransport::RefreshHello(Hello& hello) const {
+  hello.standing = std::make_shared<const pintlepb::Standing>(handler_->OwnStanding());
+  const PeerSession* session = SessionOf(hello.to);
+  const bool is_upgraded =
+      set()->feature_level > kRollbackFeatureLevel ||
+      (session != nullptr && session->version() > previous_release::kPeerProtocol);
+  hello.lowest_version =
+      is_upgraded ? previous_release::kPeerProtocol + 1 : options_.lowest_version;
+}
+
 // A member that was recovered as well has dropped this one in turn, and would never connect.
 void AsioPeerTransport::ProbeDropped(const std::vector<Peer>& dropped) {
   std::erase_if(probes_, [&](const auto& probe) {
@@ -99,7 +113,7 @@ void AsioPeerTransport::ProbeDropped(const std::vector<Peer>& dropped) {
 // A member that this one has removed is not dialed otherwise.
 std::optional<HelloRefused> AsioPeerTransport::ReviewStanding(const Hello& hello) {
   constexpr size_t kMaxDialedBack = 16;
-  std::optional<HelloRefused> refused = handler_->OnStanding(hello.standing);
+  std::optional<HelloRefused> refused = handler_->OnStanding(*hello.standing);
   const raft::MemberId peer = hello.from;
   if (!refused || !refused->dials_back || contacts_.contains(peer) || dialed_back_.contains(peer) ||
       dialed_back_.size() >= kMaxDialedBack || PeerAddressesOf(hello.self.peer_urls).empty())
@@ -127,7 +141,7 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
                 if (refused.has_standing()) OnRefused(refused);
               },
           .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
-          .standing = [this] { return handler_->OwnStanding(); }});
+          .refresh = [this](Hello& next) { RefreshHello(next); }});
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.
@@ -172,7 +186,7 @@ void AsioPeerTransport::Meet(raft::MemberId peer, const std::vector<std::string>
           .on_gone = [this, peer] { handler_->OnGone(peer); },
           .on_refused = [this](const HelloRefused& refused) { OnRefused(refused); },
           .objection = [this](const HelloOk& hello) { return ReviewResponse(hello); },
-          .standing = [this] { return handler_->OwnStanding(); }});
+          .refresh = [this](Hello& next) { RefreshHello(next); }});
   const std::shared_ptr<PeerLink> link = contact.link;
   {
     const std::lock_guard lock(mutex_);

@@ -70,7 +70,7 @@ void AsioPeerTransport::CheckUrl(raft::MemberId peer, size_t index) {
           .on_gone = [] {},
           .on_refused = [](const HelloRefused&) {},
           .objection = [this](const HelloOk& response) { return ObjectionTo(response, *set()); },
-          .standing = [this] { return handler_->OwnStanding(); }});
+          .refresh = [this](Hello& next) { RefreshHello(next); }});
   checks_.emplace(peer, link);
   link->Start();
 }

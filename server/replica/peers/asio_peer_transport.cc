@@ -23,7 +23,9 @@
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
 #include "net/io/listen.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/raft_codec.h"
+#include "server/replica/previous_release/peer_protocol.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -105,8 +107,9 @@ void MoveAboveClients(Socket& socket) {
 
 void AppendMessageFrame(const raft::Message& message, uint32_t version, size_t max_bytes,
                         std::string& out) {
-  const size_t at = BeginFrame(out, FrameKind::kMessage);
-  EncodeMessage(message, version, out);
+  const size_t at = BeginFrame(out, FrameKind::kRaftMessage);
+  EncodeMessage(message, out);
+  if (version == previous_release::kPeerProtocol) previous_release::AddRepeatedFlag(message, out);
   if (out.size() - at - kFrameHeadBytes <= max_bytes) return FinishFrame(out, at);
   base::LogError("peer {:x}: dropped a message of {} bytes, which exceeds the size limit",
                  message.to.value(), out.size() - at);
@@ -117,8 +120,6 @@ ProcessId NewProcessId() {
   std::random_device device;
   return ProcessId(std::uniform_int_distribution<uint64_t>(1)(device));
 }
-
-absl::Status Stopped() { return absl::UnavailableError("this member is shutting down"); }
 
 }  // namespace
 
@@ -163,7 +164,7 @@ void AsioPeerTransport::Stop() {
     stopped_ = true;
     unasked.swap(asked_);
   }
-  for (NewQuestion& question : unasked) question.done(Stopped());
+  for (NewQuestion& question : unasked) question.done(nullptr);
   loop_.Do([this] { CloseEverything(); });
   // What that has ended is told to handlers, which come before the second of these.
   loop_.Do([] {});
@@ -225,7 +226,7 @@ void AsioPeerTransport::Welcome(PeerStream::Socket socket, bool tls) {
                               const std::string& source) { return ReviewHello(hello, source); },
           .on_greeted = [this](PeerSession& greeted,
                                const Hello& hello) { OnGreeted(greeted, hello); },
-          .on_members_question = [this] { return handler_->OnMembersQuestion(); },
+          .member_list = [this] { return handler_->OnMemberListRequest(); },
           .page = [this](std::string_view path) { return handler_->OnPage(path); },
           .on_frame = [this](PeerSession& from,
                              const Frame& frame) { return OnFrame(from, frame); },
@@ -263,27 +264,28 @@ bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
   const auto contact = contacts_.find(session.peer());
   if (contact == contacts_.end()) return false;
   contact->second.counters->received_bytes += frame.size;
-  switch (frame.kind) {
-    case FrameKind::kMessage:
-      return OnMessage(session, frame);
-    case FrameKind::kQuestion:
-      return OnQuestion(session, frame);
-    case FrameKind::kAnswer:
-      return OnAnswer(session, frame);
-    case FrameKind::kHello:
-    case FrameKind::kHelloOk:
-    case FrameKind::kHelloRefused:
-    case FrameKind::kMembersQuestion:
-    case FrameKind::kMembersAnswer:
-      return false;
+  if (frame.kind == FrameKind::kRaftMessage) return OnMessage(session, frame);
+  pintlepb::PeerMessage message;
+  if (!DecodeFrame(frame, message)) return false;
+  if (message.has_request()) {
+    OnRequest(session.peer(), message.request());
+    return true;
   }
-  return false;
+  if (!message.has_response()) return false;
+  const auto asked = questions_.find(message.response().id());
+  if (asked != questions_.end() && asked->second.peer == session.peer())
+    FinishQuestion(asked->first, &message.response());
+  return true;
 }
 
 bool AsioPeerTransport::OnMessage(PeerSession& session, const Frame& frame) {
+  std::string copy;
+  const std::string_view body = session.version() == previous_release::kPeerProtocol
+                                    ? previous_release::WithoutRepeatedFlag(frame.body, copy)
+                                    : frame.body;
   raft::Message message;
   // Raft believes `from`: nobody speaks for another.
-  if (!DecodeMessage(frame.body, session.version(), message) || message.from != session.peer() ||
+  if (!DecodeMessage(body, message) || message.from != session.peer() ||
       message.to != options_.self) {
     return false;
   }
@@ -291,27 +293,15 @@ bool AsioPeerTransport::OnMessage(PeerSession& session, const Frame& frame) {
   return true;
 }
 
-bool AsioPeerTransport::OnQuestion(PeerSession& session, const Frame& frame) {
-  uint64_t number = 0;
-  PeerQuestion question;
-  if (!DecodeQuestion(frame.body, number, question)) return false;
-  handler_->OnQuestion(
-      question, [number, link = LinkTo(session.peer())](const std::string& answer) {
-        if (link != nullptr)
-          link->Enqueue(MakeFrame(FrameKind::kAnswer, EncodeAnswer(number, answer)));
+void AsioPeerTransport::OnRequest(raft::MemberId peer, const pintlepb::PeerRequest& request) {
+  handler_->OnRequest(
+      request, [id = request.id(), link = LinkTo(peer)](const pintlepb::PeerResponse& response) {
+        if (link == nullptr) return;
+        pintlepb::PeerMessage message;
+        *message.mutable_response() = response;
+        message.mutable_response()->set_id(id);
+        link->Enqueue(EncodeFrame(message, link->version()));
       });
-  return true;
-}
-
-bool AsioPeerTransport::OnAnswer(PeerSession& session, const Frame& frame) {
-  uint64_t number = 0;
-  std::string answer;
-  if (!DecodeAnswer(frame.body, number, answer)) return false;
-  const auto found = questions_.find(number);
-  if (found != questions_.end() && found->second.peer == session.peer()) {
-    FinishQuestion(number, std::move(answer));
-  }
-  return true;
 }
 
 void AsioPeerTransport::OnRefused(const HelloRefused& refused) {
@@ -345,19 +335,17 @@ void AsioPeerTransport::Send(std::vector<raft::Message> messages) {
   if (frames.capacity() > 8 * kWriteBytes) std::string().swap(frames);
 }
 
-void AsioPeerTransport::Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
-                            AskDone done) {
-  absl::Status refused = absl::UnavailableError("too many peer requests are queued");
+void AsioPeerTransport::Ask(raft::MemberId peer, const pintlepb::PeerRequest& request,
+                            absl::Duration timeout, AskDone done) {
   {
     const std::lock_guard lock(asked_mutex_);
-    if (stopped_) refused = Stopped();
     if (!stopped_ && asked_.size() < kMostQuestions) {
-      asked_.push_back({peer, std::move(question), timeout, std::move(done)});
+      asked_.push_back({peer, request, timeout, std::move(done)});
       if (asked_.size() == 1) asio::post(io_, [this] { TakeAsked(); });
       return;
     }
   }
-  done(refused);
+  done(nullptr);
 }
 
 void AsioPeerTransport::TakeAsked() {
@@ -366,35 +354,29 @@ void AsioPeerTransport::TakeAsked() {
     const std::lock_guard lock(asked_mutex_);
     asked.swap(asked_);
   }
-  for (NewQuestion& next : asked)
-    AskNow(next.peer, std::move(next.question), next.timeout, std::move(next.done));
+  for (NewQuestion& next : asked) AskNow(std::move(next));
 }
 
-void AsioPeerTransport::AskNow(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
-                               AskDone done) {
-  const std::shared_ptr<PeerLink> link = LinkTo(peer);
-  if (link == nullptr) {
-    return done(absl::UnavailableError(absl::StrCat("no such peer: ", absl::Hex(peer.value()))));
-  }
-  if (questions_.size() >= kMostQuestions) {
-    return done(absl::UnavailableError("too many peer requests are waiting for a response"));
-  }
+void AsioPeerTransport::AskNow(NewQuestion question) {
+  const std::shared_ptr<PeerLink> link = LinkTo(question.peer);
+  if (link == nullptr || questions_.size() >= kMostQuestions) return question.done(nullptr);
   const uint64_t number = ++last_question_;
-  if (!link->Enqueue(MakeFrame(FrameKind::kQuestion, EncodeQuestion(number, question)))) {
-    return done(absl::UnavailableError("the peer is unreachable"));
-  }
+  pintlepb::PeerMessage message;
+  *message.mutable_request() = std::move(question.request);
+  message.mutable_request()->set_id(number);
+  if (!link->Enqueue(EncodeFrame(message, link->version()))) return question.done(nullptr);
   auto timer = std::make_unique<asio::steady_timer>(io_);
-  timer->expires_after(absl::ToChronoNanoseconds(timeout));
+  timer->expires_after(absl::ToChronoNanoseconds(question.timeout));
   timer->async_wait([this, number](const asio::error_code& error) {
-    if (!error)
-      FinishQuestion(number, absl::UnavailableError("timed out waiting for the peer's response"));
+    if (!error) FinishQuestion(number, nullptr);
   });
-  questions_.emplace(number, OpenQuestion{peer, std::move(done), std::move(timer)});
+  questions_.emplace(number,
+                     OpenQuestion{question.peer, std::move(question.done), std::move(timer)});
 }
 
-void AsioPeerTransport::FinishQuestion(uint64_t number, absl::StatusOr<std::string> answer) {
+void AsioPeerTransport::FinishQuestion(uint64_t number, const pintlepb::PeerResponse* response) {
   auto node = questions_.extract(number);
-  if (!node.empty()) node.mapped().done(std::move(answer));
+  if (!node.empty()) node.mapped().done(response);
 }
 
 void AsioPeerTransport::FailQuestions(raft::MemberId peer) {
@@ -402,9 +384,7 @@ void AsioPeerTransport::FailQuestions(raft::MemberId peer) {
   for (const auto& [number, question] : questions_) {
     if (question.peer == peer) numbers.push_back(number);
   }
-  for (const uint64_t number : numbers) {
-    FinishQuestion(number, absl::UnavailableError("the connection to the peer was lost"));
-  }
+  for (const uint64_t number : numbers) FinishQuestion(number, nullptr);
 }
 
 PeerTransport::Stats AsioPeerTransport::stats() const {

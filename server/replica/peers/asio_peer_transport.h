@@ -6,7 +6,7 @@
 // to as long as its connection lasts, unless it has been removed.
 //
 // Besides what peer_transport.h says: at most 64 accepted connections and 4096 open questions at a
-// time. Stop answers open questions with UNAVAILABLE first.
+// time. Stop fails the open questions first.
 #pragma once
 
 #include <asio/basic_socket_acceptor.hpp>
@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "net/io/event_loop.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/peers/complaints.h"
 #include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_link.h"
@@ -43,14 +44,14 @@ class AsioPeerTransport final : public PeerTransport {
   void SetPeers(PeerSet peers) override;
   void Stop() override;
   void Send(std::vector<raft::Message> messages) override;
-  void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
+  void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request, absl::Duration timeout,
            AskDone done) override;
   Stats stats() const override;
 
  private:
   struct NewQuestion {
     raft::MemberId peer;
-    PeerQuestion question;
+    pintlepb::PeerRequest request;
     absl::Duration timeout;
     AskDone done;
   };
@@ -82,13 +83,12 @@ class AsioPeerTransport final : public PeerTransport {
   void OnGreeted(PeerSession& session, const Hello& hello);
   bool OnFrame(PeerSession& session, const Frame& frame);
   bool OnMessage(PeerSession& session, const Frame& frame);
-  bool OnQuestion(PeerSession& session, const Frame& frame);
-  bool OnAnswer(PeerSession& session, const Frame& frame);
+  void OnRequest(raft::MemberId peer, const pintlepb::PeerRequest& request);
   void OnUnreachable(raft::MemberId peer);
   void OnRefused(const HelloRefused& refused);
   void TakeAsked();
-  void AskNow(raft::MemberId peer, PeerQuestion question, absl::Duration timeout, AskDone done);
-  void FinishQuestion(uint64_t number, absl::StatusOr<std::string> answer);
+  void AskNow(NewQuestion question);
+  void FinishQuestion(uint64_t number, const pintlepb::PeerResponse* response);
   void FailQuestions(raft::MemberId peer);
   void CloseEverything();
 
@@ -99,6 +99,7 @@ class AsioPeerTransport final : public PeerTransport {
   // A link that only sends handshakes.
   std::shared_ptr<PeerLink> MakeProbe(const Peer& peer, std::function<void()> on_unreachable);
   Hello HelloTo(raft::MemberId peer) const;
+  void RefreshHello(Hello& hello) const;
   void Meet(raft::MemberId peer, const std::vector<std::string>& urls,
             const std::vector<std::string>& told_urls);
   void Greeted(const Hello& hello);

@@ -2,11 +2,9 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/replica/membership/founding.h"
 #include "server/replica/peers/asio_peer_transport.h"
 
 namespace pintle::server::replica {
@@ -27,11 +25,9 @@ absl::Status FounderPort::Listen() {
   return absl::OkStatus();
 }
 
-std::string FounderPort::OnMembersQuestion() {
-  return std::string(has_no_data_ ? kNoDataResponse : "");
-}
+pintlepb::Standing FounderPort::OwnStanding() { return {}; }
 
-std::optional<HelloRefused> FounderPort::OnStanding(std::string_view /*standing*/) {
+std::optional<HelloRefused> FounderPort::OnStanding(const pintlepb::Standing& /*standing*/) {
   return HelloRefused{.text =
                           "the member has no data, and is waiting for the other initial members"};
 }

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -28,17 +27,17 @@ class FounderPort final : private PeerHandler {
   void SayNoData() { has_no_data_ = true; }
 
  private:
-  std::string OnMembersQuestion() override;
-  std::optional<HelloRefused> OnStanding(std::string_view standing) override;
+  MemberListResponse OnMemberListRequest() override { return {.has_no_data = has_no_data_}; }
+  std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) override;
   std::optional<PeerPage> OnPage(std::string_view /*path*/) override { return std::nullopt; }
   // It accepts no handshake and dials no peer, so none of these is called.
   void OnMessage(raft::Message /*message*/) override {}
   void OnUnreachable(raft::MemberId /*peer*/) override {}
   void OnConnected(raft::MemberId /*peer*/) override {}
   void OnGone(raft::MemberId /*peer*/) override {}
-  void OnQuestion(const PeerQuestion& /*question*/, Respond /*respond*/) override {}
+  void OnRequest(const pintlepb::PeerRequest& /*request*/, Respond /*respond*/) override {}
   void OnRefused(const HelloRefused& /*refused*/) override {}
-  std::string OwnStanding() override { return ""; }
+  pintlepb::Standing OwnStanding() override;
 
   net::EventLoop loop_;
   const std::unique_ptr<PeerTransport> transport_;

@@ -1,11 +1,10 @@
-// The bytes that members exchange: frames and the small bodies in them. Pure encoding and decoding;
-// the layout is docs/formats/peers.md. Raft messages have their own codec (raft_codec.h).
-//
-// Decoders return false for anything that the encoder cannot have made.
+// The frames that members exchange, and the values of their handshake. Pure; the layout is in
+// docs/formats/peers.md. peer_codec.h and raft_codec.h encode the frames' bodies.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,17 +14,11 @@
 
 namespace pintle::server::replica {
 
-// The numbers are on the wire: never reuse one.
+// The numbers are on the wire. All lower ones have been used by earlier protocols.
 enum class FrameKind : uint8_t {
-  kHello = 1,
-  kHelloOk = 2,
-  kHelloRefused = 3,
-  kMessage = 4,
-  // 5 and 6 were questions about leases.
-  kQuestion = 7,
-  kAnswer = 8,
-  kMembersQuestion = 9,  // instead of a hello, by somebody who wants to join
-  kMembersAnswer = 10,   // then the connection is closed
+  kRaftMessage = 4,
+  kMemberListRequest = 9,  // in place of a hello
+  kPeerMessage = 11,
 };
 
 // Length and checksum, before the byte of the kind.
@@ -50,7 +43,6 @@ FrameCheck TakeFrame(std::string_view bytes, size_t limit, Frame& frame);
 
 // Random, and new with every start.
 using ProcessId = base::StrongInt<struct ProcessIdTag, uint64_t>;
-inline constexpr ProcessId kUnknownProcess{0};  // of build e7457e30 of 1.1.0, or earlier
 
 struct Hello {
   uint32_t lowest_version = kLowestPeerProtocol;
@@ -59,13 +51,11 @@ struct Hello {
   raft::MemberId from;
   raft::MemberId to;
   PeerSelf self;
-  std::string standing{};  // empty: from release 1.0.0 or earlier
+  std::shared_ptr<const pintlepb::Standing> standing{};
   ProcessId process{};
   bool is_check = false;  // it only asks which process responds, and opens no session
 };
 inline constexpr size_t kLargestHelloBytes = 4096;
-std::string EncodeHello(const Hello& hello);
-bool DecodeHello(std::string_view body, Hello& hello);
 
 struct HelloOk {
   uint32_t version = 0;
@@ -73,17 +63,5 @@ struct HelloOk {
   storage::DataDirId data_dir{};
   ProcessId process{};
 };
-std::string EncodeHelloOk(const HelloOk& hello);
-bool DecodeHelloOk(std::string_view body, HelloOk& hello);
-
-std::string EncodeHelloRefused(const HelloRefused& refused);
-// What a later version may say is kOther here.
-bool DecodeHelloRefused(std::string_view body, HelloRefused& refused);
-
-// `number` is the asker's, and comes back with the answer.
-std::string EncodeQuestion(uint64_t number, const PeerQuestion& question);
-bool DecodeQuestion(std::string_view body, uint64_t& number, PeerQuestion& question);
-std::string EncodeAnswer(uint64_t number, std::string_view answer);
-bool DecodeAnswer(std::string_view body, uint64_t& number, std::string& answer);
 
 }  // namespace pintle::server::replica

@@ -49,6 +49,13 @@ std::string OtherDataDirText(raft::MemberId member) {
       member.value());
 }
 
+std::string TooOldText(raft::MemberId member) {
+  return absl::StrFormat(
+      "member %x runs a release before 1.2.0, which cannot be in one cluster with 1.3.0 or later: "
+      "upgrade it to 1.2.0, or stop all members and upgrade them together",
+      member.value());
+}
+
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known) {
   if (std::ranges::count(known.removed, hello.from) > 0) {
     return HelloRefused{

@@ -18,6 +18,8 @@
 namespace pintle::server::replica {
 
 std::string OtherDataDirText(raft::MemberId member);
+// For a member that supports no protocol version of ours. Both sides log it.
+std::string TooOldText(raft::MemberId member);
 // Why whoever greets so is not talked to, by what we know of the cluster; nullopt: it is.
 std::optional<HelloRefused> ObjectionTo(const Hello& hello, const PeerSet& known);
 // What is said against the one that answers so; empty: nothing.

@@ -13,8 +13,8 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "net/io/connect_failure.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/peer_dial.h"
-#include "server/replica/peers/peer_frame.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/peer_stream.h"
 
@@ -112,9 +112,9 @@ bool SpeaksHttp(const PeerAddress& address, net::TlsPolicy* tls, const Join::Wai
 
 }  // namespace
 
-absl::StatusOr<std::string> AskForMemberList(const PeerAddress& address, net::TlsPolicy* tls,
-                                             const Join::Wait& wait) {
-  Conversation conversation(address, tls, MakeFrame(FrameKind::kMembersQuestion, ""));
+absl::StatusOr<MemberListResponse> AskForMemberList(const PeerAddress& address, net::TlsPolicy* tls,
+                                                    const Join::Wait& wait) {
+  Conversation conversation(address, tls, EncodeMemberListRequest());
   conversation.Run(wait);
   const bool http = conversation.answer.starts_with("HTTP/");
   const bool silent = conversation.answer.empty() && conversation.connected;
@@ -124,21 +124,19 @@ absl::StatusOr<std::string> AskForMemberList(const PeerAddress& address, net::Tl
                                    net::ConnectFailure::kTls);
   if (!conversation.problem.empty()) return absl::UnavailableError(conversation.problem);
   Frame frame;
+  MemberListResponse response;
   if (TakeFrame(conversation.answer, kMostAnswerBytes, frame) != FrameCheck::kWhole ||
-      frame.kind != FrameKind::kMembersAnswer) {
+      !DecodeMemberListResponse(frame, response)) {
     return absl::UnavailableError("it does not use Pintle's peer protocol");
   }
-  return std::string(frame.body);
+  return response;
 }
 
 absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
                                     const Join::Wait& wait) {
-  PINTLE_ASSIGN_OR_RETURN(const std::string body, AskForMemberList(address, tls, wait));
-  JoinFacts facts;
-  if (!DecodeJoinFacts(body, facts)) {
-    return absl::NotFoundError("it does not have the member list yet");
-  }
-  return facts;
+  PINTLE_ASSIGN_OR_RETURN(MemberListResponse response, AskForMemberList(address, tls, wait));
+  if (!response.facts) return absl::NotFoundError("it does not have the member list yet");
+  return *std::move(response.facts);
 }
 
 absl::Status Join::AskAll(JoinAnswers& answers) {

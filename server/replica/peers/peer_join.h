@@ -49,10 +49,10 @@ class Join {
   std::string problem_ = "--initial-cluster lists no other members";
 };
 
-// Asks one member once, for about a second. Any thread. Returns the body of its response.
-absl::StatusOr<std::string> AskForMemberList(const PeerAddress& address, net::TlsPolicy* tls,
-                                             const Join::Wait& wait);
-// The same, decoded. NOT_FOUND: it runs, but has no member list.
+// Asks one member once, for about a second. Any thread.
+absl::StatusOr<MemberListResponse> AskForMemberList(const PeerAddress& address, net::TlsPolicy* tls,
+                                                    const Join::Wait& wait);
+// The same. NOT_FOUND: it runs, but has no member list.
 absl::StatusOr<JoinFacts> AskMember(const PeerAddress& address, net::TlsPolicy* tls,
                                     const Join::Wait& wait);
 

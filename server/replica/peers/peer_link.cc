@@ -12,7 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/peer_dial.h"
+#include "server/replica/peers/peer_greeting.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -132,9 +134,8 @@ void PeerLink::Secure(const ConnectionPtr& connection) {
 }
 
 void PeerLink::Greet(const ConnectionPtr& connection) {
-  hello_.standing = callbacks_.standing();
-  const auto hello =
-      std::make_shared<const std::string>(MakeFrame(FrameKind::kHello, EncodeHello(hello_)));
+  callbacks_.refresh(hello_);
+  const auto hello = std::make_shared<const std::string>(EncodeHello(hello_));
   asio::async_write(
       connection->stream, asio::buffer(*hello),
       [self = shared_from_this(), connection, hello](const asio::error_code& error, size_t) {
@@ -158,12 +159,15 @@ void PeerLink::Greet(const ConnectionPtr& connection) {
 bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
   if (!current(connection)) return false;
   HelloOk hello;
-  if (connected_ || frame.kind != FrameKind::kHelloOk || !DecodeHelloOk(frame.body, hello)) {
+  if (connected_ || !DecodeHelloOk(frame, hello)) {
     AnswerRefusal(connection, frame);
     return false;
   }
-  if (hello.member != peer_ || hello.version < options_.lowest_version ||
-      hello.version > options_.highest_version) {
+  if (hello.version < options_.lowest_version) {
+    Lose(connection, TooOldText(peer_));
+    return false;
+  }
+  if (hello.member != peer_ || hello.version > options_.highest_version) {
     Lose(connection, "handshake failed: unexpected member or protocol");
     return false;
   }
@@ -196,8 +200,7 @@ bool PeerLink::OnFrame(const ConnectionPtr& connection, const Frame& frame) {
 
 void PeerLink::AnswerRefusal(const ConnectionPtr& connection, const Frame& frame) {
   HelloRefused refused;
-  if (connected_ || frame.kind != FrameKind::kHelloRefused ||
-      !DecodeHelloRefused(frame.body, refused)) {
+  if (connected_ || !DecodeHelloRefused(frame, refused)) {
     return Lose(connection, "unexpected response in the peer protocol");
   }
   if (refused.reason != Refusal::kOther) {  // for good

@@ -47,7 +47,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
     std::function<void(const HelloRefused&)> on_refused;
     // What is said against the one that answers there; empty: nothing.
     std::function<std::string(const HelloOk&)> objection;
-    std::function<std::string()> standing;
+    // Before each handshake, for the fields that change.
+    std::function<void(Hello&)> refresh;
   };
   struct Target {
     raft::MemberId peer;

@@ -10,7 +10,7 @@ namespace {
 constexpr size_t kMaxProcessClaims = 64;
 constexpr int kSuspiciousTakeovers = 6;
 
-// IsBinding reads the URL at its start.
+// Release 1.2.0 reads the URL at its start.
 std::string CloneText(raft::MemberId member, const std::string& url, const std::string& source) {
   return absl::StrFormat(
       "%s is the peer URL of member %x, and another process responds there. The process that "
@@ -38,7 +38,7 @@ std::optional<HelloRefused> PeerProcesses::Review(const Hello& hello, const std:
   if (!incumbent || incumbent->process != hello.process) {
     if (std::optional<HelloRefused> refused = Decide(claim, incumbent)) return refused;
   } else if (!incumbent->source.empty() && incumbent->source != source) {
-    // Processes of older releases, and copies of a machine's memory, differ only in their source.
+    // Copies of a machine's memory differ only in their source.
     claim.sources.push_back(incumbent->source);
     ++claim.takeovers;
     return std::nullopt;
@@ -69,8 +69,9 @@ std::optional<HelloRefused> PeerProcesses::Decide(Claim& claim,
     if (claim.responder->process == claim.process) return std::nullopt;
     // It ran both before and after the other one responded, so neither is a restart of the other.
     claim.is_clone = true;
-    return HelloRefused{claim.process == kUnknownProcess ? Refusal::kOther : Refusal::kClone,
-                        CloneText(claim.peer, claim.responder->url, claim.sources.front())};
+    return HelloRefused{.reason = Refusal::kClone,
+                        .text = CloneText(claim.peer, claim.responder->url, claim.sources.front()),
+                        .listed_url = claim.responder->url};
   }
   // A known clone lacks what the member has acknowledged since, and must not stand in for it.
   if (claim.is_clone) return HelloRefused{.text = KnownCloneText(claim.peer)};
@@ -126,8 +127,7 @@ std::map<uint64_t, std::vector<std::string>> PeerProcesses::CloneSources(absl::T
 bool IsBinding(const HelloRefused& refused, raft::MemberId self, const PeerSet& known) {
   if (refused.reason != Refusal::kClone) return refused.reason != Refusal::kOther;
   const auto listed = std::ranges::find(known.peers, self, &Peer::id);
-  const std::string url = refused.text.substr(0, refused.text.find(' '));
-  return listed != known.peers.end() && std::ranges::count(listed->urls, url) > 0;
+  return listed != known.peers.end() && std::ranges::count(listed->urls, refused.listed_url) > 0;
 }
 
 }  // namespace pintle::server::replica

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/log.h"
+#include "server/replica/peers/peer_codec.h"
+#include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/peer_host_check.h"
 
 namespace pintle::server::replica {
@@ -123,23 +125,24 @@ bool PeerSession::OnFrame(const Frame& frame) {
 }
 
 bool PeerSession::OnFirstFrame(const Frame& frame) {
-  if (frame.kind == FrameKind::kMembersQuestion) {
-    TellMembers();
+  if (frame.kind == FrameKind::kMemberListRequest) {
+    WriteAndClose(EncodeMemberListResponse(callbacks_.member_list(), frame.body));
     return false;
   }
   Hello hello;
-  if (frame.kind != FrameKind::kHello || !DecodeHello(frame.body, hello)) {
+  if (!DecodeHello(frame, hello)) {
     Complain("does not use Pintle's peer protocol; connection closed");
     Close();
     return false;
   }
+  response_.version = std::min(hello.highest_version, options_.highest_version);
   if (const auto refused = WhyRefused(hello)) {
-    Refuse(*refused);
+    Complain("rejected: " + refused->Explanation());
+    WriteAndClose(EncodeHelloRefused(*refused, response_.version));
     return false;
   }
-  response_.version = std::min(hello.highest_version, options_.highest_version);
   if (hello.is_check) {
-    WriteAndClose(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response_)));
+    WriteAndClose(EncodeHelloOk(response_));
     return false;
   }
   Accept(hello);
@@ -162,8 +165,10 @@ bool PeerSession::OnHttp(std::string_view bytes) {
 }
 
 std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
-  if (auto refused = callbacks_.review_standing(hello)) return refused;
   const auto other = [](std::string text) { return HelloRefused{.text = std::move(text)}; };
+  // This comes first, because some of the later reasons make the dialer exit.
+  if (hello.highest_version < options_.lowest_version) return other(TooOldText(hello.from));
+  if (auto refused = callbacks_.review_standing(hello)) return refused;
   if (hello.cluster_id != options_.cluster_id) {
     return other(
         absl::StrFormat("cluster ID mismatch: peer %x, local %x: check --initial-cluster and "
@@ -179,8 +184,7 @@ std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
     return other(
         absl::StrFormat("member ID %x is invalid or belongs to this member", hello.from.value()));
   }
-  if (hello.lowest_version > options_.highest_version ||
-      hello.highest_version < options_.lowest_version) {
+  if (hello.lowest_version > options_.highest_version) {
     return other(
         absl::StrFormat("protocol mismatch: peer supports versions %d to %d, local %d to %d: "
                         "upgrade through an intermediate version",
@@ -188,15 +192,6 @@ std::optional<HelloRefused> PeerSession::WhyRefused(const Hello& hello) const {
                         options_.highest_version));
   }
   return callbacks_.objection(hello, source());
-}
-
-void PeerSession::Refuse(const HelloRefused& refused) {
-  Complain("rejected: " + refused.Explanation());
-  WriteAndClose(MakeFrame(FrameKind::kHelloRefused, EncodeHelloRefused(refused)));
-}
-
-void PeerSession::TellMembers() {
-  WriteAndClose(MakeFrame(FrameKind::kMembersAnswer, callbacks_.on_members_question()));
 }
 
 void PeerSession::WriteAndClose(std::string frame) {
@@ -211,8 +206,7 @@ void PeerSession::Accept(const Hello& hello) {
   timer_.cancel();
   reader_.set_limit(options_.max_frame_bytes);
   process_ = hello.process;
-  const auto answer =
-      std::make_shared<const std::string>(MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response_)));
+  const auto answer = std::make_shared<const std::string>(EncodeHelloOk(response_));
   asio::async_write(stream_, asio::buffer(*answer),
                     [self = shared_from_this(), answer](const asio::error_code& error, size_t) {
                       if (error) self->Close();

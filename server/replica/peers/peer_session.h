@@ -26,7 +26,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
     // Why the greeting is not taken, besides cluster, target and versions.
     std::function<std::optional<HelloRefused>(const Hello&, const std::string& source)> objection;
     std::function<void(PeerSession&, const Hello&)> on_greeted;
-    std::function<std::string()> on_members_question;
+    std::function<MemberListResponse()> member_list;
     PeerPageAt page;
     // A frame of a greeted peer; false: it cannot be understood.
     std::function<bool(PeerSession&, const Frame&)> on_frame;
@@ -61,8 +61,6 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   bool OnFirstFrame(const Frame& frame);
   bool OnHttp(std::string_view bytes);
   std::optional<HelloRefused> WhyRefused(const Hello& hello) const;
-  void Refuse(const HelloRefused& refused);
-  void TellMembers();
   void WriteAndClose(std::string frame);
   void Accept(const Hello& hello);
 

@@ -20,29 +20,27 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "net/tls/tls_policy.h"
 #include "raft/message.h"
+#include "server/replica/membership/founding.h"
 #include "server/replica/membership/restore_origin.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/replica/peers/peer_http.h"
 #include "server/storage/data_dir.h"
 
+namespace pintlepb {
+class PeerRequest;
+class PeerResponse;
+class Standing;
+}  // namespace pintlepb
+
 namespace pintle::server::replica {
 
 // Of the protocol between members (docs/formats/peers.md). Both sides speak the highest version
 // that both know; none in common: refused.
-inline constexpr uint32_t kLowestPeerProtocol = 1;
-inline constexpr uint32_t kHighestPeerProtocol = 2;
-
-// A question to one peer and what it is about. The bodies are the asker's and the answerer's own
-// (peer_questions.h). The numbers are on the wire: never reuse one.
-enum class PeerTopic : uint8_t { kLease = 1, kMemberChange = 2, kReport = 3 };
-struct PeerQuestion {
-  PeerTopic topic{};
-  std::string body;
-};
+inline constexpr uint32_t kLowestPeerProtocol = 2;
+inline constexpr uint32_t kHighestPeerProtocol = 3;
 
 // What this member says about itself when it greets.
 struct PeerSelf {
@@ -73,7 +71,7 @@ enum class Refusal : uint8_t {
   kOther = 0,         // tried again, for ever
   kRemoved = 1,       // we are no member any more
   kOtherDataDir = 2,  // we came back without our data
-  // The peer is on another timeline. The text is its encoded standing (timelines/standing.h).
+  // The peer is on another timeline, and has sent its standing.
   kMustYield = 3,
   kPeerYields = 4,
   kClone = 5,  // another process responds at our listed peer URL (peer_processes.h)
@@ -81,7 +79,9 @@ enum class Refusal : uint8_t {
 
 struct HelloRefused {
   Refusal reason = Refusal::kOther;
-  std::string text;
+  std::string text{};
+  std::shared_ptr<const pintlepb::Standing> standing{};  // not null if has_standing()
+  std::string listed_url{};  // with kClone: where the other process responds
   // Not sent. The dialer's timeline decides, which it does only when it accepts a connection.
   bool dials_back = false;
 
@@ -104,17 +104,17 @@ class PeerHandler {
   // The peer's process has ended: its connection was closed, and a new one was refused.
   virtual void OnGone(raft::MemberId peer) = 0;
   // `respond` may be called later and from any thread, also after Stop; or never.
-  using Respond = absl::AnyInvocable<void(std::string)>;
-  virtual void OnQuestion(const PeerQuestion& question, Respond respond) = 0;
-  // The response to a member that wants to join (peer_questions.h).
-  virtual std::string OnMembersQuestion() = 0;
+  using Respond = absl::AnyInvocable<void(const pintlepb::PeerResponse&)>;
+  virtual void OnRequest(const pintlepb::PeerRequest& request, Respond respond) = 0;
+  // For a member that wants to join or to found a cluster, and for commands.
+  virtual MemberListResponse OnMemberListRequest() = 0;
   // The response to an HTTP request.
   virtual std::optional<PeerPage> OnPage(std::string_view path) = 0;
   // For a reason other than kOther.
   virtual void OnRefused(const HelloRefused& refused) = 0;
   // What goes with each handshake of this member, and the first check of each peer's.
-  virtual std::string OwnStanding() = 0;
-  virtual std::optional<HelloRefused> OnStanding(std::string_view standing) = 0;
+  virtual pintlepb::Standing OwnStanding() = 0;
+  virtual std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) = 0;
 };
 
 class PeerTransport {
@@ -131,11 +131,11 @@ class PeerTransport {
 
   virtual void Send(std::vector<raft::Message> messages) = 0;
 
-  // UNAVAILABLE when the peer cannot be reached or does not answer in `timeout`, or after Stop.
-  // `done` is called once, on the loop's thread; after Stop at once, on the caller's.
-  using AskDone = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
-  virtual void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
-                   AskDone done) = 0;
+  // The response is null if the peer cannot be reached or does not respond within `timeout`, and
+  // after Stop. `done` is called once, on the loop's thread; after Stop at once, on the caller's.
+  using AskDone = absl::AnyInvocable<void(const pintlepb::PeerResponse* response)>;
+  virtual void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request,
+                   absl::Duration timeout, AskDone done) = 0;
 
   struct Stats {
     std::map<uint64_t, uint64_t> sent_bytes;  // by peer id

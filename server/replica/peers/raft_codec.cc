@@ -12,8 +12,6 @@ namespace {
 
 using base::ByteReader;
 
-constexpr uint32_t kFirstVersionWithVoters = 2;
-
 template <typename Strong>
 void Put(std::string& out, Strong value) {
   base::AppendFixed64(out, value.value());
@@ -127,7 +125,6 @@ bool TakeMeta(ByteReader& reader, raft::SnapshotMeta& meta) {
 
 struct Encoder {
   std::string& out;
-  uint32_t version;
 
   void operator()(const raft::RequestVote& body) const {
     PutFlag(out, body.pre_vote);
@@ -139,7 +136,7 @@ struct Encoder {
     PutFlag(out, body.granted);
     PutId(out, body.intact_last);
     PutFlag(out, body.doubtful);
-    if (version >= kFirstVersionWithVoters) PutMembers(out, body.voters);
+    PutMembers(out, body.voters);
   }
   void operator()(const raft::AppendEntries& body) const {
     PutId(out, body.previous);
@@ -152,8 +149,6 @@ struct Encoder {
     Put(out, body.match_index);
     Put(out, body.rejected_index);
     PutId(out, body.hint);
-    // Leaders of the first version believe a refusal of what was acknowledged only with this flag.
-    PutFlag(out, body.rejected);
     PutFlag(out, body.needs_snapshot);
   }
   void operator()(const raft::Heartbeat& body) const {
@@ -194,7 +189,6 @@ struct Encoder {
 
 struct Decoder {
   ByteReader& reader;
-  uint32_t version;
 
   bool operator()(raft::RequestVote& body) const {
     return TakeFlag(reader, body.pre_vote) && TakeId(reader, body.last_entry) &&
@@ -203,17 +197,16 @@ struct Decoder {
   bool operator()(raft::RequestVoteResponse& body) const {
     return TakeFlag(reader, body.pre_vote) && TakeFlag(reader, body.granted) &&
            TakeId(reader, body.intact_last) && TakeFlag(reader, body.doubtful) &&
-           (version < kFirstVersionWithVoters || TakeList(reader, body.voters, 8, TakeMember));
+           TakeList(reader, body.voters, 8, TakeMember);
   }
   bool operator()(raft::AppendEntries& body) const {
     return TakeId(reader, body.previous) && Take(reader, body.commit_index) &&
            TakeList(reader, body.entries, kLeastEntryBytes, TakeEntry);
   }
   bool operator()(raft::AppendEntriesResponse& body) const {
-    bool lost = false;
     return TakeFlag(reader, body.rejected) && Take(reader, body.match_index) &&
            Take(reader, body.rejected_index) && TakeId(reader, body.hint) &&
-           TakeFlag(reader, lost) && TakeFlag(reader, body.needs_snapshot);
+           TakeFlag(reader, body.needs_snapshot);
   }
   bool operator()(raft::Heartbeat& body) const {
     return Take(reader, body.commit_index) && Take(reader, body.read_round);
@@ -258,22 +251,22 @@ bool EmplaceBody(size_t place, raft::MessageBody& body) {
 
 }  // namespace
 
-void EncodeMessage(const raft::Message& message, uint32_t version, std::string& out) {
+void EncodeMessage(const raft::Message& message, std::string& out) {
   Put(out, message.from);
   Put(out, message.to);
   Put(out, message.term);
   out.push_back(static_cast<char>(message.body.index()));
-  std::visit(Encoder{out, version}, message.body);
+  std::visit(Encoder{out}, message.body);
 }
 
-bool DecodeMessage(std::string_view bytes, uint32_t version, raft::Message& message) {
+bool DecodeMessage(std::string_view bytes, raft::Message& message) {
   ByteReader reader(bytes);
   uint8_t place = 0;
   if (!Take(reader, message.from) || !Take(reader, message.to) || !Take(reader, message.term) ||
       !TakeByte(reader, place) || !EmplaceBody(place, message.body)) {
     return false;
   }
-  return std::visit(Decoder{reader, version}, message.body) && reader.empty();
+  return std::visit(Decoder{reader}, message.body) && reader.empty();
 }
 
 }  // namespace pintle::server::replica

@@ -83,19 +83,4 @@ std::string EncodeFixedTimeline(const Timeline& timeline) {
   return message.SerializeAsString();
 }
 
-std::string EncodeJoinFacts(const JoinFacts& facts) {
-  std::string out;
-  base::AppendFixed64(out, facts.cluster_id);
-  base::AppendFixed64(out, facts.applied.value());
-  return out + EncodeFixedMemberList(facts.list);
-}
-
-bool DecodeJoinFacts(std::string_view body, JoinFacts& facts) {
-  base::ByteReader reader(body);
-  uint64_t applied = 0;
-  if (!reader.TakeFixed64(facts.cluster_id) || !reader.TakeFixed64(applied)) return false;
-  facts.applied = raft::Index(applied);
-  return DecodeFixedMemberList(reader.rest(), facts.list);
-}
-
 }  // namespace pintle::server::replica

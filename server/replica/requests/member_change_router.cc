@@ -3,8 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/errors.h"
-#include "server/replica/peers/peer_questions.h"
+#include "server/replica/membership/member_codec.h"
 #include "server/replica/previous_release/fixed_layouts.h"
 
 namespace pintle::server::replica {
@@ -23,12 +24,14 @@ void MemberChangeRouter::Change(MemberChange change, LocalMember::MembersDone do
 
 void MemberChangeRouter::Forward(raft::MemberId leader, const MemberChange& change,
                                  LocalMember::MembersDone done) {
+  pintlepb::PeerRequest request;
+  ToProto(change, *request.mutable_member_change());
   deps_.transport.Ask(
-      leader, {PeerTopic::kMemberChange, EncodeFixedMemberChange(change)},
-      deps_.options.request_timeout(),
-      [this, done = std::move(done)](const absl::StatusOr<std::string>& body) mutable {
-        absl::Status status;
-        if (!body.ok() || !DecodeStatus(*body, status)) return done(ErrTimeout());
+      leader, request, deps_.options.request_timeout(),
+      [this, done = std::move(done)](const pintlepb::PeerResponse* response) mutable {
+        if (response == nullptr || !response->has_member_change()) return done(ErrTimeout());
+        const auto& outcome = response->member_change();
+        const absl::Status status(static_cast<absl::StatusCode>(outcome.code()), outcome.message());
         if (!status.ok()) return done(status);
         // So that the client's next request to this member sees the change.
         deps_.intake.Read(/*wait_for_apply=*/true,

@@ -1,5 +1,5 @@
 // PeerSpace: which members have disk space and are willing to lead, by their latest reports
-// (integrity/checkpoint.h). It includes this member.
+// (integrity/integrity.h). It includes this member.
 //
 // Threads: any; the mutex is not held across calls. Bound: one entry per member that has reported.
 #pragma once

@@ -4,18 +4,16 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/log.h"
+#include "proto/pintle/peer.pb.h"
 
 namespace pintle::server::replica {
 namespace {
 
-// Releases up to 1.1.0 take it for a report of another version, and send an empty response.
-constexpr char kStandingTag = 's';
 constexpr absl::Duration kExchangeInterval = absl::Seconds(1);
 constexpr absl::Duration kForeignFor = absl::Seconds(5);
 
@@ -128,38 +126,30 @@ bool HistoryGuard::Contradicts(const raft::AppendEntries& append, const raft::Ra
 }
 
 void HistoryGuard::Exchange(raft::MemberId peer, std::optional<raft::Message> chunk) {
-  deps_.transport.Ask(
-      peer, {PeerTopic::kReport, kStandingTag + EncodeStanding(deps_.timelines.standing())},
-      deps_.options.request_timeout(),
-      [this, chunk = std::move(chunk)](const absl::StatusOr<std::string>& response) {
-        if (!response.ok()) return;
-        Compare(*response);
-        if (!chunk) return;
-        const auto id = std::get<raft::InstallSnapshot>(chunk->body).transfer_id;
-        deps_.loop_mailbox.Post([this, id](Replica&) { checked_transfer_ = id; });
-        deps_.loop_mailbox.Receive(*chunk);
-      });
+  pintlepb::PeerRequest request;
+  *request.mutable_standing() = ToProto(deps_.timelines.standing());
+  deps_.transport.Ask(peer, request, deps_.options.request_timeout(),
+                      [this, chunk = std::move(chunk)](const pintlepb::PeerResponse* response) {
+                        if (response == nullptr || !Compare(response->standing()) || !chunk) return;
+                        const auto id = std::get<raft::InstallSnapshot>(chunk->body).transfer_id;
+                        deps_.loop_mailbox.Post([this, id](Replica&) { checked_transfer_ = id; });
+                        deps_.loop_mailbox.Receive(*chunk);
+                      });
 }
 
-std::optional<std::string> HistoryGuard::Respond(std::string_view question) {
-  if (!question.starts_with(kStandingTag)) return std::nullopt;
-  Compare(question.substr(1));
-  return EncodeStanding(deps_.timelines.standing());
-}
-
-// On the transport's thread.
-void HistoryGuard::Compare(std::string_view encoded) {
+bool HistoryGuard::Compare(const pintlepb::Standing& message) {
   Standing other;
-  if (!DecodeStanding(encoded, other)) return;
+  if (!FromProto(message, other)) return false;
   if (deps_.timelines.SharesHistory(other)) {
     Standing own = deps_.timelines.standing();
     if (own.timeline.id == other.timeline.id && FillGaps(own.history, other.history))
       deps_.loop_mailbox.Post([this, peer = other.history](Replica&) { FillGaps(history_, peer); });
-    return;
+    return true;
   }
   deps_.loop_mailbox.Post([this, peer = raft::MemberId(other.member.id)](Replica&) {
     foreign_[peer] = deps_.clock.Now();
   });
+  return true;
 }
 
 }  // namespace pintle::server::replica

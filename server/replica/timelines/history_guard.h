@@ -12,8 +12,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
-#include <string_view>
 
 #include "absl/time/time.h"
 #include "raft/raw_node.h"
@@ -40,8 +38,8 @@ class HistoryGuard {
   void Tick(const raft::RawNode& node);
   bool Admits(const raft::Message& message, const raft::RawNode& node);
 
-  // Any thread. nullopt: the question is about something else.
-  std::optional<std::string> Respond(std::string_view question);
+  // Any thread. Takes a peer's standing; false: it is invalid.
+  bool Compare(const pintlepb::Standing& message);
   // Any thread. This member may be outside the serving history. Its peers' hashes would then start
   // a repair, which destroys its writes.
   bool in_dispute() const { return in_dispute_; }
@@ -58,7 +56,6 @@ class HistoryGuard {
   bool Contradicts(const raft::AppendEntries& append, const raft::RawNode& node);
   // `chunk`: of a snapshot; it is received again after the response.
   void Exchange(raft::MemberId peer, std::optional<raft::Message> chunk);
-  void Compare(std::string_view encoded);
 
   const Dependencies deps_;
   History history_;

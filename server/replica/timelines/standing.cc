@@ -6,7 +6,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "base/byte_codec.h"
+#include "proto/parse.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/timelines/refounding.h"
 
 namespace pintle::server::replica {
@@ -16,44 +17,21 @@ namespace {
 constexpr size_t kMaxStandingText = 256;
 constexpr size_t kMaxStandingVoters = 32;
 
-enum StandingFlag : uint8_t {
-  kComplete = 1,
-  kAlone = 2,
-  kInStep = 4,
-  kSettled = 8,
-  kHasRun = 16,
-  kChecksVerdicts = 32
-};
-
-uint64_t FlagsOf(const Standing& standing) {
-  const auto bit = [](bool set, StandingFlag flag) -> uint64_t { return set ? flag : 0; };
-  return bit(standing.is_complete, kComplete) | bit(standing.is_alone, kAlone) |
-         bit(standing.in_step, kInStep) | bit(standing.is_settled, kSettled) |
-         bit(standing.run.has_value(), kHasRun) | bit(standing.checks_verdicts, kChecksVerdicts);
+uint32_t FlagsOf(const Standing& standing) {
+  using Message = pintlepb::Standing;
+  const auto bit = [](bool set, Message::Flag flag) -> uint32_t { return set ? flag : 0; };
+  return bit(standing.is_complete, Message::COMPLETE) | bit(standing.is_alone, Message::ALONE) |
+         bit(standing.in_step, Message::IN_STEP) | bit(standing.is_settled, Message::SETTLED) |
+         bit(standing.run.has_value(), Message::HAS_RUN) | Message::HAS_AGE;
 }
 
 uint64_t MillisOf(absl::Duration duration) {
   return static_cast<uint64_t>(std::max<int64_t>(absl::ToInt64Milliseconds(duration), 0));
 }
 
-std::string EncodeListed(const Standing::Listed& listed) {
-  std::string out;
-  base::AppendVarintField(out, 1, listed.id);
-  base::AppendVarintField(out, 2, listed.address);
-  base::AppendVarintField(out, 3, listed.data_dir);
-  base::AppendVarintField(out, 4, listed.is_founder ? 1 : 0);
-  return out;
-}
-
-bool DecodeListed(std::string_view bytes, Standing::Listed& listed) {
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    if (field.number == 1) listed.id = field.integer;
-    if (field.number == 2) listed.address = static_cast<uint32_t>(field.integer);
-    if (field.number == 3) listed.data_dir = field.integer;
-    if (field.number == 4) listed.is_founder = field.integer != 0;
-  }
-  return reader.ok();
+// So that sums and differences cannot overflow.
+int64_t BoundedNumber(uint64_t number) {
+  return static_cast<int64_t>(std::min(number, uint64_t{1} << 62));
 }
 
 bool Follows(const Timeline& timeline, const Timeline& earlier) {
@@ -133,75 +111,83 @@ bool Standing::IsApartFrom(const Standing& other) const {
          RoundAgainst(other) == other.RoundAgainst(*this);
 }
 
-std::string EncodeStanding(const Standing& standing) {
+pintlepb::Standing ToProto(const Standing& standing) {
   const ClusterMember& member = standing.member;
+  pintlepb::Standing out;
+  out.set_cluster_id(standing.cluster_id);
+  out.set_member(member.id);
+  out.set_name(member.name.substr(0, kMaxStandingText));
+  if (!member.peer_urls.empty())
+    out.set_peer_url(member.peer_urls.front().substr(0, kMaxStandingText));
+  out.set_data_dir_high(member.data_dir.high);
+  out.set_data_dir_low(member.data_dir.low);
   Timeline timeline = standing.timeline;
   timeline.dropped.clear();
-  std::string out;
-  base::AppendVarintField(out, 1, standing.cluster_id);
-  base::AppendVarintField(out, 2, member.id);
-  base::AppendBytesField(out, 3, member.name.substr(0, kMaxStandingText));
-  if (!member.peer_urls.empty())
-    base::AppendBytesField(out, 4, member.peer_urls.front().substr(0, kMaxStandingText));
-  base::AppendVarintField(out, 5, member.data_dir.high);
-  base::AppendVarintField(out, 6, member.data_dir.low);
-  base::AppendMessageField(out, 7, EncodeTimeline(timeline));
-  base::AppendVarintField(out, 8, FlagsOf(standing));
-  base::AppendVarintField(out, 9, static_cast<uint64_t>(standing.revision));
+  ToProto(timeline, *out.mutable_timeline());
+  out.set_flags(FlagsOf(standing));
+  out.set_revision(static_cast<uint64_t>(standing.revision));
   for (size_t i = 0; i < std::min(standing.voters.size(), kMaxStandingVoters); ++i)
-    base::AppendVarintField(out, 10, standing.voters[i]);
+    out.add_voters(standing.voters[i]);
   const ServingRun run = standing.run.value_or(ServingRun());
-  base::AppendVarintField(out, 11, MillisOf(run.length));
-  base::AppendVarintField(out, 12, MillisOf(run.pause));
-  base::AppendVarintField(out, 13, standing.rival);
-  base::AppendVarintField(out, 14, standing.round);
-  base::AppendVarintField(out, 15, MillisOf(standing.age));
-  for (const uint64_t id : standing.apart) base::AppendVarintField(out, 16, id);
-  base::AppendMessageField(out, 17, EncodeHistory(standing.history));
-  for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i)
-    base::AppendMessageField(out, 18, EncodeListed(standing.listed[i]));
-  if (standing.data_age) base::AppendVarintField(out, 19, 1 + MillisOf(*standing.data_age));
+  out.set_run_ms(MillisOf(run.length));
+  out.set_pause_ms(MillisOf(run.pause));
+  out.set_rival(standing.rival);
+  out.set_round(standing.round);
+  out.set_age_ms(MillisOf(standing.age));
+  for (const uint64_t id : standing.apart) out.add_apart(id);
+  out.set_history(EncodeHistory(standing.history));
+  for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i) {
+    pintlepb::Standing::Listed& listed = *out.add_listed();
+    listed.set_id(standing.listed[i].id);
+    listed.set_address(standing.listed[i].address);
+    listed.set_data_dir(standing.listed[i].data_dir);
+    listed.set_is_founder(standing.listed[i].is_founder);
+  }
+  if (standing.data_age) out.set_data_age_ms(MillisOf(*standing.data_age));
   return out;
 }
 
-bool DecodeStanding(std::string_view bytes, Standing& standing) {
-  standing = {};
-  uint64_t flags = 0;
-  ServingRun run;
-  base::ByteReader reader(bytes);
-  for (base::WireField field; base::NextField(reader, field);) {
-    const auto number = static_cast<int64_t>(std::min(field.integer, uint64_t{1} << 62));
-    if (field.number == 1) standing.cluster_id = field.integer;
-    if (field.number == 2) standing.member.id = field.integer;
-    if (field.number == 3) standing.member.name = field.bytes;
-    if (field.number == 4) standing.member.peer_urls = {std::string(field.bytes)};
-    if (field.number == 5) standing.member.data_dir.high = field.integer;
-    if (field.number == 6) standing.member.data_dir.low = field.integer;
-    if (field.number == 7 && !DecodeTimeline(field.bytes, standing.timeline)) return false;
-    if (field.number == 8) flags = field.integer;
-    if (field.number == 9) standing.revision = number;
-    if (field.number == 10) standing.voters.push_back(field.integer);
-    if (field.number == 11) run.length = absl::Milliseconds(number);
-    if (field.number == 12) run.pause = absl::Milliseconds(number);
-    if (field.number == 13) standing.rival = field.integer;
-    if (field.number == 14) standing.round = field.integer;
-    if (field.number == 15) standing.age = absl::Milliseconds(number);
-    if (field.number == 16 && standing.apart.size() < Standing::kMaxApart)
-      standing.apart.push_back(field.integer);
-    if (field.number == 17 && !DecodeHistory(field.bytes, standing.history)) return false;
-    if (field.number == 18 && standing.listed.size() < kMaxStandingVoters &&
-        !DecodeListed(field.bytes, standing.listed.emplace_back()))
-      return false;
-    if (field.number == 19 && number > 0) standing.data_age = absl::Milliseconds(number - 1);
+bool FromProto(const pintlepb::Standing& in, Standing& standing) {
+  using Message = pintlepb::Standing;
+  const auto has = [&in](Message::Flag flag) { return (in.flags() & flag) != 0; };
+  const auto millis = [](uint64_t count) { return absl::Milliseconds(BoundedNumber(count)); };
+  standing = {.cluster_id = in.cluster_id(),
+              .member = {.id = in.member(),
+                         .name = in.name().substr(0, kMaxStandingText),
+                         .data_dir = {.high = in.data_dir_high(), .low = in.data_dir_low()}},
+              .is_complete = has(Message::COMPLETE),
+              .revision = BoundedNumber(in.revision()),
+              .is_alone = has(Message::ALONE),
+              .in_step = has(Message::IN_STEP),
+              .is_settled = has(Message::SETTLED),
+              .rival = in.rival(),
+              .round = in.round(),
+              .age = millis(has(Message::HAS_AGE) ? in.age_ms() : in.run_ms())};
+  if (!in.peer_url().empty())
+    standing.member.peer_urls = {in.peer_url().substr(0, kMaxStandingText)};
+  if (has(Message::HAS_RUN)) standing.run = ServingRun{millis(in.run_ms()), millis(in.pause_ms())};
+  if (in.has_data_age_ms()) standing.data_age = millis(in.data_age_ms());
+  for (const uint64_t id : in.voters()) {
+    if (standing.voters.size() < kMaxStandingVoters) standing.voters.push_back(id);
   }
-  standing.checks_verdicts = (flags & kChecksVerdicts) != 0;
-  if (!standing.checks_verdicts) standing.age = run.length;
-  standing.is_complete = (flags & kComplete) != 0;
-  standing.is_alone = (flags & kAlone) != 0;
-  standing.in_step = (flags & kInStep) != 0;
-  standing.is_settled = (flags & kSettled) != 0;
-  if ((flags & kHasRun) != 0) standing.run = run;
-  return reader.ok() && standing.member.id != 0;
+  for (const uint64_t id : in.apart()) {
+    if (standing.apart.size() < Standing::kMaxApart) standing.apart.push_back(id);
+  }
+  for (const Message::Listed& each : in.listed()) {
+    if (standing.listed.size() < kMaxStandingVoters)
+      standing.listed.push_back({each.id(), each.address(), each.data_dir(), each.is_founder()});
+  }
+  return in.member() != 0 && FromProto(in.timeline(), standing.timeline) &&
+         (in.history().empty() || DecodeHistory(in.history(), standing.history));
+}
+
+std::string EncodeStanding(const Standing& standing) {
+  return ToProto(standing).SerializeAsString();
+}
+
+bool DecodeStanding(std::string_view bytes, Standing& standing) {
+  pintlepb::Standing message;
+  return proto::Parse(bytes, message) && FromProto(message, standing);
 }
 
 std::string StandingLine(const Standing& standing) {
@@ -229,7 +215,7 @@ bool IsNewer(const Standing& a, const Standing& b) {
 }
 
 bool DefersTo(const Standing& own, const Standing& other) {
-  return other.checks_verdicts && AreSiblings(own, other) && own.timeline.id < other.timeline.id &&
+  return AreSiblings(own, other) && own.timeline.id < other.timeline.id &&
          absl::AbsDuration(own.age - other.age) < absl::Seconds(3);
 }
 

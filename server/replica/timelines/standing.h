@@ -1,5 +1,5 @@
 // Standing: what a member says about its timeline in every handshake, and the rule by which one of
-// two timelines or histories yields. Pure; format: docs/formats/peers.md.
+// two timelines or histories yields. Pure; schema: proto/pintle/peer.proto.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,10 @@
 #include "absl/time/time.h"
 #include "server/replica/membership/timeline.h"
 #include "server/replica/timelines/history.h"
+
+namespace pintlepb {
+class Standing;
+}
 
 namespace pintle::server::replica {
 
@@ -51,7 +55,6 @@ struct Standing {
   absl::Duration age{};           // of the timeline: a lower bound, by monotonic clocks
   std::vector<uint64_t> apart{};  // the timelines that serve beside this one, oldest first
   History history{};
-  bool checks_verdicts = true;   // release 1.1.0 obeys any, and sends none of the three above
   std::vector<Listed> listed{};  // release 1.2.0 sends none
   // Since the member started without data. Unlike `age`, it includes the time around reboots.
   // nullopt: an earlier release or another program has created the data, or a clock has gone back.
@@ -64,6 +67,10 @@ struct Standing {
   std::vector<Timeline::Ancestor> lineage() const { return timeline.LineageAt(revision); }
 };
 
+pintlepb::Standing ToProto(const Standing& standing);
+// Lists that exceed their limits are cut.
+bool FromProto(const pintlepb::Standing& in, Standing& standing);
+// That message, serialized.
 std::string EncodeStanding(const Standing& standing);
 bool DecodeStanding(std::string_view bytes, Standing& standing);
 // The same in hex, for files.

@@ -8,6 +8,7 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/status_macros.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/timelines/refounding.h"
 
@@ -26,13 +27,11 @@ bool HistoriesConflict(const Standing& own, const Standing& other) {
 }
 
 HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& other) {
-  if (verdict == Verdict::kOtherYields) return {Refusal::kMustYield, EncodeStanding(own)};
-  if (verdict == Verdict::kOwnYields || (verdict == Verdict::kApart && other.checks_verdicts))
-    return {Refusal::kPeerYields, EncodeStanding(own)};
+  if (verdict != Verdict::kUndecided) {
+    return {.reason = verdict == Verdict::kOtherYields ? Refusal::kMustYield : Refusal::kPeerYields,
+            .standing = std::make_shared<const pintlepb::Standing>(ToProto(own))};
+  }
   const std::string both = absl::StrCat(own.member.name, " and ", other.member.name);
-  if (verdict == Verdict::kApart)
-    return {.text =
-                both + " are on different timelines, and both keep serving as separate clusters"};
   if (IsRefounding(own, other))
     return {
         .text =
@@ -164,9 +163,7 @@ Standing TimelineKeeper::StandingLocked() const {
   return own;
 }
 
-std::optional<HelloRefused> TimelineKeeper::Review(std::string_view encoded) {
-  Standing other;
-  if (!DecodeStanding(encoded, other)) return std::nullopt;
+std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
   if (!AreRelated(own, other)) return std::nullopt;
@@ -197,7 +194,7 @@ bool TimelineKeeper::SharesHistory(const Standing& peer) {
   return true;
 }
 
-// Its standing does not show the conflict, or it is of a release that sends no history.
+// Its standing does not show the conflict.
 void TimelineKeeper::YieldToLeader(raft::MemberId leader) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
@@ -309,7 +306,7 @@ void TimelineKeeper::Refused(const HelloRefused& refused) {
     return;
   }
   Standing other;
-  if (!DecodeStanding(refused.text, other) || HasYielded()) return;
+  if (!FromProto(*refused.standing, other) || HasYielded()) return;
   const Standing own = StandingLocked();
   if (own.timeline.id == other.timeline.id && !HistoriesConflict(own, other)) return;
   if (refused.reason == Refusal::kPeerYields)

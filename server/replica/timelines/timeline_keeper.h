@@ -9,7 +9,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,7 +17,7 @@
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/member_options.h"
 #include "server/replica/core/proposer.h"
-#include "server/replica/peers/peer_frame.h"
+#include "server/replica/peers/peer_transport.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/replica/timelines/standing_file.h"
 
@@ -52,7 +51,7 @@ class TimelineKeeper {
     return deps_.cluster.timeline()->LineageAt(deps_.store.view()->revision());
   }
   // With the standing of a member that connects. nullopt: the timelines are no reason to refuse it.
-  std::optional<HelloRefused> Review(std::string_view encoded);
+  std::optional<HelloRefused> Review(const Standing& other);
   // A peer has refused this member for good. Stops it, unless that peer may be a copy.
   void Refused(const HelloRefused& refused);
 

@@ -362,9 +362,6 @@ void Driver::LeaveIfAvoidingLeadership() {
 
 void Driver::DropOldEntries() {
   const raft::Index before = replica_->log().FirstIndex();
-  // Release 1.0.0 cannot apply the entry that began a timeline, but can install a snapshot.
-  if (const raft::Index began(deps_.cluster.timeline()->index); before <= began)
-    replica_->DropOldEntries(std::min(DurableIndex(), began), {.entries = 0, .bytes = 0});
   replica_->DropOldEntries(DurableIndex(),
                            ForStoreOf(deps_.store.size_bytes(), deps_.options.retention));
   const raft::Index first = replica_->log().FirstIndex();
@@ -426,7 +423,6 @@ void Driver::Dispatch(Work work) {
   PublishStatus();  // first: nobody may hear of a commit that our own status does not show
   NoteHeartbeats(work.send);
   if (throttle_.campaigns) std::erase_if(work.send, IsPreVote);
-  if (deps_.snapshot_trial.running()) deps_.snapshot_trial.Request(work.send);
   if (!work.send.empty()) deps_.transport.Send(std::move(work.send));
   for (PersistJob& job : work.persist) {
     if (soft_state_.role == raft::Role::kLeader) deps_.lease_expiry.Appended(job.entries);
@@ -452,8 +448,9 @@ void Driver::OfferSnapshot(raft::MemberId follower) {
 void Driver::TakeSnapshotMessage(raft::Message message) {
   const auto* piece = std::get_if<raft::InstallSnapshot>(&message.body);
   if (piece != nullptr && !replica_->node().WantsSnapshot(piece->meta)) {
-    return replica_->node().SendSnapshotMessage(message.from,
-                                                deps_.snapshot_trial.Discard(message.from, *piece));
+    return replica_->node().SendSnapshotMessage(
+        message.from,
+        raft::InstallSnapshotResponse{.transfer_id = piece->transfer_id, .done = true});
   }
   if (piece != nullptr) deps_.space_control.SnapshotOffered(replica_->node().commit_index());
   deps_.snapshot_mailbox.Push(std::move(message));

@@ -32,7 +32,6 @@
 #include "server/replica/core/replica.h"
 #include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/counters.h"
-#include "server/replica/damage/snapshot_trial.h"
 #include "server/replica/leases/lease_expiry.h"
 #include "server/replica/leases/lessor.h"
 #include "server/replica/peers/peer_transport.h"
@@ -69,7 +68,6 @@ class Driver final : public RaftControl {
     ApplyWorker& apply_worker;
     StoreFreezer& freezer;
     StoreRepair& repair;
-    SnapshotTrial& snapshot_trial;
     SnapshotMailbox& snapshot_mailbox;
     const MembershipDuties& membership;
     LeaseExpiry& lease_expiry;

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/replica/membership/founding.h"
-#include "server/replica/peers/peer_questions.h"
+#include "proto/pintle/peer.pb.h"
+#include "server/replica/membership/member_codec.h"
 
 namespace pintle::server::replica {
 
@@ -14,37 +14,70 @@ void PeerDispatcher::OnUnreachable(raft::MemberId peer) { deps_.loop_mailbox.Unr
 void PeerDispatcher::OnConnected(raft::MemberId peer) { deps_.loop_mailbox.Connected(peer); }
 void PeerDispatcher::OnGone(raft::MemberId peer) { deps_.loop_mailbox.LeaderGone(peer); }
 
-// A malformed question gets no response.
-void PeerDispatcher::OnQuestion(const PeerQuestion& question, Respond respond) {
-  LeaseQuestion lease;
-  MemberChange change;
-  if (question.topic == PeerTopic::kReport) {
-    if (question.body == kActivityQuestion) return respond(deps_.host.ActivityReport());
-    if (std::optional<RecordRequest> request = DecodeRecordRequest(question.body))
-      return deps_.record_source.Respond(*std::move(request), std::move(respond));
-    if (std::optional<std::string> standing = deps_.history_guard.Respond(question.body))
-      return respond(*std::move(standing));
-    if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(question.body);
-    respond("");
-  } else if (question.topic == PeerTopic::kLease && DecodeLeaseQuestion(question.body, lease)) {
-    deps_.lease_leader.Answer(lease, [respond = std::move(respond)](const auto& answers) mutable {
-      respond(EncodeLeaseAnswers(answers));
-    });
-  } else if (question.topic == PeerTopic::kMemberChange &&
-             DecodeFixedMemberChange(question.body, change)) {
-    deps_.proposer.ProposeMemberChange(
-        std::move(change), deps_.cluster.list()->feature_level,
-        [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
-          respond(EncodeStatus(applied.status()));
-        });
+// An unknown or invalid request gets no response.
+void PeerDispatcher::OnRequest(const pintlepb::PeerRequest& request, Respond respond) {
+  pintlepb::PeerResponse response;
+  switch (request.body_case()) {
+    case pintlepb::PeerRequest::kLeases:
+      return OnLeaseRequest(request, std::move(respond));
+    case pintlepb::PeerRequest::kMemberChange:
+      return OnMemberChange(request, std::move(respond));
+    case pintlepb::PeerRequest::kRecords:
+      if (RecordRequest records; FromProto(request.records(), records))
+        deps_.record_source.Respond(std::move(records), std::move(respond));
+      return;
+    case pintlepb::PeerRequest::kStatus:
+      if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(request.status());
+      return respond(response);
+    case pintlepb::PeerRequest::kCheckNotice:
+      if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(request.check_notice());
+      return respond(response);
+    case pintlepb::PeerRequest::kStanding:
+      if (!deps_.history_guard.Compare(request.standing())) return;
+      *response.mutable_standing() = OwnStanding();
+      return respond(response);
+    case pintlepb::PeerRequest::kActivity:
+      response.set_activity_json(deps_.host.ActivityReport());
+      return respond(response);
+    case pintlepb::PeerRequest::BODY_NOT_SET:
+      return;
   }
 }
 
-std::string PeerDispatcher::OnMembersQuestion() {
+void PeerDispatcher::OnLeaseRequest(const pintlepb::PeerRequest& request, Respond respond) {
+  using Kind = LeaseQuestion::Kind;
+  LeaseQuestion question{request.leases().renews() ? Kind::kKeepAlive : Kind::kTimeToLive, {}};
+  for (const int64_t id : request.leases().ids()) question.ids.emplace_back(id);
+  if (question.ids.empty()) return;
+  deps_.lease_leader.Answer(question, [respond = std::move(respond)](const auto& answers) mutable {
+    pintlepb::PeerResponse response;
+    for (const LeaseAnswer& answer : answers) {
+      auto& lease = *response.mutable_leases()->add_leases();
+      lease.set_is_leader(answer.is_leader);
+      lease.set_ttl_seconds(answer.ttl_seconds);
+      lease.set_granted_ttl_seconds(answer.granted_ttl_seconds);
+    }
+    respond(response);
+  });
+}
+
+void PeerDispatcher::OnMemberChange(const pintlepb::PeerRequest& request, Respond respond) {
+  MemberChange change;
+  if (!FromProto(request.member_change(), change)) return;
+  deps_.proposer.ProposeMemberChange(
+      std::move(change), deps_.cluster.list()->feature_level,
+      [respond = std::move(respond)](const absl::StatusOr<Applied>& applied) mutable {
+        pintlepb::PeerResponse response;
+        response.mutable_member_change()->set_code(static_cast<uint32_t>(applied.status().code()));
+        response.mutable_member_change()->set_message(std::string(applied.status().message()));
+        respond(response);
+      });
+}
+
+MemberListResponse PeerDispatcher::OnMemberListRequest() {
   const raft::Index applied = deps_.apply_progress.applied_index();
-  if (deps_.cluster.recorded())
-    return EncodeJoinFacts({deps_.options.cluster_id, applied, *deps_.cluster.list()});
-  return std::string(deps_.lifecycle.is_blank_founder() ? kNoDataResponse : "");
+  if (!deps_.cluster.recorded()) return {.has_no_data = deps_.lifecycle.is_blank_founder()};
+  return {.facts = JoinFacts{deps_.options.cluster_id, applied, *deps_.cluster.list()}};
 }
 
 std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
@@ -53,10 +86,12 @@ std::optional<PeerPage> PeerDispatcher::OnPage(std::string_view path) {
 
 void PeerDispatcher::OnRefused(const HelloRefused& refused) { deps_.timelines.Refused(refused); }
 
-std::string PeerDispatcher::OwnStanding() { return EncodeStanding(deps_.timelines.standing()); }
+pintlepb::Standing PeerDispatcher::OwnStanding() { return ToProto(deps_.timelines.standing()); }
 
-std::optional<HelloRefused> PeerDispatcher::OnStanding(std::string_view standing) {
-  return deps_.timelines.Review(standing);
+std::optional<HelloRefused> PeerDispatcher::OnStanding(const pintlepb::Standing& standing) {
+  Standing other;
+  if (!FromProto(standing, other)) return HelloRefused{.text = "the hello has no valid standing"};
+  return deps_.timelines.Review(other);
 }
 
 }  // namespace pintle::server::replica

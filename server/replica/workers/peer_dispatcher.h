@@ -4,7 +4,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "server/replica/cluster/cluster.h"
@@ -44,14 +43,17 @@ class PeerDispatcher final : public PeerHandler {
   void OnUnreachable(raft::MemberId peer) override;
   void OnConnected(raft::MemberId peer) override;
   void OnGone(raft::MemberId peer) override;
-  void OnQuestion(const PeerQuestion& question, Respond respond) override;
-  std::string OnMembersQuestion() override;
+  void OnRequest(const pintlepb::PeerRequest& request, Respond respond) override;
+  MemberListResponse OnMemberListRequest() override;
   std::optional<PeerPage> OnPage(std::string_view path) override;
   void OnRefused(const HelloRefused& refused) override;
-  std::string OwnStanding() override;
-  std::optional<HelloRefused> OnStanding(std::string_view standing) override;
+  pintlepb::Standing OwnStanding() override;
+  std::optional<HelloRefused> OnStanding(const pintlepb::Standing& standing) override;
 
  private:
+  void OnLeaseRequest(const pintlepb::PeerRequest& request, Respond respond);
+  void OnMemberChange(const pintlepb::PeerRequest& request, Respond respond);
+
   const Dependencies deps_;
 };
 

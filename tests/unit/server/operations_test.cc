@@ -363,18 +363,6 @@ TEST(StatusJson, HasNullForWhatIsUnknown) {
   EXPECT_TRUE(members[1]["release"].is_null() && members[1]["lag"].is_null());
 }
 
-TEST(ParseMetrics, ReadsExponentsAndLabels) {
-  const health::MemberFacts metrics = health::ParseMetrics(
-      "# HELP etcd_server_is_leader 1\netcd_server_is_leader 0\netcd_server_has_leader 1\n"
-      "etcd_server_quota_backend_bytes 2.147483648e+09\n"
-      "etcd_debugging_server_alarms{alarm_type=\"CORRUPT\",server_id=\"a\"} 1\n"
-      "pintle_build_info{commit=\"abc\",release=\"1.2.3\"} 1\n");
-  EXPECT_TRUE(metrics.has_leader && !metrics.is_leader);
-  EXPECT_EQ(metrics.quota_bytes, uint64_t{2} << 30);
-  EXPECT_THAT(metrics.alarms, ElementsAre(testing::Key("CORRUPT")));
-  EXPECT_EQ(metrics.release, "1.2.3");
-}
-
 TEST(WithConfigKey, KeepsEverythingElse) {
   EXPECT_EQ(WithConfigKey("#key: a\nKey: b\nmap:\n  key: c", "key", "d"),
             "#key: a\nmap:\n  key: c\nkey: d\n");

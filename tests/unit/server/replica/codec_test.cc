@@ -8,7 +8,6 @@
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/membership/member_ids.h"
 #include "server/replica/peers/peer_frame.h"
-#include "server/replica/peers/peer_questions.h"
 #include "server/replica/peers/raft_codec.h"
 
 namespace pintle::server::replica {
@@ -55,7 +54,7 @@ std::vector<raft::Message> OneOfEach() {
 
 std::string Encoded(const raft::Message& message) {
   std::string out;
-  EncodeMessage(message, kHighestPeerProtocol, out);
+  EncodeMessage(message, out);
   return out;
 }
 
@@ -65,20 +64,9 @@ TEST(RaftCodec, EveryBodyComesBack) {
   for (size_t i = 0; i < messages.size(); ++i) {
     ASSERT_EQ(messages[i].body.index(), i);
     raft::Message decoded;
-    ASSERT_TRUE(DecodeMessage(Encoded(messages[i]), kHighestPeerProtocol, decoded)) << i;
+    ASSERT_TRUE(DecodeMessage(Encoded(messages[i]), decoded)) << i;
     EXPECT_EQ(decoded, messages[i]) << i;
   }
-}
-
-TEST(RaftCodec, VersionOneLeavesOutTheVoters) {
-  raft::Message message = OneOfEach()[1];
-  std::string bytes;
-  EncodeMessage(message, 1, bytes);
-  EXPECT_EQ(bytes, Encoded(message).substr(0, 25 + 19));
-  raft::Message decoded;
-  ASSERT_TRUE(DecodeMessage(bytes, 1, decoded));
-  std::get<raft::RequestVoteResponse>(message.body).voters.clear();
-  EXPECT_EQ(decoded, message);
 }
 
 TEST(RaftCodec, NothingShorterOrLongerIsTaken) {
@@ -86,19 +74,11 @@ TEST(RaftCodec, NothingShorterOrLongerIsTaken) {
     const std::string whole = Encoded(message);
     raft::Message decoded;
     for (size_t length = 0; length < whole.size(); ++length) {
-      EXPECT_FALSE(
-          DecodeMessage(std::string_view(whole).substr(0, length), kHighestPeerProtocol, decoded))
+      EXPECT_FALSE(DecodeMessage(std::string_view(whole).substr(0, length), decoded))
           << message.body.index() << " cut to " << length;
     }
-    EXPECT_FALSE(DecodeMessage(whole + '\0', kHighestPeerProtocol, decoded))
-        << message.body.index();
+    EXPECT_FALSE(DecodeMessage(whole + '\0', decoded)) << message.body.index();
   }
-}
-
-// The byte of a refusal that the receiver passes over.
-size_t IgnoredByte(const raft::Message& message) {
-  const bool refuses = std::holds_alternative<raft::AppendEntriesResponse>(message.body);
-  return refuses ? Encoded(message).size() - 2 : std::string::npos;
 }
 
 // Whatever is taken is something that Encode could have made: it encodes to the same bytes.
@@ -112,12 +92,8 @@ TEST(RaftCodec, CorruptionIsRefusedOrMeansAnotherMessage) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     }
     raft::Message decoded;
-    if (DecodeMessage(bytes, kHighestPeerProtocol, decoded)) {
-      const std::string again = Encoded(decoded);
-      if (const size_t ignored = IgnoredByte(decoded); ignored < bytes.size()) {
-        bytes[ignored] = again[ignored];
-      }
-      ASSERT_EQ(again, bytes);
+    if (DecodeMessage(bytes, decoded)) {
+      ASSERT_EQ(Encoded(decoded), bytes);
     } else {
       ++refused;
     }
@@ -130,15 +106,15 @@ TEST(RaftCodec, AListThatClaimsTooMuchIsRefused) {
   std::string bytes = Encoded(message);
   bytes.replace(bytes.size() - 4, 4, "\xff\xff\xff\x7f");
   bytes.append(1000, '\0');
-  EXPECT_FALSE(DecodeMessage(bytes, kHighestPeerProtocol, message));
+  EXPECT_FALSE(DecodeMessage(bytes, message));
 }
 
 TEST(PeerFrame, IsTakenWholeOrNotAtAll) {
   const std::string bytes =
-      MakeFrame(FrameKind::kMessage, "body") + MakeFrame(FrameKind::kHello, "");
+      MakeFrame(FrameKind::kRaftMessage, "body") + MakeFrame(FrameKind::kPeerMessage, "");
   Frame frame;
   ASSERT_EQ(TakeFrame(bytes, 100, frame), FrameCheck::kWhole);
-  EXPECT_EQ(frame.kind, FrameKind::kMessage);
+  EXPECT_EQ(frame.kind, FrameKind::kRaftMessage);
   EXPECT_EQ(frame.body, "body");
   EXPECT_EQ(frame.size, 13U);
   EXPECT_EQ(TakeFrame(bytes, 4, frame), FrameCheck::kTooLarge);
@@ -152,50 +128,6 @@ TEST(PeerFrame, IsTakenWholeOrNotAtAll) {
     EXPECT_EQ(TakeFrame(damaged, 100, frame), FrameCheck::kDamaged) << at;
   }
   EXPECT_EQ(TakeFrame(std::string(20, '\0'), 100, frame), FrameCheck::kDamaged) << "no kind";
-}
-
-TEST(PeerFrame, BodiesComeBackAndNothingShorterIsTaken) {
-  const std::string hello = EncodeHello({.lowest_version = 1,
-                                         .highest_version = 3,
-                                         .cluster_id = 4,
-                                         .from = raft::MemberId(5),
-                                         .to = raft::MemberId(6),
-                                         .self = {{7, 8}, 9, {"http://a:1", "http://b:2"}}});
-  Hello hello_back;
-  ASSERT_TRUE(DecodeHello(hello + "of a later version", hello_back));
-  EXPECT_EQ(EncodeHello(hello_back), hello);
-  const size_t earlier = hello.size() - EncodeRestoreOrigin({}).size();  // versions ended there
-  for (size_t length = 0; length < hello.size(); ++length) {
-    EXPECT_EQ(DecodeHello(hello.substr(0, length), hello_back), length == earlier);
-  }
-  uint64_t number = 0;
-  PeerQuestion question;
-  const std::string asked = EncodeQuestion(7, {PeerTopic::kMemberChange, "remove it"});
-  ASSERT_TRUE(DecodeQuestion(asked, number, question));
-  EXPECT_EQ(EncodeQuestion(number, question), asked);
-  for (size_t length = 0; length < 9; ++length) {
-    EXPECT_FALSE(DecodeQuestion(asked.substr(0, length), number, question));
-  }
-}
-
-TEST(PeerQuestions, LeaseBodiesComeBackAndNothingShorterIsTaken) {
-  LeaseQuestion question;
-  const PeerQuestion asked =
-      EncodeLeaseQuestion({LeaseQuestion::Kind::kTimeToLive, {kv::LeaseId(-8)}});
-  EXPECT_EQ(asked.topic, PeerTopic::kLease);
-  ASSERT_TRUE(DecodeLeaseQuestion(asked.body, question));
-  EXPECT_EQ(EncodeLeaseQuestion(question).body, asked.body);
-  LeaseAnswers answer;
-  const std::string answered = EncodeLeaseAnswers({{true, -1, 60}});
-  ASSERT_TRUE(DecodeLeaseAnswers(answered, answer));
-  EXPECT_EQ(EncodeLeaseAnswers(answer), answered);
-  for (size_t length = 0; length < asked.body.size(); ++length) {
-    EXPECT_FALSE(DecodeLeaseQuestion(asked.body.substr(0, length), question));
-    EXPECT_FALSE(DecodeLeaseAnswers(answered.substr(0, length), answer));
-  }
-  std::string odd = asked.body;
-  odd[0] = 3;
-  EXPECT_FALSE(DecodeLeaseQuestion(odd, question));
 }
 
 TEST(PeerAddress, IsReadFromAUrl) {

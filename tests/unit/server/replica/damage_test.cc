@@ -4,6 +4,7 @@
 #include <random>
 
 #include "absl/strings/escaping.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/damage/missing_records.h"
 #include "server/replica/damage/peer_history.h"
@@ -17,18 +18,39 @@ RecordCopy CopyOfPair(const kv::KeyValue& pair) {
   return {{{pair.mod_revision, 0}, pair.version == 0}, base::SharedBytes(kv::EncodeKeyValue(pair))};
 }
 
-TEST(RecordMessages, HaveTheDocumentedLayout) {
-  const std::string request = EncodeRecordRequest({9, {{{2, 0}, {3, 1}}}, 4});
-  EXPECT_EQ(absl::BytesToHexString(request), "72090402000301");
-  EXPECT_EQ(EncodeRecordRequest(DecodeRecordRequest(request).value()), request);
-  const std::string response = EncodeRecordResponse(
-      {{1, 2, 3, 4}, 5, true, {6, 7}, {CopyOfPair({.key = "k", .mod_revision = 6})}});
-  EXPECT_EQ(absl::BytesToHexString(response), "01020304050106070600050a016b1806");
-  EXPECT_TRUE(DecodeRecordResponse(response).value().records.at(0).id.tombstone);
-  for (size_t size = 0; size < response.size(); ++size)
-    EXPECT_EQ(DecodeRecordResponse(response.substr(0, size)).has_value(), size == 8) << size;
-  EXPECT_FALSE(DecodeRecordRequest(request + request.substr(3))) << "spans overlap";
-  EXPECT_FALSE(DecodeRecordRequest(EncodeRecordRequest({9, {{{2, 0}, {INT64_MAX, 0}}}})));
+bool IsAccepted(const RecordRequest& request) {
+  pintlepb::RecordRequest message;
+  ToProto(request, message);
+  RecordRequest received;
+  return FromProto(message, received);
+}
+
+TEST(RecordMessages, ARequestNeedsAscendingSpansWithinTheLimit) {
+  EXPECT_TRUE(IsAccepted({9, {{{2, 0}, {3, 1}}, {{3, 2}, {3, 2}}}}));
+  EXPECT_FALSE(IsAccepted({9, {}}));
+  EXPECT_FALSE(IsAccepted({9, {{{2, 0}, {3, 1}}, {{3, 1}, {4, 0}}}})) << "spans overlap";
+  EXPECT_FALSE(IsAccepted({9, {{{3, 0}, {2, 0}}}}));
+  EXPECT_FALSE(IsAccepted({9, {{{2, -1}, {3, 0}}}}));
+  EXPECT_FALSE(IsAccepted({9, {{{2, 0}, {INT64_MAX, 0}}}}));
+  RecordRequest many;
+  for (int64_t main = 1; many.spans.size() < RecordRequest::kMaxSpans; ++main)
+    many.spans.push_back({{main, 0}, {main, 0}});
+  EXPECT_TRUE(IsAccepted(many));
+  many.spans.push_back({{5000, 0}, {5000, 0}});
+  EXPECT_FALSE(IsAccepted(many));
+}
+
+TEST(RecordMessages, AResponseComesBackUnlessARecordDoesNotFitItsRevision) {
+  pintlepb::RecordResponse message;
+  ToProto({{1, 2, 3, 4}, 5, true, {6, 7}, {CopyOfPair({.key = "k", .mod_revision = 6})}}, message);
+  RecordResponse received;
+  ASSERT_TRUE(FromProto(message, received));
+  EXPECT_TRUE(received.records.at(0).id.tombstone);
+  pintlepb::RecordResponse again;
+  ToProto(received, again);
+  EXPECT_EQ(again.SerializeAsString(), message.SerializeAsString());
+  message.mutable_records(0)->set_main(5);
+  EXPECT_FALSE(FromProto(message, received));
 }
 
 TEST(MissingRecords, IncludesOnlyTheRecordThatWasLost) {

@@ -28,42 +28,42 @@ MemberList ListWith(const std::vector<std::pair<uint64_t, uint64_t>>& ids_and_da
   return list;
 }
 
-std::string ResponseWith(const MemberList& list, uint64_t cluster_id = kFoundedCluster) {
-  return EncodeJoinFacts({.cluster_id = cluster_id, .list = list});
+MemberListResponse ResponseWith(const MemberList& list, uint64_t cluster_id = kFoundedCluster) {
+  return {.facts = JoinFacts{.cluster_id = cluster_id, .list = list}};
 }
 
 // For member 1 of three.
-absl::StatusOr<Founding> DecideAfter(absl::StatusOr<std::string> second,
-                                     absl::StatusOr<std::string> third, bool restores = false) {
+absl::StatusOr<Founding> DecideAfter(absl::StatusOr<MemberListResponse> second,
+                                     absl::StatusOr<MemberListResponse> third,
+                                     bool restores = false) {
   return DecideFounding({kFoundedCluster, 1, restores},
                         {{2, "m2", std::move(second)}, {3, "m3", std::move(third)}});
 }
 
 TEST(DecideFounding, NeedsEveryMemberToSayThatItHasNoData) {
-  const std::string none(kNoDataResponse);
+  const MemberListResponse none{.has_no_data = true};
   EXPECT_EQ(DecideAfter(none, none).value(), Founding::kNewCluster);
   EXPECT_EQ(DecideFounding({kFoundedCluster, 1}, {}).value(), Founding::kNewCluster);
   const absl::Status silent = DecideAfter(none, absl::UnavailableError("refused")).status();
   EXPECT_TRUE(absl::IsUnavailable(silent));
   EXPECT_EQ(silent.message(), "m3 does not respond (refused)");
-  EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, "").status())) << "it may rebuild its store";
-  JoinFacts facts;
-  EXPECT_FALSE(DecodeJoinFacts(none, facts)) << "a joining member must not take it for a list";
+  EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, MemberListResponse()).status()))
+      << "it may rebuild its store";
 }
 
 TEST(DecideFounding, RejectsAMemberThatTheClusterDoesNotExpect) {
-  const std::string none(kNoDataResponse);
-  for (const std::string& body : {ResponseWith(ListWith({{1, 11}, {2, 12}, {3, 13}})),
-                                  ResponseWith(ListWith({{2, 12}, {3, 13}})),
-                                  ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}), 8)}) {
+  const MemberListResponse none{.has_no_data = true};
+  for (const MemberListResponse& body : {ResponseWith(ListWith({{1, 11}, {2, 12}, {3, 13}})),
+                                         ResponseWith(ListWith({{2, 12}, {3, 13}})),
+                                         ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}), 8)}) {
     EXPECT_TRUE(absl::IsFailedPrecondition(DecideAfter(none, body).status()));
     EXPECT_TRUE(absl::IsFailedPrecondition(DecideAfter(none, body, /*restores=*/true).status()));
   }
 }
 
 TEST(DecideFounding, AdmitsALateMemberOnlyIfTheEmptyOnesAreAMinority) {
-  const std::string none(kNoDataResponse);
-  const std::string started = ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}));
+  const MemberListResponse none{.has_no_data = true};
+  const MemberListResponse started = ResponseWith(ListWith({{1, 0}, {2, 12}, {3, 13}}));
   EXPECT_EQ(DecideAfter(started, started).value(), Founding::kLateFounder);
   for (const bool restores : {false, true}) {
     EXPECT_TRUE(absl::IsUnavailable(
@@ -71,7 +71,7 @@ TEST(DecideFounding, AdmitsALateMemberOnlyIfTheEmptyOnesAreAMinority) {
         << "that list may be outdated";
     EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, started, restores).status()));
   }
-  const std::string restored = ResponseWith(ListWith({{1, 0}, {2, 0}, {3, 0}}));
+  const MemberListResponse restored = ResponseWith(ListWith({{1, 0}, {2, 0}, {3, 0}}));
   EXPECT_TRUE(absl::IsUnavailable(DecideAfter(none, restored).status()));
   EXPECT_EQ(DecideAfter(none, restored, /*restores=*/true).value(), Founding::kNewCluster);
 }

@@ -73,9 +73,12 @@ TEST_F(HistoryGuardTest, TheHashesOfAnotherHistoryStartNoRepair) {
   cluster_.CutOff(follower_);
   EXPECT_FALSE(Takes(last().term + 1, ShorterLog()));
   for (size_t place = 0; place < VirtualCluster::kMembers; ++place) {
-    follower().HearReport(
-        EncodeReport({.from = cluster_.member(place).id(),
-                      .checkpoints = {{.index = raft::Index(kCheckpointEvery), .hash = 1}}}));
+    pintlepb::PeerRequest request;
+    request.mutable_status()->set_member(cluster_.member(place).id().value());
+    pintlepb::MemberStatus::Hash& hash = *request.mutable_status()->add_chain_hashes();
+    hash.set_index(kCheckpointEvery);
+    hash.set_hash(1);
+    follower().HearReport(request);
   }
   for (int i = 0; i < 3; ++i) {
     follower().PassTime(absl::Seconds(1));

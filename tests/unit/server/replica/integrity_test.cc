@@ -12,6 +12,7 @@
 
 #include "kv/record/memory_backend.h"
 #include "kv/store.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/integrity/abstention.h"
 #include "tests/unit/server/storage/memory_file_system.h"
 
@@ -136,40 +137,32 @@ TEST(ContentCheckTest, ARunningCheckIsNotRestarted) {
   EXPECT_EQ(check.progress(), std::nullopt);
 }
 
-TEST(CheckNoticeTest, IsNotMistakenForAReport) {
-  const std::string bytes = EncodeCheckNotice({.from = kTwo, .index = raft::Index(5)});
-  EXPECT_EQ(bytes, std::string("c\2\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0", 17));
-  MemberReport report;
-  EXPECT_FALSE(DecodeReport(bytes, report));
-  CheckNotice notice;
-  EXPECT_FALSE(DecodeCheckNotice(EncodeReport({.from = kTwo}), notice));
-  EXPECT_FALSE(DecodeCheckNotice(bytes + "x", notice));
-  EXPECT_FALSE(DecodeCheckNotice(bytes.substr(0, 16), notice));
+struct MemberReport {
+  raft::MemberId from;
+  bool short_of_room = false;
+  bool keeps_alarm = false;
+  std::vector<Checkpoint> checkpoints{};
+};
+
+pintlepb::MemberStatus StatusOf(const MemberReport& report) {
+  pintlepb::MemberStatus status;
+  status.set_member(report.from.value());
+  status.set_disk_is_full(report.short_of_room);
+  status.set_keeps_alarm(report.keeps_alarm);
+  for (const Checkpoint& each : report.checkpoints) {
+    const bool is_chain = each.kind == Checkpoint::Kind::kChain;
+    auto& hash = *(is_chain ? status.add_chain_hashes() : status.add_content_hashes());
+    hash.set_index(each.index.value());
+    hash.set_hash(each.hash);
+  }
+  return status;
 }
 
-TEST(MemberReportTest, ComesBackAndNothingElseDoes) {
-  const MemberReport report{
-      .from = raft::MemberId(0x0102030405060708),
-      .short_of_room = true,
-      .keeps_alarm = true,
-      .checkpoints = {HashAt(1024, 7), HashAt(2000, 9, Checkpoint::Kind::kContent)}};
-  const std::string bytes = EncodeReport(report);
-  EXPECT_EQ(bytes.size(), 11u + 3 * 17);
-  MemberReport read;
-  ASSERT_TRUE(DecodeReport(bytes, read));
-  EXPECT_EQ(read.from, report.from);
-  EXPECT_TRUE(read.short_of_room);
-  EXPECT_TRUE(read.keeps_alarm);
-  EXPECT_EQ(read.checkpoints, report.checkpoints);
-  EXPECT_FALSE(read.from_leveldb);
-  for (size_t cut = 0; cut < bytes.size(); ++cut)
-    EXPECT_FALSE(DecodeReport(bytes.substr(0, cut), read));
-  EXPECT_FALSE(DecodeReport(bytes + "x", read));
-  for (const size_t at : {0, 9, 10, 11}) {
-    std::string other = bytes;
-    other[at] = '\x7f';
-    EXPECT_FALSE(DecodeReport(other, read)) << at;
-  }
+pintlepb::CheckNotice NoticeOf(raft::MemberId from, uint64_t index) {
+  pintlepb::CheckNotice notice;
+  notice.set_member(from.value());
+  notice.set_index(index);
+  return notice;
 }
 
 class IntegrityTest : public ::testing::Test, public Integrity::Host {
@@ -178,8 +171,8 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   void Pass(int seconds, bool is_leader = true) {
     for (int i = 0; i < seconds * 10; ++i) {
       now_ += absl::Milliseconds(100);
-      for (const MemberReport& other : others_) integrity_.Heard(EncodeReport(other));
-      for (const CheckNotice& notice : notices_) integrity_.Heard(EncodeCheckNotice(notice));
+      for (const MemberReport& other : others_) integrity_.Heard(StatusOf(other));
+      for (const pintlepb::CheckNotice& notice : notices_) integrity_.Heard(notice);
       if (progress_ && !is_stalled_) ++progress_->steps;
       integrity_.Tick(now_, is_leader);
     }
@@ -187,13 +180,13 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
 
   absl::Time now_ = absl::UnixEpoch();
   std::vector<MemberReport> others_;
-  std::vector<CheckNotice> notices_;
+  std::vector<pintlepb::CheckNotice> notices_;
   std::optional<ContentCheck::Progress> progress_;
   bool is_stalled_ = false;
   int comparisons_ = 0;
   bool short_of_room_ = false;
   bool keeps_alarm_ = false;
-  std::vector<std::string> sent_;
+  std::vector<pintlepb::PeerRequest> sent_;
   std::vector<kv::Alarm> alarms_;
   bool raised_is_lost_ = false;
   bool disarmed_at_once_ = false;
@@ -208,7 +201,7 @@ class IntegrityTest : public ::testing::Test, public Integrity::Host {
   std::vector<kv::Alarm> Alarms() const override { return alarms_; }
   bool DiskIsFull() const override { return short_of_room_; }
   bool QuotaKeepsAlarm() const override { return keeps_alarm_; }
-  void Broadcast(const std::string& report) override { sent_.push_back(report); }
+  void Broadcast(const pintlepb::PeerRequest& request) override { sent_.push_back(request); }
   void ReportCorruption(const absl::Status& why) override {
     distrusted_ = std::string(why.message());
     integrity_.ContentReplaced();
@@ -230,10 +223,8 @@ TEST_F(IntegrityTest, ReportsOnceASecond) {
   integrity_.Reached(HashAt(1024, 7));
   Pass(5);
   ASSERT_EQ(sent_.size(), 5u);
-  MemberReport report;
-  ASSERT_TRUE(DecodeReport(sent_.back(), report));
-  EXPECT_EQ(report.from, kOne);
-  EXPECT_EQ(report.checkpoints, std::vector<Checkpoint>{HashAt(1024, 7)});
+  EXPECT_EQ(sent_.back().status().SerializeAsString(),
+            StatusOf({.from = kOne, .checkpoints = {HashAt(1024, 7)}}).SerializeAsString());
 }
 
 TEST_F(IntegrityTest, TheOddOneDoesNotTrustItself) {
@@ -243,42 +234,6 @@ TEST_F(IntegrityTest, TheOddOneDoesNotTrustItself) {
   Pass(2, /*is_leader=*/false);
   EXPECT_EQ(distrusted_, "the hash chain at entry 1024 does not match the other members");
   EXPECT_TRUE(alarms_.empty());
-}
-
-TEST_F(IntegrityTest, LeveldbStoresAloneDoNotOutvoteItsContent) {
-  integrity_.Reached(ContentAt(10, 7));
-  others_ = {{.from = kTwo, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true},
-             {.from = kThree, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true}};
-  EXPECT_EQ(EncodeReport(others_[0]).size(), 11u + 17) << "as release 1.0.0 sends it";
-  Pass(2 * HashVotes::kMostLooks);
-  EXPECT_EQ(distrusted_, "");
-  EXPECT_TRUE(alarms_.empty());
-  integrity_.Reached(ContentAt(20, 7));
-  others_ = {{.from = kTwo, .checkpoints = {ContentAt(20, 8)}, .from_leveldb = true},
-             {.from = kThree, .checkpoints = {ContentAt(20, 8)}}};
-  Pass(2);
-  EXPECT_EQ(distrusted_, "the store content at entry 20 does not match the other members");
-}
-
-TEST_F(IntegrityTest, ALeveldbStoreThatDiffersRaisesNoAlarmWhileTheThirdIsDown) {
-  integrity_.Reached(ContentAt(10, 7));
-  others_ = {{.from = kTwo, .checkpoints = {ContentAt(10, 8)}, .from_leveldb = true}};
-  Pass(2 * HashVotes::kMostLooks);
-  EXPECT_EQ(distrusted_, "");
-  EXPECT_TRUE(alarms_.empty());
-  integrity_.Reached(ContentAt(20, 7));
-  others_ = {{.from = kTwo, .checkpoints = {ContentAt(20, 8)}}};
-  Pass(2 * HashVotes::kMostLooks);
-  EXPECT_FALSE(alarms_.empty());
-}
-
-TEST_F(IntegrityTest, LeveldbStoresDoOutvoteItsChain) {
-  integrity_.Reached(HashAt(1024, 7));
-  const std::vector<Checkpoint> theirs{ContentAt(10, 8), HashAt(1024, 8)};
-  others_ = {{.from = kTwo, .checkpoints = theirs, .from_leveldb = true},
-             {.from = kThree, .checkpoints = theirs, .from_leveldb = true}};
-  Pass(2);
-  EXPECT_NE(distrusted_, "");
 }
 
 TEST_F(IntegrityTest, ALostCheckThatIsReplayedCausesNoSecondRebuild) {
@@ -372,7 +327,7 @@ TEST_F(IntegrityTest, AFullDiskIsToldAndActedUponAtOnce) {
   EXPECT_EQ(sent_.size(), 1u);
   EXPECT_TRUE(peer_space_.QuorumHasSpace(kVoters, /*without=*/kOne));
   now_ += absl::Milliseconds(100);
-  integrity_.Heard(EncodeReport({.from = kThree, .short_of_room = true}));
+  integrity_.Heard(StatusOf({.from = kThree, .short_of_room = true}));
   integrity_.Tick(now_, true);
   EXPECT_FALSE(peer_space_.QuorumHasSpace(kVoters, /*without=*/kOne));
   EXPECT_EQ(alarms_.size(), 2u);
@@ -508,20 +463,21 @@ TEST_F(IntegrityTest, AContentHashIsComparedHoweverManyEntriesPass) {
       const Checkpoint chain = HashAt(index += kCheckpointEvery, 1);
       integrity_.Reached(chain);
       for (const raft::MemberId from : {kTwo, kThree})
-        integrity_.Heard(EncodeReport({.from = from, .checkpoints = {chain}}));
+        integrity_.Heard(StatusOf({.from = from, .checkpoints = {chain}}));
     }
     Pass(1);
   };
-  integrity_.Heard(EncodeReport({.from = kTwo, .checkpoints = {ContentAt(5, 8)}}));
+  integrity_.Heard(StatusOf({.from = kTwo, .checkpoints = {ContentAt(5, 8)}}));
   apply_many();
   integrity_.Reached(ContentAt(5, 7));
   apply_many();
-  MemberReport report;
-  ASSERT_TRUE(DecodeReport(sent_.back(), report));
-  EXPECT_EQ(std::ranges::count(report.checkpoints, ContentAt(5, 7)), 1);
-  EXPECT_EQ(report.checkpoints.back(), HashAt(index, 1));
+  const pintlepb::MemberStatus status = sent_.back().status();
+  ASSERT_EQ(status.content_hashes_size(), 1);
+  EXPECT_EQ(status.content_hashes(0).hash(), 7u);
+  ASSERT_EQ(status.chain_hashes_size(), 13) << "protocol 2 has room for 14 hashes";
+  EXPECT_EQ(status.chain_hashes(12).index(), index);
   EXPECT_EQ(comparisons_, 0);
-  integrity_.Heard(EncodeReport({.from = kThree, .checkpoints = {ContentAt(5, 8)}}));
+  integrity_.Heard(StatusOf({.from = kThree, .checkpoints = {ContentAt(5, 8)}}));
   apply_many();
   EXPECT_EQ(distrusted_, "the store content at entry 5 does not match the other members");
   EXPECT_EQ(comparisons_, 1);
@@ -530,9 +486,9 @@ TEST_F(IntegrityTest, AContentHashIsComparedHoweverManyEntriesPass) {
 TEST_F(IntegrityTest, NoCheckIsProposedWhileAMemberRunsOne) {
   progress_ = ContentCheck::Progress{.index = raft::Index(5)};
   Pass(1000);
-  EXPECT_EQ(sent_.back(), EncodeCheckNotice({.from = kOne, .index = raft::Index(5)}));
+  EXPECT_EQ(sent_.back().check_notice().SerializeAsString(), NoticeOf(kOne, 5).SerializeAsString());
   progress_.reset();
-  notices_ = {{.from = kTwo, .index = raft::Index(5)}};
+  notices_ = {NoticeOf(kTwo, 5)};
   Pass(1000);
   EXPECT_EQ(checks_, 0);
   notices_.clear();
@@ -542,7 +498,7 @@ TEST_F(IntegrityTest, NoCheckIsProposedWhileAMemberRunsOne) {
 }
 
 TEST_F(IntegrityTest, ASilentMemberOrAStalledCheckHoldsNoCheckUp) {
-  notices_ = {{.from = kTwo, .index = raft::Index(5)}};
+  notices_ = {NoticeOf(kTwo, 5)};
   Pass(100);
   notices_.clear();
   Pass(7);
@@ -556,7 +512,7 @@ TEST_F(IntegrityTest, ASilentMemberOrAStalledCheckHoldsNoCheckUp) {
 TEST_F(IntegrityTest, ADifferenceWaitsForTheVoteOfASlowMember) {
   integrity_.Reached(ContentAt(5, 7));
   others_ = {{.from = kTwo, .checkpoints = {ContentAt(5, 8)}}};
-  notices_ = {{.from = kThree, .index = raft::Index(5)}};
+  notices_ = {NoticeOf(kThree, 5)};
   Pass(1000);
   notices_.clear();
   others_.push_back({.from = kThree, .checkpoints = {ContentAt(5, 7)}});

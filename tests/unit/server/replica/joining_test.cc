@@ -27,8 +27,8 @@ class Book final : public PeerTransport {
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
   void SetPeers(PeerSet peers) override { peers_ = std::move(peers); }
-  void Ask(raft::MemberId, PeerQuestion, absl::Duration, AskDone done) override {
-    done(absl::UnavailableError("no network"));
+  void Ask(raft::MemberId, const pintlepb::PeerRequest&, absl::Duration, AskDone done) override {
+    done(nullptr);
   }
   Stats stats() const override { return {}; }
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
@@ -19,16 +20,27 @@ class HandClock final : public Clock {
   absl::Time now = absl::FromUnixSeconds(1000);
 };
 
+void Respond(PeerTransport::AskDone& done, const LeaseAnswers& answers) {
+  pintlepb::PeerResponse response;
+  for (const LeaseAnswer& answer : answers) {
+    pintlepb::LeaseResponse::Lease& lease = *response.mutable_leases()->add_leases();
+    lease.set_is_leader(answer.is_leader);
+    lease.set_ttl_seconds(answer.ttl_seconds);
+  }
+  done(&response);
+}
+
 class HeldQuestions final : public PeerTransport {
  public:
   absl::Status Start(PeerSelf, PeerHandler&) override { return absl::OkStatus(); }
   void SetPeers(PeerSet) override {}
   void Stop() override {}
   void Send(std::vector<raft::Message>) override {}
-  void Ask(raft::MemberId peer, PeerQuestion question, absl::Duration timeout,
+  void Ask(raft::MemberId peer, const pintlepb::PeerRequest& request, absl::Duration timeout,
            AskDone done) override {
     asked.push_back({peer, timeout, std::move(done)});
-    EXPECT_TRUE(DecodeLeaseQuestion(question.body, asked.back().question));
+    EXPECT_TRUE(request.leases().renews());
+    for (const int64_t id : request.leases().ids()) asked.back().question.ids.emplace_back(id);
   }
   Stats stats() const override { return {}; }
 
@@ -56,24 +68,23 @@ class LeaseAskerTest : public ::testing::Test, public LeaseAsker::OwnMember {
     });
   }
   // Plays the leader, with each lease's id as its TTL. Returns the number of messages.
-  size_t Serve(bool takes_batches) {
+  size_t Serve() {
     size_t messages = 0;
     for (; !transport_.asked.empty(); transport_.asked.pop_front(), ++messages) {
       LeaseAnswers answers;
       for (const kv::LeaseId id : transport_.asked.front().question.ids) {
-        answers.push_back({true, id.value(), takes_batches ? id.value() : 0});
+        answers.push_back({true, id.value(), id.value()});
       }
-      transport_.asked.front().done(EncodeLeaseAnswers(answers));
+      Respond(transport_.asked.front().done, answers);
     }
     return messages;
   }
   // What the transport was asked last is answered.
   void Answer(bool is_leader) {
-    transport_.asked.back().done(EncodeLeaseAnswers({{.is_leader = is_leader, .ttl_seconds = 60}}));
+    Respond(transport_.asked.back().done, {{.is_leader = is_leader, .ttl_seconds = 60}});
   }
 
   raft::MemberId leader() const override { return leader_; }
-  raft::Term term() const override { return term_; }
   void Answer(const LeaseQuestion&, LeaseAsker::OwnDone done) override {
     done(LeaseAnswers{{.is_leader = lead_, .ttl_seconds = 30}});
   }
@@ -81,7 +92,6 @@ class LeaseAskerTest : public ::testing::Test, public LeaseAsker::OwnMember {
   HandClock clock_;
   HeldQuestions transport_;
   raft::MemberId leader_{2};
-  raft::Term term_{1};
   bool lead_ = false;
   std::vector<absl::StatusOr<LeaseAnswer>> answers_;
   LeaseAsker asker_{{.self = raft::MemberId(1),
@@ -143,7 +153,7 @@ TEST_F(LeaseAskerTest, TimeIsUp) {
   ASSERT_EQ(transport_.asked.size(), 1u);
   EXPECT_EQ(transport_.asked[0].timeout, absl::Seconds(1));
   clock_.now += absl::Seconds(1);
-  transport_.asked[0].done(absl::UnavailableError("no answer"));
+  transport_.asked[0].done(nullptr);
   asker_.Retry();
   ASSERT_EQ(answers_.size(), 1u);
   EXPECT_EQ(answers_[0].status(), ErrTimeout());
@@ -168,29 +178,20 @@ TEST_F(LeaseAskerTest, EverybodyHearsThatItHasStopped) {
   EXPECT_TRUE(transport_.asked.empty());
 }
 
-TEST_F(LeaseAskerTest, BatchesOnlyInATermWhoseLeaderTakesBatches) {
+TEST_F(LeaseAskerTest, SendsABatchAsOneRequest) {
   Ask(2000);
-  EXPECT_EQ(Serve(/*takes_batches=*/true), LeaseAsker::kMaxUnbatched + 1);
-  Ask(2000);
-  EXPECT_EQ(Serve(/*takes_batches=*/true), 1u);
-  term_ = raft::Term(2);  // the same member leads again after a downgrade
-  Ask(2000);
-  EXPECT_EQ(transport_.asked.size(), LeaseAsker::kMaxUnbatched);
-  EXPECT_EQ(Serve(/*takes_batches=*/false), 2000u);
-  ASSERT_EQ(answers_.size(), 6000u);
+  EXPECT_EQ(Serve(), 1u);
+  ASSERT_EQ(answers_.size(), 2000u);
   for (size_t i = 0; i < answers_.size(); ++i) {
-    ASSERT_EQ(answers_[i]->ttl_seconds, static_cast<int64_t>(i % 2000 + 1));
+    ASSERT_EQ(answers_[i]->ttl_seconds, static_cast<int64_t>(i + 1));
   }
 }
 
 TEST_F(LeaseAskerTest, RepeatsOnlyTheUnansweredLeasesOfABatch) {
-  Ask();
-  Serve(/*takes_batches=*/true);
-  answers_.clear();
   Ask(3);
   Answer(/*is_leader=*/true);  // too short for the batch, so it is ignored
   asker_.Retry();
-  transport_.asked.at(1).done(EncodeLeaseAnswers({{true, 1, 1}, {}, {true, 3, 3}}));
+  Respond(transport_.asked.at(1).done, {{true, 1, 1}, {}, {true, 3, 3}});
   EXPECT_TRUE(answers_.empty());
   EXPECT_EQ(transport_.asked.at(2).question.ids, std::vector{kv::LeaseId(2)});
   Answer(/*is_leader=*/true);

@@ -435,16 +435,11 @@ TEST(TakenOver, MembersThatWereEtcdsAreMadeTheSame) {
   EXPECT_TRUE(PasswordsIn(level_6).at(0).keeps_revision);
 }
 
-TEST(JoinFacts, ComeBackAndAMemberIsFoundByItsUrls) {
-  JoinFacts facts;
-  const std::string bytes = EncodeJoinFacts({0xc1, raft::Index(17), Three()});
-  ASSERT_TRUE(DecodeJoinFacts(bytes, facts));
-  EXPECT_EQ(facts.cluster_id, 0xc1U);
-  EXPECT_EQ(facts.applied, raft::Index(17));
-  facts.list.members[0].peer_urls = {"http://a:1", "http://b:2"};
-  EXPECT_EQ(FindByPeerUrls(facts.list, {"http://b:2", "http://a:1"})->id, 1U);
-  EXPECT_EQ(FindByPeerUrls(facts.list, {"http://a:1"}), nullptr);
-  EXPECT_FALSE(DecodeJoinFacts("", facts)) << "somebody who does not know the members yet";
+TEST(FindByPeerUrls, NeedsAllUrlsInAnyOrder) {
+  MemberList list = Three();
+  list.members[0].peer_urls = {"http://a:1", "http://b:2"};
+  EXPECT_EQ(FindByPeerUrls(list, {"http://b:2", "http://a:1"})->id, 1U);
+  EXPECT_EQ(FindByPeerUrls(list, {"http://a:1"}), nullptr);
 }
 
 // Who wants to join at the URL that member 3 had; it is member 4 now.

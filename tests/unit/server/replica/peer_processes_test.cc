@@ -53,16 +53,17 @@ TEST_F(PeerProcessesTest, IgnoresACheckThatStartedBeforeARestart) {
 }
 
 TEST_F(PeerProcessesTest, RejectsAKnownCloneWhileTheMemberIsDownUntilItsUrlChanges) {
-  HelloFrom(kUnknownProcess);
+  constexpr ProcessId kCopy{77};
+  HelloFrom(kCopy);
   CheckFinds(kFirst);
-  EXPECT_EQ(HelloFrom(kUnknownProcess), Refusal::kOther);
+  EXPECT_EQ(HelloFrom(kCopy), Refusal::kClone);
   incumbent_.reset();
   CheckFinds(std::nullopt);
-  for (int i = 0; i < 20; ++i) EXPECT_EQ(HelloFrom(kUnknownProcess), Refusal::kOther);
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(HelloFrom(kCopy), Refusal::kOther);
   EXPECT_THAT(refused_->text, testing::HasSubstr("restart this one"));
   EXPECT_EQ(HelloFrom(kSecond), std::nullopt);
   processes_.Forget(kPeer);
-  EXPECT_EQ(HelloFrom(kUnknownProcess), std::nullopt);
+  EXPECT_EQ(HelloFrom(kCopy), std::nullopt);
 }
 
 TEST_F(PeerProcessesTest, KeepsTheIncumbentWhileItSendsIfTheListedUrlIsSilent) {
@@ -84,20 +85,6 @@ TEST_F(PeerProcessesTest, AcceptsAnySourceButReportsTwoThatTakeTurns) {
     incumbent_->source = source;
   }
   EXPECT_THAT(Reported(), testing::UnorderedElementsAre("a", "b"));
-}
-
-TEST_F(PeerProcessesTest, TheProcessIdFollowsWhatOlderReleasesRead) {
-  const std::string id("\2\0\0\0\0\0\0\0", 8);
-  const std::string bytes = EncodeHello({.process = kSecond, .is_check = true});
-  EXPECT_EQ(bytes, EncodeHello({}) + '\0' + id + '\1');
-  Hello hello;
-  ASSERT_TRUE(DecodeHello(bytes + "later", hello));
-  EXPECT_EQ(EncodeHello(hello), bytes);
-  const std::string older(28, '\0');
-  EXPECT_EQ(EncodeHelloOk({.process = kSecond}), older + id);
-  HelloOk response;
-  ASSERT_TRUE(DecodeHelloOk(older, response));
-  EXPECT_EQ(response.process, kUnknownProcess);
 }
 
 }  // namespace

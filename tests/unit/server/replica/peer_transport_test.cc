@@ -26,7 +26,7 @@
 
 #include "net/io/event_loop.h"
 #include "server/replica/peers/asio_peer_transport.h"
-#include "server/replica/peers/peer_frame.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/raft_codec.h"
 #include "tests/unit/server/replica/reserved_port.h"
 
@@ -77,11 +77,13 @@ class TestTransport final : public PeerHandler {
   void OnGone(raft::MemberId peer) override {
     Note([&] { gone_.push_back(peer.value()); });
   }
-  void OnQuestion(const PeerQuestion& question, Respond respond) override {
+  void OnRequest(const pintlepb::PeerRequest& request, Respond respond) override {
     const std::lock_guard lock(mutex_);
-    if (!mute_) respond("you asked: " + question.body);
+    pintlepb::PeerResponse response;
+    response.mutable_standing()->set_name("you asked: " + request.standing().name());
+    if (!mute_) respond(response);
   }
-  std::string OnMembersQuestion() override { return "the members"; }
+  MemberListResponse OnMemberListRequest() override { return {.has_no_data = true}; }
   std::optional<PeerPage> OnPage(std::string_view path) override {
     if (path != "/page") return std::nullopt;
     return PeerPage{.headers = "X-Which: 1\r\n", .body = "{}"};
@@ -89,8 +91,10 @@ class TestTransport final : public PeerHandler {
   void OnRefused(const HelloRefused& refused) override {
     Note([&] { refusals_.emplace_back(refused.reason, refused.text); });
   }
-  std::string OwnStanding() override { return ""; }
-  std::optional<HelloRefused> OnStanding(std::string_view) override { return std::nullopt; }
+  pintlepb::Standing OwnStanding() override { return {}; }
+  std::optional<HelloRefused> OnStanding(const pintlepb::Standing&) override {
+    return std::nullopt;
+  }
 
   bool Wait(const std::function<bool(const std::vector<raft::Message>&, int)>& holds) {
     std::unique_lock lock(mutex_);
@@ -326,7 +330,7 @@ class Stranger {
     asio::error_code ignored;
     asio::write(socket_, asio::buffer(bytes), ignored);
   }
-  void Greet(Hello hello) { Write(MakeFrame(FrameKind::kHello, EncodeHello(hello))); }
+  void Greet(Hello hello) { Write(EncodeHello(hello)); }
   // Everything until the member closes.
   std::string ReadToEnd() {
     std::string all;
@@ -334,23 +338,32 @@ class Stranger {
     asio::read(socket_, asio::dynamic_buffer(all), error);
     return all;
   }
-  FrameKind ReadFrame(std::string& body) {
-    std::string bytes(kFrameHeadBytes, '\0');
+  // It is valid until the next call.
+  Frame ReadFrame() {
+    bytes_.assign(kFrameHeadBytes, '\0');
     asio::error_code error;
     Frame frame;
-    asio::read(socket_, asio::buffer(bytes), error);
-    if (error || TakeFrame(bytes, 4096, frame) != FrameCheck::kIncomplete) return FrameKind{};
-    bytes.resize(frame.size);
-    asio::read(socket_, asio::buffer(bytes.data() + kFrameHeadBytes, frame.size - kFrameHeadBytes),
-               error);
-    if (error || TakeFrame(bytes, 4096, frame) != FrameCheck::kWhole) return FrameKind{};
-    body = frame.body;
-    return frame.kind;
+    asio::read(socket_, asio::buffer(bytes_), error);
+    if (error || TakeFrame(bytes_, 4096, frame) != FrameCheck::kIncomplete) return {};
+    bytes_.resize(frame.size);
+    asio::read(socket_, asio::buffer(bytes_) + kFrameHeadBytes, error);
+    return error || TakeFrame(bytes_, 4096, frame) != FrameCheck::kWhole ? Frame() : frame;
+  }
+  bool IsAccepted() {
+    HelloOk accepted;
+    return DecodeHelloOk(ReadFrame(), accepted);
+  }
+  std::string RefusalText() {
+    HelloRefused refused;
+    EXPECT_TRUE(DecodeHelloRefused(ReadFrame(), refused));
+    EXPECT_EQ(refused.reason, Refusal::kOther);
+    return refused.text;
   }
 
  private:
   asio::io_context io_;
   tcp::socket socket_{io_};
+  std::string bytes_;
 };
 
 const Hello kGoodHello{
@@ -371,19 +384,15 @@ TEST_F(PeerTransportTest, GreetingsAreChecked) {
   for (const auto& [hello, words] : cases) {
     Stranger stranger(ports_[0]);
     stranger.Greet(hello);
-    std::string body;
-    EXPECT_EQ(stranger.ReadFrame(body), FrameKind::kHelloRefused);
-    EXPECT_THAT(body, HasSubstr(words));
+    EXPECT_THAT(stranger.RefusalText(), HasSubstr(words));
     EXPECT_EQ(stranger.ReadToEnd(), "");
   }
   Stranger good(ports_[0]);
   Hello newer = kGoodHello;
   newer.highest_version = 5;
   good.Greet(newer);
-  std::string body;
-  ASSERT_EQ(good.ReadFrame(body), FrameKind::kHelloOk);
   HelloOk ok;
-  ASSERT_TRUE(DecodeHelloOk(body, ok));
+  ASSERT_TRUE(DecodeHelloOk(good.ReadFrame(), ok));
   EXPECT_EQ(ok.version, kHighestPeerProtocol);
   EXPECT_EQ(ok.member, raft::MemberId(1));
 }
@@ -395,22 +404,22 @@ TEST_F(PeerTransportTest, WhatIsDamagedClosesOnlyItsConnection) {
   std::string large("\xff\xff\xff\x7f", 4);
   large.append(100, 'x');
   std::string flipped;
-  EncodeMessage(Numbered(2, 1, 77), kHighestPeerProtocol, flipped);
-  flipped = MakeFrame(FrameKind::kMessage, flipped);
+  EncodeMessage(Numbered(2, 1, 77), flipped);
+  flipped = MakeFrame(FrameKind::kRaftMessage, flipped);
   flipped.back() = static_cast<char>(flipped.back() ^ 1);
   std::string pretender;  // speaks for member 3
-  EncodeMessage(Numbered(3, 1, 77), kHighestPeerProtocol, pretender);
+  EncodeMessage(Numbered(3, 1, 77), pretender);
   const std::vector<std::string> damaged{large,
                                          flipped,
                                          std::string(200, '\0'),
-                                         MakeFrame(FrameKind::kMessage, "not a message"),
-                                         MakeFrame(FrameKind::kMessage, pretender),
+                                         MakeFrame(FrameKind::kRaftMessage, "not a message"),
+                                         MakeFrame(FrameKind::kRaftMessage, pretender),
+                                         MakeFrame(FrameKind::kPeerMessage, "\xff"),
                                          MakeFrame(static_cast<FrameKind>(99), "")};
   for (const std::string& bytes : damaged) {
     Stranger greeted(ports_[0]);
     greeted.Greet(kGoodHello);
-    std::string body;
-    ASSERT_EQ(greeted.ReadFrame(body), FrameKind::kHelloOk);
+    ASSERT_TRUE(greeted.IsAccepted());
     greeted.Write(bytes);
     EXPECT_EQ(greeted.ReadToEnd(), "");
     Stranger ungreeted(ports_[0]);
@@ -424,35 +433,42 @@ TEST_F(PeerTransportTest, WhatIsDamagedClosesOnlyItsConnection) {
   EXPECT_EQ((**one).stats().receive_failures.at(3), 0U);
 }
 
-absl::StatusOr<std::string> Ask(TestTransport& from, uint64_t to, std::string body,
-                                absl::Duration timeout = absl::FromChrono(kPatience)) {
-  std::promise<absl::StatusOr<std::string>> answered;
+std::optional<std::string> Ask(TestTransport& from, uint64_t to, const std::string& text,
+                               absl::Duration timeout = absl::FromChrono(kPatience)) {
+  std::promise<std::optional<std::string>> answered;
   auto answer = answered.get_future();
-  from->Ask(raft::MemberId(to), {PeerTopic::kLease, std::move(body)}, timeout,
-            [&](absl::StatusOr<std::string> got) { answered.set_value(std::move(got)); });
+  pintlepb::PeerRequest request;
+  request.mutable_standing()->set_name(text);
+  from->Ask(raft::MemberId(to), request, timeout, [&](const pintlepb::PeerResponse* got) {
+    answered.set_value(got == nullptr ? std::nullopt : std::optional(got->standing().name()));
+  });
   return answer.get();
 }
 
-TEST_F(PeerTransportTest, QuestionsAreAnswered) {
+TEST_F(PeerTransportTest, RequestsAndRaftMessagesArriveInEitherProtocol) {
   const auto one = Make(1);
-  const auto two = Make(2);
-  ASSERT_TRUE(Connect(*one, *two));
-  ASSERT_TRUE(Connect(*two, *one));
-  const auto answer = Ask(*one, 2, "how much is left?");
-  ASSERT_TRUE(answer.ok()) << answer.status();
-  EXPECT_EQ(*answer, "you asked: how much is left?");
+  for (const uint32_t version : {kLowestPeerProtocol, kHighestPeerProtocol}) {
+    PeerOptions options = OptionsOf(version);
+    options.highest_version = version;
+    const auto other = Make(options);
+    ASSERT_TRUE(Connect(*one, *other) && Connect(*other, *one));
+    EXPECT_EQ(Ask(*one, other->self, "who?"), "you asked: who?");
+    EXPECT_EQ(Ask(*other, 1, "and who?"), "you asked: and who?");
+    const raft::Message rejection{raft::MemberId(1), raft::MemberId(other->self), raft::Term(7),
+                                  raft::AppendEntriesResponse{.rejected = true}};
+    (*one)->Send({rejection});
+    EXPECT_TRUE(other->Wait([&](const auto& got, int) { return got.back() == rejection; }));
+  }
 }
 
 TEST_F(PeerTransportTest, QuestionsFailWithoutAnAnswer) {
   const auto one = Make(1);
-  EXPECT_EQ(Ask(*one, 9, "").status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(Ask(*one, 2, "").status().code(), absl::StatusCode::kUnavailable) << "not connected";
+  EXPECT_EQ(Ask(*one, 9, ""), std::nullopt);
+  EXPECT_EQ(Ask(*one, 2, ""), std::nullopt) << "not connected";
   const auto two = Make(2);
   ASSERT_TRUE(Connect(*one, *two));
   two->Mute(true);
-  const auto late = Ask(*one, 2, "", absl::Milliseconds(20));
-  EXPECT_EQ(late.status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(std::string(late.status().message()), HasSubstr("timed out"));
+  EXPECT_EQ(Ask(*one, 2, "", absl::Milliseconds(20)), std::nullopt);
 }
 
 // Whenever it is asked: before the end, during it and after it, `done` is called, and once.
@@ -463,15 +479,15 @@ TEST_F(PeerTransportTest, EveryQuestionIsAnsweredOnceAlsoAtTheEnd) {
     std::atomic<int> answered{0};
     std::thread asker([&] {
       for (int i = 0; i < kQuestions; ++i) {
-        (*one)->Ask(raft::MemberId(2), {PeerTopic::kLease, ""}, absl::FromChrono(kPatience),
-                    [&](const absl::StatusOr<std::string>&) { ++answered; });
+        (*one)->Ask(raft::MemberId(2), {}, absl::FromChrono(kPatience),
+                    [&](const pintlepb::PeerResponse*) { ++answered; });
       }
     });
     while (answered == 0) std::this_thread::yield();
     (*one)->Stop();
     asker.join();
     EXPECT_EQ(answered, kQuestions);
-    EXPECT_EQ(Ask(*one, 2, "").status().code(), absl::StatusCode::kUnavailable);
+    EXPECT_EQ(Ask(*one, 2, ""), std::nullopt);
   }
 }
 
@@ -484,7 +500,7 @@ TEST_F(PeerTransportTest, AFullQueueDropsAndReports) {
   options.max_queued_bytes = 1 << 20;
   const auto one = Make(options, {.peers = {PeerOf(2)}});
   tcp::socket socket = acceptor.accept();
-  const std::string ok = MakeFrame(FrameKind::kHelloOk, EncodeHelloOk({1, raft::MemberId(2), {}}));
+  const std::string ok = EncodeHelloOk({kHighestPeerProtocol, raft::MemberId(2), {}});
   asio::write(socket, asio::buffer(ok));
   const raft::Message message{
       raft::MemberId(1), raft::MemberId(2), raft::Term(7),
@@ -580,8 +596,9 @@ TEST_F(PeerTransportTest, ReplacesTheStaleConnectionsOfARebootedPeer) {
   tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
   const auto one = Make(1);
   tcp::socket link = acceptor.accept();
-  const HelloOk response{.version = 1, .member = raft::MemberId(2), .process = ProcessId(7)};
-  const std::string frame = MakeFrame(FrameKind::kHelloOk, EncodeHelloOk(response));
+  const HelloOk response{
+      .version = kHighestPeerProtocol, .member = raft::MemberId(2), .process = ProcessId(7)};
+  const std::string frame = EncodeHelloOk(response);
   asio::write(link, asio::buffer(frame));
   ASSERT_TRUE(one->WaitConnected(2));
   acceptor.close();
@@ -589,8 +606,7 @@ TEST_F(PeerTransportTest, ReplacesTheStaleConnectionsOfARebootedPeer) {
   Hello hello = kGoodHello;
   hello.process = response.process;
   session.Greet(hello);
-  std::string body;
-  ASSERT_EQ(session.ReadFrame(body), FrameKind::kHelloOk);
+  ASSERT_TRUE(session.IsAccepted());
 
   const auto two = Make(2);
   ASSERT_TRUE(Connect(*two, *one) && Connect(*one, *two));
@@ -608,7 +624,7 @@ TEST_F(PeerTransportTest, AMemberWithoutItsDataIsToldAndAnswersNobody) {
   const auto [reason, text] = two->WaitRefused();
   EXPECT_EQ(reason, Refusal::kOtherDataDir);
   EXPECT_THAT(text, HasSubstr("rejoined with a different data directory and has lost its data"));
-  EXPECT_EQ(Ask(*one, 2, "").status().code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(Ask(*one, 2, ""), std::nullopt);
 }
 
 TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
@@ -621,14 +637,31 @@ TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
   const auto two = Make(older);
   EXPECT_TRUE(Connect(*one, *two));
   EXPECT_TRUE(Connect(*two, *one));
-  auto oldest = OptionsOf(3);
-  oldest.highest_version = 1;
-  const auto three = Make(oldest);
-  ASSERT_TRUE(three->WaitLosses(3));
-  (*three)->Send({Numbered(3, 1, 66)});
-  (*one)->Send({Numbered(1, 3, 66)});
-  EXPECT_EQ(std::ranges::count_if(one->got(), [](auto& m) { return NumberOf(m) == 66; }), 0);
-  EXPECT_TRUE(three->got().empty());
+}
+
+// The next release will understand only protocol 3, and the previous one does only protocol 2.
+TEST_F(PeerTransportTest, OffersProtocolTwoOnlyBelowTheNewFeatureLevel) {
+  for (const uint32_t level : {4, 6}) {
+    asio::io_context io;
+    tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
+    const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2)}, .feature_level = level});
+    tcp::socket link = acceptor.accept();
+    std::array<char, kFrameHeadBytes + 1> head{};
+    asio::read(link, asio::buffer(head));
+    EXPECT_EQ(head.back(), level == 4 ? 1 : 11);
+  }
+}
+
+// Even if it has been removed: any other reason would make it exit.
+TEST_F(PeerTransportTest, TellsATooOldMemberWhatToDo) {
+  const auto one = Make(OptionsOf(1), {.removed = {raft::MemberId(2)}});
+  const std::string hello = EncodeHello(kGoodHello);
+  const std::string body = hello.substr(kFrameHeadBytes + 1);
+  constexpr size_t kProcessAndFlagBytes = 9;
+  Stranger old(ports_[0]);
+  old.Write(MakeFrame(static_cast<FrameKind>(hello[kFrameHeadBytes]),
+                      body.substr(0, body.size() - kProcessAndFlagBytes)));
+  EXPECT_THAT(old.RefusalText(), HasSubstr("member 2 runs a release before 1.2.0"));
 }
 
 TEST_F(PeerTransportTest, AMemberBelowTheFeatureLevelIsRefused) {
@@ -637,13 +670,12 @@ TEST_F(PeerTransportTest, AMemberBelowTheFeatureLevelIsRefused) {
   Hello hello = kGoodHello;
   hello.self.feature_level = 2;
   old.Greet(hello);
-  std::string body;
-  EXPECT_EQ(old.ReadFrame(body), FrameKind::kHelloRefused);
-  EXPECT_THAT(body, HasSubstr("uses feature level 3, but member 2 supports only up to 2"));
+  EXPECT_THAT(old.RefusalText(),
+              HasSubstr("uses feature level 3, but member 2 supports only up to 2"));
   hello.self.feature_level = 3;
   Stranger good(ports_[0]);
   good.Greet(hello);
-  EXPECT_EQ(good.ReadFrame(body), FrameKind::kHelloOk);
+  EXPECT_TRUE(good.IsAccepted());
 }
 
 // As Go's server does it, but for the date.
@@ -672,8 +704,7 @@ TEST_F(PeerTransportTest, WhoSpeaksHttpGetsAPage) {
   // A member that has greeted speaks frames.
   Stranger greeted(ports_[0]);
   greeted.Greet(kGoodHello);
-  std::string body;
-  ASSERT_EQ(greeted.ReadFrame(body), FrameKind::kHelloOk);
+  ASSERT_TRUE(greeted.IsAccepted());
   greeted.Write("GET /page" + end);
   EXPECT_EQ(greeted.ReadToEnd(), "");
 }
@@ -681,10 +712,10 @@ TEST_F(PeerTransportTest, WhoSpeaksHttpGetsAPage) {
 TEST_F(PeerTransportTest, WhoAsksForTheMembersIsToldAndThatIsAll) {
   const auto one = Make(1);
   Stranger joiner(ports_[0]);
-  joiner.Write(MakeFrame(FrameKind::kMembersQuestion, ""));
-  std::string body;
-  EXPECT_EQ(joiner.ReadFrame(body), FrameKind::kMembersAnswer);
-  EXPECT_EQ(body, "the members");
+  joiner.Write(EncodeMemberListRequest());
+  MemberListResponse response;
+  ASSERT_TRUE(DecodeMemberListResponse(joiner.ReadFrame(), response));
+  EXPECT_TRUE(response.has_no_data);
   EXPECT_EQ(joiner.ReadToEnd(), "");
 }
 

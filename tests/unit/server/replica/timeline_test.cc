@@ -7,7 +7,8 @@
 #include <random>
 #include <variant>
 
-#include "server/replica/peers/peer_frame.h"
+#include "proto/pintle/peer.pb.h"
+#include "server/replica/peers/peer_codec.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/replica/timelines/standing.h"
 #include "server/replica/timelines/standing_file.h"
@@ -308,14 +309,13 @@ TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
                          {raft::Index(i << 34), raft::Index((i << 34) + UINT32_MAX)});
     standing.history.marks[raft::Term(i << 20)] = 1;
   }
-  hello.standing = EncodeStanding(standing);
-  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes * 3 / 4);
+  standing.listed.assign(100, {UINT64_MAX, UINT32_MAX, UINT64_MAX, true});
+  hello.standing = std::make_shared<const pintlepb::Standing>(ToProto(standing));
+  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes - 200) << "the peer URLs need the rest";
 
-  hello.standing = EncodeStanding(RecoveredAlone());
-  Hello decoded;
-  ASSERT_TRUE(DecodeHello(EncodeHello(hello), decoded));
-  ASSERT_TRUE(DecodeStanding(decoded.standing, standing));
-  EXPECT_EQ(EncodeStanding(standing), hello.standing);
+  const std::string bytes = EncodeStanding(RecoveredAlone());
+  ASSERT_TRUE(DecodeStanding(bytes, standing));
+  EXPECT_EQ(EncodeStanding(standing), bytes);
   EXPECT_EQ(Judge(standing, Original(), {}), Verdict::kOwnYields);
 }
 

@@ -188,8 +188,8 @@ void VirtualMember::Change(MemberChange change, LocalMember::MembersDone done) {
   Turn();
 }
 
-void VirtualMember::HearReport(const std::string& body) {
-  member_->peer_handler().OnQuestion({PeerTopic::kReport, body}, [](const std::string&) {});
+void VirtualMember::HearReport(const pintlepb::PeerRequest& body) {
+  member_->peer_handler().OnRequest(body, [](const pintlepb::PeerResponse&) {});
 }
 
 void VirtualMember::DamageStore() {

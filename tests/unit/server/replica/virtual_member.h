@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "kv/record/memory_backend.h"
+#include "proto/pintle/peer.pb.h"
 #include "server/replica/member/member.h"
 #include "tests/unit/server/replica/test_host.h"
 #include "tests/unit/server/storage/memory_file_system.h"
@@ -55,18 +56,21 @@ class Outbox final : public PeerTransport {
   }
   void SetPeers(PeerSet peers) override { peers_ = std::move(peers); }
   const PeerSet& peers() const { return peers_; }
-  void Ask(raft::MemberId to, PeerQuestion question, absl::Duration, AskDone done) override {
-    // A snapshot waits for the exchange of standings, to which an earlier release responds so.
-    if (question.topic == PeerTopic::kReport && question.body.starts_with('s')) return done("");
-    if (question.topic == PeerTopic::kReport) reports_.push_back({to, std::move(question.body)});
-    done(absl::UnavailableError("no network"));
+  void Ask(raft::MemberId to, const pintlepb::PeerRequest& request, absl::Duration,
+           AskDone done) override {
+    if (request.has_status() || request.has_check_notice()) reports_.push_back({to, request});
+    if (!request.has_standing()) return done(nullptr);
+    // A snapshot waits for the exchange of standings. This peer has no timeline yet.
+    pintlepb::PeerResponse response;
+    response.mutable_standing()->set_member(to.value());
+    done(&response);
   }
   Stats stats() const override { return {.feature_levels = peer_levels}; }
   std::map<uint64_t, uint32_t> peer_levels;  // as if from handshakes
   std::vector<raft::Message> TakeAll() { return std::exchange(messages_, {}); }
   struct Report {
     raft::MemberId to;
-    std::string body;
+    pintlepb::PeerRequest body;
   };
   std::vector<Report> TakeReports() { return std::exchange(reports_, {}); }
 
@@ -157,7 +161,7 @@ class VirtualMember {
 
   std::vector<raft::Message> TakeMessages() { return outbox_.TakeAll(); }
   std::vector<Outbox::Report> TakeReports() { return outbox_.TakeReports(); }
-  void HearReport(const std::string& body);
+  void HearReport(const pintlepb::PeerRequest& body);
   void PassTime(absl::Duration time) { clock_.Advance(time); }
 
   // The store's disk.
