@@ -23,6 +23,7 @@ class RulesCanFail(unittest.TestCase):
     def test_the_object_model_stands_alone(self):
         self.fails(rules.check_layers, "object/model/kinds/x.cc", '#include "server/kube/meta/user.h"')
         self.fails(rules.check_layers, "client/x.cc", '#include "object/model/document/json.h"')
+        self.fails(rules.check_layers, "net/x.cc", '#include "base/crc32c.h"')
         self.fails(rules.check_inner_layers, "object/x.cc", '#include "object/model/document/json.h"')
         self.fails(rules.check_namespace, "object/model/kinds/x.cc", "namespace pintle::server::kube {")
         self.passes(rules.check_namespace, "object/model/cel/library/x.cc", "namespace pintle::model::cel {")
