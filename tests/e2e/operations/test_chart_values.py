@@ -1,4 +1,4 @@
-"""What the Helm chart renders for its values, which it rejects, and its upgrade from the previous release. Exit status 77: no conda."""
+"""What the Helm chart renders, which values it rejects, and its upgrade from the last release. Exit status 77: no conda."""
 
 import json
 import unittest
