@@ -78,9 +78,10 @@ class FeatureLevelTest(ArchiveTest):
 
     def assert_previous_release_refuses(self, cluster: EtcdCluster) -> None:
         cluster.members[0].stop(signal.SIGKILL)
-        done = run(previous(), *cluster.members[0].arguments[1:], check=False)
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("newer version", done.stderr)
+        for words in ([], ["member", "run"]):
+            done = run(previous(), *words, *cluster.members[0].arguments[1:], check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("newer version", done.stderr)
         switch(cluster, BINARY, 0)
         self.assertEqual(cluster.gateway().get("key"), b"old")
         self.assertNotRegex(cluster.members[0].log(), "rebuilding the store|the members disagree|set aside")
@@ -129,6 +130,12 @@ class FeatureLevelTest(ArchiveTest):
         wait_state(cluster, "finished", 6)
         self.assertFalse(cluster.gateway().must("maintenance/status")["downgradeInfo"].get("enabled"))
 
+    def test_a_hold_waits_for_the_first_upgraded_member(self) -> None:
+        cluster = self.new_cluster()
+        switch(cluster, previous())
+        wait_state(cluster, "waiting", 4, m1="earlier release")
+        self.assertIn("Upgrade a member first", command(cluster, "upgrade", "hold", check=False).stderr)
+
     def test_only_root_holds_and_finishes(self) -> None:
         cluster = self.upgraded(1, "--bcrypt-cost=4")
         for line in ("user add root:secret", "user add ann:secret", "user grant-role root root", "auth enable"):
@@ -143,7 +150,10 @@ class FeatureLevelTest(ArchiveTest):
         cluster = self.upgraded()
         self.set_count(cluster, DAY // 2)
         self.assertLessEqual(upgrade_of(cluster)["risesInSeconds"], DAY // 2)
+        before = int(cluster.gateway().must("maintenance/status")["raftIndex"])
         switch(cluster, previous())
+        wait_for("the entry of a new term, and the member's published level",
+                 lambda: int(cluster.gateway().must("maintenance/status")["raftAppliedIndex"]) >= before + 2)
         switch(cluster, BINARY)
         wait_for("the day to begin again", lambda: (upgrade_of(cluster)["risesInSeconds"] or 0) > DAY * 0.9)
 
@@ -180,9 +190,10 @@ class FeatureLevelTest(ArchiveTest):
                     wait_state(cluster, state, level)
                     if level == 5:
                         switch(cluster, previous())
-                        cluster.stop()
-                        cluster = self.restored_from(source, previous())
-                        switch(cluster, previous())
+                    self.assertEqual(cluster.gateway().get("key"), b"old")
+                    cluster.stop()
+                    cluster = self.restored_from(source, previous())
+                    switch(cluster, previous())
                     self.assertEqual(cluster.gateway().get("key"), b"old")
                     cluster.stop()
             self.cluster.start()

@@ -255,7 +255,7 @@ TEST_F(ReplicaNodeTest, TheLiveHandshakeDecidesWhetherAMemberIsUpgraded) {
   feature_levels_[2] = kRollbackFeatureLevel;
   founding_level_ = kRollbackFeatureLevel;
   ASSERT_NO_FATAL_FAILURE(StartAll());
-  const auto says = [this](std::string_view text) {
+  const auto says = [this](const std::string& text) {
     return Eventually([&] { return node(0).CheckAllUpgraded().message() == text; });
   };
   EXPECT_TRUE(says("member m2 runs an earlier release"));
