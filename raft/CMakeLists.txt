@@ -20,8 +20,3 @@ pintle_library(pintle_raft
     read_index.cc
     unstable_log.cc
   DEPS pintle_base absl::function_ref absl::inlined_vector absl::status absl::strings)
-
-# The checker that tests, the simulator and benchmarks run beside it.
-pintle_library(pintle_raft_invariants
-  SOURCES invariants.cc observed_history.cc
-  DEPS pintle_raft)

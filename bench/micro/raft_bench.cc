@@ -19,9 +19,9 @@
 
 #include "base/check.h"
 #include "benchmark/benchmark.h"
-#include "raft/invariants.h"
 #include "raft/memory_log.h"
 #include "raft/raw_node.h"
+#include "tests/lib/checker/raft/invariants.h"
 
 namespace pintle::raft {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "raft/membership.h"
-#include "raft/observed_history.h"
+#include "tests/lib/checker/raft/observed_history.h"
 
 namespace pintle::sim {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "raft/invariants.h"
 #include "raft/memory_log.h"
+#include "tests/lib/checker/raft/invariants.h"
 #include "tests/sim/sim_member.h"
 
 namespace pintle::sim {

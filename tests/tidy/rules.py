@@ -61,7 +61,8 @@ MAY_INCLUDE = [
                              "client/controllers/controller_choice.h", "server/serve.h", "server/kube/kube_face.h",
                              "server/logging/"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
-    ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/"]),
+    ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/",
+                      "tests/lib/checker/"]),
     ("bench/", ["base/", "object/", "proto/", "net/", "client/", "bench/"]),
     ("tests/", [""]),
 ]

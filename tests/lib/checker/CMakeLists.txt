@@ -7,3 +7,8 @@ pintle_test(history_test
   DEPS pintle_history)
 
 pintle_program(check_history COLD check_history.cc DEPS pintle_history)
+
+# The checker of Raft's invariants, which its unit tests and the simulator run beside it.
+pintle_library(pintle_raft_invariants
+  SOURCES raft/invariants.cc raft/observed_history.cc
+  DEPS pintle_raft)

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "raft/invariants.h"
 #include "raft/memory_log.h"
 #include "raft/raw_node.h"
+#include "tests/lib/checker/raft/invariants.h"
 
 namespace pintle::raft {
 

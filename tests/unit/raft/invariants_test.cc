@@ -1,5 +1,5 @@
 // The checker must be able to fail: each rule is broken once.
-#include "raft/invariants.h"
+#include "tests/lib/checker/raft/invariants.h"
 
 #include <string>
 #include <vector>

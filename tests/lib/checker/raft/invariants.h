@@ -39,9 +39,9 @@
 #include "absl/status/status.h"
 #include "raft/log_storage.h"
 #include "raft/message.h"
-#include "raft/observed_history.h"
 #include "raft/raw_node.h"
-#include "raft/seen_log.h"
+#include "tests/lib/checker/raft/observed_history.h"
+#include "tests/lib/checker/raft/seen_log.h"
 
 namespace pintle::raft {
 

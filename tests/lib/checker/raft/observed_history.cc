@@ -1,4 +1,4 @@
-#include "raft/observed_history.h"
+#include "tests/lib/checker/raft/observed_history.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "raft/invariants.h"
+#include "tests/lib/checker/raft/invariants.h"
 
 #include <algorithm>
 #include <string>
