@@ -15,6 +15,7 @@ pintle_test(kv_test
     mvcc/txn_test.cc
     on_disk_test.cc
     record/record_test.cc
+    record/schema_test.cc
     record/snapshot_test.cc
     request_parser_test.cc
     store_model_test.cc

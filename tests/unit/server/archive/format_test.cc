@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/time/time.h"
 #include "base/byte_codec.h"
 #include "base/hash64.h"
@@ -21,6 +22,29 @@ namespace {
 using testing::HasSubstr;
 
 absl::Time Second(int64_t second) { return absl::FromUnixSeconds(1'800'000'000 + second); }
+
+// The expected bytes are those of release 1.2.0.
+TEST(Contents, KeepTheirBytes) {
+  EXPECT_EQ(absl::BytesToHexString(EncodeContents({})), "120228016801");
+  const std::string bytes = EncodeContents({.origin = {1, {.id = 2}, {3, 0, UINT64_MAX}},
+                                            .entries = "e",
+                                            .index = 4,
+                                            .auth = "\xff",
+                                            .has_users = true,
+                                            .witness = 5,
+                                            .previous_witness = 6,
+                                            .previous_path = "p",
+                                            .marks = {{7, absl::FromUnixMillis(-1), true}},
+                                            .authors = {{8, 9, "\xff"}},
+                                            .pieces = 10,
+                                            .first_readable = -1});
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "0801120408022801180318ffffffffffffffffff0120042a01ff3001380540064a0170520b0fffff"
+            "ffffffffffffff015a04080101ff600a68ffffffffffffffffff01720165");
+  Contents back;
+  ASSERT_TRUE(DecodeContents(bytes, back));
+  EXPECT_EQ(EncodeContents(back), bytes);
+}
 
 TEST(Envelope, NoticesEveryFlippedBitAndEveryTruncation) {
   for (const bool encrypts : {false, true}) {
