@@ -25,7 +25,10 @@ class MixedArchiveTest(ArchiveTest):
 
     def test_there_and_back(self) -> None:
         old, key = released.binary(released.PREVIOUS), f"--archive-key-file={new_key(self.folder)}"
-        series = self.start(key)["series"]
+        self.cluster = self.new_cluster(1, [f"--archive={self.archive}", key])
+        self.switch(old)  # a cluster that this build founds is beyond that release
+        self.switch(BINARY)
+        series = self.wait_archived(1)["series"]
         put(self.cluster, "key", "value-1")
         self.write_indexes(1)
         put(self.cluster, "other")

@@ -1,4 +1,4 @@
-"""Pods and workloads that the previous release accepted, and that break a newer rule, before and after the upgrade."""
+"""Pods and workloads that release 1.1.0 accepted, and that break a newer rule, before and after the upgrade."""
 
 import json
 import pathlib
@@ -34,7 +34,7 @@ INVALID = {
                              "controller.kubernetes.io/pod-deletion-cost": "high",
                              "pod.beta.kubernetes.io/init-containers": "[]"}),
     "fields": template(dnsConfig={"searches": ["a_.example"]}, volumes=[
-        {"name": "v", "ephemeral": {"volumeClaimTemplate": {"metadata": {"name": "x"}, "spec": CLAIM}}}]),
+        {"name": "v", "ephemeral": {"volumeClaimTemplate": {"metadata": {"name": "x"}, "spec": {**CLAIM, "volumeMode": "Filesystem"}}}}]),
     "keys": spread("app")}
 
 
@@ -52,6 +52,16 @@ def workload(kind: str, name: str, pod: dict, **spec: object) -> dict:
     return {**body, "metadata": {**body.get("metadata", {}), "name": name, "finalizers": ["test.example/hold"]}}
 
 
+def extended(stored: dict, additions: dict) -> dict:
+    """`stored` with the fields that only `additions` has."""
+    for field, value in additions.items():
+        if isinstance(value, dict) and field in stored:
+            extended(stored[field], value)
+        elif value is not None:
+            stored.setdefault(field, value)
+    return stored
+
+
 class StoredWorkloadsTest(unittest.TestCase):
     def setUp(self) -> None:
         self.cluster = Cluster(temporary_directory(self.addCleanup), 1, secure=True)
@@ -66,7 +76,12 @@ class StoredWorkloadsTest(unittest.TestCase):
         self.cluster.start()
 
     def create(self, kind: str, name: str, pod: dict, **spec: object) -> tuple[str, str]:
-        self.api.create(collection(kind), workload(kind, name, pod, **spec))
+        """Only release 1.1.0 accepted all of these, so they are added to a valid object through the etcd port."""
+        valid_spec = {field: value for field, value in spec.items() if field == "replicas"}
+        self.api.create(collection(kind), workload(kind, name, template(), **valid_spec))
+        key = f"/registry/{'controller' if kind == 'ReplicationController' else kind.lower()}s/default/{name}"
+        gateway = self.cluster.gateway()
+        gateway.put(key, json.dumps(extended(json.loads(gateway.get(key)), workload(kind, name, pod, **spec))))
         return kind, name
 
     def assert_check_names(self, expected: list[tuple[str, str]]) -> None:
