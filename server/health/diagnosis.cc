@@ -98,6 +98,10 @@ std::optional<Finding> StateOfMember(const Survey& survey, const MemberReport& r
                    report.subject());
   }
   if (!report.facts->has_leader && survey.HasQuorum()) {
+    const auto is_too_old = [](const MemberReport& each) {
+      return each.facts && each.facts->is_too_old();
+    };
+    if (std::ranges::any_of(survey.members, is_too_old)) return std::nullopt;  // that is the cause
     return Problem(kinds::kMemberLeaderless, name + " has no leader",
                    "Check the network between it and the other members.", report.subject());
   }

@@ -60,7 +60,7 @@ const MemberReport* Survey::Newest() const {
 }
 
 // A recovery keeps the whole log. After a restart, a member may not know that the end of its log
-// was committed, so what it has applied counts only if some release does not publish its log.
+// was committed, so what it has applied counts only if some member's facts are missing.
 const MemberReport* Survey::BestSurvivor(const MemberReport* preferred) const {
   bool logs_are_known = true;
   uint64_t committed = 0;
