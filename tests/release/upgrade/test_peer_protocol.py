@@ -80,7 +80,8 @@ class PeerProtocolTest(DamagedCluster):
         self.start()
         for member in self.all:
             def output(command, i=member):
-                return json.loads(run(program_of(i), command, "--json", f"--data-dir={self.cluster.data_dir(i)}", check=False).stdout)
+                done = run(program_of(i), command, "--json", f"--data-dir={self.cluster.data_dir(i)}", check=False)
+                return json.loads(done.stdout)
             wait_for("both reports", lambda: [row.get("error") for row in output("top")["members"]] == [None, None])
             self.assertEqual([bool(row["release"]) for row in output("status")["members"]], [True, True])
 

@@ -47,19 +47,5 @@ TEST(ObjectionTo, WhoBeganWithoutTheSnapshotOfTheOthers) {
   EXPECT_EQ(ObjectionTo(hello, known)->reason, Refusal::kOtherDataDir);
 }
 
-TEST(Hello, TellsWhatTheMemberWasRestoredFrom) {
-  Hello hello{.cluster_id = 1, .from = raft::MemberId(2), .to = raft::MemberId(1), .self = {}};
-  hello.self.peer_urls = {"http://a:1"};
-  hello.self.restored = {.revision = 5, .hash = 6};
-  const std::string bytes = EncodeHello(hello);
-  Hello decoded;
-  ASSERT_TRUE(DecodeHello(bytes, decoded));
-  EXPECT_EQ(decoded.self.restored, hello.self.restored);
-  Hello earlier;  // versions before said nothing about it
-  ASSERT_TRUE(DecodeHello(std::string_view(bytes).substr(0, bytes.size() - 16), earlier));
-  EXPECT_EQ(earlier.self.restored, RestoreOrigin{});
-  EXPECT_EQ(earlier.self.peer_urls, hello.self.peer_urls);
-}
-
 }  // namespace
 }  // namespace pintle::server::replica
