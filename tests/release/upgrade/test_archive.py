@@ -1,4 +1,4 @@
-"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both have written."""
+"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both wrote."""
 
 import re
 

@@ -34,7 +34,8 @@ INVALID = {
                              "controller.kubernetes.io/pod-deletion-cost": "high",
                              "pod.beta.kubernetes.io/init-containers": "[]"}),
     "fields": template(dnsConfig={"searches": ["a_.example"]}, volumes=[
-        {"name": "v", "ephemeral": {"volumeClaimTemplate": {"metadata": {"name": "x"}, "spec": {**CLAIM, "volumeMode": "Filesystem"}}}}]),
+        {"name": "v", "ephemeral": {"volumeClaimTemplate": {
+            "metadata": {"name": "x"}, "spec": {**CLAIM, "volumeMode": "Filesystem"}}}}]),
     "keys": spread("app")}
 
 
