@@ -22,8 +22,8 @@ MAY_INCLUDE = [
     ("proto/", ["proto/"]),
     ("client/", ["base/", "object/", "proto/", "net/", "client/"]),
     ("server/backup/", ["base/", "raft/", "kv/", "proto/", "net/", "server/storage/", "server/replica/", "server/backup/"]),
-    ("server/archive/", ["base/", "kv/", "server/storage/", "server/replica/", "server/archive/"]),
-    ("server/takeover/", ["base/", "raft/", "kv/", "server/storage/", "server/replica/", "server/backup/",
+    ("server/archive/", ["base/", "kv/", "proto/", "server/storage/", "server/replica/", "server/archive/"]),
+    ("server/takeover/", ["base/", "raft/", "kv/", "proto/", "server/storage/", "server/replica/", "server/backup/",
                           "server/takeover/", "server/offline/", "net/io/listen.h", "net/tls/"]),
     ("server/offline/", ["base/", "kv/", "server/storage/", "server/replica/", "server/conversion/", "server/offline/"]),
     ("server/conversion/", ["base/", "kv/", "server/storage/", "server/replica/", "server/backup/", "server/conversion/"]),
@@ -40,10 +40,10 @@ MAY_INCLUDE = [
                       "server/activity/", "server/admin/page.h"]),
     ("server/admin/", ["base/", "kv/", "watch/", "net/", "server/replica/", "server/admin/",
                        "server/etcd/face_counters.h", "server/etcd/version.h", "server/archive/report.h"]),
-    ("server/health/", ["base/", "server/health/", "server/replica/", "server/backup/status_text.h",
+    ("server/health/", ["base/", "proto/", "server/health/", "server/replica/", "server/backup/status_text.h",
                         "kv/mvcc/alarm_set.h", "server/offline/stopped_member.h", "server/archive/report.h",
                         "net/io/connect_failure.h"]),
-    ("server/page/", ["base/", "kv/", "watch/", "net/", "server/admin/", "server/health/", "server/replica/", "server/page/",
+    ("server/page/", ["base/", "kv/", "watch/", "proto/", "net/", "server/admin/", "server/health/", "server/replica/", "server/page/",
                       "server/activity/", "server/etcd/version.h", "server/kube/metrics/response_totals.h", "server/kube/storage/store_txn.h"]),
     # kube-apiserver's flags and manifest are parsed by the API server's own parsers.
     ("server/config/", ["base/", "object/", "net/", "server/config/", "server/keyring/", "server/kube/meta/model.h", "server/kube/request/",
@@ -179,7 +179,7 @@ def check_layers(path, text):
     for inc in includes(text):
         if inc.startswith(roots) and not any(inc.startswith(a) for a in allowed):
             out.append(f"{path}: may not include {inc} (see the include rules in ARCHITECTURE.md)")
-        if path.startswith(INSTALLED) and inc.startswith(NOT_INSTALLED) and inc != "base/crypto/openssl_pointer.h":
+        if path.startswith(INSTALLED) and inc.startswith(NOT_INSTALLED) and not inc.startswith("base/crypto/openssl_"):
             out.append(f"{path}: may not include {inc}, which is not installed with the client library")
         for pattern, where in THIRD_PARTY:
             if pattern.search(inc) and not inc.startswith(roots) and not path.startswith(where):

@@ -25,6 +25,15 @@ bool SaysTheSame(const ClusterMember& a, const ClusterMember& b) {
          a.feature_level == b.feature_level;
 }
 
+MemberList WithOnly(uint64_t survivor, MemberList list) {
+  list.pending.reset();
+  Apply({.kind = MemberChange::Kind::kPromote, .id = survivor}, list);
+  for (const ClusterMember& member : std::vector(list.members)) {
+    if (member.id != survivor) Apply({.kind = MemberChange::Kind::kRemove, .id = member.id}, list);
+  }
+  return list;
+}
+
 }  // namespace
 
 Cluster::Cluster(std::vector<ClusterMember> initial, kv::Store& store, uint64_t cluster_id)
@@ -103,6 +112,7 @@ void Cluster::RaiseFeatureLevel(const ClusterRequest& request) {
   uint32_t level = 0;
   MemberList now = *list();
   if (!recorded() || !DecodeFeatureLevel(request, level) || level <= now.feature_level) return;
+  base::LogInfo("the cluster's feature level is now {}", level);
   now.feature_level = level;
   Store(std::move(now));
 }
@@ -164,6 +174,10 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
     const std::lock_guard lock(mutex_);
     timeline_ = std::make_shared<const Timeline>(std::move(next));
   }
+  // Release 1.2.0 can be asked to recover a member whose list is only in a log that it cannot
+  // apply. It then appends this entry, but not the removals that follow it otherwise.
+  if (start.survivor != 0 && list()->feature_level >= kTypedStateLevel)
+    Store(WithOnly(start.survivor, *list()));
   Notify();
   return raises;
 }
