@@ -1,5 +1,7 @@
 #include "base/percent.h"
 
+#include "absl/strings/ascii.h"
+
 namespace pintle::base {
 namespace {
 
@@ -11,8 +13,7 @@ int HexValue(char c) {
 }
 
 bool IsUnreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_' || c == '~';
+  return absl::ascii_isalnum(c) || c == '-' || c == '.' || c == '_' || c == '~';
 }
 
 }  // namespace

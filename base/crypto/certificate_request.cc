@@ -4,12 +4,11 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 
 namespace pintle::crypto {
 namespace {
 
-using Bio = OpensslPointer<BIO, BIO_free>;
 using Request = OpensslPointer<X509_REQ, X509_REQ_free>;
 
 constexpr std::string_view kBlock = "-----BEGIN";
@@ -21,7 +20,7 @@ Request ParseRequest(std::string_view pem) {
   const bool is_one = first != std::string_view::npos &&
                       pem.find(kBlock, first + kBlock.size()) == std::string_view::npos;
   if (!is_one || pem.size() > kMostPemBytes) return nullptr;
-  const Bio text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const Bio text = BioOf(pem);
   char* name = nullptr;
   char* header = nullptr;
   unsigned char* bytes = nullptr;
@@ -38,34 +37,21 @@ Request ParseRequest(std::string_view pem) {
   return request;
 }
 
-// All values of that attribute, in UTF-8 whatever they are written in. False: one is no text.
-bool ReadValues(const X509_NAME* subject, int attribute, std::vector<std::string>& values) {
-  int at = -1;
-  while ((at = X509_NAME_get_index_by_NID(subject, attribute, at)) >= 0) {
-    unsigned char* text = nullptr;
-    const ASN1_STRING* value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-    const int size = ASN1_STRING_to_UTF8(&text, value);
-    if (size < 0) return false;
-    values.emplace_back(reinterpret_cast<const char*>(text), static_cast<size_t>(size));
-    OPENSSL_free(text);
-  }
-  return true;
-}
-
 }  // namespace
 
 absl::StatusOr<CertificateRequest> ReadCertificateRequest(std::string_view pem) {
   const Request request = ParseRequest(pem);
-  CertificateRequest read;
-  std::vector<std::string> names;
-  const X509_NAME* subject =
-      request == nullptr ? nullptr : X509_REQ_get_subject_name(request.get());
-  const bool is_read = subject != nullptr &&
-                       ReadValues(subject, NID_organizationName, read.organizations) &&
-                       ReadValues(subject, NID_commonName, names);
+  std::optional<std::vector<std::string>> organizations, names;
+  if (request != nullptr) {
+    const X509_NAME* subject = X509_REQ_get_subject_name(request.get());
+    organizations = SubjectValues(subject, OBJ_nid2obj(NID_organizationName));
+    names = SubjectValues(subject, OBJ_nid2obj(NID_commonName));
+  }
   ERR_clear_error();
-  if (!is_read) return absl::InvalidArgumentError(kNoRequest);
-  if (!names.empty()) read.common_name = names.back();
+  if (!organizations || !names) return absl::InvalidArgumentError(kNoRequest);
+  CertificateRequest read;
+  read.organizations = *std::move(organizations);
+  if (!names->empty()) read.common_name = names->back();
   return read;
 }
 

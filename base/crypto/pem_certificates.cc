@@ -12,32 +12,16 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "base/crypto/bytes.h"
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 
 namespace pintle::crypto {
 namespace {
 
-std::string PublicKeyDer(const EVP_PKEY* key) {
-  unsigned char* bytes = nullptr;
-  const int size = key == nullptr ? 0 : i2d_PUBKEY(key, &bytes);
-  if (size <= 0) return {};
-  std::string der(reinterpret_cast<const char*>(bytes), static_cast<size_t>(size));
-  OPENSSL_free(bytes);
-  return der;
-}
-
-OpensslPointer<X509, X509_free> ParseDerCertificate(std::string_view der) {
+Certificate ParseDerCertificate(std::string_view der) {
   const unsigned char* end = Bytes(der);
-  OpensslPointer<X509, X509_free> certificate(
-      d2i_X509(nullptr, &end, static_cast<long>(der.size())));
+  Certificate certificate(d2i_X509(nullptr, &end, static_cast<long>(der.size())));
   if (end != Bytes(der) + der.size()) certificate.reset();
   return certificate;
-}
-
-absl::Time CertificateTime(const ASN1_TIME* time) {
-  std::tm parts{};
-  return ASN1_TIME_to_tm(time, &parts) == 1 ? absl::FromTM(parts, absl::UTCTimeZone())
-                                            : absl::InfinitePast();
 }
 
 void ReadAlternativeNames(const X509& certificate, CertificateFacts& facts) {
@@ -102,7 +86,7 @@ std::optional<CertificateFacts> ReadCertificate(std::string_view der) {
   if (certificate == nullptr) return std::nullopt;
   CertificateFacts facts;
   facts.is_ca = (X509_get_extension_flags(certificate.get()) & EXFLAG_CA) != 0;
-  facts.public_key = PublicKeyDer(X509_get0_pubkey(certificate.get()));
+  facts.public_key = DerOf(X509_get0_pubkey(certificate.get()), i2d_PUBKEY);
   facts.not_before = CertificateTime(X509_get0_notBefore(certificate.get()));
   facts.not_after = CertificateTime(X509_get0_notAfter(certificate.get()));
   ReadAlternativeNames(*certificate, facts);
@@ -129,7 +113,7 @@ absl::StatusOr<std::string> ReadPodKey(std::string_view request) {
     return absl::InvalidArgumentError(objection);
   if (X509_REQ_verify(parsed.get(), key) != 1)
     return absl::InvalidArgumentError("invalid signature");
-  return PublicKeyDer(key);
+  return DerOf(key, i2d_PUBKEY);
 }
 
 }  // namespace pintle::crypto

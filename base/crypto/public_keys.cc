@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/crypto/bytes.h"
 #include "base/crypto/digest.h"
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 #include "base/crypto/signed_token.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
@@ -26,11 +26,8 @@ namespace {
 
 using nlohmann::json;
 
-using Key = OpensslPointer<EVP_PKEY, EVP_PKEY_free>;
 using KeyContext = OpensslPointer<EVP_PKEY_CTX, EVP_PKEY_CTX_free>;
-using Bio = OpensslPointer<BIO, BIO_free>;
 using Number = OpensslPointer<BIGNUM, BN_free>;
-using Certificate = OpensslPointer<X509, X509_free>;
 using Builder = OpensslPointer<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free>;
 using Parameters = OpensslPointer<OSSL_PARAM, OSSL_PARAM_free>;
 
@@ -43,12 +40,6 @@ struct Curve {
 constexpr Curve kCurves[] = {{"P-256", "prime256v1", "ES256", 32},
                              {"P-384", "secp384r1", "ES384", 48},
                              {"P-521", "secp521r1", "ES512", 66}};
-
-std::string TextOf(BIO* bio) {
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio, &data);
-  return {data, static_cast<size_t>(size)};
-}
 
 std::string PemOf(EVP_PKEY* key) {
   const Bio pem(BIO_new(BIO_s_mem()));
@@ -67,12 +58,8 @@ std::string NumberOf(const EVP_PKEY* key, const char* name, int bytes) {
 
 // A hash of the key in DER, as kube-apiserver names its keys.
 std::string IdOf(EVP_PKEY* key) {
-  unsigned char* der = nullptr;
-  const int size = i2d_PUBKEY(key, &der);
-  if (size <= 0) return {};
-  const std::string text(reinterpret_cast<const char*>(der), static_cast<size_t>(size));
-  OPENSSL_free(der);
-  return Base64Url(Sha256(text));
+  const std::string der = DerOf(key, i2d_PUBKEY);
+  return der.empty() ? der : Base64Url(Sha256(der));
 }
 
 const Curve* CurveOf(const EVP_PKEY* key) {
@@ -189,7 +176,7 @@ Key EcKey(const json& jwk) {
 
 absl::StatusOr<std::vector<PublicKey>> ReadPublicKeys(std::string_view pem) {
   const std::string text = base::NormalizeLineEnds(pem);
-  const Bio bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  const Bio bio = BioOf(text);
   std::vector<PublicKey> keys;
   char* name = nullptr;
   char* header = nullptr;

@@ -18,17 +18,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/crypto/bytes.h"
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 #include "base/line_ends.h"
 #include "base/status_macros.h"
 
 namespace pintle::crypto {
 namespace {
 
-using Key = OpensslPointer<EVP_PKEY, EVP_PKEY_free>;
 using Context = OpensslPointer<EVP_MD_CTX, EVP_MD_CTX_free>;
-using Bio = OpensslPointer<BIO, BIO_free>;
-using Certificate = OpensslPointer<X509, X509_free>;
 using EcSignature = OpensslPointer<ECDSA_SIG, ECDSA_SIG_free>;
 
 enum class Family : uint8_t { kHmac, kRsa, kRsaPss, kEcdsa, kEd25519 };
@@ -41,34 +38,16 @@ struct Method {
 
 std::optional<Method> MethodOf(std::string_view name) {
   if (name == "EdDSA") return Method{.family = Family::kEd25519};
-  if (name.size() != 5) return std::nullopt;
-  Method method;
-  const std::string_view family = name.substr(0, 2);
-  if (family == "HS") {
-    method.family = Family::kHmac;
-  } else if (family == "RS") {
-    method.family = Family::kRsa;
-  } else if (family == "PS") {
-    method.family = Family::kRsaPss;
-  } else if (family == "ES") {
-    method.family = Family::kEcdsa;
-  } else {
-    return std::nullopt;
+  constexpr std::pair<std::string_view, Family> kFamilies[] = {
+      {"HS", Family::kHmac}, {"RS", Family::kRsa}, {"PS", Family::kRsaPss}, {"ES", Family::kEcdsa}};
+  for (const auto& [prefix, family] : kFamilies) {
+    if (!name.starts_with(prefix)) continue;
+    const std::string_view bits = name.substr(prefix.size());
+    if (bits == "256") return Method{family, EVP_sha256(), 256};
+    if (bits == "384") return Method{family, EVP_sha384(), 384};
+    if (bits == "512") return Method{family, EVP_sha512(), 512};
   }
-  const std::string_view bits = name.substr(2);
-  if (bits == "256") {
-    method.bits = 256;
-    method.digest = EVP_sha256();
-  } else if (bits == "384") {
-    method.bits = 384;
-    method.digest = EVP_sha384();
-  } else if (bits == "512") {
-    method.bits = 512;
-    method.digest = EVP_sha512();
-  } else {
-    return std::nullopt;
-  }
-  return method;
+  return std::nullopt;
 }
 
 bool IsOf(const EVP_PKEY& key, const Method& method) {
@@ -90,7 +69,7 @@ bool IsOf(const EVP_PKEY& key, const Method& method) {
 
 // Null: there is none in the text, or it is encrypted.
 Key ReadPrivateKey(std::string_view pem) {
-  const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const Bio bio = BioOf(pem);
   const auto no_password = [](char*, int, int, void*) { return 0; };
   return Key(bio == nullptr ? nullptr
                             : PEM_read_bio_PrivateKey(bio.get(), nullptr, no_password, nullptr));
@@ -109,7 +88,7 @@ Key PublicKeyIn(const unsigned char* bytes, long size) {
 // As Go's parser: the first thing in the text that is a public key, or a certificate with one,
 // whatever the line above it calls it. Null: there is none.
 Key ReadPublicKey(std::string_view pem) {
-  const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const Bio bio = BioOf(pem);
   char* name = nullptr;
   char* header = nullptr;
   unsigned char* bytes = nullptr;
@@ -222,12 +201,8 @@ class KeySignatures final : public Signatures {
     BIGNUM* r = BN_bin2bn(Bytes(pair), NumberBytes(), nullptr);
     BIGNUM* s = BN_bin2bn(Bytes(pair) + size, NumberBytes(), nullptr);
     if (numbers == nullptr || ECDSA_SIG_set0(numbers.get(), r, s) != 1) return false;
-    unsigned char* out = nullptr;
-    const int der_size = i2d_ECDSA_SIG(numbers.get(), &out);
-    if (der_size <= 0) return false;
-    der.assign(out, out + der_size);
-    OPENSSL_free(out);
-    return true;
+    der = DerOf(numbers.get(), i2d_ECDSA_SIG);
+    return !der.empty();
   }
 
   const std::string name_;

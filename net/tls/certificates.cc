@@ -10,7 +10,7 @@
 
 #include <string_view>
 
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 #include "base/status_macros.h"
 #include "net/io/concat.h"
 #include "net/tls/tls_checks.h"
@@ -19,19 +19,7 @@
 namespace pintle::net {
 namespace {
 
-using Key = crypto::OpensslPointer<EVP_PKEY, EVP_PKEY_free>;
-using Certificate = crypto::OpensslPointer<X509, X509_free>;
-using Bio = crypto::OpensslPointer<BIO, BIO_free>;
-
-Bio Reader(const std::string& text) {
-  return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-std::string TextOf(BIO* bio) {
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio, &data);
-  return {data, static_cast<size_t>(size)};
-}
+using crypto::Bio, crypto::Certificate, crypto::Key;
 
 struct Issuer {
   Certificate certificate;
@@ -40,8 +28,8 @@ struct Issuer {
 
 absl::StatusOr<Issuer> ReadIssuer(const CertifiedKey& pem) {
   Issuer issuer;
-  const Bio certificate = Reader(pem.certificate);
-  const Bio key = Reader(pem.key);
+  const Bio certificate = crypto::BioOf(pem.certificate);
+  const Bio key = crypto::BioOf(pem.key);
   issuer.certificate.reset(PEM_read_bio_X509(certificate.get(), nullptr, nullptr, nullptr));
   const auto no_password = [](char*, int, int, void*) { return 0; };
   issuer.key.reset(PEM_read_bio_PrivateKey(key.get(), nullptr, no_password, nullptr));
@@ -97,6 +85,14 @@ void AddExtensions(X509* certificate, X509* issuer, const CertificateWish& wish)
   if (!names.empty()) AddExtension(certificate, issuer, NID_subject_alt_name, names);
 }
 
+absl::Time DateOf(const std::string& certificate, const ASN1_TIME* (*date)(const X509*)) {
+  const Bio text = crypto::BioOf(certificate);
+  const Certificate parsed(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
+  if (parsed != nullptr) return crypto::CertificateTime(date(parsed.get()));
+  TakeTlsError();
+  return absl::InfinitePast();
+}
+
 }  // namespace
 
 absl::StatusOr<CertifiedKey> MakeCertificate(const CertificateWish& wish,
@@ -132,28 +128,13 @@ absl::StatusOr<CertifiedKey> MakeCertificate(const CertificateWish& wish,
   const Bio key_pem(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(cert_pem.get(), certificate);
   PEM_write_bio_PrivateKey(key_pem.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  return CertifiedKey{TextOf(cert_pem.get()), TextOf(key_pem.get())};
+  return CertifiedKey{crypto::TextOf(cert_pem.get()), crypto::TextOf(key_pem.get())};
 }
 
-absl::Time EndOf(const std::string& certificate) {
-  const Bio text = Reader(certificate);
-  const Certificate parsed(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
-  if (parsed == nullptr) {
-    TakeTlsError();
-    return absl::InfinitePast();
-  }
-  return FactsOf(parsed.get()).not_after;
-}
+absl::Time EndOf(const std::string& certificate) { return DateOf(certificate, X509_get0_notAfter); }
 
 absl::Time BeginningOf(const std::string& certificate) {
-  const Bio text = Reader(certificate);
-  const Certificate parsed(PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr));
-  tm begins{};
-  if (parsed == nullptr || ASN1_TIME_to_tm(X509_get0_notBefore(parsed.get()), &begins) != 1) {
-    TakeTlsError();
-    return absl::InfinitePast();
-  }
-  return absl::FromTM(begins, absl::UTCTimeZone());
+  return DateOf(certificate, X509_get0_notBefore);
 }
 
 }  // namespace pintle::net

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "base/crypto/openssl_pointer.h"
+#include "base/crypto/openssl_objects.h"
 #include "net/tls/client_chain.h"
 #include "net/tls/tls_checks.h"
 
@@ -14,19 +14,9 @@ namespace {
 
 void FreeCertificateStack(STACK_OF(X509) * stack) { sk_X509_pop_free(stack, X509_free); }
 
-// Empty on failure, which CertificateFromDer rejects.
-std::string CertificateToDer(const X509* certificate) {
-  const int size = i2d_X509(certificate, nullptr);
-  if (size <= 0) return {};
-  std::string der(static_cast<size_t>(size), '\0');
-  auto* out = reinterpret_cast<unsigned char*>(der.data());
-  i2d_X509(certificate, &out);
-  return der;
-}
-
-crypto::OpensslPointer<X509, X509_free> CertificateFromDer(const std::string& der) {
+crypto::Certificate CertificateFromDer(const std::string& der) {
   const auto* in = reinterpret_cast<const unsigned char*>(der.data());
-  crypto::OpensslPointer<X509, X509_free> certificate(d2i_X509(nullptr, &in, std::ssize(der)));
+  crypto::Certificate certificate(d2i_X509(nullptr, &in, std::ssize(der)));
   ERR_clear_error();
   return certificate;
 }
@@ -36,9 +26,10 @@ crypto::OpensslPointer<X509, X509_free> CertificateFromDer(const std::string& de
 std::optional<SavedCertificate> SaveCertificate(const ClientCertificate& certificate) {
   const auto* chain = dynamic_cast<const ClientChain*>(certificate.trust.get());
   if (chain == nullptr) return std::nullopt;
-  SavedCertificate saved{.chain = {CertificateToDer(chain->leaf())}, .address = chain->address()};
+  SavedCertificate saved{.chain = {crypto::DerOf(chain->leaf(), i2d_X509)},
+                         .address = chain->address()};
   for (int i = 0; i < sk_X509_num(chain->sent()); ++i)
-    saved.chain.push_back(CertificateToDer(sk_X509_value(chain->sent(), i)));
+    saved.chain.push_back(crypto::DerOf(sk_X509_value(chain->sent(), i), i2d_X509));
   return saved;
 }
 
@@ -51,7 +42,7 @@ std::shared_ptr<const ClientCertificate> RestoreCertificate(const SavedCertifica
   crypto::OpensslPointer<STACK_OF(X509), FreeCertificateStack> sent(sk_X509_new_null());
   if (sent == nullptr || saved.chain.empty()) return nullptr;
   for (const std::string& der : saved.chain) {
-    crypto::OpensslPointer<X509, X509_free> parsed = CertificateFromDer(der);
+    crypto::Certificate parsed = CertificateFromDer(der);
     if (parsed == nullptr || sk_X509_push(sent.get(), parsed.get()) <= 0) return nullptr;
     static_cast<void>(parsed.release());  // the stack owns it
   }

@@ -9,19 +9,12 @@
 #include <ctime>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "base/crypto/openssl_objects.h"
 #include "net/io/concat.h"
 
 namespace pintle::net {
 namespace {
-
-std::string HexSerial(const X509* certificate) {
-  BIGNUM* number = ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr);
-  char* hex = BN_bn2hex(number);
-  std::string out(hex == nullptr ? "" : hex);
-  OPENSSL_free(hex);
-  BN_free(number);
-  return out;
-}
 
 // As Go: never the common name.
 bool IsFor(X509* certificate, const std::string& host) {
@@ -64,29 +57,15 @@ std::string AddressObjection(X509* certificate, const std::string& address,
 
 // Of the subject, in its order. Empty if one is not text: skipping it would promote another name.
 std::vector<std::string> SubjectParts(const X509* certificate, const ASN1_OBJECT* kind) {
-  std::vector<std::string> parts;
-  const X509_NAME* subject = X509_get_subject_name(certificate);
-  for (int at = -1; (at = X509_NAME_get_index_by_OBJ(subject, kind, at)) >= 0;) {
-    const ASN1_STRING* text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-    unsigned char* utf8 = nullptr;
-    const int size = ASN1_STRING_to_UTF8(&utf8, text);
-    if (size < 0) return {};
-    parts.emplace_back(reinterpret_cast<char*>(utf8), static_cast<size_t>(size));
-    OPENSSL_free(utf8);
-  }
-  return parts;
+  return crypto::SubjectValues(X509_get_subject_name(certificate), kind)
+      .value_or(std::vector<std::string>());
 }
 
 std::string Sha256Of(const X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   if (X509_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return {};
-  std::string hex;
-  for (unsigned i = 0; i < size; ++i) {
-    hex += "0123456789abcdef"[digest.at(i) >> 4];
-    hex += "0123456789abcdef"[digest.at(i) & 15];
-  }
-  return hex;
+  return absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 // OpenSSL's purpose also covers the key usage and nsCertType, and does not know the usage "any".
@@ -109,9 +88,7 @@ bool VerifyAsGo(X509_STORE_CTX* check, bool is_server) {
 }
 
 absl::Time NotAfterOf(const X509* certificate) {
-  std::tm parts{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) != 1) return absl::InfinitePast();
-  return absl::FromTM(parts, absl::UTCTimeZone());
+  return crypto::CertificateTime(X509_get0_notAfter(certificate));
 }
 
 std::string CommonNameOf(const X509* certificate) {
@@ -141,7 +118,7 @@ std::string ObjectionTo(X509* certificate, STACK_OF(X509) * chain, const TlsMate
   std::vector<const X509*> sent = {certificate};
   for (int i = 0; i < sk_X509_num(chain); ++i) sent.push_back(sk_X509_value(chain, i));
   for (const X509* one : sent) {
-    const std::string serial = HexSerial(one);
+    const std::string serial = SerialAsHex(X509_get0_serialNumber(one));
     if (material.revoked.contains(serial)) {
       return Concat("transport: certificate serial ", serial, " revoked");
     }

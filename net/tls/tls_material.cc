@@ -223,15 +223,6 @@ absl::Status UseProxyCa(TlsMaterial& material) {
   return absl::OkStatus();
 }
 
-std::string HexOf(const ASN1_INTEGER* serial) {
-  BIGNUM* number = ASN1_INTEGER_to_BN(serial, nullptr);
-  char* hex = BN_bn2hex(number);
-  std::string out(hex == nullptr ? "" : hex);
-  OPENSSL_free(hex);
-  BN_free(number);
-  return out;
-}
-
 absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked) {
   if (std::error_code ignored; std::filesystem::is_other(path, ignored))
     return Bad(Concat(path, ": not a regular file"));  // it is read more than once
@@ -245,7 +236,8 @@ absl::Status ReadRevoked(const std::string& path, std::set<std::string>& revoked
     ++lists;
     STACK_OF(X509_REVOKED)* entries = X509_CRL_get_REVOKED(list);
     for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-      revoked.insert(HexOf(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+      revoked.insert(
+          SerialAsHex(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
     }
     X509_CRL_free(list);
     return true;
@@ -280,6 +272,15 @@ absl::Status CheckTogether(const TlsOptions& options) {
 }
 
 }  // namespace
+
+std::string SerialAsHex(const ASN1_INTEGER* serial) {
+  BIGNUM* number = ASN1_INTEGER_to_BN(serial, nullptr);
+  char* hex = BN_bn2hex(number);
+  std::string out(hex == nullptr ? "" : hex);
+  OPENSSL_free(hex);
+  BN_free(number);
+  return out;
+}
 
 absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOptions& options,
                                                                    int (*verify)(X509_STORE_CTX*,

@@ -43,4 +43,6 @@ absl::StatusOr<std::shared_ptr<const TlsMaterial>> LoadTlsMaterial(const TlsOpti
 // One text per file that the options name: when any of them differs, a file has changed.
 std::vector<std::string> StampsOf(const TlsOptions& options);
 
+std::string SerialAsHex(const ASN1_INTEGER* serial);  // as in TlsMaterial::revoked
+
 }  // namespace pintle::net
