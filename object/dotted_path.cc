@@ -3,20 +3,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "object/json_selectors.h"
+
 namespace pintle::inline object {
 namespace {
-
-const Json& Null() {
-  static const Json& null = *new Json();
-  return null;
-}
-
-const Json& Member(const Json& object, std::string_view key) {
-  const auto* members = object.get_ptr<const Json::object_t*>();
-  if (members == nullptr) return Null();
-  const auto found = members->find(key);
-  return found == members->end() ? Null() : found->second;
-}
 
 std::string_view View(const Json& value) {
   const auto* text = value.get_ptr<const std::string*>();
@@ -29,7 +19,7 @@ const Json& At(const Json& object, std::string_view path) {
   const Json* at = &object;
   while (!path.empty()) {
     const size_t dot = path.find('.');
-    at = &Member(*at, path.substr(0, dot));
+    at = &MemberOf(*at, path.substr(0, dot));
     if (dot == std::string_view::npos) break;
     path.remove_prefix(dot + 1);
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 
 namespace pintle::inline object {
 namespace {
@@ -70,15 +71,6 @@ Int128 DivideUp(Int128 value, int factor, int times) {
     value /= factor;
   }
   return rest ? value + 1 : value;
-}
-
-std::string Digits(Int128 value) {
-  std::string text;
-  do {
-    text.insert(text.begin(), static_cast<char>('0' + static_cast<int>(value % 10)));
-    value /= 10;
-  } while (value != 0);
-  return text;
 }
 
 // Where the pieces of "<sign><digits>[.<digits>]<suffix>" are.
@@ -209,15 +201,16 @@ std::string Quantity::Canonical() const {
     value /= kNano;
     int power = 0;
     for (; value % 1024 == 0 && power < 6; ++power) value /= 1024;
-    return absl::StrCat(sign, Digits(value), kSuffixes[power]);
+    return absl::StrCat(sign, absl::StrFormat("%d", value), kSuffixes[power]);
   }
   int exponent = -9;
   for (; value % 1000 == 0 && exponent < 18; exponent += 3) value /= 1000;
   if (format_ == Format::kExponent) {
-    return absl::StrCat(sign, Digits(value), exponent == 0 ? "" : absl::StrCat("e", exponent));
+    return absl::StrCat(sign, absl::StrFormat("%d", value),
+                        exponent == 0 ? "" : absl::StrCat("e", exponent));
   }
   static constexpr const char* kSuffixes[] = {"n", "u", "m", "", "k", "M", "G", "T", "P", "E"};
-  return absl::StrCat(sign, Digits(value), kSuffixes[(exponent + 9) / 3]);
+  return absl::StrCat(sign, absl::StrFormat("%d", value), kSuffixes[(exponent + 9) / 3]);
 }
 
 }  // namespace pintle::inline object

@@ -48,31 +48,6 @@ bool ReadYamlInteger(std::string_view text, YamlScalar& number) {
   return true;
 }
 
-size_t SkipDigits(std::string_view text, size_t at) {
-  while (at < text.size() && text[at] >= '0' && text[at] <= '9') ++at;
-  return at;
-}
-
-// [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?
-bool LooksLikeFloat(std::string_view text) {
-  size_t at = text.starts_with('-') || text.starts_with('+') ? 1 : 0;
-  const size_t whole = SkipDigits(text, at);
-  const bool has_whole = whole > at;
-  at = whole;
-  if (at < text.size() && text[at] == '.') {
-    const size_t part = SkipDigits(text, at + 1);
-    if (!has_whole && part == at + 1) return false;
-    at = part;
-  } else if (!has_whole) {
-    return false;
-  }
-  if (at == text.size()) return true;
-  if ((text[at] | 0x20) != 'e') return false;
-  ++at;
-  if (at < text.size() && (text[at] == '-' || text[at] == '+')) ++at;
-  return at < text.size() && SkipDigits(text, at) == text.size();
-}
-
 // On its way through JSON a whole number loses its point.
 YamlScalar WithoutPoint(double number) {
   constexpr double kMostExact = 9.2e18;
@@ -90,7 +65,7 @@ bool ReadYamlNumber(std::string_view text, YamlScalar& number) {
   if (plain.empty()) return false;
   if (ReadYamlInteger(plain, number)) return true;
   double value = 0;
-  if (!LooksLikeFloat(plain) || !ParseNumber(plain, value) || !std::isfinite(value)) return false;
+  if (!ParseNumber(plain, value) || !std::isfinite(value)) return false;
   number = WithoutPoint(value);
   return true;
 }

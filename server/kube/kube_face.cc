@@ -55,21 +55,24 @@ class KubeFace::Impl final : public net::HttpHandler {
   Impl(std::unique_ptr<Store> store, const KubeOptions& options, ServiceAddresses addresses,
        std::vector<const Resource*> served, AdmissionPlugins admission, NodeClients nodes)
       : store_(std::move(store)),
-        face_{*store_,
-              options,
-              std::move(addresses),
-              BuiltInSchema(),
-              SharedLeases(*store_),
-              CustomKinds(*store_, std::move(served)),
-              admission,
-              WebhookSet(*store_),
-              CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
-                           options.routes_to_endpoints, options.egress, options.webhook_start_wait),
-              PolicySet(*store_),
-              RemoteApis(*store_),
-              std::move(nodes),
-              std::make_shared<IndexSet>(*store_, options.index_bytes),
-              std::make_shared<ApiMetrics>(options.activity)} {
+        face_{
+            *store_,
+            options,
+            std::move(addresses),
+            BuiltInSchema(),
+            SharedLeases(*store_),
+            CustomKinds(*store_, std::move(served)),
+            admission,
+            WebhookSet(*store_, "mutatingwebhookconfigurations"),
+            WebhookSet(*store_, "validatingwebhookconfigurations"),
+            CalleeClient(options.proxy_client_cert_file, options.proxy_client_key_file,
+                         options.routes_to_endpoints, options.egress, options.webhook_start_wait),
+            PolicySet(*store_, "mutatingadmissionpolicies", "mutatingadmissionpolicybindings"),
+            PolicySet(*store_, "validatingadmissionpolicies", "validatingadmissionpolicybindings"),
+            RemoteApis(*store_),
+            std::move(nodes),
+            std::make_shared<IndexSet>(*store_, options.index_bytes),
+            std::make_shared<ApiMetrics>(options.activity)} {
     face_.control_plane = &control_plane_;
     face_.pages = &pages_;
     if (options.is_read_only) face_.callees.Isolate();
@@ -251,8 +254,11 @@ absl::Status KubeFace::ReloadManifests(const std::string& plugin) {
       const StaticManifests manifests,
       StaticManifests::Read(plugin, face.admission.config().manifest_directories.at(plugin)));
   const bool mutating = plugin.starts_with("Mutating");
-  plugin.ends_with("Webhook") ? face.webhooks.SetStatic(mutating, manifests)
-                              : face.policies.SetStatic(mutating, manifests);
+  if (plugin.ends_with("Webhook")) {
+    (mutating ? face.mutating_webhooks : face.validating_webhooks).SetStatic(manifests);
+  } else {
+    (mutating ? face.mutating_policies : face.validating_policies).SetStatic(manifests);
+  }
   return absl::OkStatus();
 }
 

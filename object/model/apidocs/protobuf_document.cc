@@ -13,6 +13,13 @@ using base::AppendBytesField;
 using base::AppendMessageField;
 using base::AppendVarintField;
 
+// A message that has this one field.
+std::string MessageOf(uint32_t field, std::string_view value) {
+  std::string message;
+  AppendMessageField(message, field, value);
+  return message;
+}
+
 void AppendText(std::string& out, uint32_t field, const Json& object, const char* name) {
   const auto it = object.find(name);
   if (it != object.end() && it->is_string()) {
@@ -57,9 +64,7 @@ std::string EncodeSchema(const Json& schema) {
   AppendText(out, 4, schema, "description");
   AppendTexts(out, 19, schema, "required");
   if (const auto it = schema.find("additionalProperties"); it != schema.end()) {
-    std::string item;  // AdditionalPropertiesItem
-    AppendMessageField(item, 1, EncodeSchema(*it));
-    AppendMessageField(out, 21, item);
+    AppendMessageField(out, 21, MessageOf(1, EncodeSchema(*it)));  // AdditionalPropertiesItem
   }
   if (const auto it = schema.find("type"); it != schema.end()) {
     std::string type;  // TypeItem
@@ -67,9 +72,7 @@ std::string EncodeSchema(const Json& schema) {
     AppendMessageField(out, 22, type);
   }
   if (const auto it = schema.find("items"); it != schema.end()) {
-    std::string items;  // ItemsItem
-    AppendMessageField(items, 1, EncodeSchema(*it));
-    AppendMessageField(out, 23, items);
+    AppendMessageField(out, 23, MessageOf(1, EncodeSchema(*it)));  // ItemsItem
   }
   if (const auto it = schema.find("properties"); it != schema.end()) {
     std::string properties;
@@ -106,18 +109,9 @@ std::string EncodeSimpleParameter(const Json& parameter, bool query) {
 
 // ParametersItem{1: Parameter{1: body | 2: NonBodyParameter{3: query | 4: path}}}
 std::string EncodeParameter(const Json& json) {
-  std::string parameter;
-  if (json["in"] == "body") {
-    AppendMessageField(parameter, 1, EncodeBodyParameter(json));
-  } else {
-    const bool query = json["in"] == "query";
-    std::string simple;
-    AppendMessageField(simple, query ? 3 : 4, EncodeSimpleParameter(json, query));
-    AppendMessageField(parameter, 2, simple);
-  }
-  std::string item;
-  AppendMessageField(item, 1, parameter);
-  return item;
+  if (json["in"] == "body") return MessageOf(1, MessageOf(1, EncodeBodyParameter(json)));
+  const bool query = json["in"] == "query";
+  return MessageOf(1, MessageOf(2, MessageOf(query ? 3 : 4, EncodeSimpleParameter(json, query))));
 }
 
 void AppendParameters(std::string& out, uint32_t field, const Json& object) {
@@ -131,13 +125,9 @@ std::string EncodeResponse(const Json& json) {
   std::string response;
   AppendText(response, 1, json, "description");
   if (const auto it = json.find("schema"); it != json.end()) {
-    std::string item;
-    AppendMessageField(item, 1, EncodeSchema(*it));
-    AppendMessageField(response, 2, item);
+    AppendMessageField(response, 2, MessageOf(1, EncodeSchema(*it)));
   }
-  std::string value;
-  AppendMessageField(value, 1, response);
-  return value;
+  return MessageOf(1, response);
 }
 
 std::string EncodeOperation(const Json& operation) {

@@ -24,14 +24,6 @@
 namespace pintle::model {
 namespace {
 
-std::vector<std::string> TextsAt(const Json& object, std::string_view name) {
-  std::vector<std::string> texts;
-  for (const Json& each : At(object, {name})) {
-    if (each.is_string()) texts.push_back(each.get<std::string>());
-  }
-  return texts;
-}
-
 // "stable.example.com" → "com.example.stable".
 std::string ReversedGroup(std::string group) {
   std::string reversed;
@@ -296,8 +288,8 @@ Resource MakeCustomRow(const Json& definition, const Json& version) {
   row.singular = StringAt(names, {"singular"});
   row.kind = StringAt(names, {"kind"});
   row.list_kind = StringAt(names, {"listKind"});
-  row.short_names = TextsAt(names, "shortNames");
-  row.categories = TextsAt(names, "categories");
+  row.short_names = StringsOf(At(names, {"shortNames"}));
+  row.categories = StringsOf(At(names, {"categories"}));
   row.namespaced = StringAt(spec, {"scope"}) == "Namespaced";
   row.verbs = AllVerbs();
   row.definition = ReversedGroup(row.group) + "." + row.version + "." + row.kind;

@@ -57,11 +57,29 @@ Json& MakeObject(Json& object, const char* name) {
   return slot;
 }
 
+Json TakeMember(Json& object, const char* name) {
+  const auto found = object.find(name);
+  if (found == object.end()) return Json();
+  Json value = std::move(*found);
+  object.erase(found);
+  return value;
+}
+
 bool HasCondition(const Json& object, std::string_view type) {
   for (const Json& condition : At(object, {"status", "conditions"})) {
     if (StringAt(condition, {"type"}) == type) return StringAt(condition, {"status"}) == "True";
   }
   return false;
+}
+
+std::vector<std::string> StringsOf(const Json& value) {
+  if (value.is_string()) return {value.get<std::string>()};
+  std::vector<std::string> strings;
+  if (!value.is_array()) return strings;
+  for (const Json& each : value) {
+    if (each.is_string()) strings.push_back(each.get<std::string>());
+  }
+  return strings;
 }
 
 std::set<std::string> ValuesOf(const Json& list, std::string_view field) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "object/model/document/json.h"
@@ -27,6 +28,8 @@ std::string BytesAt(const Json& object, std::initializer_list<std::string_view> 
 bool SetDefault(Json& object, const char* name, Json value);
 // object[name] as an object, made when absent.
 Json& MakeObject(Json& object, const char* name);
+// Removes object[name] and returns it; null if it is absent.
+Json TakeMember(Json& object, const char* name);
 // Calls `visit` for each object in the list object[name].
 template <typename Visit>
 void ForEach(std::same_as<Json> auto& object, const char* name, Visit visit) {
@@ -38,6 +41,8 @@ void ForEach(std::same_as<Json> auto& object, const char* name, Visit visit) {
 }
 // status.conditions has one of that type whose status is "True".
 bool HasCondition(const Json& object, std::string_view type);
+// One text, or a list of them; whatever else stands there is passed over.
+std::vector<std::string> StringsOf(const Json& value);
 // One string field of every element of a list.
 std::set<std::string> ValuesOf(const Json& list, std::string_view field);
 // Nothing: it is no RFC 3339 time.

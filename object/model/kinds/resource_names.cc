@@ -46,6 +46,13 @@ bool IsWholePages(std::string_view name, const Quantity& amount) {
   return page.ok() && amount.IsMultipleOf(*page);
 }
 
+void AddAmounts(Amounts& sum, const Amounts& more) {
+  for (const auto& [name, amount] : more) {
+    const auto [known, added] = sum.try_emplace(name, amount);
+    if (!added) known->second += amount;
+  }
+}
+
 }  // namespace
 
 bool IsHugePages(std::string_view name) { return name.starts_with("hugepages-"); }
@@ -114,6 +121,43 @@ void RoundResourceLists(Json& parent, std::initializer_list<const char*> lists) 
       amount = quantity->Canonical();
     }
   }
+}
+
+Amounts ReadAmounts(const Json& list) {
+  Amounts amounts;
+  if (!list.is_object()) return amounts;
+  for (const auto& [name, text] : list.items()) {
+    if (!text.is_string()) continue;
+    absl::StatusOr<Quantity> amount = Quantity::Parse(text.get_ref<const std::string&>());
+    if (amount.ok()) amounts.emplace(name, *std::move(amount));
+  }
+  return amounts;
+}
+
+void KeepLargerAmounts(Amounts& most, const Amounts& others) {
+  for (const auto& [name, amount] : others) {
+    const auto [known, added] = most.try_emplace(name, amount);
+    if (!added && known->second < amount) known->second = amount;
+  }
+}
+
+Amounts SumOfContainers(const Json& spec, absl::FunctionRef<Amounts(const Json&)> amounts_of) {
+  Amounts running;
+  for (const Json& container : At(spec, {"containers"})) AddAmounts(running, amounts_of(container));
+  Amounts sidecars, starting;
+  for (const Json& container : At(spec, {"initContainers"})) {
+    Amounts needed = amounts_of(container);
+    if (StringAt(container, {"restartPolicy"}) == "Always") {
+      AddAmounts(running, needed);
+      AddAmounts(sidecars, needed);
+      needed = sidecars;
+    } else {
+      AddAmounts(needed, sidecars);
+    }
+    KeepLargerAmounts(starting, needed);
+  }
+  KeepLargerAmounts(running, starting);
+  return running;
 }
 
 }  // namespace pintle::model

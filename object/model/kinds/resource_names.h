@@ -3,10 +3,13 @@
 // Source: kube-apiserver 1.34, pkg/apis/core/helper and validation. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "object/model/kinds/resource.h"
+#include "object/quantity.h"
 
 namespace pintle::model {
 
@@ -26,5 +29,14 @@ void ValidateResourceAmount(std::string_view name, const Json& amount, const std
                             FieldErrors& errors, bool in_pod = true);
 // Rounds the amounts in these maps of `parent` up to thousandths.
 void RoundResourceLists(Json& parent, std::initializer_list<const char*> lists);
+
+using Amounts = std::map<std::string, Quantity, std::less<>>;
+
+// A ResourceList; what is no quantity is left out (validation refuses it).
+Amounts ReadAmounts(const Json& list);
+void KeepLargerAmounts(Amounts& most, const Amounts& others);
+// The most that a pod's containers have at a time: all that run for good together, or one that runs
+// before them beside the sidecars that have been started by then.
+Amounts SumOfContainers(const Json& spec, absl::FunctionRef<Amounts(const Json&)> amounts_of);
 
 }  // namespace pintle::model

@@ -5,14 +5,6 @@
 namespace pintle::model {
 namespace {
 
-StatusError Make(int code, std::string_view reason, std::string message) {
-  StatusError error;
-  error.code = code;
-  error.reason = std::string(reason);
-  error.message = std::move(message);
-  return error;
-}
-
 std::string_view CauseReason(FieldError::Type type) {
   switch (type) {
     case FieldError::Type::kRequired:
@@ -81,49 +73,48 @@ Json SuccessStatus(Json details, int code) {
   return status;
 }
 
-StatusError BadRequest(std::string message) { return Make(400, "BadRequest", std::move(message)); }
+StatusError BadRequest(std::string message) { return {400, "BadRequest", std::move(message)}; }
 
 StatusError Unauthorized(std::string cause) {
-  StatusError error = Make(401, "Unauthorized", "Unauthorized");
+  StatusError error{401, "Unauthorized", "Unauthorized"};
   error.cause = std::move(cause);
   return error;
 }
 
 StatusError NotFound(const Resource& resource, std::string_view name) {
-  StatusError error =
-      Make(404, "NotFound", StrCat(resource.qualified(), " ", Quoted(name), " not found"));
+  StatusError error{404, "NotFound", StrCat(resource.qualified(), " ", Quoted(name), " not found")};
   error.details = DetailsOf(resource, name);
   return error;
 }
 
 StatusError UnknownResource() {
-  StatusError error = Make(404, "NotFound", "the server could not find the requested resource");
+  StatusError error{404, "NotFound", "the server could not find the requested resource"};
   error.details = Json::object();
   return error;
 }
 
 StatusError MethodNotAllowed() {
-  StatusError error = Make(405, "MethodNotAllowed",
-                           "the server does not allow this method on the requested resource");
+  StatusError error{405, "MethodNotAllowed",
+                    "the server does not allow this method on the requested resource"};
   error.details = Json::object();
   return error;
 }
 
 StatusError NotAcceptable(std::string message) {
-  return Make(406, "NotAcceptable", std::move(message));
+  return {406, "NotAcceptable", std::move(message)};
 }
 
 StatusError AlreadyExists(const Resource& resource, std::string_view name) {
-  StatusError error = Make(409, "AlreadyExists",
-                           StrCat(resource.qualified(), " ", Quoted(name), " already exists"));
+  StatusError error{409, "AlreadyExists",
+                    StrCat(resource.qualified(), " ", Quoted(name), " already exists")};
   error.details = DetailsOf(resource, name);
   return error;
 }
 
 StatusError Conflict(const Resource& resource, std::string_view name, std::string_view why) {
-  StatusError error = Make(409, "Conflict",
-                           StrCat("Operation cannot be fulfilled on ", resource.qualified(), " ",
-                                  Quoted(name), ": ", why));
+  StatusError error{409, "Conflict",
+                    StrCat("Operation cannot be fulfilled on ", resource.qualified(), " ",
+                           Quoted(name), ": ", why)};
   error.details = DetailsOf(resource, name);
   return error;
 }
@@ -134,20 +125,19 @@ StatusError ModifiedConflict(const Resource& resource, std::string_view name) {
                   "and try again");
 }
 
-StatusError Expired(std::string message) { return Make(410, "Expired", std::move(message)); }
+StatusError Expired(std::string message) { return {410, "Expired", std::move(message)}; }
 
 StatusError TooLargeBody(size_t most_bytes) {
-  return Make(413, "RequestEntityTooLarge",
-              StrCat("Request entity too large: limit is ", most_bytes));
+  return {413, "RequestEntityTooLarge", StrCat("Request entity too large: limit is ", most_bytes)};
 }
 
 StatusError UnsupportedMediaType(std::string message) {
-  return Make(415, "UnsupportedMediaType", std::move(message));
+  return {415, "UnsupportedMediaType", std::move(message)};
 }
 
 StatusError Forbidden(const Resource& resource, std::string_view name, std::string_view why) {
-  StatusError error = Make(403, "Forbidden",
-                           StrCat(resource.qualified(), " ", Quoted(name), " is forbidden: ", why));
+  StatusError error{403, "Forbidden",
+                    StrCat(resource.qualified(), " ", Quoted(name), " is forbidden: ", why)};
   error.details = DetailsOf(resource, name);
   return error;
 }
@@ -168,8 +158,7 @@ StatusError InvalidKind(std::string_view group, std::string_view kind, std::stri
   if (errors.full()) list += ", further errors are omitted";
   if (errors.size() > 1) list = StrCat("[", list, "]");
   const std::string qualified = group.empty() ? std::string(kind) : StrCat(kind, ".", group);
-  StatusError error =
-      Make(422, "Invalid", StrCat(qualified, " ", Quoted(name), " is invalid: ", list));
+  StatusError error{422, "Invalid", StrCat(qualified, " ", Quoted(name), " is invalid: ", list)};
   error.details = Json::object();
   if (!name.empty()) error.details["name"] = name;
   if (!group.empty()) error.details["group"] = group;
@@ -179,7 +168,7 @@ StatusError InvalidKind(std::string_view group, std::string_view kind, std::stri
 }
 
 StatusError TooManyRequests(std::string message) {
-  StatusError error = Make(429, "TooManyRequests", std::move(message));
+  StatusError error{429, "TooManyRequests", std::move(message)};
   error.retry_after_seconds = 1;
   return error;
 }
@@ -187,7 +176,7 @@ StatusError TooManyRequests(std::string message) {
 StatusError Overloaded() { return TooManyRequests("Too many requests, please try again later."); }
 
 StatusError InternalError(std::string message) {
-  StatusError error = Make(500, "InternalError", StrCat("Internal error occurred: ", message));
+  StatusError error{500, "InternalError", StrCat("Internal error occurred: ", message)};
   error.details["causes"] = Json::array({{{"message", message}}});
   return error;
 }
@@ -214,9 +203,8 @@ StatusError UnreadableGuard(std::string_view what, std::string_view why) {
 }
 
 StatusError TooLargeResourceVersion(int64_t asked, int64_t current) {
-  StatusError error =
-      Make(504, "Timeout",
-           StrCat("Timeout: Too large resource version: ", asked, ", current: ", current));
+  StatusError error{504, "Timeout",
+                    StrCat("Timeout: Too large resource version: ", asked, ", current: ", current)};
   error.details["causes"] = Json::array(
       {{{"reason", "ResourceVersionTooLarge"}, {"message", "Too large resource version"}}});
   error.retry_after_seconds = 1;

@@ -109,8 +109,6 @@ void ValidateFinalizerOwner(const std::string& name, const std::string& field,
 
 bool IsIpAddress(std::string_view value) { return IpAddress::Parse(value).has_value(); }
 
-bool IsCidr(std::string_view value) { return IpPrefix::Parse(value).has_value(); }
-
 std::optional<IpAddress> ParseLegacyIp(std::string_view text) {
   std::string stripped;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -230,18 +228,13 @@ std::string FormatLabelSelector(const Json& selector) {
       parts.push_back((op == "Exists" ? "" : "!") + key);
       continue;
     }
-    std::vector<std::string> values;
-    for (const Json& value : At(expression, {"values"})) values.push_back(Text(value));
+    std::vector<std::string> values = StringsOf(At(expression, {"values"}));
     std::sort(values.begin(), values.end());
-    std::string part = key + (op == "In" ? " in (" : " notin (");
-    for (size_t i = 0; i < values.size(); ++i) part += (i > 0 ? "," : "") + values[i];
-    parts.push_back(part + ")");
+    parts.push_back(StrCat(key, op == "In" ? " in (" : " notin (", Join(values, ","), ")"));
   }
   // Requirements are sorted by key, whatever kind they are.
   std::sort(parts.begin(), parts.end());
-  std::string text;
-  for (size_t i = 0; i < parts.size(); ++i) text += (i > 0 ? "," : "") + parts[i];
-  return text.empty() ? "<none>" : text;
+  return parts.empty() ? "<none>" : Join(parts, ",");
 }
 
 std::string FormatLabels(const Json& labels) {

@@ -15,7 +15,6 @@
 namespace pintle::model {
 
 bool IsIpAddress(std::string_view value);
-bool IsCidr(std::string_view value);  // "10.9.8.0/24"
 // As Kubernetes reads a stored address: leading zeros are ignored, and ::ffff:1.2.3.4 is IPv4.
 std::optional<IpAddress> ParseLegacyIp(std::string_view text);
 std::optional<IpPrefix> ParseLegacyCidr(std::string_view text);

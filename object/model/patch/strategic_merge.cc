@@ -34,11 +34,7 @@ constexpr size_t kMaxUnorderedItems = 20;
 constexpr size_t kMaxPrintedBytes = 4096;
 
 // Upstream has no reason and no better code than 500 for most patches that do not fit.
-StatusError Unfit(std::string message) {
-  StatusError error;
-  error.message = std::move(message);
-  return error;
-}
+StatusError Unfit(std::string message) { return {.message = std::move(message)}; }
 
 void AppendAsGoPrints(const Json& value, std::string& out) {
   if (value.is_primitive()) {

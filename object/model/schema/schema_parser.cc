@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "object/model/document/json_limits.h"
 #include "object/model/schema/field_rules.h"
@@ -29,16 +30,6 @@ std::vector<std::string> SplitWords(std::string_view text) {
     i = end;
   }
   return words;
-}
-
-std::vector<std::string> SplitAt(std::string_view text, char separator) {
-  std::vector<std::string> parts;
-  while (true) {
-    const size_t at = text.find(separator);
-    parts.emplace_back(text.substr(0, at));
-    if (at == std::string_view::npos) return parts;
-    text.remove_prefix(at + 1);
-  }
 }
 
 bool ScalarKind(std::string_view name, Field& field) {
@@ -108,7 +99,7 @@ absl::Status ParseAttribute(std::string_view word, Field& field) {
   } else if (name == "list") {
     field.list_type = value;
   } else if (name == "listkeys") {
-    field.list_map_keys = SplitAt(value, ',');
+    field.list_map_keys = absl::StrSplit(value, ',');
   } else if (name == "map") {
     field.map_type = value;
   } else if (name == "default") {
@@ -186,7 +177,7 @@ absl::Status SchemaParser::ParsePackage(const std::vector<std::string>& words) {
     return Malformed("a package has prefix, group and version", words[0]);
   }
   package_ = words[1];
-  const std::vector<std::string> parts = SplitAt(package_, '.');
+  const std::vector<std::string> parts = absl::StrSplit(package_, '.');
   if (parts.size() < 2) return Malformed("too short a package", package_);
   alias_ = parts[parts.size() - 2];
   group_ = words[2] == "-" ? "" : words[2];
@@ -213,7 +204,7 @@ absl::Status SchemaParser::ParseType(const std::vector<std::string>& words,
     PINTLE_ASSIGN_OR_RETURN(const bool is_history, ParseHistory(words[i], definition->history));
     if (is_history) continue;
     if (constexpr std::string_view kStored = "stored="; words[i].starts_with(kStored)) {
-      definition->stored_versions = SplitAt(words[i].substr(kStored.size()), ',');
+      definition->stored_versions = absl::StrSplit(words[i].substr(kStored.size()), ',');
     } else if (words[i] == "kind") {
       definition->group = group_;
       definition->version = version_;

@@ -34,7 +34,7 @@ std::string AdmissionRequest::name() const {
 
 Result<Done> KnowNamespace(AdmissionRequest& request) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
-  if (request.name_space != nullptr) return Done{};
+  if (request.name_space) return Done{};
   KUBE_ASSIGN_OR_RETURN(
       request.name_space,
       ReadPair(request.view, StorageKey(*namespaces, {"", request.context.info.name_space})));
@@ -46,11 +46,8 @@ Result<Done> DecodeNamespace(AdmissionRequest& request) {
   if (!request.context.info.resource->namespaced || !request.namespace_object.is_null())
     return Done{};
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
-  if (request.name_space == nullptr) return Done{};
-  kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*request.name_space, pair))
-    return InternalError("unreadable key-value pair in the store");
-  KUBE_ASSIGN_OR_RETURN(request.namespace_object, DecodeStored(*namespaces, pair));
+  if (!request.name_space) return Done{};
+  KUBE_ASSIGN_OR_RETURN(request.namespace_object, DecodeStored(*namespaces, request.name_space));
   return Done{};
 }
 

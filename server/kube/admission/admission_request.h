@@ -56,7 +56,7 @@ struct AdmissionRequest {
   std::vector<std::string> pod_security_verdicts{};  // for ApiMetrics::RecordPodSecurity
 
   // Read once a step has asked for them.
-  kv::EncodedKeyValue name_space{};
+  StoredPair name_space{};
   Json namespace_object = nullptr;
   std::optional<std::vector<Stored>> limit_ranges{};
   Json account = nullptr;  // of a new pod (pod_accounts.cc)
@@ -66,7 +66,7 @@ struct AdmissionRequest {
   std::string name() const;
 };
 
-// Fills in request.name_space; it stays null when there is none.
+// Fills in request.name_space; it stays false when there is none.
 Result<Done> KnowNamespace(AdmissionRequest& request);
 // The same for request.namespace_object.
 Result<Done> DecodeNamespace(AdmissionRequest& request);

@@ -9,32 +9,6 @@
 namespace pintle::server::kube {
 namespace {
 
-void KeepLargerAmounts(Amounts& most, const Amounts& others) {
-  for (const auto& [name, amount] : others) {
-    const auto [known, added] = most.try_emplace(name, amount);
-    if (!added && known->second < amount) known->second = amount;
-  }
-}
-
-Amounts SumOfContainers(const Json& spec, absl::FunctionRef<Amounts(const Json&)> amounts_of) {
-  Amounts running;
-  for (const Json& container : At(spec, {"containers"})) AddAmounts(running, amounts_of(container));
-  Amounts sidecars, starting;
-  for (const Json& container : At(spec, {"initContainers"})) {
-    Amounts needed = amounts_of(container);
-    if (StringAt(container, {"restartPolicy"}) == "Always") {
-      AddAmounts(running, needed);
-      AddAmounts(sidecars, needed);
-      needed = sidecars;
-    } else {
-      AddAmounts(needed, sidecars);
-    }
-    KeepLargerAmounts(starting, needed);
-  }
-  KeepLargerAmounts(running, starting);
-  return running;
-}
-
 // Source: k8s.io/component-helpers/resource of 1.37. Earlier releases compare each container.
 Amounts AmountsDuringResize(const Json& spec, std::string_view list, const Json& status) {
   std::map<std::string, const Json*> reports;
@@ -64,17 +38,6 @@ Amounts AmountsDuringResize(const Json& spec, std::string_view list, const Json&
 
 }  // namespace
 
-Amounts ReadAmounts(const Json& list) {
-  Amounts amounts;
-  if (!list.is_object()) return amounts;
-  for (const auto& [name, text] : list.items()) {
-    if (!text.is_string()) continue;
-    absl::StatusOr<Quantity> amount = Quantity::Parse(text.get_ref<const std::string&>());
-    if (amount.ok()) amounts.emplace(name, *std::move(amount));
-  }
-  return amounts;
-}
-
 Json WriteAmounts(const Amounts& amounts) {
   Json list = Json::object();
   for (const auto& [name, amount] : amounts) list[name] = amount.Canonical();
@@ -86,13 +49,6 @@ std::string FormatAmounts(const Amounts& amounts) {
   for (const auto& [name, amount] : amounts)
     StrAppend(&text, text.empty() ? "" : ",", name, "=", amount.Canonical());
   return text;
-}
-
-void AddAmounts(Amounts& sum, const Amounts& more) {
-  for (const auto& [name, amount] : more) {
-    const auto [known, added] = sum.try_emplace(name, amount);
-    if (!added) known->second += amount;
-  }
 }
 
 bool IsResizeInfeasible(const Json& status) {

@@ -2,24 +2,17 @@
 // and as limit ranges and quotas count it. Pure; any thread.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "object/model/kinds/resource.h"
-#include "object/quantity.h"
+#include "object/model/kinds/resource_names.h"
 #include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
 
-using Amounts = std::map<std::string, Quantity, std::less<>>;
-
-// A ResourceList; what is no quantity is left out (validation refuses it).
-Amounts ReadAmounts(const Json& list);
 Json WriteAmounts(const Amounts& amounts);
 // "cpu=1,memory=2Gi".
 std::string FormatAmounts(const Amounts& amounts);
-
-void AddAmounts(Amounts& sum, const Amounts& more);
 
 // What a pod as a whole has in `list`, "requests" or "limits": its containers together, or as much
 // as its init containers need one after the other, if that is more.

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "object/model/document/path.h"
 #include "object/model/kinds/resource.h"
 #include "server/kube/meta/model.h"
 
@@ -56,7 +57,9 @@ struct SecurityRule {
   int host_users_only_since = SecurityPolicy::kLatest + 1;
   RuleResult (*check)(const PodToCheck& pod) = nullptr;
 };
-RuleResult CheckProcMount(const PodToCheck& pod);  // a rule of both levels
+// Rules of both levels.
+RuleResult CheckSeccomp(const PodToCheck& pod);
+RuleResult CheckProcMount(const PodToCheck& pod);
 const std::vector<SecurityRule>& BaselineRules();
 const std::vector<SecurityRule>& RestrictedRules();
 
@@ -69,6 +72,16 @@ void ForEachContainer(const PodToCheck& pod, Visit visit) {
     for (const Json& container : *found) visit(container);
   }
 }
+// The names of the containers for which `is` holds.
+template <typename Is>
+std::vector<std::string> ContainersThat(const PodToCheck& pod, Is is) {
+  std::vector<std::string> names;
+  ForEachContainer(pod, [&](const Json& container) {
+    if (is(container)) names.push_back(StringAt(container, {"name"}));
+  });
+  return names;
+}
+
 // "a", "b"
 std::string QuotedList(const std::vector<std::string>& items);
 // One word or the other: for one, for more.

@@ -14,27 +14,22 @@ using Names = std::vector<std::string>;
 
 Names Sorted(const std::set<std::string>& values) { return {values.begin(), values.end()}; }
 
-// The containers for which it is so.
-template <typename Is>
-Names ContainersThat(const PodToCheck& pod, Is is) {
-  Names names;
-  ForEachContainer(pod, [&](const Json& container) {
-    if (is(container)) names.push_back(StringAt(container, {"name"}));
-  });
-  return names;
+// Who sets securityContext[field] to a type that confines nothing; `types` gains those types.
+std::string SettersOfLaxProfile(const PodToCheck& pod, const char* field,
+                                std::set<std::string>& types) {
+  const auto is_bad = [&](const Json& owner) {
+    const Json& profile = At(owner, {"securityContext", field});
+    const std::string type = StringAt(profile, {"type"});
+    if (profile.is_null() || type == "RuntimeDefault" || type == "Localhost") return false;
+    types.insert(type);
+    return true;
+  };
+  return SettersText(is_bad(pod.spec), ContainersThat(pod, is_bad));
 }
 
 RuleResult CheckAppArmor(const PodToCheck& pod) {
   std::set<std::string> values;
-  const auto is_bad = [&](const Json& owner) {
-    const Json& profile = At(owner, {"securityContext", "appArmorProfile"});
-    const std::string type = StringAt(profile, {"type"});
-    if (profile.is_null() || type == "RuntimeDefault" || type == "Localhost") return false;
-    values.insert(type);
-    return true;
-  };
-  const bool by_pod = is_bad(pod.spec);
-  std::string setters = SettersText(by_pod, ContainersThat(pod, is_bad));
+  std::string setters = SettersOfLaxProfile(pod, "appArmorProfile", values);
   Names all = Sorted(values);
   size_t notes = 0;
   for (const auto& [key, value] : At(pod.metadata, {"annotations"}).items()) {
@@ -197,24 +192,6 @@ RuleResult CheckSeccompNotes(const PodToCheck& pod) {
                           Join(Sorted(bad), ", "))};
 }
 
-RuleResult CheckSeccomp(const PodToCheck& pod) {
-  if (pod.minor < 19) return CheckSeccompNotes(pod);
-  std::set<std::string> types;
-  const auto is_bad = [&](const Json& owner) {
-    const Json& profile = At(owner, {"securityContext", "seccompProfile"});
-    const std::string type = StringAt(profile, {"type"});
-    if (profile.is_null() || type == "RuntimeDefault" || type == "Localhost") return false;
-    types.insert(type);
-    return true;
-  };
-  const bool by_pod = is_bad(pod.spec);
-  const std::string setters = SettersText(by_pod, ContainersThat(pod, is_bad));
-  if (setters.empty()) return std::nullopt;
-  return Violation{"seccompProfile",
-                   StrCat(setters, " must not set securityContext.seccompProfile.type to ",
-                          QuotedList(Sorted(types)))};
-}
-
 RuleResult CheckSysctls(const PodToCheck& pod) {
   struct SafeSysctl {
     std::string_view name;
@@ -258,6 +235,16 @@ RuleResult CheckHostProcess(const PodToCheck& pod) {
 }
 
 }  // namespace
+
+RuleResult CheckSeccomp(const PodToCheck& pod) {
+  if (pod.minor < 19) return CheckSeccompNotes(pod);
+  std::set<std::string> types;
+  const std::string setters = SettersOfLaxProfile(pod, "seccompProfile", types);
+  if (setters.empty()) return std::nullopt;
+  return Violation{"seccompProfile",
+                   StrCat(setters, " must not set securityContext.seccompProfile.type to ",
+                          QuotedList(Sorted(types)))};
+}
 
 RuleResult CheckProcMount(const PodToCheck& pod) {
   std::set<std::string> types;

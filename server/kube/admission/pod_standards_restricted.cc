@@ -19,10 +19,8 @@ std::vector<std::string> ListedValues(const std::set<std::string>& values) {
 }
 
 RuleResult CheckEscalation(const PodToCheck& pod) {
-  std::vector<std::string> bad;
-  ForEachContainer(pod, [&](const Json& container) {
-    if (At(container, {"securityContext", "allowPrivilegeEscalation"}) != false)
-      bad.push_back(StringAt(container, {"name"}));
+  const std::vector<std::string> bad = ContainersThat(pod, [](const Json& container) {
+    return At(container, {"securityContext", "allowPrivilegeEscalation"}) != false;
   });
   if (bad.empty() || RunsOnWindows(pod)) return std::nullopt;
   return Violation{
@@ -101,38 +99,19 @@ RuleResult CheckRootUser(const PodToCheck& pod) {
   const auto is_root = [](const Json& owner) {
     return At(owner, {"securityContext", "runAsUser"}) == 0;
   };
-  std::vector<std::string> bad;
-  ForEachContainer(pod, [&](const Json& container) {
-    if (is_root(container)) bad.push_back(StringAt(container, {"name"}));
-  });
-  const std::string setters = SettersText(is_root(pod.spec), bad);
+  const std::string setters = SettersText(is_root(pod.spec), ContainersThat(pod, is_root));
   if (setters.empty()) return std::nullopt;
   return Violation{"runAsUser=0", StrCat(setters, " must not set runAsUser=0")};
 }
 
 RuleResult CheckSeccompIsSet(const PodToCheck& pod) {
   if (RunsOnWindows(pod)) return std::nullopt;
-  std::set<std::string> types;
-  // Nothing: it is not said.
-  const auto is_good = [&](const Json& owner) -> std::optional<bool> {
-    const Json& profile = At(owner, {"securityContext", "seccompProfile"});
-    if (profile.is_null()) return std::nullopt;
-    const std::string type = StringAt(profile, {"type"});
-    if (type == "RuntimeDefault" || type == "Localhost") return true;
-    types.insert(type);
-    return false;
+  if (RuleResult lax = CheckSeccomp(pod)) return lax;
+  const auto lacks_profile = [](const Json& owner) {
+    return At(owner, {"securityContext", "seccompProfile"}).is_null();
   };
-  const std::optional<bool> by_pod = is_good(pod.spec);
-  std::vector<std::string> bad, silent;
-  ForEachContainer(pod, [&](const Json& container) {
-    const std::optional<bool> own = is_good(container);
-    if (own == false) bad.push_back(StringAt(container, {"name"}));
-    if (!own && by_pod != true) silent.push_back(StringAt(container, {"name"}));
-  });
-  if (const std::string setters = SettersText(by_pod == false, bad); !setters.empty())
-    return Violation{"seccompProfile",
-                     StrCat(setters, " must not set securityContext.seccompProfile.type to ",
-                            QuotedList(ListedValues(types)))};
+  if (!lacks_profile(pod.spec)) return std::nullopt;
+  const std::vector<std::string> silent = ContainersThat(pod, lacks_profile);
   if (silent.empty()) return std::nullopt;
   return Violation{"seccompProfile",
                    StrCat("pod or ", ContainersText(silent),

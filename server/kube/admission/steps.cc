@@ -38,16 +38,10 @@ Result<Json> ReadGuarded(AdmissionRequest& request, const Resource& resource,
 
 Result<std::vector<Stored>> ReadWithWord(const StoreView& view, const Resource& resource,
                                          kv::KeyRange range, std::string_view word) {
-  kv::RangeRequest wanted;
-  wanted.range = std::move(range);
-  wanted.skip_count = true;
-  const absl::StatusOr<kv::RangeResult> found = view.Range(wanted);
-  if (!found.ok()) return FromMember(found.status(), false);
+  KUBE_ASSIGN_OR_RETURN(const PairPage found,
+                        ReadPairs(view, {.range = std::move(range), .skip_count = true}));
   std::vector<Stored> objects;
-  for (const kv::EncodedKeyValue& encoded : found->kvs) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*encoded, pair))
-      return InternalError("unreadable key-value pair in the store");
+  for (const StoredPair& pair : found.pairs) {
     // What a kube-apiserver stored is no text.
     if (pair.value.starts_with('{') && !Contains(pair.value, word)) continue;
     KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair));

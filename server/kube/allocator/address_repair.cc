@@ -21,8 +21,7 @@ constexpr absl::Duration kRepairInterval = absl::Minutes(1);
 constexpr absl::Duration kLeakedAfter = absl::Minutes(1);
 
 int64_t CountOf(const StoreView& view, const Resource& resource) {
-  const auto found = view.Range({.range = CollectionRange(resource, ""), .count_only = true});
-  return found.ok() ? found->count : -1;
+  return view.Count(CollectionRange(resource, "")).value_or(-1);
 }
 
 }  // namespace
@@ -56,13 +55,12 @@ class AddressRepair::Run : public std::enable_shared_from_this<Run> {
   };
 
   void ReadPage(const Resource& resource, kv::KeyRange rest) {
-    const auto page = view_.Range(
+    const Result<PairPage> page = ReadPairs(
+        view_,
         {.range = rest, .limit = kRepairPageSize, .skip_count = true, .max_bytes = kMaxPageBytes});
-    if (!page.ok()) return done_(FromMember(page.status(), false));
+    if (!page.ok()) return done_(page.error());
     const bool of_services = &resource == &ServiceResource();
-    for (const kv::EncodedKeyValue& encoded : page->kvs) {
-      kv::KeyValueView pair;
-      if (!kv::ParseKeyValue(*encoded, pair)) continue;
+    for (const StoredPair& pair : page->pairs) {
       of_services ? AddService(pair) : AddRecord(pair);
       rest.key = kv::KeyAfter(pair.key);
     }

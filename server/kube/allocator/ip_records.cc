@@ -55,13 +55,9 @@ IpRecord IpRecord::Of(const kv::KeyValueView& pair, absl::Time now) {
 }
 
 Result<IpRecord> IpRecord::Read(const StoreView& view, const IpAddress& ip, absl::Time now) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found,
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair,
                         ReadPair(view, StorageKey(IpAddressResource(), {"", ip.ToString()})));
-  kv::KeyValueView pair;
-  if (found == nullptr) return IpRecord();
-  if (!kv::ParseKeyValue(*found, pair))
-    return InternalError("unreadable key-value pair in the store");
-  return Of(pair, now);
+  return pair ? Of(pair, now) : IpRecord();
 }
 
 void PutIpRecord(const IpAddress& ip, const ObjectKey& service, int64_t replaced, absl::Time now,

@@ -33,12 +33,9 @@ void Bitmap::Clear(uint64_t bit) {
 }
 
 Result<RangeAllocation> RangeAllocation::Load(const StoreView& view, std::string key) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, key));
   RangeAllocation allocation{std::move(key)};
-  if (found == nullptr) return allocation;
-  kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*found, pair))
-    return InternalError("unreadable key-value pair in the store");
+  if (!pair) return allocation;
   if (IsSealed(pair.value)) return SealedError(pair, true);
   allocation.mod_revision = pair.mod_revision;
   allocation.is_own = IsOwnValue(pair.value);

@@ -32,8 +32,8 @@ struct IpChange {
     if (bitmap.IsTaken(ip)) return false;
     if (record.mod_revision == 0) return true;
     if (record.service_key.empty() || !record.is_settled) return false;
-    KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue parent, ReadPair(view, record.service_key));
-    return parent == nullptr;
+    KUBE_ASSIGN_OR_RETURN(const StoredPair parent, ReadPair(view, record.service_key));
+    return !parent;
   }
 
   Result<Done> Take(const Json& service, const std::string& text, const ServiceRanges& ranges) {
@@ -65,10 +65,8 @@ struct IpChange {
       const auto is_free = [&](uint64_t offset) {
         const IpAddress ip = AddressAt(range, offset);
         if (ip == reserved || bitmap.IsTaken(ip)) return false;
-        const auto found = view.Range(
-            {.range = {.key = StorageKey(IpAddressResource(), {"", ip.ToString()}), .end = {}},
-             .count_only = true});
-        return !found.ok() || found->count == 0;  // the guard decides
+        const std::string key = StorageKey(IpAddressResource(), {"", ip.ToString()});
+        return view.Count({key, ""}).value_or(0) == 0;  // the guard decides
       };
       const uint64_t size = UsableAddresses(range);
       const std::optional<uint64_t> offset =

@@ -56,11 +56,9 @@ class DefinitionCleanup : public std::enable_shared_from_this<DefinitionCleanup>
     request.limit = kBatch;
     bool any = false;
     for (bool more = true; more && txn.guards.size() < kBatch;) {
-      const absl::StatusOr<kv::RangeResult> page = view.Range(request);
+      const Result<PairPage> page = ReadPairs(view, request);
       if (!page.ok()) return true;
-      for (const kv::EncodedKeyValue& each : page->kvs) {
-        kv::KeyValueView pair;
-        if (!kv::ParseKeyValue(*each, pair)) continue;
+      for (const StoredPair& pair : page->pairs) {
         any = true;
         AddObject(pair, txn);
         request.range.key = kv::KeyAfter(pair.key);

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "object/model/document/path.h"
 #include "object/model/kinds/resource.h"
@@ -10,17 +9,6 @@
 #include "server/kube/meta/user.h"
 
 namespace pintle::server::kube {
-
-// One text, or a list of them; whatever else stands there is passed over.
-inline std::vector<std::string> StringsOf(const Json& value) {
-  if (value.is_string()) return {value.get<std::string>()};
-  std::vector<std::string> strings;
-  if (!value.is_array()) return strings;
-  for (const Json& each : value) {
-    if (each.is_string()) strings.push_back(each.get<std::string>());
-  }
-  return strings;
-}
 
 // Kubernetes' UserInfo.
 inline Json UserInfoOf(const User& user) {

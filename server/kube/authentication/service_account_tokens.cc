@@ -263,15 +263,13 @@ Result<ServiceAccountTokens::Checked> ServiceAccountTokens::CheckSecretToken(
 Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) {
   const StoreView view = store_.view();
   for (Needed& each : needed) {
-    const Result<kv::EncodedKeyValue> pair = ReadPair(view, each.key);
-    kv::KeyValueView parsed;
+    KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, each.key));
     const auto invalidated = [&each](const char* how) {
       return InvalidToken(StrCat("service account token has been invalidated: ", each.key, how));
     };
-    if (!pair.ok()) return pair.error();
-    if (*pair == nullptr || !kv::ParseKeyValue(**pair, parsed)) return invalidated(" is gone");
-    if (parsed.mod_revision == each.mod_revision) continue;
-    const Json object = ParseStored(parsed.value, Parsing::kLazy);
+    if (!pair) return invalidated(" is gone");
+    if (pair.mod_revision == each.mod_revision) continue;
+    const Json object = ParseStored(pair.value, Parsing::kLazy);
     if (each.token_digest.empty() ? !IsRight(object, each.uid, now_())
                                   : !HoldsToken(object, each.token_digest))
       return invalidated(" has been replaced or deleted");
@@ -288,7 +286,7 @@ Result<Done> ServiceAccountTokens::CheckNeeded(std::vector<Needed>& needed) {
       return invalidated(" has been marked as invalid");
     }
     // One that is going is looked at each time: its minute passes without a write.
-    each.mod_revision = IsBeingDeleted(object) ? 0 : parsed.mod_revision;
+    each.mod_revision = IsBeingDeleted(object) ? 0 : pair.mod_revision;
   }
   return Done{};
 }

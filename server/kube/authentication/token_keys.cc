@@ -49,10 +49,9 @@ struct Record {
 
 Result<Record> ReadRecordAt(const StoreView& view, const std::string& name,
                             const std::string& sealing_key) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue pair, ReadPair(view, name));
-  kv::KeyValueView parsed;
-  if (pair == nullptr || !kv::ParseKeyValue(*pair, parsed)) return Record{name};
-  return Record{name, parsed.mod_revision, crypto::Unseal(sealing_key, name, parsed.value)};
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, name));
+  if (!pair) return Record{name};
+  return Record{name, pair.mod_revision, crypto::Unseal(sealing_key, name, pair.value)};
 }
 
 // A cluster's first sealing key uses the name that earlier releases know. Later ones get records of

@@ -111,10 +111,9 @@ class NodeGraphWalk {
   // Null: it is absent or unreadable.
   Json Read(const std::string& key) {
     ++search_.reads;
-    const Result<kv::EncodedKeyValue> found = ReadPair(store_.view(), key);
-    kv::KeyValueView pair;
-    if (!found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair)) return nullptr;
-    return ParseStored(pair.value, Parsing::kLazy);
+    const Result<StoredPair> pair = ReadPair(store_.view(), key);
+    if (!pair.ok() || !*pair) return nullptr;
+    return ParseStored(pair->value, Parsing::kLazy);
   }
 
   Store& store_;

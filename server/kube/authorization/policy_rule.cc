@@ -18,14 +18,6 @@ constexpr size_t kMaxComparisons = 100'000'000;  // as if no comparison ended ea
 constexpr size_t kMaxRulePartBytes = size_t{8} << 20;
 constexpr size_t kMaxDescriptionBytes = size_t{64} << 10;
 
-std::vector<std::string> StringsIn(const Json& object, std::string_view name) {
-  std::vector<std::string> strings;
-  for (const Json& each : At(object, {name})) {
-    if (each.is_string()) strings.push_back(each.get<std::string>());
-  }
-  return strings;
-}
-
 bool Has(const std::vector<std::string>& all, std::string_view one) {
   return std::find(all.begin(), all.end(), one) != all.end();
 }
@@ -129,13 +121,17 @@ void DescribeList(const char* name, const std::vector<std::string>& list, std::s
 PolicyRules RulesIn(const Json& role) {
   PolicyRules rules;
   for (const Json& each : At(role, {"rules"})) {
-    rules.push_back({.verbs = StringsIn(each, "verbs"),
-                     .groups = StringsIn(each, "apiGroups"),
-                     .resources = StringsIn(each, "resources"),
-                     .names = StringsIn(each, "resourceNames"),
-                     .paths = StringsIn(each, "nonResourceURLs")});
+    rules.push_back({.verbs = StringsOf(At(each, {"verbs"})),
+                     .groups = StringsOf(At(each, {"apiGroups"})),
+                     .resources = StringsOf(At(each, {"resources"})),
+                     .names = StringsOf(At(each, {"resourceNames"})),
+                     .paths = StringsOf(At(each, {"nonResourceURLs"}))});
   }
   return rules;
+}
+
+PolicyRules RulesForEverything() {
+  return {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}};
 }
 
 Json ToJson(const PolicyRule& rule) {

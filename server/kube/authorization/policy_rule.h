@@ -24,4 +24,7 @@ PolicyRules Missing(const PolicyRules& held, const PolicyRules& wanted);
 // {APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}. Verbs of one resource come together.
 std::string Describe(const PolicyRules& missing);
 
+// What cluster-admin may do.
+PolicyRules RulesForEverything();
+
 }  // namespace pintle::server::kube

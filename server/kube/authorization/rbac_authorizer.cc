@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "server/kube/authorization/policy_rule.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
@@ -19,12 +20,6 @@ PlaceInKey PlaceOf(const Resource& row, std::string_view key) {
   const size_t slash = row.namespaced ? key.find('/') : std::string_view::npos;
   if (slash == std::string_view::npos) return {"", std::string(key)};
   return {std::string(key.substr(0, slash)), std::string(key.substr(slash + 1))};
-}
-
-const PolicyRules& Everything() {
-  static const PolicyRules& rules = *new PolicyRules{
-      {.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}};
-  return rules;
 }
 
 }  // namespace
@@ -80,7 +75,7 @@ Decision RbacAuthorizer::Authorize(const Attributes& wanted) {
 }
 
 HeldRules RbacAuthorizer::RulesFor(const User& user, std::string_view name_space) {
-  if (user.InGroup(kMastersGroup)) return {Everything()};
+  if (user.InGroup(kMastersGroup)) return {RulesForEverything()};
   const auto lock = LockCurrent();
   return index_.RulesFor(user, name_space);
 }

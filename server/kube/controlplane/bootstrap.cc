@@ -79,8 +79,8 @@ std::vector<StoreTxn> PlanMissing(const FaceContext& face, const PublishedCas& c
   std::vector<StoreTxn> txns;
   for (FirstObject& each : FirstObjects(face, cas, view)) {
     const ObjectKey key{each.name_space, Name(each.object)};
-    const Result<kv::EncodedKeyValue> there = ReadPair(view, StorageKey(*each.row, key));
-    if (!there.ok() || *there != nullptr) continue;
+    const Result<StoredPair> there = ReadPair(view, StorageKey(*each.row, key));
+    if (!there.ok() || *there) continue;
     const ServerWrite write(*each.row, key, face.addresses, face.options.now());
     Result<WritePlan> plan = write.Create(std::move(each.object), view);
     if (plan.ok()) txns.push_back(std::move(plan->txn));

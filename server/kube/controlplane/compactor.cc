@@ -17,10 +17,8 @@ constexpr char kDefaultNamespaceKey[] = "/registry/namespaces/default";
 
 // 0 if the key is missing. Reads no value, so that a damaged one does not stop compaction.
 int64_t ModRevisionOfKey(const StoreView& view, const char* key) {
-  const auto found = view.Range({.range = {std::string(key), ""}, .keys_only = true});
-  if (!found.ok() || found->kvs.empty()) return 0;
-  kv::KeyValueView pair;
-  return kv::ParseKeyValue(*found->kvs.front(), pair) ? pair.mod_revision : 0;
+  const auto found = ReadPairs(view, {.range = {key, ""}, .keys_only = true});
+  return found.ok() && !found->pairs.empty() ? found->pairs.front().mod_revision : 0;
 }
 
 // Whether any key is not an API server's. A failed read counts as one.

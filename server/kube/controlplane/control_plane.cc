@@ -57,10 +57,10 @@ std::vector<Task> ControlPlane::Tasks() {
 
 Task ControlPlane::OnceInUse(std::function<void(const RoundPtr&)> run) {
   const auto run_if_in_use = [this, run = std::move(run)](const RoundPtr& round) {
-    const Result<kv::EncodedKeyValue> first =
+    const Result<StoredPair> first =
         ReadPair(face_.store.view().WithMissingKeys(),
                  StorageKey(*FindResource("", "v1", "namespaces"), {"", "default"}));
-    if (first.ok() && *first != nullptr) run(round);
+    if (first.ok() && *first) run(round);
   };
   return {.interval = kTaskInterval, .run = run_if_in_use, .runs_on_demand = true};
 }

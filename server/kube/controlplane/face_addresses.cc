@@ -126,20 +126,17 @@ Result<std::vector<Json>> Announce(const FaceContext& face, kv::LeaseId lease,
                                    const StoreView& view, StoreTxn& txn) {
   const std::string own_key = AnnouncementKey(face);
   const Json own = Json::array({OwnSubset(face.options)});
-  const absl::StatusOr<kv::RangeResult> found = view.Range({.range = ServerLeaseRange()});
-  if (!found.ok()) return FromMember(found.status(), false);
+  KUBE_ASSIGN_OR_RETURN(const PairPage found, ReadPairs(view, {.range = ServerLeaseRange()}));
   std::vector<Json> subsets;
   bool announced = false;
-  for (const kv::EncodedKeyValue& pair : found->kvs) {
-    kv::KeyValueView parsed;
-    if (!kv::ParseKeyValue(*pair, parsed)) continue;
-    const Json object = ParseStored(parsed.value);
-    if (parsed.key != own_key) {
+  for (const StoredPair& pair : found.pairs) {
+    const Json object = ParseStored(pair.value);
+    if (pair.key != own_key) {
       for (const Json& subset : At(object, {"subsets"})) subsets.push_back(subset);
     } else if (face.is_stopping) {
       txn.deletes.push_back(own_key);
     } else {
-      announced = parsed.lease == lease && At(object, {"subsets"}) == own;
+      announced = pair.lease == lease && At(object, {"subsets"}) == own;
     }
   }
   if (!announced && !face.is_stopping)
@@ -202,9 +199,7 @@ ApiPort ApiPortOf(const KubeOptions& options) {
 }
 
 bool IsAnnounced(const FaceContext& face) {
-  const auto found =
-      face.store.view().Range({.range = {AnnouncementKey(face), ""}, .count_only = true});
-  return found.ok() && found->count > 0;
+  return face.store.view().Count({AnnouncementKey(face), ""}).value_or(0) > 0;
 }
 
 void FaceAddresses::Run(const RoundPtr& round) {

@@ -113,14 +113,13 @@ StoreTxn PolicyKeeper::PlanDefaults(const StoreView& view) {
   for (size_t i = 0; i < policy.size(); ++i) {
     const PolicyObject& each = policy[i];
     if (!face_.options.has_own_roles && Name(each.object).starts_with("pintle:")) continue;
-    const Result<kv::EncodedKeyValue> found =
+    const Result<StoredPair> found =
         ReadPair(view, StorageKey(*each.row, {each.name_space, Name(each.object)}));
-    kv::KeyValueView pair;
     if (!found.ok()) continue;
-    if (*found != nullptr && kv::ParseKeyValue(**found, pair) && pair.mod_revision == well_at_[i])
-      continue;
+    const StoredPair& pair = *found;
+    if (pair && pair.mod_revision == well_at_[i]) continue;
     // What was just written need not be decoded to be found complete.
-    if (*found != nullptr && pair.value == std::exchange(written_[i], {}) && !pair.value.empty()) {
+    if (pair && pair.value == std::exchange(written_[i], {}) && !pair.value.empty()) {
       well_at_[i] = pair.mod_revision;
       continue;
     }
@@ -140,10 +139,9 @@ PolicyKeeper::State PolicyKeeper::StateOfRoles(const StoreView& view) {
   request.sort_order = kv::SortOrder::kDescend;
   request.limit = 1;
   request.keys_only = true;
-  const absl::StatusOr<kv::RangeResult> found = view.Range(request);
-  kv::KeyValueView newest;
-  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs[0], newest)) return {};
-  return {found->count, newest.mod_revision};
+  const Result<PairPage> found = ReadPairs(view, request);
+  if (!found.ok() || found->pairs.empty()) return {};
+  return {found->count, found->pairs.front().mod_revision};
 }
 
 StoreTxn PolicyKeeper::PlanGathered(const StoreView& view) {

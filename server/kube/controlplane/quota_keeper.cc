@@ -13,15 +13,13 @@ namespace {
 
 // The NAMESPACE/NAME of the keys under `prefix` that were written after a revision.
 std::vector<ObjectKey> QuotasUnder(const StoreView& view, std::string_view prefix, int64_t after) {
-  const absl::StatusOr<kv::RangeResult> found =
-      view.Range({.range = {std::string(prefix) + "/", std::string(prefix) + "0"},
-                  .keys_only = true,
-                  .min_mod_revision = after + 1});
+  const Result<PairPage> found =
+      ReadPairs(view, {.range = {std::string(prefix) + "/", std::string(prefix) + "0"},
+                       .keys_only = true,
+                       .min_mod_revision = after + 1});
   std::vector<ObjectKey> quotas;
   if (!found.ok()) return quotas;
-  for (const kv::EncodedKeyValue& each : found->kvs) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*each, pair)) continue;
+  for (const StoredPair& pair : found->pairs) {
     const std::string_view path = pair.key.substr(prefix.size() + 1);
     const size_t slash = path.find('/');
     if (slash != std::string_view::npos)

@@ -98,8 +98,7 @@ void AnswerRules(const CallPtr& call, Json review) {
   const auto find = [call, name_space]() -> Result<HeldRules> {
     if (call->face.authorizer != nullptr)
       return call->face.authorizer->RulesFor(*call->info.user, name_space);
-    return HeldRules{
-        {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}}, {.verbs = {"*"}, .paths = {"*"}}}};
+    return HeldRules{RulesForEverything()};
   };
   Settle(call, Wait::kOutside, find, [call, review = std::move(review)](const auto& held) {
     held.ok() ? SendRules(call, review, *held) : call->reply.SendError(held.error());

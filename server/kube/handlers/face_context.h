@@ -51,9 +51,9 @@ struct FaceContext {
   SharedLeases leases;
   CustomKinds kinds;
   AdmissionPlugins admission;
-  WebhookSet webhooks;
+  WebhookSet mutating_webhooks, validating_webhooks;
   CalleeClient callees;
-  PolicySet policies;
+  PolicySet mutating_policies, validating_policies;
   RemoteApis apis;
   const NodeClients nodes;
   const std::shared_ptr<IndexSet> indexes;

@@ -112,12 +112,6 @@ int64_t ExactRevision(const ListOptions& options) {
   return is_exact ? options.resource_version.value_or(0) : 0;
 }
 
-int64_t CountLeft(const StoreView& view, const kv::KeyRange& rest, int64_t revision) {
-  const absl::StatusOr<kv::RangeResult> left =
-      view.Range({.range = rest, .revision = revision, .count_only = true});
-  return left.ok() ? std::max<int64_t>(left->count, 1) : 1;
-}
-
 }  // namespace
 
 ContinueToken ContinueToken::At(const Resource& resource, int64_t revision, std::string_view key) {
@@ -195,7 +189,8 @@ Json ListMetadata(const Call& call, const ListOptions& options, int64_t revision
   if (rest == nullptr) return metadata;
   metadata["continue"] = ContinueToken::At(call.resource(), revision, rest->key).Encode();
   if (options.selection.empty())
-    metadata["remainingItemCount"] = CountLeft(call.face.store.view(), *rest, revision);
+    metadata["remainingItemCount"] =
+        std::max<int64_t>(call.face.store.view().At(revision).Count(*rest).value_or(1), 1);
   return metadata;
 }
 

@@ -37,10 +37,7 @@ PageReader::PageReader(CallPtr call, Selection selection)
     : call_(std::move(call)), matcher_(call_->resource(), std::move(selection)) {}
 
 int64_t PageReader::ObjectsIn(const kv::KeyRange& range) {
-  if (!objects_) {
-    const auto counted = call_->face.store.view().Range({.range = range, .count_only = true});
-    objects_ = counted.ok() ? counted->count : 0;
-  }
+  if (!objects_) objects_ = call_->face.store.view().Count(range).value_or(0);
   return *objects_;
 }
 

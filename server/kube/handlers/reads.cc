@@ -27,27 +27,25 @@ void SendPair(const Call& call, const kv::KeyValueView& pair) {
 // The pair that the call names, or 404.
 template <typename Next>
 void WithPair(const CallPtr& call, StoreView view, Next next) {
-  auto read = [&info = call->info, view = std::move(view)]() -> Result<kv::EncodedKeyValue> {
+  auto read = [&info = call->info, view = std::move(view)]() -> Result<StoredPair> {
     auto pair = ReadPair(view, StorageKey(*info.resource, {info.name_space, info.name}));
-    if (pair.ok() && *pair == nullptr) return NotFound(*info.resource, info.name);
+    if (pair.ok() && !*pair) return NotFound(*info.resource, info.name);
     return pair;
   };
   Settle(call, Wait::kOutside, std::move(read), std::move(next));
 }
 
-void AnswerGet(const CallPtr& asked, const Result<kv::EncodedKeyValue>& pair) {
+void AnswerGet(const CallPtr& asked, const Result<StoredPair>& pair) {
   const Call& call = *asked;
   if (!pair.ok()) return call.reply.SendError(pair.error());
-  kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(**pair, parsed))
-    return call.reply.SendError(InternalError("unreadable key-value pair in the store"));
+  const StoredPair& parsed = *pair;
   if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
   if (!call.reply.exchange->HasRoom(parsed.value.size()))
     return AwaitRoom(asked, parsed.value.size(), [asked] {
       WithPair(asked, asked->face.store.view(), std::bind_front(AnswerGet, asked));
     });
   if (call.resource().converter == nullptr) return SendPair(call, parsed);
-  ConvertPairs(asked, {*pair}, [asked](const Result<Pairs>& converted) {
+  ConvertPairs(asked, {pair->encoded}, [asked](const Result<Pairs>& converted) {
     if (!converted.ok()) return asked->reply.SendError(converted.error());
     kv::KeyValueView again;
     if (kv::ParseKeyValue(*converted->front(), again)) SendPair(*asked, again);
@@ -72,15 +70,16 @@ void HandleGet(CallPtr call) {
 }
 
 void WithObject(const CallPtr& call, absl::AnyInvocable<void(Result<Json>)> use) {
-  auto decode = [call, use = std::move(use)](const Result<kv::EncodedKeyValue>& pair) mutable {
+  auto decode = [call, use = std::move(use)](const Result<StoredPair>& pair) mutable {
     if (!pair.ok()) return use(pair.error());
-    ConvertPairs(call, {*pair}, [call, use = std::move(use)](Result<Pairs> converted) mutable {
-      if (!converted.ok()) return use(std::move(converted).error());
-      kv::KeyValueView parsed;
-      if (!kv::ParseKeyValue(*converted->front(), parsed))
-        return use(InternalError("unreadable key-value pair in the store"));
-      use(DecodeStored(call->resource(), parsed));
-    });
+    ConvertPairs(call, {pair->encoded},
+                 [call, use = std::move(use)](Result<Pairs> converted) mutable {
+                   if (!converted.ok()) return use(std::move(converted).error());
+                   kv::KeyValueView parsed;
+                   if (!kv::ParseKeyValue(*converted->front(), parsed))
+                     return use(InternalError("unreadable key-value pair in the store"));
+                   use(DecodeStored(call->resource(), parsed));
+                 });
   };
   WithView(call, /*newest_local=*/false, [call, decode = std::move(decode)](auto view) mutable {
     if (!view.ok()) return decode(FromMember(view.status(), false));

@@ -9,13 +9,6 @@
 namespace pintle::server::kube {
 namespace {
 
-std::vector<std::string> AudiencesOf(const Json& review) {
-  std::vector<std::string> audiences;
-  for (const Json& each : At(review, {"spec", "audiences"}))
-    audiences.push_back(each.get<std::string>());
-  return audiences;
-}
-
 void AnswerTokenReview(const CallPtr& call, Json review) {
   const std::string token = StringAt(review, {"spec", "token"});
   if (token.empty())
@@ -37,7 +30,7 @@ void AnswerTokenReview(const CallPtr& call, Json review) {
   if (call->face.authenticator == nullptr) return answer(InvalidToken());
   AwaitSettled<Authenticator::TokenOwner>(
       call, {Wait::kOutside, Cause::kAuthentication},
-      [call, token, audiences = AudiencesOf(review)](auto resume) {
+      [call, token, audiences = StringsOf(At(review, {"spec", "audiences"}))](auto resume) {
         call->face.authenticator->ReviewToken(token, audiences, call->info.user->name,
                                               call->executor(), std::move(resume));
       },

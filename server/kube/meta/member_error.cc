@@ -11,14 +11,6 @@ namespace {
 
 constexpr std::string_view kMissingKeyPrefix = "unable to transform key ";
 
-StatusError MakeError(int code, std::string reason, std::string message) {
-  StatusError error;
-  error.code = code;
-  error.reason = std::move(reason);
-  error.message = std::move(message);
-  return error;
-}
-
 }  // namespace
 
 absl::Status MissingKeyStatus(std::string_view store_key, std::string_view why, bool is_pending) {
@@ -39,18 +31,18 @@ StatusError FromMember(const absl::Status& status, bool was_write) {
   const auto says = [&](std::string_view text) { return message.find(text) != std::string::npos; };
   if (says("too many requests")) return TooManyRequests(message);
   if (says("request is too large"))
-    return MakeError(413, "RequestEntityTooLarge", "Request entity too large: limit is 1.5 MiB");
-  if (says("database space exceeded")) return MakeError(507, "InsufficientStorage", message);
+    return StatusError{413, "RequestEntityTooLarge", "Request entity too large: limit is 1.5 MiB"};
+  if (says("database space exceeded")) return StatusError{507, "InsufficientStorage", message};
   if (says("no leader") || says("not ready") || says("use another member") ||
       says("no connection available")) {
-    StatusError error = MakeError(503, "ServiceUnavailable", message);
+    StatusError error = ServiceUnavailable(message);
     error.retry_after_seconds = 1;
     return error;
   }
   if (says("timed out") || says("leader changed") || says("server stopped") ||
       status.code() == absl::StatusCode::kUnavailable ||
       status.code() == absl::StatusCode::kDeadlineExceeded) {
-    StatusError error = MakeError(504, "Timeout", StrCat("Timeout: ", message));
+    StatusError error{504, "Timeout", StrCat("Timeout: ", message)};
     if (!was_write) error.retry_after_seconds = 1;
     return error;
   }

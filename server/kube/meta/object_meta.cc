@@ -152,14 +152,7 @@ void MarkDeleted(Json& object, absl::Time when, int64_t grace_seconds) {
   metadata["deletionGracePeriodSeconds"] = grace_seconds;
 }
 
-Json TakeOwners(Json& object) {
-  Json& metadata = object["metadata"];
-  const auto found = metadata.find("managedFields");
-  if (found == metadata.end()) return Json();
-  Json owners = std::move(*found);
-  metadata.erase(found);
-  return owners;
-}
+Json TakeOwners(Json& object) { return TakeMember(object["metadata"], "managedFields"); }
 
 void PutOwners(Json& object, Json owners) {
   if (!owners.empty()) object["metadata"]["managedFields"] = std::move(owners);

@@ -47,9 +47,7 @@ Result<Done> CheckRole(const PlanContext& context, const Json& role, const Json*
   KUBE_RETURN_IF_ERROR(CheckHolds(context, Name(role), RulesIn(role)));
   if (!IsMadeOfOthers(role) && (old == nullptr || !IsMadeOfOthers(*old))) return Done{};
   // It gives whatever others write into the roles that it is made of.
-  const PolicyRules everything = {{.verbs = {"*"}, .groups = {"*"}, .resources = {"*"}},
-                                  {.verbs = {"*"}, .paths = {"*"}}};
-  if (CheckHolds(context, Name(role), everything).ok()) return Done{};
+  if (CheckHolds(context, Name(role), RulesForEverything()).ok()) return Done{};
   return Forbidden(*context.info.resource, Name(role),
                    "must have cluster-admin privileges to use the aggregationRule");
 }

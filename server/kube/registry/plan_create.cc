@@ -23,9 +23,9 @@ Result<Done> FindFreeName(const WriteAttempt& attempt, Json& object) {
   const RequestInfo& info = attempt.context.info;
   for (int i = 0; i < kNameAttempts; ++i) {
     KUBE_ASSIGN_OR_RETURN(
-        const kv::EncodedKeyValue taken,
+        const StoredPair taken,
         ReadPair(attempt.view, StorageKey(*info.resource, {info.name_space, Name(object)})));
-    if (taken == nullptr) break;
+    if (!taken) break;
     object["metadata"].erase("name");
     PrepareMetaForCreate(*info.resource, object, attempt.context.now);
   }

@@ -28,9 +28,8 @@ bool IsAdmissionRule(const Resource& resource) {
 
 // Clients tell by the text whether the name will be free soon.
 Result<Done> CheckNameIsFree(const WriteAttempt& attempt, const std::string& key) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(attempt.view, key));
-  kv::KeyValueView pair;
-  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return Done{};
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(attempt.view, key));
+  if (!pair) return Done{};
   StatusError error = AlreadyExists(*attempt.context.info.resource, Name(attempt.plan.object));
   if (IsBeingDeleted(ParseStored(pair.value)))
     error.message = StrCat("object is being deleted: ", error.message);
@@ -93,10 +92,8 @@ bool DiffersOnlyByDeletion(Json object, const Json& old) {
 Result<Done> ProtectUnknownFields(const WriteAttempt& attempt, std::string& value) {
   const Resource& resource = *attempt.context.info.resource;
   const std::optional<Stored>& stored = attempt.stored;
-  kv::KeyValueView pair;
-  if (resource.shape != nullptr || !stored || stored->pair == nullptr ||
-      !kv::ParseKeyValue(*stored->pair, pair))
-    return Done{};
+  if (resource.shape != nullptr || !stored || !stored->pair) return Done{};
+  const StoredPair& pair = stored->pair;
   const Json& object = attempt.plan.object;
   if (IsBeingDeleted(object)) {
     if (!CheckRewritable(*stored).ok() && DiffersOnlyByDeletion(object, stored->object))
@@ -167,12 +164,9 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   if (info.name.empty()) return Done{};
   const Resource& resource = *info.resource;
   KUBE_ASSIGN_OR_RETURN(
-      const kv::EncodedKeyValue found,
+      const StoredPair pair,
       ReadPair(attempt.view.WithMissingKeys(), StorageKey(resource, {info.name_space, info.name})));
-  if (found == nullptr) return Done{};
-  kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*found, pair))
-    return InternalError("unreadable key-value pair in the store");
+  if (!pair) return Done{};
   const Parsing parsing = attempt.context.parsing;
   Result<Json> object = DecodeStored(resource, pair, parsing);
   if (!object.ok()) {
@@ -190,7 +184,7 @@ Result<Done> ReadStored(WriteAttempt& attempt) {
   // A value that was put through the etcd port may lack it; the key decides.
   if (resource.namespaced) (*object)["metadata"]["namespace"] = info.name_space;
   KUBE_RETURN_IF_ERROR(attempt.conversions.Convert(resource, *object, resource.group_version()));
-  attempt.stored = {*std::move(object), pair.mod_revision, found};
+  attempt.stored = {*std::move(object), pair.mod_revision, pair};
   return CheckNodePatchTarget(attempt.context, attempt.stored->object);
 }
 

@@ -1,6 +1,6 @@
 #include "server/kube/request/url_path.h"
 
-#include "absl/strings/str_replace.h"
+#include "base/percent.h"
 #include "net/http/http.h"
 #include "object/text.h"
 
@@ -13,18 +13,9 @@ std::optional<std::string> CleanUrlPath(std::string_view path) {
     if (segment == "..") {
       if (!clean.empty()) clean.erase(clean.rfind('/'));
     } else if (!segment.empty() && segment != ".") {
-      StrAppend(&clean, "/", net::PercentEncode(segment));
+      StrAppend(&clean, "/", base::PercentEncode(segment, base::kKeptInPaths));
     }
   }
-  absl::StrReplaceAll({{"%24", "$"},
-                       {"%26", "&"},
-                       {"%2B", "+"},
-                       {"%2C", ","},
-                       {"%3A", ":"},
-                       {"%3B", ";"},
-                       {"%3D", "="},
-                       {"%40", "@"}},
-                      &clean);
   return clean.empty() ? "/" : clean;
 }
 

@@ -21,9 +21,7 @@ Result<bool> ParseDryRun(std::string_view kind, const std::vector<std::string>& 
   FieldErrors errors;
   for (const std::string& value : values) {
     if (value != "All") {
-      Json list = Json::array();
-      for (const std::string& each : values) list.push_back(each);
-      AddNotSupported(errors, "dryRun", list, {"All"});
+      AddNotSupported(errors, "dryRun", values, {"All"});
       return InvalidKind(kMetaGroup, kind, "", errors);
     }
   }
@@ -175,10 +173,7 @@ Result<DeleteOptions> DeleteOptionsOf(Json& body) {
   if (given.contains("uid")) options.uid_precondition = StringAt(given, {"uid"});
   if (given.contains("resourceVersion"))
     options.resource_version_precondition = StringAt(given, {"resourceVersion"});
-  std::vector<std::string> dry_run;
-  for (const Json& each : At(body, {"dryRun"})) {
-    if (each.is_string()) dry_run.push_back(each.get<std::string>());
-  }
+  const std::vector<std::string> dry_run = StringsOf(At(body, {"dryRun"}));
   KUBE_ASSIGN_OR_RETURN(options.dry_run, ParseDryRun("DeleteOptions", dry_run));
   return options;
 }

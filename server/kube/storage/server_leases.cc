@@ -4,18 +4,15 @@
 #include <string>
 
 #include "server/kube/storage/stored_decoder.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 
 kv::KeyRange ServerLeaseRange() { return {std::string(kServerLeases), "/registry/masterleases0"}; }
 
 bool HasKubeApiServer(const StoreView& view) {
-  const absl::StatusOr<kv::RangeResult> found =
-      view.WithMissingKeys().Range({.range = ServerLeaseRange()});
-  return found.ok() && std::ranges::any_of(found->kvs, [](const kv::EncodedKeyValue& encoded) {
-           kv::KeyValueView pair;
-           return kv::ParseKeyValue(*encoded, pair) && !IsOwnValue(pair.value);
-         });
+  const Result<PairPage> found = ReadPairs(view.WithMissingKeys(), {.range = ServerLeaseRange()});
+  return found.ok() && !std::ranges::all_of(found->pairs, IsOwnValue, &StoredPair::value);
 }
 
 }  // namespace pintle::server::kube

@@ -54,28 +54,20 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
 }
 
 void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author) {
-  if (IsForeign()) {
-    if (done != nullptr) done(absl::UnavailableError(kForeignStoreMessage));
-    return;
-  }
+  if (done == nullptr) done = [](const absl::StatusOr<Committed>&) {};
+  if (IsForeign()) return done(absl::UnavailableError(kForeignStoreMessage));
   const Encryption::RulesPtr rules = encryption_ == nullptr ? nullptr : encryption_->rules();
   for (const StoreTxn::Put& put : txn.puts) {
     if (rules != nullptr && rules->For(put.key) != nullptr) continue;
     const absl::Status allowed = plaintext_guard_.Check(put.key, [this] { return member_.view(); });
-    if (allowed.ok()) continue;
-    if (done != nullptr) done(allowed);
-    return;
+    if (!allowed.ok()) return done(allowed);
   }
   const absl::StatusOr<std::string> encoded =
       rules == nullptr ? EncodeTxn(txn, author) : EncodeEncrypted(txn, author, *rules);
-  if (!encoded.ok()) {
-    if (done != nullptr) done(encoded.status());
-    return;
-  }
+  if (!encoded.ok()) return done(encoded.status());
   member_.Propose(
       replica::RequestKind::kTxn, *encoded,
       [done = std::move(done)](const absl::StatusOr<replica::Applied>& applied) mutable {
-        if (done == nullptr) return;
         if (!applied.ok()) return done(applied.status());
         const auto* result = std::get_if<kv::TxnResult>(&applied->result);
         if (result == nullptr)

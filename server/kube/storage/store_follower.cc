@@ -46,11 +46,8 @@ bool StoreFollower::WantsSealed() const {
 
 bool StoreFollower::HasGapChanged() {
   if (gap_ == nullptr) return false;
-  const Result<kv::EncodedKeyValue> found =
-      ReadPair(store_.view().WithMissingKeys(), key_of_missing_);
-  kv::KeyValueView pair;
-  return !found.ok() || *found == nullptr || !kv::ParseKeyValue(**found, pair) ||
-         !IsMissingKey(pair.value) || IsAwaitingKey(pair.value) != gap_->awaits_key;
+  const Result<StoredPair> pair = ReadPair(store_.view().WithMissingKeys(), key_of_missing_);
+  return !pair.ok() || !IsMissingKey(pair->value) || IsAwaitingKey(pair->value) != gap_->awaits_key;
 }
 
 void StoreFollower::Put(const kv::KeyValueView& pair) {
@@ -77,11 +74,9 @@ bool StoreFollower::TellAll(const StoreView& view) {
   request.limit = kFollowedPage;
   request.max_bytes = kMaxPageBytes;
   for (bool more = true; more;) {
-    const absl::StatusOr<kv::RangeResult> page = view.Range(request);
+    const Result<PairPage> page = ReadPairs(view, request);
     if (!page.ok()) return false;
-    for (const kv::EncodedKeyValue& each : page->kvs) {
-      kv::KeyValueView pair;
-      if (!kv::ParseKeyValue(*each, pair)) return false;
+    for (const StoredPair& pair : page->pairs) {
       Put(pair);
       request.range.key = kv::KeyAfter(pair.key);
     }

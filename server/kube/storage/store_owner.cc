@@ -6,18 +6,13 @@
 #include "base/log.h"
 #include "server/kube/storage/server_leases.h"
 #include "server/kube/storage/stored_decoder.h"
+#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {
 
 constexpr int kMaxProbedPrefixes = 100;
 constexpr int kMaxPrefixDepth = 6;
-
-struct ProbedPair {
-  std::string value;
-  int64_t create_revision = 0;
-  int64_t mod_revision = 0;
-};
 
 // Empty: there is none.
 absl::StatusOr<std::string> FirstKeyOfRange(const StoreView& view, kv::KeyRange range) {
@@ -34,16 +29,14 @@ absl::StatusOr<std::string> FirstKeyOfRange(const StoreView& view, kv::KeyRange 
 }
 
 // Empty: it is missing or unreadable.
-ProbedPair PairAt(const StoreView& view, const std::string& key) {
+StoredPair PairAt(const StoreView& view, const std::string& key) {
   if (key.empty()) return {};
-  const absl::StatusOr<kv::RangeResult> found = view.WithMissingKeys().Range({.range = {key, ""}});
-  kv::KeyValueView pair;
-  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return {};
-  return {std::string(pair.value), pair.create_revision, pair.mod_revision};
+  const Result<StoredPair> pair = ReadPair(view.WithMissingKeys(), key);
+  return pair.ok() ? *pair : StoredPair();
 }
 
 std::string DefaultNamespaceUnder(const StoreView& view, const std::string& prefix) {
-  return PairAt(view, prefix + "/namespaces/default").value;
+  return std::string(PairAt(view, prefix + "/namespaces/default").value);
 }
 
 // A member that takes over kube-apiserver's objects adds its bindings. One without RBAC has none.
@@ -59,7 +52,7 @@ bool HasMembersObjects(const StoreView& view) {
 // kube-apiserver withdraws its address when it stops, and after a reboot it starts later than its
 // store. What stays is that it was the last to write the Service's endpoints.
 bool KubeApiServerCameLater(const StoreView& view) {
-  const ProbedPair endpoints = PairAt(view, "/registry/services/endpoints/default/kubernetes");
+  const StoredPair endpoints = PairAt(view, "/registry/services/endpoints/default/kubernetes");
   return endpoints.value.starts_with(std::string_view("k8s\0", 4)) &&
          endpoints.mod_revision > PairAt(view, FirstOwnBinding(view)).create_revision;
 }

@@ -42,6 +42,11 @@ absl::StatusOr<kv::RangeResult> StoreView::Range(const kv::RangeRequest& request
   return found;
 }
 
+std::optional<int64_t> StoreView::Count(kv::KeyRange range) const {
+  const auto found = Range({.range = std::move(range), .count_only = true});
+  return found.ok() ? std::optional(found->count) : std::nullopt;
+}
+
 absl::StatusOr<std::vector<kv::EncodedKeyValue>> StoreView::Find(
     std::span<const std::string_view> keys, size_t max_bytes) const {
   auto found = view_->Find(keys, past_revision_, max_bytes);

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,6 +41,7 @@ class StoreView {
 
   // At this view's revision, unless the request names another. May wait for the disk.
   absl::StatusOr<kv::RangeResult> Range(const kv::RangeRequest& request) const;
+  std::optional<int64_t> Count(kv::KeyRange range) const;  // nothing: the read has failed
   // As kv::ReadView::Find, at this view's revision, for keys of one resource. Any damage fails it.
   absl::StatusOr<std::vector<kv::EncodedKeyValue>> Find(std::span<const std::string_view> keys,
                                                         size_t max_bytes) const;

@@ -65,6 +65,12 @@ std::string EncodeAs(const Json& object, const std::string& api_version) {
   return out;
 }
 
+Result<StoredPair> ParsePair(kv::EncodedKeyValue encoded) {
+  StoredPair pair{{}, std::move(encoded)};
+  if (kv::ParseKeyValue(*pair.encoded, pair)) return pair;
+  return InternalError("unreadable key-value pair in the store");
+}
+
 }  // namespace
 
 std::string StorageKey(const Resource& resource, const ObjectKey& key) {
@@ -199,30 +205,37 @@ void AppendListItemHead(int64_t revision, std::string& out) {
   StrAppend(&out, "{", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",");
 }
 
-Result<kv::EncodedKeyValue> ReadPair(const StoreView& view, std::string key) {
+Result<StoredPair> ReadPair(const StoreView& view, std::string key) {
   kv::RangeRequest request;
   request.range.key = std::move(key);
   absl::StatusOr<kv::RangeResult> found = view.Range(request);
   if (!found.ok()) return FromMember(found.status(), false);
-  return found->kvs.empty() ? kv::EncodedKeyValue() : found->kvs.front();
+  if (found->kvs.empty()) return StoredPair();
+  return ParsePair(std::move(found->kvs.front()));
+}
+
+Result<PairPage> ReadPairs(const StoreView& view, const kv::RangeRequest& request) {
+  absl::StatusOr<kv::RangeResult> found = view.Range(request);
+  if (!found.ok()) return FromMember(found.status(), false);
+  PairPage page{.more = found->more, .count = found->count};
+  page.pairs.reserve(found->kvs.size());
+  for (kv::EncodedKeyValue& encoded : found->kvs) {
+    KUBE_ASSIGN_OR_RETURN(page.pairs.emplace_back(), ParsePair(std::move(encoded)));
+  }
+  return page;
 }
 
 Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& resource,
                                          const ObjectKey& key) {
-  KUBE_ASSIGN_OR_RETURN(kv::EncodedKeyValue pair, ReadPair(view, StorageKey(resource, key)));
-  if (pair == nullptr) return std::optional<Stored>();
-  kv::KeyValueView parsed;
-  if (!kv::ParseKeyValue(*pair, parsed))
-    return InternalError("unreadable key-value pair in the store");
-  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, parsed, Parsing::kLazy));
-  return std::optional<Stored>(Stored{std::move(object), parsed.mod_revision, pair});
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, StorageKey(resource, key)));
+  if (!pair) return std::optional<Stored>();
+  KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair, Parsing::kLazy));
+  return std::optional<Stored>(Stored{std::move(object), pair.mod_revision, pair});
 }
 
 Result<Done> CheckRewritable(const Stored& stored) {
-  kv::KeyValueView pair;
-  if (stored.pair == nullptr || !kv::ParseKeyValue(*stored.pair, pair) ||
-      !pair.value.starts_with(kProtobufMagic))
-    return Done{};
+  const StoredPair& pair = stored.pair;
+  if (!pair.value.starts_with(kProtobufMagic)) return Done{};
   const std::string field = DecodeValue(pair.value)->lost_field;
   if (field.empty()) return Done{};
   return UnknownFieldError(pair.key, field);
@@ -231,9 +244,8 @@ Result<Done> CheckRewritable(const Stored& stored) {
 Result<Done> AddRewrite(const Resource& resource, const Stored& stored, const Json& changed,
                         StoreTxn& txn) {
   KUBE_RETURN_IF_ERROR(CheckRewritable(stored));
-  kv::KeyValueView pair;
-  if (stored.pair == nullptr || !kv::ParseKeyValue(*stored.pair, pair))
-    return InternalError("unreadable key-value pair in the store");
+  const StoredPair& pair = stored.pair;
+  if (!pair) return InternalError("unreadable key-value pair in the store");
   txn.guards.push_back({std::string(pair.key), stored.mod_revision});
   txn.puts.push_back({std::string(pair.key), EncodeStored(resource, changed), kv::LeaseId()});
   return Done{};

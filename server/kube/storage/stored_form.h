@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kv/types.h"
 #include "object/model/document/json_projection.h"
@@ -76,11 +77,26 @@ class StoredCut {
   std::string prefix_;  // up to and with the brace; empty: all have to be written anew
 };
 
+// A pair with the bytes that its key and value point into. False, and all zero, if there is none.
+struct StoredPair : kv::KeyValueView {
+  kv::EncodedKeyValue encoded;
+
+  explicit operator bool() const { return encoded != nullptr; }
+};
+Result<StoredPair> ReadPair(const StoreView& view, std::string key);
+
+struct PairPage {
+  std::vector<StoredPair> pairs;
+  bool more = false;  // both as in kv::RangeResult
+  int64_t count = 0;
+};
+Result<PairPage> ReadPairs(const StoreView& view, const kv::RangeRequest& request);
+
 // One object of a view.
 struct Stored {
   Json object;               // with resourceVersion
   int64_t mod_revision = 0;  // what a guard compares with
-  kv::EncodedKeyValue pair{};
+  StoredPair pair{};
 };
 // Fails if `object` lacks a field of the stored protobuf value, so that it must not replace it.
 Result<Done> CheckRewritable(const Stored& stored);
@@ -91,8 +107,6 @@ StatusError UnknownFieldError(std::string_view key, std::string_view field);
 // Parses only what the caller then reads.
 Result<std::optional<Stored>> ReadObject(const StoreView& view, const Resource& resource,
                                          const ObjectKey& key);
-// The raw pair; null when absent.
-Result<kv::EncodedKeyValue> ReadPair(const StoreView& view, std::string key);
 
 void SetResourceVersion(Json& object, int64_t revision);
 

@@ -74,15 +74,6 @@ Json* ObjectIn(Json& object, std::initializer_list<const char*> path) {
   return at;
 }
 
-// Null if there is none.
-Json TakeMember(Json& object, const char* name) {
-  const auto found = object.find(name);
-  if (found == object.end()) return Json();
-  Json value = std::move(*found);
-  object.erase(found);
-  return value;
-}
-
 // v1beta1 has these once in the spec when all versions agree.
 void MoveIntoVersions(Json& spec) {
   RenameMember(spec, "validation", "schema");

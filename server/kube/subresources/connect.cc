@@ -18,11 +18,6 @@ class ConnectOperation final : public WriteOperation {
     attempt.object = options_;
     return Done{};
   }
-  Result<Done> Validate(WriteAttempt& /*attempt*/) override { return Done{}; }
-  Result<Done> Plan(WriteAttempt& attempt) override {
-    attempt.plan.object = std::move(attempt.object);
-    return Done{};
-  }
 
  private:
   const Json options_;

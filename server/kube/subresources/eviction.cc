@@ -50,13 +50,6 @@ void SetDisruptionCondition(Json& status, Json condition, absl::Time now) {
   conditions.push_back(std::move(condition));
 }
 
-bool PodIsReady(const Json& pod) {
-  for (const Json& condition : At(pod, {"status", "conditions"})) {
-    if (StringAt(condition, {"type"}) == "Ready") return StringAt(condition, {"status"}) == "True";
-  }
-  return false;
-}
-
 // What does not run yet, or no longer, is missed by nobody.
 bool NeedsNoBudget(const Json& pod) {
   const std::string phase = StringAt(pod, {"status", "phase"});
@@ -141,7 +134,7 @@ Result<std::optional<Stored>> BudgetOf(const Json& pod, const std::string& name_
 
 // Whether a pod that is not ready may go without the budget's paying.
 bool MayGoUnready(const Json& pod, const Json& budget) {
-  if (PodIsReady(pod)) return false;
+  if (HasCondition(pod, "Ready")) return false;
   if (StringAt(budget, {"spec", "unhealthyPodEvictionPolicy"}) == "AlwaysAllow") return true;
   const int64_t desired = IntAt(budget, {"status", "desiredHealthy"});
   return desired > 0 && IntAt(budget, {"status", "currentHealthy"}) >= desired;

@@ -110,8 +110,7 @@ Result<Json> Issue(const Call& call, Json request, const StoreView& view) {
   TokenWish wish{call.info.name_space, call.info.name, Uid(account->object)};
   if (const std::string uid = Uid(request); !uid.empty() && uid != wish.account_uid)
     return OtherAccount(wish, uid);
-  for (const Json& audience : At(spec, {"audiences"}))
-    wish.audiences.push_back(audience.get<std::string>());
+  wish.audiences = StringsOf(At(spec, {"audiences"}));
   if (wish.audiences.empty()) wish.audiences = tokens.own_audiences();
   KUBE_ASSIGN_OR_RETURN(wish.bound, BoundClaims(call, At(spec, {"boundObjectRef"}), view));
   wish.lifetime = std::min(absl::Seconds(IntAt(spec, {"expirationSeconds"}, kDefault)),
@@ -177,11 +176,6 @@ class TokenOperation final : public PostedOperation {
       AddInvalid(errors, "metadata.name", name, "must match the service account name if specified");
     if (!errors.empty())
       return InvalidKind("authentication.k8s.io", "TokenRequest", info.name, errors);
-    return Done{};
-  }
-
-  Result<Done> Plan(WriteAttempt& attempt) override {
-    attempt.plan.object = std::move(attempt.object);
     return Done{};
   }
 

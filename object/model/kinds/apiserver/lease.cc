@@ -21,15 +21,7 @@ std::vector<Json> LeaseCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource LeaseRow() {
-  Resource row;
-  row.group = "coordination.k8s.io";
-  row.version = "v1";
-  row.plural = "leases";
-  row.singular = "lease";
-  row.kind = "Lease";
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/leases";
-  row.definition = "io.k8s.api.coordination.v1.Lease";
+  Resource row = PlainRow("coordination.k8s.io", "io.k8s.api.coordination.v1", "Lease", "leases");
   row.create_on_update = true;
   row.unconditional_update = false;
   row.set_defaults = [](Json& object) { MakeObject(object, "spec"); };

@@ -36,15 +36,8 @@ std::vector<Json> ControllerRevisionCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource ControllerRevisionRow() {
-  Resource row;
-  row.group = "apps";
-  row.version = "v1";
-  row.plural = "controllerrevisions";
-  row.singular = "controllerrevision";
-  row.kind = "ControllerRevision";
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/controllerrevisions";
-  row.definition = "io.k8s.api.apps.v1.ControllerRevision";
+  Resource row =
+      PlainRow("apps", "io.k8s.api.apps.v1", "ControllerRevision", "controllerrevisions");
   row.validate = ValidateControllerRevision;
   row.columns = {NameColumn(),
                  {"Controller", "string", "", "Controller that owns this revision.", 0},

@@ -101,21 +101,13 @@ std::vector<Json> DaemonSetCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource DaemonSetRow() {
-  Resource row;
-  row.group = "apps";
-  row.version = "v1";
-  row.plural = "daemonsets";
-  row.singular = "daemonset";
-  row.kind = "DaemonSet";
+  Resource row = PlainRow("apps", "io.k8s.api.apps.v1", "DaemonSet", "daemonsets");
   row.short_names = {"ds"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   row.subresources = {StatusSubresource()};
   row.subresources.back().keep = [](Json& object, const Json& old, absl::Time) {
     CountTemplates(object, old);
   };
-  row.storage_prefix = "/registry/daemonsets";
-  row.definition = "io.k8s.api.apps.v1.DaemonSet";
   row.has_status = true;
   row.has_generation = true;
   row.set_defaults = SetDaemonSetDefaults;

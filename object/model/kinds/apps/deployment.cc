@@ -93,18 +93,10 @@ std::vector<Json> DeploymentCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource DeploymentRow() {
-  Resource row;
-  row.group = "apps";
-  row.version = "v1";
-  row.plural = "deployments";
-  row.singular = "deployment";
-  row.kind = "Deployment";
+  Resource row = PlainRow("apps", "io.k8s.api.apps.v1", "Deployment", "deployments");
   row.short_names = {"deploy"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   row.subresources = {ScaleSubresource(), StatusSubresource({"labels"})};
-  row.storage_prefix = "/registry/deployments";
-  row.definition = "io.k8s.api.apps.v1.Deployment";
   row.subresources.back().keep = [](Json& object, const Json& old, absl::Time) {
     DefaultTemplateOnCollision(object, old);
   };

@@ -18,18 +18,10 @@ void ValidateReplicaSet(const Json& object, const Json* old, FieldErrors& errors
 }  // namespace
 
 Resource ReplicaSetRow() {
-  Resource row;
-  row.group = "apps";
-  row.version = "v1";
-  row.plural = "replicasets";
-  row.singular = "replicaset";
-  row.kind = "ReplicaSet";
+  Resource row = PlainRow("apps", "io.k8s.api.apps.v1", "ReplicaSet", "replicasets");
   row.short_names = {"rs"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   row.subresources = {ScaleSubresource(), StatusSubresource()};
-  row.storage_prefix = "/registry/replicasets";
-  row.definition = "io.k8s.api.apps.v1.ReplicaSet";
   row.has_status = true;
   row.has_generation = true;
   row.set_defaults = [](Json& object) { SetPodTemplateDefaults(MakeObject(object, "spec")); };

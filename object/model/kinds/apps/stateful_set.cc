@@ -149,18 +149,10 @@ std::vector<Json> StatefulSetCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource StatefulSetRow() {
-  Resource row;
-  row.group = "apps";
-  row.version = "v1";
-  row.plural = "statefulsets";
-  row.singular = "statefulset";
-  row.kind = "StatefulSet";
+  Resource row = PlainRow("apps", "io.k8s.api.apps.v1", "StatefulSet", "statefulsets");
   row.short_names = {"sts"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   row.subresources = {ScaleSubresource(), StatusSubresource()};
-  row.storage_prefix = "/registry/statefulsets";
-  row.definition = "io.k8s.api.apps.v1.StatefulSet";
   row.has_status = true;
   row.has_generation = true;
   row.set_defaults = SetStatefulSetDefaults;

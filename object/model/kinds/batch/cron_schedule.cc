@@ -98,8 +98,7 @@ std::string CheckCronSchedule(const std::string& schedule) {
   const std::vector<std::string> fields =
       absl::StrSplit(text, absl::ByAnyChar(" \t\n\v\f\r"), absl::SkipEmpty());
   if (fields.size() != std::size(kCronFields)) {
-    std::string all;
-    for (const std::string& field : fields) all += (all.empty() ? "" : " ") + field;
+    const std::string all = Join(fields, " ");
     return "expected exactly 5 fields, found " + std::to_string(fields.size()) + ": [" + all + "]";
   }
   for (size_t i = 0; i < fields.size(); ++i) {

@@ -49,15 +49,8 @@ std::vector<Json> ConfigMapCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource ConfigMapRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "configmaps";
-  row.singular = "configmap";
-  row.kind = "ConfigMap";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "ConfigMap", "configmaps");
   row.short_names = {"cm"};
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/configmaps";
-  row.definition = "io.k8s.api.core.v1.ConfigMap";
   row.validate = ValidateConfigMap;
   row.columns = {NameColumn(), {"Data", "string", "", "Number of keys.", 0}, AgeColumn()};
   row.row = ConfigMapCells;

@@ -60,15 +60,9 @@ std::vector<Json> EndpointsCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource EndpointsRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "endpoints";
-  row.singular = "endpoints";
-  row.kind = "Endpoints";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Endpoints", "endpoints");
   row.short_names = {"ep"};
-  row.verbs = AllVerbs();
   row.storage_prefix = "/registry/services/endpoints";
-  row.definition = "io.k8s.api.core.v1.Endpoints";
   row.create_on_update = true;
   row.deprecation = "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice";
   row.validate = ValidateEndpoints;

@@ -140,15 +140,8 @@ std::vector<FieldLabel> FieldLabels() {
 }  // namespace
 
 Resource EventRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "events";
-  row.singular = "event";
-  row.kind = "Event";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Event", "events");
   row.short_names = {"ev"};
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/events";
-  row.definition = "io.k8s.api.core.v1.Event";
   row.name_rule = NameRule::kPathSegment;
   row.create_on_update = true;
   row.expires = true;

@@ -64,11 +64,7 @@ std::vector<Json> NamespaceCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource NamespaceRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "namespaces";
-  row.singular = "namespace";
-  row.kind = "Namespace";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Namespace", "namespaces");
   row.short_names = {"ns"};
   row.namespaced = false;
   row.verbs = AllVerbsButDeleteCollection();
@@ -76,8 +72,6 @@ Resource NamespaceRow() {
       {"finalize", "", "", "", {"update"}, SubresourceHandler::kFinalize, UpdateScope::kFinalize},
       StatusSubresource()};
   row.subresources.back().validate = ValidatePhase;
-  row.storage_prefix = "/registry/namespaces";
-  row.definition = "io.k8s.api.core.v1.Namespace";
   row.name_rule = NameRule::kDns1123Label;
   row.has_status = true;
   row.set_defaults = SetNamespaceDefaults;

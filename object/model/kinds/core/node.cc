@@ -176,9 +176,7 @@ std::string Roles(const Json& node) {
       }
     }
   }
-  std::string text;
-  for (const std::string& role : roles) text += (text.empty() ? "" : ",") + role;
-  return text.empty() ? "<none>" : text;
+  return OrNone(Join({roles.begin(), roles.end()}, ","));
 }
 
 std::string Address(const Json& node, std::string_view type) {
@@ -222,17 +220,11 @@ std::vector<Json> NodeCells(const Json& node, absl::Time now) {
 }  // namespace
 
 Resource NodeRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "nodes";
-  row.singular = "node";
-  row.kind = "Node";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Node", "nodes");
   row.short_names = {"no"};
   row.namespaced = false;
-  row.verbs = AllVerbs();
   row.subresources = {ProxySubresource("NodeProxyOptions"), StatusSubresource()};
   row.storage_prefix = "/registry/minions";
-  row.definition = "io.k8s.api.core.v1.Node";
   row.has_status = true;
   row.set_defaults = SetNodeDefaults;
   row.prepare_for_create = [](Json& node, absl::Time) { DropKubeletConfig(node, {}); };

@@ -101,14 +101,7 @@ std::vector<Json> SecretCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource SecretRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "secrets";
-  row.singular = "secret";
-  row.kind = "Secret";
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/secrets";
-  row.definition = "io.k8s.api.core.v1.Secret";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Secret", "secrets");
   row.set_defaults = SetSecretDefaults;
   row.validate = ValidateSecret;
   row.warn = WarnOfSecret;

@@ -83,17 +83,11 @@ std::vector<Json> ServiceCells(const Json& service, absl::Time now) {
 }  // namespace
 
 Resource ServiceRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "services";
-  row.singular = "service";
-  row.kind = "Service";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Service", "services");
   row.short_names = {"svc"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   row.subresources = {ProxySubresource("ServiceProxyOptions"), StatusSubresource()};
   row.storage_prefix = "/registry/services/specs";
-  row.definition = "io.k8s.api.core.v1.Service";
   row.name_rule = NameRule::kDns1123Label;
   row.has_status = true;
   row.create_on_update = true;

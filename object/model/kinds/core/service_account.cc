@@ -20,13 +20,8 @@ std::vector<Json> ServiceAccountCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource ServiceAccountRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "serviceaccounts";
-  row.singular = "serviceaccount";
-  row.kind = "ServiceAccount";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "ServiceAccount", "serviceaccounts");
   row.short_names = {"sa"};
-  row.verbs = AllVerbs();
   row.subresources = {{"token",
                        "authentication.k8s.io",
                        "v1",
@@ -34,8 +29,6 @@ Resource ServiceAccountRow() {
                        {"create"},
                        SubresourceHandler::kToken}};
   row.answers_deleted = true;
-  row.storage_prefix = "/registry/serviceaccounts";
-  row.definition = "io.k8s.api.core.v1.ServiceAccount";
   row.prepare_for_create = [](Json& object, absl::Time) { KeepSecretNames(object); };
   row.prepare_for_update = [](Json& object, const Json&) { KeepSecretNames(object); };
   row.warn = [](const Json& object, const Json* old, Warnings& warnings) {

@@ -114,15 +114,8 @@ std::vector<Json> EndpointSliceCells(const Json& object, absl::Time now) {
 }  // namespace
 
 Resource EndpointSliceRow() {
-  Resource row;
-  row.group = "discovery.k8s.io";
-  row.version = "v1";
-  row.plural = "endpointslices";
-  row.singular = "endpointslice";
-  row.kind = "EndpointSlice";
-  row.verbs = AllVerbs();
-  row.storage_prefix = "/registry/endpointslices";
-  row.definition = "io.k8s.api.discovery.v1.EndpointSlice";
+  Resource row =
+      PlainRow("discovery.k8s.io", "io.k8s.api.discovery.v1", "EndpointSlice", "endpointslices");
   row.has_generation = true;
   row.generation_counts = "labels";
   row.set_defaults = SetEndpointSliceDefaults;

@@ -10,6 +10,7 @@
 #include "object/model/kinds/row_parts.h"
 #include "object/model/kinds/validation.h"
 #include "object/names.h"
+#include "object/text.h"
 
 namespace pintle::model {
 namespace {
@@ -54,12 +55,6 @@ std::string OwnerText(const Json& owner) {
   return text + "/" + StringAt(owner, {"name"});
 }
 
-std::string RangesText(const Json& ranges) {
-  std::string text;
-  for (const Json& range : ranges) text += (text.empty() ? "" : ",") + range.get<std::string>();
-  return text;
-}
-
 Resource AddressRow(const char* kind, const char* plural) {
   Resource row = PlainRow("networking.k8s.io", "io.k8s.api.networking.v1", kind, plural);
   row.namespaced = false;
@@ -88,8 +83,8 @@ Resource ServiceCIDRRow() {
   row.validate = ValidateServiceCidr;
   row.columns = {NameColumn(), TextColumn("CIDRs", "IP ranges in CIDR notation."), AgeColumn()};
   row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
-    return {StringAt(object, {"metadata", "name"}), RangesText(At(object, {"spec", "cidrs"})),
-            ObjectAge(object, now)};
+    return {StringAt(object, {"metadata", "name"}),
+            Join(StringsOf(At(object, {"spec", "cidrs"})), ","), ObjectAge(object, now)};
   };
   return row;
 }

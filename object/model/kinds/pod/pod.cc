@@ -181,14 +181,9 @@ std::string PodIps(const Json& object) {
 }  // namespace
 
 Resource PodRow() {
-  Resource row;
-  row.version = "v1";
-  row.plural = "pods";
-  row.singular = "pod";
-  row.kind = "Pod";
+  Resource row = PlainRow("", "io.k8s.api.core.v1", "Pod", "pods");
   row.short_names = {"po"};
   row.categories = {"all"};
-  row.verbs = AllVerbs();
   using enum SubresourceHandler;
   row.subresources = {
       {"attach", "", "v1", "PodAttachOptions", {"create", "get"}, kAttach},
@@ -203,8 +198,6 @@ Resource PodRow() {
       StatusSubresource({"ownerReferences", "deletionTimestamp"})};
   row.subresources.back().keep = KeepOmittedStatus;
   row.answers_deleted = true;
-  row.storage_prefix = "/registry/pods";
-  row.definition = "io.k8s.api.core.v1.Pod";
   row.subresources.back().validate = ValidatePodStatusUpdate;
   row.has_status = true;
   row.has_generation = true;

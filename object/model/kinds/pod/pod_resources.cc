@@ -1,6 +1,5 @@
 // spec.resources of a pod: what its containers share (beside what each of them asks for).
 #include <algorithm>
-#include <map>
 #include <string>
 
 #include "object/model/document/path.h"
@@ -14,59 +13,19 @@
 namespace pintle::model {
 namespace {
 
-using AmountsByResource = std::map<std::string, Quantity>;
-
 bool IsSharedResource(std::string_view name) {
   return name == "cpu" || name == "memory" || IsHugePages(name);
 }
 
 // What can be shared of container.resources[list].
-AmountsByResource SharedAmounts(const Json& container, const char* list) {
-  AmountsByResource amounts;
-  const Json& values = At(container, {"resources", list});
-  if (!values.is_object()) return amounts;
-  for (const auto& [name, value] : values.items()) {
-    if (!IsSharedResource(name) || !value.is_string()) continue;
-    const absl::StatusOr<Quantity> amount = Quantity::Parse(value.get_ref<const std::string&>());
-    if (amount.ok()) amounts.emplace(name, *amount);
-  }
+Amounts SharedAmounts(const Json& container, const char* list) {
+  Amounts amounts = ReadAmounts(At(container, {"resources", list}));
+  std::erase_if(amounts, [](const auto& each) { return !IsSharedResource(each.first); });
   return amounts;
 }
 
-void AddSharedAmounts(const AmountsByResource& more, AmountsByResource& sum) {
-  for (const auto& [name, amount] : more) {
-    const auto [it, first] = sum.emplace(name, amount);
-    if (!first) it->second += amount;
-  }
-}
-
-// The most that the containers have at a time: all that run for good together, or one that runs
-// before them beside the sidecars that have been started by then.
-AmountsByResource OfAllContainers(const Json& spec, const char* list) {
-  AmountsByResource sum;
-  for (const Json& container : At(spec, {"containers"}))
-    AddSharedAmounts(SharedAmounts(container, list), sum);
-  AmountsByResource sidecars;
-  AmountsByResource most;
-  for (const Json& container : At(spec, {"initContainers"})) {
-    AmountsByResource now = SharedAmounts(container, list);
-    if (StringAt(container, {"restartPolicy"}) == "Always") {
-      AddSharedAmounts(now, sum);
-      AddSharedAmounts(now, sidecars);
-      now = sidecars;
-    } else {
-      AddSharedAmounts(sidecars, now);
-    }
-    for (const auto& [name, amount] : now) {
-      const auto [it, first] = most.emplace(name, amount);
-      if (!first && it->second < amount) it->second = amount;
-    }
-  }
-  for (const auto& [name, amount] : most) {
-    const auto [it, first] = sum.emplace(name, amount);
-    if (!first && it->second < amount) it->second = amount;
-  }
-  return sum;
+Amounts OfAllContainers(const Json& spec, const char* list) {
+  return SumOfContainers(spec, [list](const Json& each) { return SharedAmounts(each, list); });
 }
 
 bool HasAmounts(const Json& resources) {
@@ -98,7 +57,7 @@ void CheckSharedNames(const Json& amounts, const std::string& field, FieldErrors
 // The pod has no less than its containers together. Limits may be overcommitted, except of pages.
 void CheckSum(const Json& spec, const std::string& list, const std::string& field,
               FieldErrors& errors) {
-  const AmountsByResource sum = OfAllContainers(spec, list.c_str());
+  const Amounts sum = OfAllContainers(spec, list.c_str());
   for (const auto& [name, shared] : SharedAmounts(spec, list.c_str())) {
     const auto wanted = sum.find(name);
     if (wanted == sum.end() || !(shared < wanted->second) ||
@@ -112,7 +71,7 @@ void CheckSum(const Json& spec, const std::string& list, const std::string& fiel
 
 // No container may use more than the pod.
 void CheckContainerLimits(const Json& spec, const std::string& field, FieldErrors& errors) {
-  const AmountsByResource most = SharedAmounts(spec, "limits");
+  const Amounts most = SharedAmounts(spec, "limits");
   const Json& containers = At(spec, {"containers"});
   for (size_t i = 0; i < containers.size(); ++i) {
     for (const auto& [name, limit] : SharedAmounts(containers[i], "limits")) {
@@ -142,7 +101,7 @@ void SetPodResourceDefaults(Json& spec) {
   for (const auto& [name, limit] : limits.items()) {
     if (IsSharedResource(name)) SetDefault(MakeObject(*found, "requests"), name.c_str(), limit);
   }
-  const AmountsByResource sums = OfAllContainers(spec, "limits");
+  const Amounts sums = OfAllContainers(spec, "limits");
   for (const auto& [name, request] : SharedAmounts(spec, "requests")) {
     const auto sum = sums.find(name);
     if (sum != sums.end() && AllContainersLimit(spec, name))

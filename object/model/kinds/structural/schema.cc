@@ -28,14 +28,6 @@ std::optional<Number> NumberAt(const Json& schema, std::string_view name) {
   return fits ? std::optional(value.get<Number>()) : std::nullopt;
 }
 
-std::vector<std::string> StringsAt(const Json& schema, std::string_view name) {
-  std::vector<std::string> strings;
-  for (const Json& each : At(schema, {name})) {
-    if (each.is_string()) strings.push_back(each.get<std::string>());
-  }
-  return strings;
-}
-
 // Most fields have none.
 bool NeedsRules(const Json& schema) {
   static constexpr std::string_view kNames[] = {"minimum",
@@ -80,8 +72,8 @@ std::unique_ptr<const ValueRules> ParseRules(const Json& schema, cel::CompileBud
   if (!rules->pattern.empty() && budget.regex_instructions >= 0)
     rules->expression = cel::CompileRegex(rules->pattern, budget);
   for (const Json& each : At(schema, {"enum"})) rules->allowed.push_back(each);
-  rules->required = StringsAt(schema, "required");
-  rules->list_map_keys = StringsAt(schema, "x-kubernetes-list-map-keys");
+  rules->required = StringsOf(At(schema, {"required"}));
+  rules->list_map_keys = StringsOf(At(schema, {"x-kubernetes-list-map-keys"}));
   for (const auto& [name, list] :
        {std::pair("allOf", &rules->all_of), std::pair("anyOf", &rules->any_of),
         std::pair("oneOf", &rules->one_of)}) {

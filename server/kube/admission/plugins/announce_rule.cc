@@ -13,8 +13,8 @@ Result<Done> AnnounceRule(AdmissionRequest& request, const Json& rule) {
   const bool is_new = request.is_create() || At(rule, {"spec"}) != At(*request.old, {"spec"});
   if (!is_new) return Done{};
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
-  kv::KeyValueView pair;
-  if (request.name_space == nullptr || !kv::ParseKeyValue(*request.name_space, pair)) return Done{};
+  const StoredPair& pair = request.name_space;
+  if (!pair) return Done{};
   if (!request.is_create())
     request.plan.txn.guards.push_back({std::string(pair.key), pair.mod_revision});
   request.plan.txn.puts.push_back({std::string(pair.key), std::string(pair.value), pair.lease});

@@ -1,5 +1,6 @@
 // PersistentVolumeClaimResize: a claim grows only if it is bound and its class allows expansion.
 #include "object/model/document/path.h"
+#include "object/model/kinds/pod/volumes.h"
 #include "object/quantity.h"
 #include "server/kube/admission/steps.h"
 
@@ -11,13 +12,6 @@ Quantity RequestedSize(const Json& claim) {
       .value_or(Quantity());
 }
 
-std::string ClassOfClaim(const Json& claim) {
-  const Json& annotated =
-      At(claim, {"metadata", "annotations", "volume.beta.kubernetes.io/storage-class"});
-  return annotated.is_string() ? annotated.get<std::string>()
-                               : StringAt(claim, {"spec", "storageClassName"});
-}
-
 }  // namespace
 
 Result<Done> CheckClaimResize(AdmissionRequest& request, const Json& claim) {
@@ -27,8 +21,8 @@ Result<Done> CheckClaimResize(AdmissionRequest& request, const Json& claim) {
   if (StringAt(*request.old, {"status", "phase"}) != "Bound")
     return RefusedByAdmission(request, claim,
                               "Only bound persistent volume claims can be expanded");
-  if (const std::string name = ClassOfClaim(claim);
-      !name.empty() && name == ClassOfClaim(*request.old)) {
+  if (const std::string name = StorageClassOf(claim);
+      !name.empty() && name == StorageClassOf(*request.old)) {
     KUBE_ASSIGN_OR_RETURN(const Json found, ReadGuarded(request, *classes, {"", name}));
     if (At(found, {"allowVolumeExpansion"}) == true) return Done{};
   }

@@ -43,10 +43,8 @@ Result<Done> CheckNamespaceLifecycle(AdmissionRequest& request) {
     return Forbidden(*namespaces, info.name, "this namespace may not be deleted");
   if (!info.resource->namespaced || !request.is_create()) return Done{};
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
-  if (request.name_space == nullptr) return NotFound(*namespaces, info.name_space);
-  kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*request.name_space, pair))
-    return InternalError("unreadable key-value pair in the store");
+  const StoredPair& pair = request.name_space;
+  if (!pair) return NotFound(*namespaces, info.name_space);
   KUBE_ASSIGN_OR_RETURN(const bool terminating, IsTerminating(*namespaces, pair));
   if (terminating) return NamespaceIsTerminating(request, request.object);
   request.plan.txn.guards.push_back({std::string(pair.key), pair.mod_revision});

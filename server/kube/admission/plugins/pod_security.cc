@@ -100,10 +100,9 @@ Result<SecurityPolicies> PoliciesFor(AdmissionRequest& request, const Json& spec
   }
   const PodSecurityConfig& config = SecurityConfigOf(request);
   KUBE_RETURN_IF_ERROR(KnowNamespace(request));
-  kv::KeyValueView pair;
+  const StoredPair& pair = request.name_space;
   // Most namespaces have no such label, and their text says so.
-  if (request.name_space == nullptr || !kv::ParseKeyValue(*request.name_space, pair) ||
-      (pair.value.starts_with('{') && !Contains(pair.value, kSecurityLabel)))
+  if (!pair || (pair.value.starts_with('{') && !Contains(pair.value, kSecurityLabel)))
     return SecurityPolicies{config.enforce, config.audit, config.warn, {}};
   KUBE_ASSIGN_OR_RETURN(const Json name_space, DecodeStored(*namespaces, pair));
   return PoliciesOf(name_space, config);
@@ -190,12 +189,9 @@ Result<Done> WarnOfPodsIn(AdmissionRequest& request, const std::string& name_spa
   wanted.range = CollectionRange(*pods, name_space);
   wanted.limit = kMostPodsToCheck;
   wanted.max_bytes = 32 * kMaxPageBytes;
-  const absl::StatusOr<kv::RangeResult> found = request.view.Range(wanted);
-  if (!found.ok()) return FromMember(found.status(), false);
+  KUBE_ASSIGN_OR_RETURN(const PairPage found, ReadPairs(request.view, wanted));
   std::map<std::string, AlikePods> by_reasons;
-  for (const kv::EncodedKeyValue& encoded : found->kvs) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*encoded, pair)) continue;
+  for (const StoredPair& pair : found.pairs) {
     KUBE_ASSIGN_OR_RETURN(const Json pod, DecodeStored(*pods, pair));
     if (HasExemptRuntime(SecurityConfigOf(request), At(pod, {"spec"}))) continue;
     const std::string reasons =
@@ -205,9 +201,9 @@ Result<Done> WarnOfPodsIn(AdmissionRequest& request, const std::string& name_spa
     if (alike.count++ == 0) alike.first = Name(pod);
   }
   std::vector<std::string>& warnings = request.warnings;
-  if (found->more)
+  if (found.more)
     warnings.push_back(StrCat("new PodSecurity enforce level only checked against the first ",
-                              found->kvs.size(), " of ", found->count, " existing pods"));
+                              found.pairs.size(), " of ", found.count, " existing pods"));
   if (by_reasons.empty()) return Done{};
   warnings.push_back(StrCat("existing pods in namespace ", Quoted(name_space),
                             " violate the new PodSecurity enforce level ", Quoted(policy.Text())));

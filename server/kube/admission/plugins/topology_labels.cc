@@ -16,10 +16,8 @@ Result<Done> CopyNodeTopology(const StoreView& view, const std::string& node, Js
     return projection;
   }();
   if (node.empty()) return Done{};
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found,
-                        ReadPair(view, StorageKey(nodes, {"", node})));
-  kv::KeyValueView pair;
-  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return Done{};
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, StorageKey(nodes, {"", node})));
+  if (!pair) return Done{};
   KUBE_ASSIGN_OR_RETURN(const Json stored, DecodeStoredPart(nodes, pair, only_labels));
   for (const char* label : {"topology.kubernetes.io/region", "topology.kubernetes.io/zone"}) {
     if (const Json& value = At(stored, {"metadata", "labels", label}); value.is_string())

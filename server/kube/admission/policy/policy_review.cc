@@ -31,13 +31,13 @@ std::string OnOneLine(std::string_view text) {
 void NoteSealedCrds(const StoreView& view, std::string_view group_version) {
   const Resource& crds = *FindResource("apiextensions.k8s.io", "v1", "customresourcedefinitions");
   const std::string suffix = StrCat(".", group_version.substr(0, group_version.find('/')));
-  const auto all = view.Range({.range = CollectionRange(crds, ""), .keys_only = true});
+  const Result<PairPage> all =
+      ReadPairs(view, {.range = CollectionRange(crds, ""), .keys_only = true});
   if (!all.ok()) return;
-  for (const kv::EncodedKeyValue& each : all->kvs) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*each, pair) || !pair.key.ends_with(suffix)) continue;
-    const Result<kv::EncodedKeyValue> crd = ReadPair(view, std::string(pair.key));
-    if (crd.ok() && *crd != nullptr && kv::ParseKeyValue(**crd, pair) && IsSealed(pair.value))
+  for (const StoredPair& pair : all->pairs) {
+    if (!pair.key.ends_with(suffix)) continue;
+    const Result<StoredPair> crd = ReadPair(view, std::string(pair.key));
+    if (crd.ok() && IsSealed(crd->value))
       Needs::Note(UnreadableGuard(pair.key, "it cannot be decrypted"));
   }
 }

@@ -17,11 +17,11 @@ std::shared_ptr<const Made> SharePolicyObject(const Json& object) {
 
 }  // namespace
 
-PolicySet::OneSort::OneSort(Store& store, const char* policies, const char* bindings)
+PolicySet::PolicySet(Store& store, const char* policies, const char* bindings)
     : policies_(store, kAdmissionGroup, policies, SharePolicyObject<AdmissionPolicy>),
       bindings_(store, kAdmissionGroup, bindings, SharePolicyObject<PolicyBinding>) {}
 
-void PolicySet::OneSort::SetStatic(const StaticManifests& manifests) {
+void PolicySet::SetStatic(const StaticManifests& manifests) {
   std::map<std::string, std::shared_ptr<const AdmissionPolicy>> by_name;
   for (const Json& object : manifests.objects)
     by_name[Name(object)] = SharePolicyObject<AdmissionPolicy>(object);
@@ -35,7 +35,7 @@ void PolicySet::OneSort::SetStatic(const StaticManifests& manifests) {
   Bind();
 }
 
-void PolicySet::OneSort::Bind() {
+void PolicySet::Bind() {
   std::map<std::string_view, std::shared_ptr<const AdmissionPolicy>> by_name;
   for (const auto& each : policies_.all()) by_name[each.second->name] = each.second;
   List bound = *static_;
@@ -46,7 +46,7 @@ void PolicySet::OneSort::Bind() {
   bound_ = std::make_shared<const List>(std::move(bound));
 }
 
-Result<PolicySet::ListPtr> PolicySet::OneSort::Current(const RequestInfo& info) {
+Result<PolicySet::ListPtr> PolicySet::Current(const RequestInfo& info) {
   const std::lock_guard lock(mutex_);
   // Nobody can lock the cluster by a policy that refuses its own removal.
   const bool configures_admission = info.resource->group == kAdmissionGroup;
@@ -60,16 +60,12 @@ Result<PolicySet::ListPtr> PolicySet::OneSort::Current(const RequestInfo& info) 
   return bound_;
 }
 
-Result<PolicySet::ListPtr> PolicySet::OneSort::For(const RequestInfo& info) {
+Result<PolicySet::ListPtr> PolicySet::For(const RequestInfo& info) {
   KUBE_ASSIGN_OR_RETURN(ListPtr bound, Current(info));
   const auto may_match = [&](const BoundPolicy& each) {
     return each.policy->matcher.MayMatch(info);
   };
   return std::ranges::any_of(*bound, may_match) ? std::move(bound) : nullptr;
 }
-
-PolicySet::PolicySet(Store& store)
-    : validating_(store, "validatingadmissionpolicies", "validatingadmissionpolicybindings"),
-      mutating_(store, "mutatingadmissionpolicies", "mutatingadmissionpolicybindings") {}
 
 }  // namespace pintle::server::kube

@@ -1,4 +1,4 @@
-// PolicySet: the admission policies that are bound to something, in step with the store.
+// PolicySet: the mutating or the validating policies that are bound, in step with the store.
 //
 // Static ones first, then in the order of their bindings' names. Owner: FaceContext. Threads: any.
 // Without policies a question costs two loads and an empty list.
@@ -26,35 +26,20 @@ class PolicySet {
   using ListPtr = std::shared_ptr<const List>;
 
   // `store` outlives this.
-  explicit PolicySet(Store& store);
+  PolicySet(Store& store, const char* policies, const char* bindings);
 
   // Null: none can match the request. An error: a policy or binding that might is unreadable.
-  Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
-  Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
-
-  void SetStatic(bool mutating, const StaticManifests& manifests) {
-    (mutating ? mutating_ : validating_).SetStatic(manifests);
-  }
+  Result<ListPtr> For(const RequestInfo& info);
+  void SetStatic(const StaticManifests& manifests);
 
  private:
-  class OneSort {
-   public:
-    OneSort(Store& store, const char* policies, const char* bindings);
-    Result<ListPtr> For(const RequestInfo& info);
-    void SetStatic(const StaticManifests& manifests);
+  Result<ListPtr> Current(const RequestInfo& info);
+  void Bind();  // needs the mutex
 
-   private:
-    Result<ListPtr> Current(const RequestInfo& info);
-    void Bind();  // needs the mutex
-
-    std::mutex mutex_;  // guards the rest
-    KeptObjects<std::shared_ptr<const AdmissionPolicy>> policies_;
-    KeptObjects<std::shared_ptr<const PolicyBinding>> bindings_;
-    ListPtr static_ = std::make_shared<const List>(), bound_ = static_;
-  };
-
-  OneSort validating_;
-  OneSort mutating_;
+  std::mutex mutex_;  // guards the rest
+  KeptObjects<std::shared_ptr<const AdmissionPolicy>> policies_;
+  KeptObjects<std::shared_ptr<const PolicyBinding>> bindings_;
+  ListPtr static_ = std::make_shared<const List>(), bound_ = static_;
 };
 
 }  // namespace pintle::server::kube

@@ -85,15 +85,12 @@ class QuotaCount : public std::enable_shared_from_this<QuotaCount> {
   }
 
   bool CountPlain() {
-    kv::RangeRequest wanted;
-    wanted.range = rest_;
-    wanted.count_only = true;
-    const absl::StatusOr<kv::RangeResult> found = view_.Range(wanted);
-    if (!found.ok()) return false;
+    const std::optional<int64_t> count = view_.Count(rest_);
+    if (!count) return false;
     const Resource& row = *kinds_.back();
     if (!InScope(quota_.object, row, Json())) return true;
     for (auto& [name, amount] : used_) {
-      if (MayUse(row, name)) amount += Quantity::Whole(found->count);
+      if (MayUse(row, name)) amount += Quantity::Whole(*count);
     }
     return true;
   }

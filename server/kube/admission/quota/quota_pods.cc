@@ -113,9 +113,8 @@ bool PodNeedsRecount(const Json& hard, const Json& old, UsageContext& context) {
     return IsExtendedRequest(each.first) && hard.contains(each.first);
   };
   const Resource& claims = *FindResource("resource.k8s.io", "v1", "resourceclaims");
-  const auto found = context.view.Range(
-      {.range = CollectionRange(claims, context.name_space), .count_only = true});
-  return found.ok() && found->count > 0 && std::ranges::any_of(*PodUsage(old, context), is_device);
+  return context.view.Count(CollectionRange(claims, context.name_space)).value_or(0) > 0 &&
+         std::ranges::any_of(*PodUsage(old, context), is_device);
 }
 
 std::string UnstatedAmounts(const Json& hard, const Json& pod) {

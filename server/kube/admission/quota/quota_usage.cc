@@ -81,20 +81,18 @@ Result<bool> VisitCounted(const StoreView& view, const Resource& resource, kv::K
   constexpr int64_t kObjectsAtOnce = 50;
   JsonProjection projection;
   for (const std::string_view path : Split(EvaluatorOf(resource)->reads, ' ')) projection.Add(path);
-  const absl::StatusOr<kv::RangeResult> page = view.Range({.range = rest,
-                                                           .limit = kObjectsAtOnce,
-                                                           .revision = view.revision(),
-                                                           .skip_count = true,
-                                                           .max_bytes = kMaxPageBytes});
-  if (!page.ok()) return FromMember(page.status(), false);
-  for (const kv::EncodedKeyValue& encoded : page->kvs) {
-    kv::KeyValueView pair;
-    if (!kv::ParseKeyValue(*encoded, pair)) continue;
+  const kv::RangeRequest request{.range = rest,
+                                 .limit = kObjectsAtOnce,
+                                 .revision = view.revision(),
+                                 .skip_count = true,
+                                 .max_bytes = kMaxPageBytes};
+  KUBE_ASSIGN_OR_RETURN(const PairPage page, ReadPairs(view, request));
+  for (const StoredPair& pair : page.pairs) {
     rest.key = kv::KeyAfter(pair.key);
     const Result<Json> object = DecodeStoredPart(resource, pair, projection);
     if (object.ok()) KUBE_RETURN_IF_ERROR(visit(*object));
   }
-  return page->more;
+  return page.more;
 }
 
 bool IsInOneScope(const Json& expression, const Resource& resource, const Json& object) {

@@ -104,10 +104,7 @@ Result<Done> ChargeQuota(const Charge& charge, bool recounts, Json& quota) {
 Result<Done> GuardRules(const PlanContext& context, const StoreView& view, StoreTxn& txn) {
   static const Resource* const namespaces = FindResource("", "v1", "namespaces");
   std::string key = StorageKey(*namespaces, {"", context.info.name_space});
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
-  kv::KeyValueView pair;
-  if (found != nullptr && !kv::ParseKeyValue(*found, pair))
-    return InternalError("unreadable key-value pair in the store");
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, key));
   txn.guards.push_back({std::move(key), pair.mod_revision});
   return Done{};
 }
@@ -172,9 +169,7 @@ std::string RecountKey(std::string_view name_space, std::string_view name) {
 }
 
 Result<std::string> ReadRecount(const StoreView& view, const std::string& key) {
-  KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue found, ReadPair(view, key));
-  kv::KeyValueView pair;
-  if (found == nullptr || !kv::ParseKeyValue(*found, pair)) return std::string();
+  KUBE_ASSIGN_OR_RETURN(const StoredPair pair, ReadPair(view, key));
   return std::string(pair.value);
 }
 
@@ -209,11 +204,7 @@ Result<Done> ChargeQuotas(const PlanContext& context, const StoreView& view, con
 }
 
 bool HasQuotas(const StoreView& view, std::string_view name_space) {
-  kv::RangeRequest wanted;
-  wanted.range = CollectionRange(QuotaResource(), name_space);
-  wanted.count_only = true;
-  const absl::StatusOr<kv::RangeResult> found = view.Range(wanted);
-  return found.ok() && found->count > 0;
+  return view.Count(CollectionRange(QuotaResource(), name_space)).value_or(0) > 0;
 }
 
 Result<Done> KeepQuotaStatus(AdmissionRequest& request, Json& quota) {

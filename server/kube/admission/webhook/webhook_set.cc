@@ -6,10 +6,10 @@
 
 namespace pintle::server::kube {
 
-WebhookSet::OneKind::OneKind(Store& store, const char* plural)
+WebhookSet::WebhookSet(Store& store, const char* plural)
     : configurations_(store, kAdmissionGroup, plural, WebhooksOf) {}
 
-void WebhookSet::OneKind::SetStatic(const StaticManifests& manifests) {
+void WebhookSet::SetStatic(const StaticManifests& manifests) {
   List hooks;
   for (const Json& configuration : manifests.objects)
     std::ranges::move(WebhooksOf(configuration), std::back_inserter(hooks));
@@ -18,14 +18,14 @@ void WebhookSet::OneKind::SetStatic(const StaticManifests& manifests) {
   Merge();
 }
 
-void WebhookSet::OneKind::Merge() {
+void WebhookSet::Merge() {
   List all = *static_;
   for (const auto& configuration : configurations_.all())
     all.insert(all.end(), configuration.second.begin(), configuration.second.end());
   all_ = std::make_shared<const List>(std::move(all));
 }
 
-Result<WebhookSet::ListPtr> WebhookSet::OneKind::Current(const RequestInfo& info) {
+Result<WebhookSet::ListPtr> WebhookSet::Current(const RequestInfo& info) {
   const std::lock_guard lock(mutex_);
   // Nobody can lock the cluster by a webhook that refuses its own removal.
   if (info.resource->group == kAdmissionGroup) return static_;
@@ -34,14 +34,10 @@ Result<WebhookSet::ListPtr> WebhookSet::OneKind::Current(const RequestInfo& info
   return all_;
 }
 
-Result<WebhookSet::ListPtr> WebhookSet::OneKind::For(const RequestInfo& info) {
+Result<WebhookSet::ListPtr> WebhookSet::For(const RequestInfo& info) {
   KUBE_ASSIGN_OR_RETURN(ListPtr hooks, Current(info));
   const auto may_match = [&](const Webhook& hook) { return hook.matcher.MayMatch(info); };
   return std::ranges::any_of(*hooks, may_match) ? std::move(hooks) : nullptr;
 }
-
-WebhookSet::WebhookSet(Store& store)
-    : mutating_(store, "mutatingwebhookconfigurations"),
-      validating_(store, "validatingwebhookconfigurations") {}
 
 }  // namespace pintle::server::kube

@@ -1,4 +1,4 @@
-// WebhookSet: the webhooks of the cluster, in step with the store.
+// WebhookSet: the mutating or the validating webhooks of the cluster, in step with the store.
 //
 // Static ones first, then in the order of their configurations' names, as upstream asks them.
 // Owner: FaceContext. Threads: any. Without webhooks a question costs one load and an empty list.
@@ -21,34 +21,19 @@ class WebhookSet {
   using ListPtr = std::shared_ptr<const List>;
 
   // `store` outlives this.
-  explicit WebhookSet(Store& store);
+  WebhookSet(Store& store, const char* plural);
 
   // Null: none can match the request. An error: a configuration that might match is unreadable.
-  Result<ListPtr> Mutating(const RequestInfo& info) { return mutating_.For(info); }
-  Result<ListPtr> Validating(const RequestInfo& info) { return validating_.For(info); }
-
-  void SetStatic(bool mutating, const StaticManifests& manifests) {
-    (mutating ? mutating_ : validating_).SetStatic(manifests);
-  }
+  Result<ListPtr> For(const RequestInfo& info);
+  void SetStatic(const StaticManifests& manifests);
 
  private:
-  class OneKind {
-   public:
-    OneKind(Store& store, const char* plural);
-    Result<ListPtr> For(const RequestInfo& info);
-    void SetStatic(const StaticManifests& manifests);
+  Result<ListPtr> Current(const RequestInfo& info);
+  void Merge();  // needs the mutex
 
-   private:
-    Result<ListPtr> Current(const RequestInfo& info);
-    void Merge();  // needs the mutex
-
-    std::mutex mutex_;  // guards the rest
-    KeptObjects<List> configurations_;
-    ListPtr static_ = std::make_shared<const List>(), all_ = static_;
-  };
-
-  OneKind mutating_;
-  OneKind validating_;
+  std::mutex mutex_;  // guards the rest
+  KeptObjects<List> configurations_;
+  ListPtr static_ = std::make_shared<const List>(), all_ = static_;
 };
 
 }  // namespace pintle::server::kube

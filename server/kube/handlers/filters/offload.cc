@@ -76,9 +76,9 @@ struct RequestCost {
 size_t StoredBytes(const Call& call) {
   const RequestInfo& info = call.info;
   if (info.name.empty()) return 0;
-  const Result<kv::EncodedKeyValue> stored =
+  const Result<StoredPair> stored =
       ReadPair(call.face.store.view(), StorageKey(*info.resource, {info.name_space, info.name}));
-  return stored.ok() && *stored != nullptr ? (*stored)->size() : 0;
+  return stored.ok() && *stored ? stored->encoded->size() : 0;
 }
 
 bool ReadsLargeRules(const Call& call) {

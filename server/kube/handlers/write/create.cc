@@ -51,11 +51,6 @@ class CreateOperation final : public WriteOperation {
     return PrepareCreate(attempt, attempt.object);
   }
 
-  Result<Done> Plan(WriteAttempt& attempt) override {
-    attempt.plan.object = std::move(attempt.object);
-    return Done{};
-  }
-
   bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
     return !RespondsWithStoredValue(call, plan);
   }

@@ -48,8 +48,6 @@ class DeleteOperation final : public WriteOperation {
     return CheckPreconditions(attempt, info.options.deletion);
   }
 
-  Result<Done> Validate(WriteAttempt& /*attempt*/) override { return Done{}; }
-
   Result<Done> Plan(WriteAttempt& attempt) override {
     const WriteOptions& options = attempt.context.info.options;
     PlanDeletion(attempt, options.deletion);

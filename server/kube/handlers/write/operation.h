@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "server/kube/handlers/call.h"
 #include "server/kube/registry/plans.h"
@@ -19,9 +20,12 @@ class WriteOperation {
   // Sets what admission is to see: attempt.operation, object and old.
   virtual Result<Done> Begin(WriteAttempt& attempt) = 0;
   // After mutating admission: validates attempt.object.
-  virtual Result<Done> Validate(WriteAttempt& attempt) = 0;
+  virtual Result<Done> Validate(WriteAttempt& /*attempt*/) { return Done{}; }
   // After validating admission: sets attempt.plan.object and attempt.effect.
-  virtual Result<Done> Plan(WriteAttempt& attempt) = 0;
+  virtual Result<Done> Plan(WriteAttempt& attempt) {
+    attempt.plan.object = std::move(attempt.object);
+    return Done{};
+  }
   // After the write, or instead of it in a dry run. By default with plan.object.
   virtual void Respond(const CallPtr& call, WritePlan plan);
   // False: once `plan` is written, Respond needs no more of plan.object than its name.

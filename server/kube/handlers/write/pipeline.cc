@@ -103,16 +103,16 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
 
   Result<Done> FindDynamicAdmission() {
     if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionWebhook)) {
-      KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.webhooks.Mutating(info_));
+      KUBE_ASSIGN_OR_RETURN(mutating_webhooks_, face_.mutating_webhooks.For(info_));
     }
     if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionWebhook)) {
-      KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.webhooks.Validating(info_));
+      KUBE_ASSIGN_OR_RETURN(validating_webhooks_, face_.validating_webhooks.For(info_));
     }
     if (face_.admission.Has(AdmissionPlugin::kMutatingAdmissionPolicy)) {
-      KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.policies.Mutating(info_));
+      KUBE_ASSIGN_OR_RETURN(mutating_policies_, face_.mutating_policies.For(info_));
     }
     if (face_.admission.Has(AdmissionPlugin::kValidatingAdmissionPolicy)) {
-      KUBE_ASSIGN_OR_RETURN(validating_policies_, face_.policies.Validating(info_));
+      KUBE_ASSIGN_OR_RETURN(validating_policies_, face_.validating_policies.For(info_));
     }
     return Done{};
   }

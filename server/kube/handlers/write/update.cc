@@ -32,11 +32,6 @@ class UpdateOperation final : public WriteOperation {
     return PrepareUpdate(attempt, attempt.object, change_.kind);
   }
 
-  Result<Done> Plan(WriteAttempt& attempt) override {
-    attempt.plan.object = std::move(attempt.object);
-    return Done{};
-  }
-
   bool RespondNeedsObject(const Call& call, const WritePlan& plan) const override {
     return !RespondsWithStoredValue(call, plan);
   }

@@ -187,9 +187,7 @@ class FaceTest : public ::testing::Test {
   }
   // Empty: there is none.
   std::string ValueAt(const std::string& key) {
-    const kv::EncodedKeyValue found = *ReadPair(StoreView(member_.view(), nullptr), key);
-    kv::KeyValueView pair;
-    return found != nullptr && kv::ParseKeyValue(*found, pair) ? std::string(pair.value) : "";
+    return std::string(ReadPair(StoreView(member_.view(), nullptr), key)->value);
   }
 
   Json Patch(int status, const std::string& target, const std::string& type, const Json& patch) {

@@ -40,10 +40,8 @@ TEST_F(CompactorTest, KeepsOneIntervalOfHistoryAndPublishesTheRevision) {
   executor_.Advance(absl::Minutes(1));
   EXPECT_GT(compacted(), before);
   EXPECT_LT(compacted(), after);
-  const kv::EncodedKeyValue stored =
-      *ReadPair(StoreView(member_.view(), nullptr), "compact_rev_key");
-  kv::KeyValueView claim;
-  ASSERT_TRUE(stored != nullptr && kv::ParseKeyValue(*stored, claim));
+  const StoredPair claim = *ReadPair(StoreView(member_.view(), nullptr), "compact_rev_key");
+  ASSERT_TRUE(claim);
   EXPECT_EQ(claim.value, std::to_string(compacted()));
 }
 

@@ -11,9 +11,7 @@ namespace pintle::server::kube {
 namespace {
 
 std::string ValueInView(const StoreView& view, const std::string& key) {
-  const kv::EncodedKeyValue found = *ReadPair(view, key);
-  kv::KeyValueView pair;
-  return found != nullptr && kv::ParseKeyValue(*found, pair) ? std::string(pair.value) : "";
+  return std::string(ReadPair(view, key)->value);
 }
 
 TEST(KubeStore, ReadsThePastDecryptedUntilItIsCompacted) {
