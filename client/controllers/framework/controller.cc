@@ -192,7 +192,10 @@ void Controller::Work() {
 Plan Controller::Sync(const std::string&) { return {}; }
 
 void Controller::SyncAsync(const std::string& key, SyncDone done) {
-  Plan plan = Sync(key);
+  Run(Sync(key), std::move(done));
+}
+
+void Controller::Run(Plan plan, SyncDone done) {
   const absl::Duration requeue_after = plan.requeue_after;
   RunPlan(context_.client, context_.events, std::move(plan),
           [requeue_after, done = std::move(done)](PlanResult result) mutable {

@@ -57,6 +57,8 @@ class Controller {
   virtual void SyncAsync(const std::string& key, SyncDone done);
   virtual void EnqueueAll();  // after an overflow; by default, the objects of ReadPrimary
   virtual void OnStarted() {}
+  // Ends a SyncAsync with a plan.
+  void Run(Plan plan, SyncDone done);
 
   // Reads an informer: work waits for it, and the handler lives as long as the controller.
   Informer& Read(Informer& informer, InformerHandler handler);

@@ -227,12 +227,4 @@ OwnerState GarbageCollector::StateOfMissingOwner(const Json& reference,
                                                           : OwnerState::kAbsent;
 }
 
-void GarbageCollector::Run(Plan plan, SyncDone done) {
-  const absl::Duration requeue_after = plan.requeue_after;
-  RunPlan(context().client, context().events, std::move(plan),
-          [requeue_after, done = std::move(done)](PlanResult result) mutable {
-            done(std::move(result), requeue_after);
-          });
-}
-
 }  // namespace pintle::client::controllers

@@ -47,7 +47,6 @@ class GarbageCollector final : public Controller {
   void NextOwner(const std::shared_ptr<Job>& job);
   void FetchOwner(const std::shared_ptr<Job>& job, const ResourceType& type);
   OwnerState StateOfMissingOwner(const Json& reference, const Json& dependent) const;
-  void Run(Plan plan, SyncDone done);
 
   ResourceMonitors monitors_;
   RecentUids deleted_;   // owners seen to go: a GET cannot tell once their CRD is gone too

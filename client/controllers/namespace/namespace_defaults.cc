@@ -17,16 +17,12 @@ NamespaceDefaults::NamespaceDefaults(Context context, std::string root_certifica
       namespaces_(context.informers.Of(Namespaces())),
       accounts_(context.informers.Named(ServiceAccounts(), kAccount)),
       bundles_(context.informers.Named(ConfigMaps(), kBundle)) {
-  Read(namespaces_, Each([this](const ObjectPtr& object) { queue().Add(KeyOf(*object)); }));
+  ReadPrimary(namespaces_);
   const auto look = [this](const ObjectPtr& object) {
     queue().Add(std::string(Namespace(*object)));
   };
   Read(accounts_, Each(look));
   Read(bundles_, Each(look));
-}
-
-void NamespaceDefaults::EnqueueAll() {
-  for (const auto& [key, object] : namespaces_.objects()) queue().Add(key);
 }
 
 Plan NamespaceDefaults::Sync(const std::string& key) {

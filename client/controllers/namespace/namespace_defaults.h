@@ -20,7 +20,6 @@ class NamespaceDefaults final : public Controller {
 
  protected:
   Plan Sync(const std::string& key) override;  // a namespace's name
-  void EnqueueAll() override;
 
  private:
   const std::string root_certificates_;

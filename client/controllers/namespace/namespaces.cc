@@ -169,10 +169,7 @@ void NamespaceController::Finalize(std::shared_ptr<Job> job) {
       UpdateSubresource(Namespaces(), WithoutKubernetesFinalizer(*job->name_space), "finalize");
   action.tolerated = {404};
   plan.actions.push_back(std::move(action));
-  RunPlan(context().client, context().events, std::move(plan),
-          [done = std::move(done)](PlanResult result) mutable {
-            done(std::move(result), absl::InfiniteDuration());
-          });
+  Run(std::move(plan), std::move(done));
 }
 
 Json WithoutKubernetesFinalizer(const Json& name_space) {

@@ -106,12 +106,7 @@ void NodeLifecycle::SyncAsync(const std::string& key, SyncDone done) {
   const ObjectPtr node = nodes_.Get(key);
   if (node == nullptr) return SyncMissingNode(key, std::move(done));
   missing_since_.erase(key);
-  Plan plan = SyncNode(node);
-  const absl::Duration requeue_after = plan.requeue_after;
-  RunPlan(context().client, context().events, std::move(plan),
-          [requeue_after, done = std::move(done)](PlanResult result) mutable {
-            done(std::move(result), requeue_after);
-          });
+  Run(SyncNode(node), std::move(done));
 }
 
 Plan NodeLifecycle::SyncNode(const ObjectPtr& node) {
@@ -211,10 +206,7 @@ void NodeLifecycle::SyncMissingNode(const std::string& name, SyncDone done) {
           missing_since_.erase(name);
           return done({reply.ok(), false, reply.message}, absl::InfiniteDuration());
         }
-        RunPlan(context().client, context().events, RemovePodsOf(name),
-                [done = std::move(done)](PlanResult result) mutable {
-                  done(std::move(result), absl::InfiniteDuration());
-                });
+        Run(RemovePodsOf(name), std::move(done));
       });
 }
 

@@ -124,10 +124,7 @@ void ReplicaSetController::SyncAsync(const std::string& key, SyncDone done) {
   std::erase_if(active, [](const ObjectPtr& pod) { return !IsActive(*pod); });
   Claims claims = ClaimObjects(ReplicaSets(), *set, Pods(), active);
   if (!claims.changes.empty()) {
-    return RunPlan(context().client, context().events, {std::move(claims.changes)},
-                   [done = std::move(done)](PlanResult result) mutable {
-                     done(std::move(result), absl::InfiniteDuration());
-                   });
+    return Run({std::move(claims.changes)}, std::move(done));
   }
   auto view = std::make_shared<ReplicaSetView>();
   view->set = set;

@@ -171,10 +171,7 @@ void Scheduler::SyncAsync(const std::string& key, SyncDone done) {
   if (cluster_.NodeOfPod(key) != nullptr) return done({}, absl::InfiniteDuration());
   const Placement placement = PlacePod(*pod, cluster_);
   if (placement.node.empty()) {
-    return RunPlan(context().client, context().events, Park(pod, placement.message),
-                   [done = std::move(done)](PlanResult result) mutable {
-                     done(std::move(result), kRetryUnschedulable);
-                   });
+    return Run(Park(pod, placement.message), std::move(done));
   }
   if (const std::string* first = ParkedPodWithPrecedence(*pod, placement.node)) {
     queue().Add(*first);
@@ -191,6 +188,7 @@ Plan Scheduler::Park(const ObjectPtr& pod, const std::string& message) {
   const Json& current = FindCondition(At(*pod, "status.conditions"), "PodScheduled");
   const EventNote note{Pods(), pod, true, "FailedScheduling", message};
   Plan plan;
+  plan.requeue_after = kRetryUnschedulable;
   if (Str(current, "reason") != "Unschedulable" || Str(current, "message") != message) {
     plan.actions.push_back(MarkUnschedulable(*pod, message, context().loop.now()));
     plan.actions.back().on_success = note;
