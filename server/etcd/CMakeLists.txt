@@ -18,7 +18,6 @@ pintle_sources(pintle_etcd
     service.cc
     watch/large_response.cc watch/leader_watch.cc
     watch/watch_messages.cc
-    watch/watch_service.cc
     watch/watch_stream.cc
     worker_threads.cc
   COLD

@@ -91,9 +91,4 @@ absl::Status ErrUnknownEnumValue(std::string_view what, int number) {
                                     std::to_string(number));
 }
 
-absl::Status ErrNotBuilt(std::string_view method) {
-  return absl::UnimplementedError("pintle: " + std::string(method) +
-                                  " is not supported by this version");
-}
-
 }  // namespace pintle::server::etcd

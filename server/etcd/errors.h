@@ -32,8 +32,6 @@ absl::Status ErrRevisionInterrupted();  // UNAVAILABLE  pintle: a large revision
 absl::Status ErrRevisionNeedsFragments();  // RESOURCE_EXHAUSTED  pintle: the events of one …
 // INVALID_ARGUMENT  pintle: unknown alarm action 7
 absl::Status ErrUnknownEnumValue(std::string_view what, int number);
-// UNIMPLEMENTED; names the method.
-absl::Status ErrNotBuilt(std::string_view method);
 
 // The status as Go's error text, which is what etcd gives as the reason of a refused watch.
 std::string GoErrorText(const absl::Status& status);

@@ -16,7 +16,7 @@
 #include "server/etcd/locks/election_service.h"
 #include "server/etcd/locks/lock_service.h"
 #include "server/etcd/service.h"
-#include "server/etcd/watch/watch_service.h"
+#include "server/etcd/watch/watch_stream.h"
 
 namespace pintle::server::etcd {
 
@@ -36,7 +36,7 @@ EtcdFace::~EtcdFace() = default;
 
 void EtcdFace::Register(net::GrpcRouter& router) {
   RegisterKv(router, impl_->service);
-  RegisterWatch(router, impl_->service);
+  AddStream<WatchStream>(router, "/etcdserverpb.Watch/Watch", impl_->service);
   RegisterLease(router, impl_->service);
   RegisterCluster(router, impl_->service);
   RegisterMaintenance(router, impl_->service);

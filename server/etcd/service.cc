@@ -36,12 +36,6 @@ bool IsUtf8(std::string_view text) {
   return true;
 }
 
-class ClosedStream final : public net::GrpcStreamHandler {
- public:
-  void OnMessage(std::string) override {}
-  void OnHalfClose() override {}
-};
-
 class AppliedWrite final : public Continuation, public base::Pooled<AppliedWrite> {
  public:
   AppliedWrite(std::shared_ptr<net::GrpcCall> call, UseApplied use)
@@ -99,19 +93,6 @@ absl::Status CheckStream(const Service& service, const net::GrpcCall& call) {
   return CheckMetadata(service, call, /*stream=*/true);
 }
 
-void AddNotBuilt(net::GrpcRouter& router, std::string path) {
-  router.Unary(path, [path](std::string_view, std::shared_ptr<net::GrpcCall> call) {
-    call->Finish(ErrNotBuilt(path));
-  });
-}
-
-void AddNotBuiltStream(net::GrpcRouter& router, std::string path) {
-  router.Stream(path, [path](std::shared_ptr<net::GrpcCall> call) {
-    call->Finish(ErrNotBuilt(path));
-    return std::make_unique<ClosedStream>();
-  });
-}
-
 void OnCallThread(const std::shared_ptr<net::GrpcCall>& call, absl::AnyInvocable<void()> work) {
   net::Executor& executor = call->executor();
   if (executor.OnThread()) {
@@ -133,11 +114,6 @@ void Continuation::Run() {
 
 bool MustAsk(const Service& service, AuthRule rule) {
   return (rule == AuthRule::kRoot || rule == AuthRule::kUser) && service.member.auth_enabled();
-}
-
-void AdmitThen(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,
-               absl::AnyInvocable<void()> go) {
-  Admit(service, rule, std::move(call), std::move(go));
 }
 
 void ProposeThen(const Service& service, replica::RequestKind kind, std::string_view body,

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "base/pool.h"
 #include "net/grpc/grpc.h"
+#include "proto/parse.h"
 #include "server/etcd/auth/auth_rules.h"
 #include "server/etcd/errors.h"
 #include "server/etcd/etcd_face.h"
@@ -59,15 +60,11 @@ bool LearnersAnswer(std::string_view path);
 // The checks of every unary method. False: it has ended the call.
 bool AcceptUnary(const Service& service, net::GrpcCall& call, bool by_learners);
 
-template <typename Proto>
-bool ParseMessage(std::string_view bytes, Proto& message) {
-  return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-}
-
-// auth_caller.h's Admit, for AddUnary: whether there is anything to ask.
+// Whether Admit has anything to check.
 bool MustAsk(const Service& service, AuthRule rule);
-void AdmitThen(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,
-               absl::AnyInvocable<void()> go);
+// Goes on when the rule lets the caller. kAnybody and kInside let everybody.
+void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,
+           absl::AnyInvocable<void()> go);
 
 // A unary method: parses, checks the metadata, asks whether the caller may (auth_rules.h), hands
 // over. The bytes come along for the log.
@@ -80,12 +77,12 @@ void AddUnary(net::GrpcRouter& router, const std::string& path, ServicePtr servi
                          std::string_view message, std::shared_ptr<net::GrpcCall> call) {
     std::string bytes(message);
     Proto request;
-    if (!ParseMessage(bytes, request)) return call->Finish(ErrNotAMessage());
+    if (!proto::Parse(bytes, request)) return call->Finish(ErrNotAMessage());
     if (!AcceptUnary(*service, *call, by_learners)) return;
     if (!MustAsk(*service, rule)) {
       return handler(service, request, std::move(bytes), std::move(call));
     }
-    AdmitThen(
+    Admit(
         *service, rule, call,
         [service, handler, call, request = std::move(request), bytes = std::move(bytes)]() mutable {
           handler(service, request, std::move(bytes), std::move(call));
@@ -93,9 +90,26 @@ void AddUnary(net::GrpcRouter& router, const std::string& path, ServicePtr servi
   });
 }
 
-// A method that answers UNIMPLEMENTED and says so.
-void AddNotBuilt(net::GrpcRouter& router, std::string path);
-void AddNotBuiltStream(net::GrpcRouter& router, std::string path);
+// The handler of a stream that has shared ownership, because its callbacks may outlive the call.
+template <typename Stream>
+class SharedHandler final : public net::GrpcStreamHandler {
+ public:
+  explicit SharedHandler(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
+  void OnMessage(std::string message) override { stream_->Receive(message); }
+  void OnHalfClose() override { stream_->HalfClose(); }
+
+ private:
+  const std::shared_ptr<Stream> stream_;
+};
+
+template <typename Stream>
+void AddStream(net::GrpcRouter& router, const std::string& path, ServicePtr service) {
+  router.Stream(path, [service = std::move(service)](std::shared_ptr<net::GrpcCall> call) {
+    auto stream = std::make_shared<Stream>(service, std::move(call));
+    stream->Begin();
+    return std::make_unique<SharedHandler<Stream>>(std::move(stream));
+  });
+}
 
 // Runs on the call's thread: at once when this is it.
 void OnCallThread(const std::shared_ptr<net::GrpcCall>& call, absl::AnyInvocable<void()> work);

@@ -125,8 +125,7 @@ void WithCaller(const Service& service, std::shared_ptr<net::GrpcCall> call, Use
 
 void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,
            absl::AnyInvocable<void()> go) {
-  const bool asks = rule == AuthRule::kRoot || rule == AuthRule::kUser;
-  if (!asks || !service.member.auth_enabled()) return go();
+  if (!MustAsk(service, rule)) return go();
   net::GrpcCall& called = *call;
   WithCaller(service, std::move(call),
              [&service, &called, rule, go = std::move(go)](const Caller& caller) mutable {

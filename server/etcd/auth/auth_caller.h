@@ -41,10 +41,6 @@ bool TokenIsAhead(const Service& service, const net::GrpcCall& call);
 using UseCaller = absl::AnyInvocable<void(const kv::auth::Caller&)>;
 void WithCaller(const Service& service, std::shared_ptr<net::GrpcCall> call, UseCaller use);
 
-// Goes on when the rule lets the caller. kAnybody and kInside let everybody.
-void Admit(const Service& service, AuthRule rule, std::shared_ptr<net::GrpcCall> call,
-           absl::AnyInvocable<void()> go);
-
 // WithView for a read on behalf of the caller: `use` asks the view's own auth state, and
 // `Recheck` when it has read.
 template <typename Use>  // void(const kv::ReadView&, const kv::auth::Caller&)

@@ -117,12 +117,7 @@ class Login : public std::enable_shared_from_this<Login> {
   }
 
   void Answer(int64_t revision, std::string token) {
-    etcdserverpb::AuthenticateResponse response;
-    const HeaderFacts facts = FactsOf(service_->member);
-    response.mutable_header()->set_cluster_id(facts.cluster_id);
-    response.mutable_header()->set_member_id(facts.member_id);
-    response.mutable_header()->set_raft_term(facts.raft_term);
-    response.mutable_header()->set_revision(revision);
+    auto response = WithHeader<etcdserverpb::AuthenticateResponse>(service_->member, revision);
     response.set_token(std::move(token));
     call_->Reply(response.SerializeAsString());
   }

@@ -49,11 +49,7 @@ void HashAndChange(const ServicePtr& service, RequestKind kind, Proto request, C
   const bool taken = service->passwords->Do(
       call->executor(), [service, kind, password, call, request = std::move(request)]() mutable {
         const auto hash = HashPassword(password, service->options.auth.bcrypt_cost);
-        if (hash.ok()) {
-          std::string base64;
-          absl::Base64Escape(*hash, &base64);
-          request.set_hashedpassword(std::move(base64));
-        }
+        if (hash.ok()) request.set_hashedpassword(absl::Base64Escape(*hash));
         OnCallThread(call,
                      [service, kind, call, status = hash.status(), request = std::move(request)] {
                        if (!status.ok()) return call->Finish(status);
@@ -90,15 +86,10 @@ template <typename Response, typename Fill>
 void Show(const ServicePtr& service, const CallPtr& call, Fill fill) {
   ReadAs(*service, /*serializable=*/false, call,
          [service, call, fill = std::move(fill)](const kv::ReadView& view, const Caller& caller) {
-           Response response;
+           auto response = WithHeader<Response>(service->member, view.revision());
            if (absl::Status refused = fill(view.auth(), caller, response); !refused.ok()) {
              return call->Finish(refused);
            }
-           const HeaderFacts facts = FactsOf(service->member);
-           response.mutable_header()->set_cluster_id(facts.cluster_id);
-           response.mutable_header()->set_member_id(facts.member_id);
-           response.mutable_header()->set_raft_term(facts.raft_term);
-           response.mutable_header()->set_revision(view.revision());
            call->Reply(response.SerializeAsString());
          });
 }

@@ -33,11 +33,7 @@ void Fill(etcdserverpb::Member& out, const ClusterMember& member) {
 // Answers of this service carry no revision.
 template <typename Response>
 Response ResponseWith(const replica::LocalMember& member, const Members& members) {
-  Response response;
-  const HeaderFacts facts = FactsOf(member);
-  response.mutable_header()->set_cluster_id(facts.cluster_id);
-  response.mutable_header()->set_member_id(facts.member_id);
-  response.mutable_header()->set_raft_term(facts.raft_term);
+  auto response = WithHeader<Response>(member, /*revision=*/0);
   for (const ClusterMember& each : members) Fill(*response.add_members(), each);
   return response;
 }

@@ -51,12 +51,8 @@ absl::Status CheckTarget(const Service& service, std::string_view target) {
 }
 
 void Answer(const Service& service, net::GrpcCall& call) {
-  etcdserverpb::DowngradeResponse response;
-  const HeaderFacts facts = FactsOf(service.member);
-  response.mutable_header()->set_cluster_id(facts.cluster_id);
-  response.mutable_header()->set_member_id(facts.member_id);
-  response.mutable_header()->set_raft_term(facts.raft_term);
-  response.mutable_header()->set_revision(service.member.view()->revision());
+  auto response = WithHeader<etcdserverpb::DowngradeResponse>(service.member,
+                                                              service.member.view()->revision());
   response.set_version(ClusterVersion(service));
   call.Reply(response.SerializeAsString());
 }

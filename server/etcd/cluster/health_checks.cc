@@ -40,9 +40,7 @@ void RespondChecks(net::HttpExchange& exchange, const std::vector<CheckResult>& 
     RespondError(exchange, 503, lines);
     return;
   }
-  net::Headers headers = PlainHeaders(kPlainText);
-  headers.Add("x-content-type-options", "nosniff");
-  exchange.Respond(200, std::move(headers), (verbose ? lines : std::string()) + "ok\n");
+  exchange.Respond(200, NoSniffHeaders(), (verbose ? lines : std::string()) + "ok\n");
 }
 
 // Whoever waits for a new member before stopping another one needs its vote.

@@ -34,7 +34,7 @@ class HealthWatch final : public net::GrpcStreamHandler {
     const auto call = call_.lock();
     if (call == nullptr) return;
     HealthCheckRequest request;
-    if (!ParseMessage(message, request)) {
+    if (!proto::Parse(message, request)) {
       call->Finish(ErrNotAMessage());
       return;
     }

@@ -62,19 +62,9 @@ void Status(const ServicePtr& service, const etcdserverpb::StatusRequest&, std::
   call->Reply(response.SerializeAsString());
 }
 
-template <typename Response>
-void SetHeader(const Service& service, int64_t revision, Response& response) {
-  const HeaderFacts facts = FactsOf(service.member);
-  response.mutable_header()->set_cluster_id(facts.cluster_id);
-  response.mutable_header()->set_member_id(facts.member_id);
-  response.mutable_header()->set_raft_term(facts.raft_term);
-  response.mutable_header()->set_revision(revision);
-}
-
 void ReplyAlarms(const Service& service, net::GrpcCall& call, int64_t revision,
                  const std::vector<kv::Alarm>& alarms) {
-  etcdserverpb::AlarmResponse response;
-  SetHeader(service, revision, response);
+  auto response = WithHeader<etcdserverpb::AlarmResponse>(service.member, revision);
   for (const kv::Alarm& alarm : alarms) {
     etcdserverpb::AlarmMember& out = *response.add_alarms();
     out.set_memberid(alarm.member_id);
@@ -132,8 +122,7 @@ void Hash(const ServicePtr& service, const etcdserverpb::HashRequest&, std::stri
   service->member.HashAll([service, call](absl::StatusOr<HashAnswer> answer) {
     OnCallThread(call, [service, call, answer = std::move(answer)] {
       if (!answer.ok()) return call->Finish(answer.status());
-      etcdserverpb::HashResponse response;
-      SetHeader(*service, answer->revision, response);
+      auto response = WithHeader<etcdserverpb::HashResponse>(service->member, answer->revision);
       response.set_hash(answer->hash);
       call->Reply(response.SerializeAsString());
     });
@@ -145,8 +134,7 @@ void HashKv(const ServicePtr& service, const etcdserverpb::HashKVRequest& reques
   service->member.HashKv(request.revision(), [service, call](absl::StatusOr<HashAnswer> answer) {
     OnCallThread(call, [service, call, answer = std::move(answer)] {
       if (!answer.ok()) return call->Finish(answer.status());
-      etcdserverpb::HashKVResponse response;
-      SetHeader(*service, answer->revision, response);
+      auto response = WithHeader<etcdserverpb::HashKVResponse>(service->member, answer->revision);
       response.set_hash(answer->hash);
       response.set_compact_revision(answer->compact_revision);
       response.set_hash_revision(answer->hash_revision);

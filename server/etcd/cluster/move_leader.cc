@@ -77,11 +77,11 @@ void MoveLeader(const ServicePtr& service, const etcdserverpb::MoveLeaderRequest
 
 void RegisterMoveLeader(net::GrpcRouter& router, ServicePtr service) {
   const std::string path = "/etcdserverpb.Maintenance/MoveLeader";
-  if (service->options.move_leader == nullptr) {
-    AddNotBuilt(router, path);
-    return;
-  }
-  AddUnary<etcdserverpb::MoveLeaderRequest>(router, path, std::move(service), MoveLeader);
+  if (service->options.move_leader != nullptr)
+    return AddUnary<etcdserverpb::MoveLeaderRequest>(router, path, std::move(service), MoveLeader);
+  router.Unary(path, [path](std::string_view, const CallPtr& call) {
+    call->Finish(absl::UnimplementedError("pintle: " + path + " is not supported by this version"));
+  });
 }
 
 }  // namespace pintle::server::etcd

@@ -85,14 +85,9 @@ void ReplaceMember(const ServicePtr& service, const net::HttpRequest& request,
                    ExchangePtr exchange) {
   if (request.method != "POST") return RespondError(*exchange, 405, "Method Not Allowed");
   if (request.body.size() > kMostBytes) return RespondError(*exchange, 413, "too large");
-  if (const absl::Status refused = CheckHttpRoot(*service, request.headers); !refused.ok()) {
-    return RespondError(*exchange, HttpStatusOf(refused), std::string(refused.message()));
-  }
-  absl::StatusOr<MemberChange> change = ParseRequest(request.body);
-  if (!change.ok()) {
-    return RespondError(*exchange, HttpStatusOf(change.status()),
-                        std::string(change.status().message()));
-  }
+  const absl::Status allowed = CheckHttpRoot(*service, request.headers);
+  absl::StatusOr<MemberChange> change = allowed.ok() ? ParseRequest(request.body) : allowed;
+  if (!change.ok()) return Respond(*exchange, change.status(), /*id=*/0, /*replaced=*/0);
   const uint64_t id = change->id;
   const uint64_t replaced = change->replaces;
   service->member.ChangeMembers(*std::move(change), [exchange, id, replaced](const auto& members) {

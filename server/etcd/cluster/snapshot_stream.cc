@@ -90,7 +90,7 @@ SnapshotStream::~SnapshotStream() {
   if (work_ != nullptr) work_->cancelled = true;
 }
 
-void SnapshotStream::Open() {
+void SnapshotStream::Begin() {
   // Which keeps the stream alive until its call has ended. Learners answer it, too.
   call_->OnClose([self = shared_from_this()] { self->Close(); });
   const std::shared_ptr<net::GrpcCall> call = call_;
@@ -114,11 +114,9 @@ void SnapshotStream::Receive(const std::string& message) {
   if (call_ == nullptr || std::exchange(begun_, true)) return;
   const std::shared_ptr<net::GrpcCall> call = call_;
   etcdserverpb::SnapshotRequest request;
-  if (!ParseMessage(message, request)) return call->Finish(ErrNotAMessage());
+  if (!proto::Parse(message, request)) return call->Finish(ErrNotAMessage());
   awaits_receipt_ = message == kSnapshotWithReceipt;
-  const AuthRule rule = AuthRuleOf(kPath);
-  if (!MustAsk(*service_, rule)) return Freeze();
-  AdmitThen(*service_, rule, call, [self = shared_from_this()] { self->Freeze(); });
+  Admit(*service_, AuthRuleOf(kPath), call, [self = shared_from_this()] { self->Freeze(); });
 }
 
 void SnapshotStream::Freeze() {
@@ -189,16 +187,6 @@ void SnapshotStream::GoOn() {
 
 namespace {
 
-class SnapshotHandler final : public net::GrpcStreamHandler {
- public:
-  explicit SnapshotHandler(std::shared_ptr<SnapshotStream> stream) : stream_(std::move(stream)) {}
-  void OnMessage(std::string message) override { stream_->Receive(message); }
-  void OnHalfClose() override {}
-
- private:
-  const std::shared_ptr<SnapshotStream> stream_;
-};
-
 void TakeBackupReceipt(const ServicePtr& service, const google::protobuf::Int64Value& seconds,
                        const std::string& /*bytes*/, const std::shared_ptr<net::GrpcCall>& call) {
   service->options.on_backup(std::min(absl::FromUnixSeconds(seconds.value()), absl::Now()));
@@ -209,11 +197,7 @@ void TakeBackupReceipt(const ServicePtr& service, const google::protobuf::Int64V
 
 void RegisterSnapshot(net::GrpcRouter& router, ServicePtr service) {
   AddUnary<google::protobuf::Int64Value>(router, kBackupReceiptMethod, service, TakeBackupReceipt);
-  router.Stream(kPath, [service = std::move(service)](std::shared_ptr<net::GrpcCall> call) {
-    auto stream = std::make_shared<SnapshotStream>(service, std::move(call));
-    stream->Open();
-    return std::make_unique<SnapshotHandler>(std::move(stream));
-  });
+  AddStream<SnapshotStream>(router, kPath, std::move(service));
 }
 
 }  // namespace pintle::server::etcd

@@ -25,8 +25,9 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
   SnapshotStream(ServicePtr service, std::shared_ptr<net::GrpcCall> call);
   ~SnapshotStream();
 
-  void Open();
+  void Begin();
   void Receive(const std::string& message);
+  void HalfClose() {}
 
  private:
   struct Work;

@@ -55,9 +55,8 @@ net::Headers AnswerHeaders() {
 }
 
 void RespondBadOffer(net::HttpExchange& exchange) {
-  net::Headers headers = PlainHeaders(kPlainText);
+  net::Headers headers = NoSniffHeaders();
   headers.Add("sec-websocket-version", "13");
-  headers.Add("x-content-type-options", "nosniff");
   exchange.Respond(400, std::move(headers), "Bad Request\n");
 }
 
@@ -96,12 +95,9 @@ absl::StatusOr<std::vector<std::string>> GatewayCall::ReadMessages(std::string_v
   std::vector<std::string> messages;
   std::string_view json;
   while (true) {
-    const absl::StatusOr<bool> found = NextJson(body, json);
-    if (!found.ok()) return found.status();
-    if (!*found) break;
-    absl::StatusOr<std::string> message = ReadMessage(json);
-    if (!message.ok()) return message.status();
-    messages.push_back(*std::move(message));
+    PINTLE_ASSIGN_OR_RETURN(const bool found, NextJson(body, json));
+    if (!found) break;
+    PINTLE_ASSIGN_OR_RETURN(messages.emplace_back(), ReadMessage(json));
     if (!method_.client_streaming()) break;  // as etcd, which reads no further
     // etcd ignores whatever follows a stream's last valid request. Here that may not hide one.
     if (body.find('{') == std::string_view::npos) break;

@@ -96,7 +96,7 @@ absl::StatusOr<std::string> BytesToJson(const pb::Descriptor& type, std::string_
   std::string json;
   pb::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  if (!ParseMessage(bytes, *message) ||
+  if (!proto::Parse(bytes, *message) ||
       !pb::util::MessageToJsonString(*message, &json, options).ok()) {
     return absl::InternalError("the response is not a valid " + std::string(type.full_name()));
   }

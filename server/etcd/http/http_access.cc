@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/address.h"
 #include "net/http/forwarding_exchange.h"
+#include "server/etcd/http/http_replies.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -27,13 +28,6 @@ std::string UnknownHostText(std::string_view host) {
       std::string(host),
       "\"\n\nThis requirement has been added to help prevent \"DNS Rebinding\" attacks "
       "(CVE-2018-5702).\n\n");
-}
-
-net::Headers PlainText() {
-  net::Headers headers;
-  headers.Add("content-type", "text/plain; charset=utf-8");
-  headers.Add("x-content-type-options", "nosniff");
-  return headers;
 }
 
 // The exchange with three more headers. As in etcd, a WebSocket does not get them.
@@ -67,7 +61,7 @@ void HttpAccess::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExcha
   if (!request.secure) {
     const std::string_view host = base::HostOf(request.headers.Get("host"));
     if (!Allows(allowed_.hosts, host)) {
-      return exchange->Respond(421, PlainText(), UnknownHostText(host));
+      return exchange->Respond(421, NoSniffHeaders(), UnknownHostText(host));
     }
   }
   const std::string_view origin = request.headers.Get("origin");
@@ -86,11 +80,11 @@ void MetricsOnly::Handle(net::HttpRequest request, std::shared_ptr<net::HttpExch
                      path == "/readyz" || path.starts_with("/livez/") ||
                      path.starts_with("/readyz/");
   if (known) return inner_.Handle(std::move(request), std::move(exchange));
-  exchange->Respond(404, PlainText(), "404 page not found\n");
+  RespondNotFound(*exchange);
 }
 
 void NoHttp::Handle(net::HttpRequest, std::shared_ptr<net::HttpExchange> exchange) {
-  exchange->Respond(404, PlainText(), "404 page not found\n");
+  RespondNotFound(*exchange);
 }
 
 }  // namespace pintle::server::etcd

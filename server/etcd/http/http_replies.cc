@@ -13,10 +13,14 @@ net::Headers PlainHeaders(std::string_view content_type) {
   return headers;
 }
 
-void RespondError(net::HttpExchange& exchange, int status, std::string_view text) {
-  net::Headers headers = PlainHeaders(kPlainText);
+net::Headers NoSniffHeaders(std::string_view content_type) {
+  net::Headers headers = PlainHeaders(content_type);
   headers.Add("x-content-type-options", "nosniff");
-  exchange.Respond(status, std::move(headers), std::string(text) + "\n");
+  return headers;
+}
+
+void RespondError(net::HttpExchange& exchange, int status, std::string_view text) {
+  exchange.Respond(status, NoSniffHeaders(), std::string(text) + "\n");
 }
 
 void RespondNotFound(net::HttpExchange& exchange) {
@@ -41,9 +45,8 @@ void RespondMoved(net::HttpExchange& exchange, std::string_view method, std::str
 
 bool RequireGet(const net::HttpRequest& request, net::HttpExchange& exchange) {
   if (request.method == "GET") return true;
-  net::Headers headers = PlainHeaders(kPlainText);
+  net::Headers headers = NoSniffHeaders();
   headers.Add("allow", "GET");
-  headers.Add("x-content-type-options", "nosniff");
   exchange.Respond(405, std::move(headers), "Method Not Allowed\n");
   return false;
 }

@@ -11,6 +11,8 @@ namespace pintle::server::etcd {
 inline constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
 
 net::Headers PlainHeaders(std::string_view content_type);
+// Those of a body whose type a browser must not guess.
+net::Headers NoSniffHeaders(std::string_view content_type = kPlainText);
 // An error as Go's http.Error writes it: plain text, not to be sniffed, a line break at the end.
 void RespondError(net::HttpExchange& exchange, int status, std::string_view text);
 void RespondNotFound(net::HttpExchange& exchange);

@@ -64,9 +64,8 @@ void RespondProfile(const net::HttpRequest& request, const ExchangePtr& exchange
   profiling->profile = *std::move(profile);
   profiling->timer =
       exchange->executor().After(absl::Seconds(seconds), [&waiting = *profiling, exchange] {
-        net::Headers headers = PlainHeaders("application/octet-stream");
+        net::Headers headers = NoSniffHeaders("application/octet-stream");
         headers.Add("content-disposition", "attachment; filename=\"profile\"");
-        headers.Add("x-content-type-options", "nosniff");
         exchange->Respond(200, std::move(headers), waiting.profile->Finish());
       });
   exchange->OnClose([profiling] {});

@@ -301,8 +301,7 @@ void RegisterKv(net::GrpcRouter& router, ServicePtr service) {
   AddKvMethod<kv::DeleteRangeRequest>(router, "/etcdserverpb.KV/DeleteRange", service);
   AddKvMethod<kv::TxnRequest>(router, "/etcdserverpb.KV/Txn", service);
   AddUnary<etcdserverpb::CompactionRequest>(router, "/etcdserverpb.KV/Compact", service, Compact);
-  router.Stream("/etcdserverpb.KV/RangeStream",
-                [service](CallPtr call) { return OpenRangeStream(service, std::move(call)); });
+  RegisterRangeStream(router, service);
 }
 
 }  // namespace pintle::server::etcd

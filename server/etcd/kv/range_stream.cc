@@ -209,23 +209,10 @@ class Pieces : public std::enable_shared_from_this<Pieces> {
   bool waiting_ = false;  // for the client to take what was sent
 };
 
-class RangeStreamHandler final : public net::GrpcStreamHandler {
- public:
-  explicit RangeStreamHandler(std::shared_ptr<Pieces> pieces) : pieces_(std::move(pieces)) {}
-  void OnMessage(std::string message) override { pieces_->Receive(message); }
-  void OnHalfClose() override { pieces_->HalfClose(); }
-
- private:
-  const std::shared_ptr<Pieces> pieces_;
-};
-
 }  // namespace
 
-std::unique_ptr<net::GrpcStreamHandler> OpenRangeStream(ServicePtr service,
-                                                        std::shared_ptr<net::GrpcCall> call) {
-  auto pieces = std::make_shared<Pieces>(std::move(service), std::move(call));
-  pieces->Begin();
-  return std::make_unique<RangeStreamHandler>(std::move(pieces));
+void RegisterRangeStream(net::GrpcRouter& router, ServicePtr service) {
+  AddStream<Pieces>(router, "/etcdserverpb.KV/RangeStream", std::move(service));
 }
 
 }  // namespace pintle::server::etcd

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
 
 #include "server/etcd/service.h"
 
@@ -15,7 +14,6 @@ namespace pintle::server::etcd {
 
 inline constexpr size_t kMostUnsentBytes = size_t{1} << 20;
 
-std::unique_ptr<net::GrpcStreamHandler> OpenRangeStream(ServicePtr service,
-                                                        std::shared_ptr<net::GrpcCall> call);
+void RegisterRangeStream(net::GrpcRouter& router, ServicePtr service);
 
 }  // namespace pintle::server::etcd

@@ -21,6 +21,18 @@ struct HeaderFacts {
 
 HeaderFacts FactsOf(const replica::LocalMember& member);
 
+// For the answers that are built as Protobuf objects after all: one with only its header set.
+template <typename Response>
+Response WithHeader(const replica::LocalMember& member, int64_t revision) {
+  const HeaderFacts facts = FactsOf(member);
+  Response response;
+  response.mutable_header()->set_cluster_id(facts.cluster_id);
+  response.mutable_header()->set_member_id(facts.member_id);
+  response.mutable_header()->set_raft_term(facts.raft_term);
+  response.mutable_header()->set_revision(revision);
+  return response;
+}
+
 // A ResponseHeader message, without tag.
 std::string EncodeHeader(const HeaderFacts& facts, int64_t revision);
 

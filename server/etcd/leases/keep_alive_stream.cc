@@ -38,7 +38,7 @@ class KeepAlives : public std::enable_shared_from_this<KeepAlives> {
   void Receive(std::string_view bytes) {
     if (call_ == nullptr) return;
     etcdserverpb::LeaseKeepAliveRequest request;
-    if (!ParseMessage(bytes, request)) return call_->Finish(ErrNotAMessage());
+    if (!proto::Parse(bytes, request)) return call_->Finish(ErrNotAMessage());
     waiting_.emplace_back(request.id());
     if (waiting_.size() >= replica::LocalMember::kMaxRenewalBatch) call_->PauseRequests();
     Next();
@@ -140,23 +140,10 @@ class KeepAlives : public std::enable_shared_from_this<KeepAlives> {
   bool half_closed_ = false;
 };
 
-class KeepAliveHandler final : public net::GrpcStreamHandler {
- public:
-  explicit KeepAliveHandler(std::shared_ptr<KeepAlives> stream) : stream_(std::move(stream)) {}
-  void OnMessage(std::string message) override { stream_->Receive(message); }
-  void OnHalfClose() override { stream_->HalfClose(); }
-
- private:
-  const std::shared_ptr<KeepAlives> stream_;
-};
-
 }  // namespace
 
-std::unique_ptr<net::GrpcStreamHandler> OpenKeepAliveStream(ServicePtr service,
-                                                            std::shared_ptr<net::GrpcCall> call) {
-  auto stream = std::make_shared<KeepAlives>(std::move(service), std::move(call));
-  stream->Begin();
-  return std::make_unique<KeepAliveHandler>(std::move(stream));
+void RegisterKeepAlive(net::GrpcRouter& router, ServicePtr service) {
+  AddStream<KeepAlives>(router, "/etcdserverpb.Lease/LeaseKeepAlive", std::move(service));
 }
 
 }  // namespace pintle::server::etcd

@@ -5,13 +5,10 @@
 // slowed down and never disconnected. Thread: the call's.
 #pragma once
 
-#include <memory>
-
 #include "server/etcd/service.h"
 
 namespace pintle::server::etcd {
 
-std::unique_ptr<net::GrpcStreamHandler> OpenKeepAliveStream(ServicePtr service,
-                                                            std::shared_ptr<net::GrpcCall> call);
+void RegisterKeepAlive(net::GrpcRouter& router, ServicePtr service);
 
 }  // namespace pintle::server::etcd

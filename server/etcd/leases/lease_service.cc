@@ -31,17 +31,6 @@ int64_t RandomLeaseId() {
   return std::uniform_int_distribution<int64_t>(1, INT64_MAX)(generator);
 }
 
-template <typename Response>
-Response WithHeader(const Service& service, int64_t revision) {
-  Response response;
-  const HeaderFacts facts = FactsOf(service.member);
-  response.mutable_header()->set_cluster_id(facts.cluster_id);
-  response.mutable_header()->set_member_id(facts.member_id);
-  response.mutable_header()->set_raft_term(facts.raft_term);
-  response.mutable_header()->set_revision(revision);
-  return response;
-}
-
 void Grant(const ServicePtr& service, const etcdserverpb::LeaseGrantRequest& request,
            std::string bytes, CallPtr call) {
   const absl::Status full = service->member.CheckRoom(RequestKind::kLeaseGrant, bytes);
@@ -53,7 +42,7 @@ void Grant(const ServicePtr& service, const etcdserverpb::LeaseGrantRequest& req
               [service, call](const replica::Applied& applied, const auto&) {
                 const auto& result = std::get<kv::LeaseResult>(applied.result);
                 auto response =
-                    WithHeader<etcdserverpb::LeaseGrantResponse>(*service, result.revision);
+                    WithHeader<etcdserverpb::LeaseGrantResponse>(service->member, result.revision);
                 response.set_id(result.id.value());
                 response.set_ttl(result.ttl_seconds);
                 call->Reply(response.SerializeAsString());
@@ -83,7 +72,8 @@ absl::Status CheckLeaseKeys(const kv::ReadView& view, const Caller& caller, kv::
 void ReplyTimeToLive(const Service& service, net::GrpcCall& call, kv::LeaseId id,
                      const replica::LocalMember::LeaseTime& time, const kv::ReadView& view,
                      bool keys) {
-  auto response = WithHeader<etcdserverpb::LeaseTimeToLiveResponse>(service, view.revision());
+  auto response =
+      WithHeader<etcdserverpb::LeaseTimeToLiveResponse>(service.member, view.revision());
   response.set_id(id.value());
   response.set_ttl(time.ttl_seconds);
   response.set_grantedttl(time.granted_ttl_seconds);
@@ -123,7 +113,8 @@ void Leases(const ServicePtr& service, const etcdserverpb::LeaseLeasesRequest&, 
   ReadAs(*service, /*serializable=*/true, call,
          [service, call](const kv::ReadView& view, const Caller& caller) {
            absl::Status refused = view.auth().CheckUser(caller);
-           auto response = WithHeader<etcdserverpb::LeaseLeasesResponse>(*service, view.revision());
+           auto response =
+               WithHeader<etcdserverpb::LeaseLeasesResponse>(service->member, view.revision());
            for (const kv::LeaseId id : service->member.leases()) {
              if (view.auth().enabled() && refused.ok())
                refused.Update(CheckLeaseKeys(view, caller, id));
@@ -146,8 +137,7 @@ void RegisterLease(net::GrpcRouter& router, ServicePtr service) {
                                                  service, TimeToLive);
   AddUnary<etcdserverpb::LeaseLeasesRequest>(router, "/etcdserverpb.Lease/LeaseLeases", service,
                                              Leases);
-  router.Stream("/etcdserverpb.Lease/LeaseKeepAlive",
-                [service](CallPtr call) { return OpenKeepAliveStream(service, std::move(call)); });
+  RegisterKeepAlive(router, service);
 }
 
 }  // namespace pintle::server::etcd

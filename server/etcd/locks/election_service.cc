@@ -197,7 +197,7 @@ class ObserveHandler final : public net::GrpcStreamHandler {
 
   void OnMessage(std::string message) override {
     v3electionpb::LeaderRequest request;
-    if (ParseMessage(message, request)) return observer_->Begin(request.name());
+    if (proto::Parse(message, request)) return observer_->Begin(request.name());
     if (const auto call = call_.lock()) call->Finish(ErrNotAMessage());
   }
   void OnHalfClose() override {}

@@ -82,7 +82,7 @@ std::shared_ptr<LocalCall> InnerClient::Watch(const std::string& key, const std:
   options.on_message = [callbacks](const std::string& bytes) {
     etcdserverpb::WatchResponse response;
     if (callbacks->ended) return;
-    if (!ParseMessage(bytes, response) || response.canceled()) {
+    if (!proto::Parse(bytes, response) || response.canceled()) {
       callbacks->ended = true;
       callbacks->on_end(absl::UnknownError(response.cancel_reason()));
     } else if (response.events_size() > 0) {

@@ -57,7 +57,7 @@ class InnerClient {
              [done = std::move(done)](absl::StatusOr<std::string> bytes) mutable {
                if (!bytes.ok()) return done(bytes.status());
                Response response;
-               if (!ParseMessage(*bytes, response)) return done(ErrNotAMessage());
+               if (!proto::Parse(*bytes, response)) return done(ErrNotAMessage());
                done(std::move(response));
              });
   }

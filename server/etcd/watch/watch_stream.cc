@@ -97,7 +97,7 @@ void WatchStream::CountWatches() {
 void WatchStream::Receive(std::string_view bytes) {
   if (call_ == nullptr) return;
   etcdserverpb::WatchRequest request;
-  if (!ParseMessage(bytes, request)) {
+  if (!proto::Parse(bytes, request)) {
     call_->Finish(ErrNotAMessage());
     return;
   }

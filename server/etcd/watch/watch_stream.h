@@ -45,6 +45,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   void Begin();
   void Receive(std::string_view bytes);
+  // As in etcd, a client that says no more goes on receiving until it cancels the call.
+  void HalfClose() {}
 
  private:
   struct Watch {
