@@ -36,7 +36,6 @@ class BoltWriter {
 
   // The pages that are complete, and not taken yet.
   std::string TakePages() { return std::exchange(pages_, {}); }
-  size_t untaken_bytes() const { return pages_.size(); }
 
  private:
   struct Element {

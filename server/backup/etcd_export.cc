@@ -116,53 +116,37 @@ class EtcdExport::Pass {
   Pass(const kv::BackendReader& content, const std::optional<BackupOrigin>& origin)
       : content_(content), origin_(origin) {}
 
-  absl::Status Step() {
-    switch (stage_) {
-      case Stage::kBegin:
-        return Begin();
-      case Stage::kRoles:
-        return Roles();
-      case Stage::kUsers:
-        return Users();
-      case Stage::kKeys:
-        return Keys();
-      case Stage::kLeases:
-        return Leases();
-      case Stage::kNegativeLeases:
-        return NegativeLeases();
-      case Stage::kEnd:
-        return End();
-      case Stage::kDone:
-        break;
-    }
-    return absl::OkStatus();
-  }
-  bool done() const { return stage_ == Stage::kDone; }
+  absl::Status Step() { return done() ? absl::OkStatus() : (this->*stage_)(); }
+  bool done() const { return stage_ == nullptr; }
   std::string TakePages() { return writer_.TakePages(); }
   const BoltMeta& meta() const { return writer_.meta(); }
 
  private:
-  enum class Stage { kBegin, kRoles, kUsers, kKeys, kLeases, kNegativeLeases, kEnd, kDone };
+  using Stage = absl::Status (Pass::*)();
   using Visit = absl::Status (Pass::*)(std::string_view key, std::string_view value);
 
-  // One slice of [from_, last); moves to `next` at its end.
-  absl::Status Scan(std::string_view last, Visit visit, bool& at_end) {
+  // The next steps visit [first, last), and the step that reaches its end calls `then`.
+  absl::Status StartScan(std::string first, std::string last, Visit visit, Stage then) {
+    scan_ = {std::move(first), std::move(last), visit, then};
+    stage_ = &Pass::ScanSlice;
+    return absl::OkStatus();
+  }
+
+  absl::Status ScanSlice() {
     size_t bytes = 0;
     absl::Status status;
-    at_end = true;
-    const std::string first = from_;  // the visitor moves `from_` on
+    bool at_end = true;
+    const std::string first = scan_.from;  // the visitor moves it on
     PINTLE_RETURN_IF_ERROR(
-        content_.Scan(first, last, [&](std::string_view key, std::string_view value) {
-          if (bytes >= kSliceBytes) {
-            at_end = false;
-            return false;
-          }
+        content_.Scan(first, scan_.last, [&](std::string_view key, std::string_view value) {
+          at_end = bytes < kSliceBytes;
+          if (!at_end) return false;
           bytes += key.size() + value.size();
-          from_ = kv::KeyAfter(key);
-          status = (this->*visit)(key, value);
+          scan_.from = kv::KeyAfter(key);
+          status = (this->*scan_.visit)(key, value);
           return status.ok();
         }));
-    return status;
+    return status.ok() && at_end ? (this->*scan_.then)() : status;
   }
 
   absl::Status Bucket(std::string_view name, const Pairs& pairs) {
@@ -183,35 +167,27 @@ class EtcdExport::Pass {
     PINTLE_ASSIGN_OR_RETURN(const Pairs auth, Auth(content_));
     PINTLE_RETURN_IF_ERROR(Bucket(kAuthBucket, auth));
     writer_.BeginBucket(kAuthRolesBucket);
-    from_ = kv::auth::RoleKey("");
-    stage_ = Stage::kRoles;
-    return absl::OkStatus();
+    return StartScan(kv::auth::RoleKey(""), kv::auth::EndOfRoleKeys(), &Pass::OneNamed,
+                     &Pass::Users);
   }
 
   // Roles and users: their messages are etcd's, under their names.
   absl::Status OneNamed(std::string_view key, std::string_view value) {
     return writer_.Put(key.substr(1), value);
   }
-  absl::Status Roles() {
-    bool at_end = false;
-    PINTLE_RETURN_IF_ERROR(Scan(kv::auth::EndOfRoleKeys(), &Pass::OneNamed, at_end));
-    if (!at_end) return absl::OkStatus();
+  absl::Status Users() {
     writer_.EndBucket();
     writer_.BeginBucket(kAuthUsersBucket);
-    from_ = kv::auth::UserKey("");
-    stage_ = Stage::kUsers;
-    return absl::OkStatus();
+    return StartScan(kv::auth::UserKey(""), kv::auth::EndOfUserKeys(), &Pass::OneNamed,
+                     &Pass::Keys);
   }
-  absl::Status Users() {
-    bool at_end = false;
-    PINTLE_RETURN_IF_ERROR(Scan(kv::auth::EndOfUserKeys(), &Pass::OneNamed, at_end));
-    if (!at_end) return absl::OkStatus();
+
+  absl::Status Keys() {
     writer_.EndBucket();
     PINTLE_RETURN_IF_ERROR(Bucket(kClusterBucket, {}));
     writer_.BeginBucket(kKeyBucket);
-    from_ = kv::FirstRecordKey(0);
-    stage_ = Stage::kKeys;
-    return absl::OkStatus();
+    return StartScan(kv::FirstRecordKey(0), kv::FirstRecordKey(-1), &Pass::OneRecord,
+                     &Pass::Leases);
   }
 
   absl::Status OneRecord(std::string_view key, std::string_view value) {
@@ -225,18 +201,14 @@ class EtcdExport::Pass {
 
   // etcd takes the revision of its newest record for the store's. Where ours is beyond it, an empty
   // record says so, as after a restore with --bump-revision.
-  absl::Status Keys() {
-    bool at_end = false;
-    PINTLE_RETURN_IF_ERROR(Scan(kv::FirstRecordKey(-1), &Pass::OneRecord, at_end));
-    if (!at_end) return absl::OkStatus();
+  absl::Status Leases() {
     if (last_main_ < state_.revision && state_.revision > 1) {
       PINTLE_RETURN_IF_ERROR(writer_.Put(EtcdRecordKey({.revision = {state_.revision, 0}}), ""));
     }
     writer_.EndBucket();
     writer_.BeginBucket(kLeaseBucket);
-    from_ = kv::LeaseKey(kv::LeaseId(0));
-    stage_ = Stage::kLeases;
-    return absl::OkStatus();
+    return StartScan(kv::LeaseKey(kv::LeaseId(0)), kv::EndOfLeaseKeys(), &Pass::OneLease,
+                     &Pass::NegativeLeases);
   }
 
   absl::Status OneLease(std::string_view, std::string_view value) {
@@ -249,24 +221,13 @@ class EtcdExport::Pass {
   }
 
   // etcd's ids are sorted as if they had no sign.
-  absl::Status Leases() {
-    bool at_end = false;
-    PINTLE_RETURN_IF_ERROR(Scan(kv::EndOfLeaseKeys(), &Pass::OneLease, at_end));
-    if (!at_end) return absl::OkStatus();
-    from_ = kv::FirstLeaseKey();
-    stage_ = Stage::kNegativeLeases;
-    return absl::OkStatus();
-  }
   absl::Status NegativeLeases() {
-    bool at_end = false;
-    PINTLE_RETURN_IF_ERROR(Scan(kv::LeaseKey(kv::LeaseId(0)), &Pass::OneLease, at_end));
-    if (!at_end) return absl::OkStatus();
-    writer_.EndBucket();
-    stage_ = Stage::kEnd;
-    return absl::OkStatus();
+    return StartScan(kv::FirstLeaseKey(), kv::LeaseKey(kv::LeaseId(0)), &Pass::OneLease,
+                     &Pass::End);
   }
 
   absl::Status End() {
+    writer_.EndBucket();
     PINTLE_ASSIGN_OR_RETURN(const replica::MemberList list, Members(content_));
     Pairs members;
     Pairs removed;
@@ -283,15 +244,19 @@ class EtcdExport::Pass {
     }
     PINTLE_RETURN_IF_ERROR(Bucket(kMetaBucket, meta));
     writer_.Finish();
-    stage_ = Stage::kDone;
+    stage_ = nullptr;
     return absl::OkStatus();
   }
 
   const kv::BackendReader& content_;
   const std::optional<BackupOrigin>& origin_;
   BoltWriter writer_;
-  Stage stage_ = Stage::kBegin;
-  std::string from_;
+  Stage stage_ = &Pass::Begin;  // null: done
+  struct {
+    std::string from, last;
+    Visit visit = nullptr;
+    Stage then = nullptr;
+  } scan_;
   kv::StoredState state_;
   int64_t last_main_ = 0;
 };

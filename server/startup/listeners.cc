@@ -1,13 +1,12 @@
 #include "server/startup/listeners.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
 #include "base/status_macros.h"
 #include "net/io/listen.h"
+#include "server/storage/descriptor.h"
 
 namespace pintle::server {
 namespace {
@@ -26,12 +25,10 @@ std::string_view NameOf(const Url& url) {
 std::vector<Place> PlacesOf(const std::vector<Url>& urls) {
   std::vector<Place> places;
   for (const Url& url : urls) {
-    auto known = places.begin();
-    while (known != places.end() &&
-           (NameOf(*known->url) != NameOf(url) || known->url->port != url.port ||
-            known->url->local() != url.local() || (url.port == 0 && !url.local()))) {
-      ++known;
-    }
+    auto known = std::ranges::find_if(places, [&url](const Place& each) {
+      return NameOf(*each.url) == NameOf(url) && each.url->port == url.port &&
+             each.url->local() == url.local() && (url.port != 0 || url.local());
+    });
     if (known == places.end()) known = places.insert(places.end(), Place{.url = &url});
     (url.tls() ? known->tls : known->plain) = true;
   }
@@ -58,21 +55,19 @@ absl::Status ListenOn(net::Server& server, const std::vector<Url>& urls,
 }
 
 absl::Status TryListening(const Config& config) {
-  std::vector<int> files;  // held together: two flags may name one port
-  absl::Status tried;
+  std::vector<storage::Descriptor> files;  // held together: two flags may name one port
   for (const auto* urls :
        {&config.listen_peer_urls, &config.listen_client_urls, &config.listen_client_http_urls,
         &config.listen_metrics_urls, &config.api_listen_urls}) {
     for (const Place& place : PlacesOf(*urls)) {
-      if (place.url->local() || place.url->port == 0 || !tried.ok()) continue;
-      const absl::StatusOr<net::ListeningSocket> made =
-          net::ListenTcp(place.url->host, place.url->port, config.socket_reuse_port);
-      tried = made.status();
-      if (made.ok()) files.push_back(made->file);
+      if (place.url->local() || place.url->port == 0) continue;
+      PINTLE_ASSIGN_OR_RETURN(
+          const net::ListeningSocket made,
+          net::ListenTcp(place.url->host, place.url->port, config.socket_reuse_port));
+      files.emplace_back(made.file);
     }
   }
-  for (const int file : files) close(file);
-  return tried;
+  return absl::OkStatus();
 }
 
 std::vector<replica::PeerAddress> PeerListenersOf(const Config& config) {

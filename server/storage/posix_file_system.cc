@@ -19,6 +19,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/large_pages.h"
+#include "base/status_macros.h"
+#include "server/storage/descriptor.h"
 #include "server/storage/file_system.h"
 #include "server/storage/file_traffic.h"
 
@@ -57,22 +59,6 @@ absl::Status FromError(int error, std::string_view action, const std::string& pa
 absl::Status FromErrno(std::string_view action, const std::string& path) {
   return FromError(errno, action, path);
 }
-
-// Closes a descriptor that no object owns yet.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return fd_; }
-  int release() { return std::exchange(fd_, -1); }
-
- private:
-  int fd_;
-};
 
 class PosixFile final : public File {
  public:
@@ -222,17 +208,14 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::StatusOr<std::string> ReadWhole(const std::string& path) override {
-    const auto file = OpenForRead(path);
-    if (!file.ok()) return file.status();
-    const auto size = (*file)->Size();
-    if (!size.ok()) return size.status();
+    PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, OpenForRead(path));
+    PINTLE_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
     std::string bytes;
-    bytes.reserve(*size);
-    base::UseLargePages(bytes.data(), *size);
-    bytes.resize(*size);
-    const auto got = (*file)->ReadAt(0, bytes.size(), bytes.data());
-    if (!got.ok()) return got.status();
-    bytes.resize(*got);
+    bytes.reserve(size);
+    base::UseLargePages(bytes.data(), size);
+    bytes.resize(size);
+    PINTLE_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, bytes.size(), bytes.data()));
+    bytes.resize(got);
     return bytes;
   }
 
@@ -304,7 +287,7 @@ class PosixFileSystem final : public FileSystem {
     if (ftruncate(fd.get(), 0) == 0) {
       [[maybe_unused]] const ssize_t wrote = pwrite(fd.get(), holder.data(), holder.size(), 0);
     }
-    return std::make_unique<PosixFileLock>(fd.release());
+    return std::make_unique<PosixFileLock>(fd.Release());
   }
 
   absl::StatusOr<std::unique_ptr<FileLock>> LockUnchanged(const std::string& path) override {
@@ -314,7 +297,7 @@ class PosixFileSystem final : public FileSystem {
       if (errno != EWOULDBLOCK) return FromErrno("lock", path);
       return absl::FailedPreconditionError(path + " is locked by another process");
     }
-    return std::make_unique<PosixFileLock>(fd.release());
+    return std::make_unique<PosixFileLock>(fd.Release());
   }
 
   absl::StatusOr<uint64_t> FreeBytes(const std::string& path) override {

@@ -59,7 +59,7 @@ MAY_INCLUDE = [
     ("server/cli/undo/live_api.cc", ["base/", "object/", "net/", "server/", "client/"]),
     ("server/cli/envtest/", ["base/", "net/tls/certificates.h", "server/config/", "server/cli/", "server/etcd/version.h",
                              "client/controllers/controller_choice.h", "server/serve.h", "server/kube/kube_face.h",
-                             "server/logging/"]),
+                             "server/logging/", "server/storage/descriptor.h"]),
     ("server/", ["base/", "object/", "kv/", "watch/", "raft/", "proto/", "net/", "server/"]),
     ("bench/micro/", ["base/", "object/", "raft/", "kv/", "watch/", "proto/", "net/", "server/", "bench/",
                       "tests/lib/checker/"]),

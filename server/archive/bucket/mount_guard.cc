@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
-#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,6 +15,7 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/storage/file_system.h"
+#include "server/storage/log/checked_text.h"
 #include "server/storage/log/log_place.h"
 
 namespace pintle::server::archive {
@@ -94,14 +94,7 @@ absl::Status MountGuard::Remember() const {
   const std::unique_ptr<storage::FileSystem> files = storage::MakePosixFileSystem();
   const std::string directory = storage::ParentOf(NotePath());
   PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, directory));
-  const std::string text = absl::StrCat(root_, "\n", point, "\n");
-  const std::string_view bytes = text;
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file,
-                          files->OpenForWrite(NotePath()));
-  PINTLE_RETURN_IF_ERROR(file->Truncate(0));
-  PINTLE_RETURN_IF_ERROR(file->WriteAt(0, std::span(&bytes, 1)));
-  PINTLE_RETURN_IF_ERROR(file->Sync());
-  return files->SyncFolder(directory);
+  return storage::WriteDurably(*files, NotePath(), absl::StrCat(root_, "\n", point, "\n"));
 }
 
 // A restore keeps fixtures/, and earlier releases ignore what it holds.

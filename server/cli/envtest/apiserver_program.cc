@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include <csignal>
-#include <cstdlib>
 #include <iostream>
 #include <thread>
 #include <utility>
 
 #include "base/status_macros.h"
+#include "server/cli/command/context.h"
 #include "server/cli/envtest/controllers_process.h"
 #include "server/cli/envtest/handover.h"
 #include "server/config/apiserver_flag_table.h"
@@ -77,9 +77,8 @@ void PrintApiServerHelp(std::ostream& out) {
 }
 
 absl::StatusOr<int> RunApiServer(const std::vector<std::string>& arguments) {
-  const char* variable = std::getenv(kControllersVariable);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> chosen,
-                          ChooseControllers(variable == nullptr ? "" : variable));
+                          ChooseControllers(VariableOrEmpty(kControllersVariable)));
   using enum ApiServerFlags::Use;
   PINTLE_ASSIGN_OR_RETURN(
       ApiServerFlags flags,

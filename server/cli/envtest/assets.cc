@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <sstream>
@@ -13,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
+#include "server/cli/command/context.h"
 #include "server/cli/envtest/apiserver_program.h"
 #include "server/cli/envtest/files.h"
 #include "server/config/config.h"
@@ -24,14 +24,9 @@ namespace fs = std::filesystem;
 
 constexpr char kScriptHeader[] = "#!/bin/sh\n# Written by pintle envtest.\n";
 
-std::string Variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 absl::StatusOr<fs::path> DefaultDirectory(const std::string& binary) {
-  fs::path cache = Variable("XDG_CACHE_HOME");
-  if (!cache.is_absolute()) cache = fs::path(Variable("HOME")) / ".cache";
+  fs::path cache = VariableOrEmpty("XDG_CACHE_HOME");
+  if (!cache.is_absolute()) cache = fs::path(VariableOrEmpty("HOME")) / ".cache";
   if (!cache.is_absolute()) {
     return absl::FailedPreconditionError("neither XDG_CACHE_HOME nor HOME is set: use --dir");
   }
@@ -63,7 +58,7 @@ absl::Status WriteScript(const fs::path& path, const std::string& binary,
 void LinkKubectl(const fs::path& link) {
   std::error_code error;
   if (fs::exists(link, error)) return;
-  for (const auto entry : absl::StrSplit(Variable("PATH"), ':', absl::SkipEmpty())) {
+  for (const auto entry : absl::StrSplit(VariableOrEmpty("PATH"), ':', absl::SkipEmpty())) {
     const fs::path kubectl = fs::absolute(fs::path(std::string(entry)) / "kubectl", error);
     if (access(kubectl.c_str(), X_OK) != 0) continue;
     if (!fs::exists(link, error)) fs::remove(link, error);  // a dangling link

@@ -83,10 +83,6 @@ absl::StatusOr<MemberSettings> ReceiveSettings(const Descriptor& connection) {
 
 }  // namespace
 
-Descriptor::~Descriptor() {
-  if (valid()) close(number_);
-}
-
 absl::StatusOr<Descriptor> ListenForApiServer(const Url& client_url) {
   constexpr int kBacklog = 4;
   Descriptor listener = NewSocket();
