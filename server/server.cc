@@ -207,14 +207,6 @@ admin::LogFacts LogFactsOf(const replica::Member& member) {
   return facts;
 }
 
-admin::PeerTraffic PeerTrafficOf(const replica::Member& member) {
-  replica::PeerTransport::Stats stats = member.peer_stats();
-  return {.sent_bytes = std::move(stats.sent_bytes),
-          .received_bytes = std::move(stats.received_bytes),
-          .send_failures = std::move(stats.send_failures),
-          .receive_failures = std::move(stats.receive_failures)};
-}
-
 // Where etcd leaves it to grpc-go, it is grpc-go's.
 net::Keepalive KeepaliveOf(const Config& config) {
   net::Keepalive keepalive{.least_between_pings = absl::Minutes(5),
@@ -244,12 +236,9 @@ std::vector<std::string> NamesOf(const Config& config) {
 }
 
 std::string Addresses(const std::vector<Url>& urls) {
-  std::vector<std::string> texts;
-  texts.reserve(urls.size());
-  for (const Url& url : urls) {
-    texts.push_back(url.local() ? url.host : absl::StrCat(url.host, ":", url.port));
-  }
-  return absl::StrJoin(texts, ",");
+  return absl::StrJoin(urls, ",", [](std::string* out, const Url& url) {
+    *out += url.local() ? url.host : absl::StrCat(url.host, ":", url.port);
+  });
 }
 
 void SayStarting(const Config& config, const MemoryLimits& memory) {
@@ -348,7 +337,7 @@ admin::MetricsSources Server::Impl::Sources(const Config& config) {
       .methods = router,
       .client_traffic = [this] { return clients->counters(); },
       .log = [this] { return LogFactsOf(node->member()); },
-      .peers = [this] { return PeerTrafficOf(node->member()); },
+      .peers = [this] { return node->member().peer_stats(); },
       .store_disk_bytes = [this] { return node->member().store_disk_bytes(); },
       .unreadable_guard_rejections =
           [this] { return kube_face == nullptr ? 0 : kube_face->unreadable_guard_rejections(); },

@@ -12,7 +12,6 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 
@@ -22,6 +21,7 @@
 #include "server/etcd/face_counters.h"
 #include "server/replica/counters.h"
 #include "server/replica/local_member.h"
+#include "server/replica/peers/peer_transport.h"
 
 namespace pintle::server::admin {
 
@@ -40,14 +40,6 @@ struct LogFacts {
   uint64_t bytes_written = 0;
 };
 
-// By the other member's id.
-struct PeerTraffic {
-  std::map<uint64_t, uint64_t> sent_bytes;
-  std::map<uint64_t, uint64_t> received_bytes;
-  std::map<uint64_t, uint64_t> send_failures;
-  std::map<uint64_t, uint64_t> receive_failures;
-};
-
 struct MetricsSources {
   replica::LocalMember& member;
   const replica::MemberCounters& counters;
@@ -55,7 +47,7 @@ struct MetricsSources {
   const net::GrpcRouter& methods;
   std::function<net::Server::Counters()> client_traffic;
   std::function<LogFacts()> log;
-  std::function<PeerTraffic()> peers;
+  std::function<replica::PeerTransport::Stats()> peers;
   std::function<uint64_t()> store_disk_bytes;
   std::function<uint64_t()> unreadable_guard_rejections = [] { return uint64_t{0}; };
   std::function<void(Page&)> add_health = [](Page&) {};

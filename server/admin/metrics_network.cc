@@ -166,7 +166,7 @@ void AddNetwork(Page& page, const MetricsSources& sources) {
                static_cast<double>(traffic.bytes_received));
   page.Counter("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to clients.",
                static_cast<double>(traffic.bytes_sent));
-  const PeerTraffic peers = sources.peers();
+  const replica::PeerTransport::Stats peers = sources.peers();
   for (const auto& [id, bytes] : peers.sent_bytes) {
     page.Counter("etcd_network_peer_sent_bytes_total", "Bytes sent to each peer.",
                  static_cast<double>(bytes), {{"To", HexId(id)}});

@@ -138,20 +138,4 @@ const ApiServerFlag* FindApiServerFlag(std::string_view name) {
 
 bool IsApiServerListFlag(std::string_view name) { return HasWord(kListFlags, name); }
 
-std::string ApiServerFlagsAsMarkdown() {
-  constexpr std::string_view kClasses[] = {"Works", "Logged and ignored", "Stops the start"};
-  std::string text = "| Class | Flags |\n|---|---|\n";
-  for (const FlagGroup& group : kFlagGroups) {
-    std::vector<std::string> names;
-    for (const std::string_view flag : object::Split(group.flags, ' ')) {
-      const std::vector<std::string_view> parts = object::Split(flag, '=');
-      names.push_back(StrCat("`", parts[0], "`"));
-      if (parts.size() > 1) StrAppend(&names.back(), " (unless ", parts[1], ")");
-    }
-    StrAppend(&text, "| ", kClasses[static_cast<size_t>(group.kind)],
-              group.note.empty() ? "" : ": ", group.note, " | ", Join(names, ", "), " |\n");
-  }
-  return text;
-}
-
 }  // namespace pintle::server

@@ -3,7 +3,6 @@
 // from here.
 #pragma once
 
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -25,7 +24,5 @@ const std::vector<ApiServerFlag>& ApiServerFlagTable();
 const ApiServerFlag* FindApiServerFlag(std::string_view name);  // null: there is none
 // Repeating it adds to it; otherwise the last value wins.
 bool IsApiServerListFlag(std::string_view name);
-
-std::string ApiServerFlagsAsMarkdown();
 
 }  // namespace pintle::server

@@ -200,14 +200,6 @@ absl::Status ApplyEnvironment(Config& config, const std::map<std::string, std::s
   return errors;
 }
 
-std::vector<Url> MustParse(std::initializer_list<const char*> texts) {
-  std::vector<Url> urls;
-  for (const char* text : texts) urls.push_back(*ParseUrl(text));
-  return urls;
-}
-
-bool ListenFlagGiven(const Config& config) { return !config.listen_client_urls.empty(); }
-
 absl::Status CheckUrls(const Config& config) {
   for (const auto* list :
        {&config.listen_peer_urls, &config.listen_client_urls, &config.listen_client_http_urls,
@@ -299,7 +291,7 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
   absl::Status errors = CheckLog(config);
   base::AddErrors(errors, CheckUrls(config));
   base::AddErrors(errors, CheckTiming(config));
-  if (!from_file && ListenFlagGiven(config) && config.advertise_client_urls.empty()) {
+  if (!from_file && !config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
     base::AddErrors(
         errors,
         Contradiction(
@@ -308,9 +300,9 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
   if (config.data_dir.empty()) config.data_dir = config.name + ".etcd";
   UseKeyringCertificates(config);
   if (config.listen_client_urls.empty())
-    config.listen_client_urls = MustParse({"http://localhost:2379"});
+    config.listen_client_urls = {*ParseUrl("http://localhost:2379")};
   if (config.listen_peer_urls.empty())
-    config.listen_peer_urls = MustParse({"http://localhost:2380"});
+    config.listen_peer_urls = {*ParseUrl("http://localhost:2380")};
   config.initial_cluster_given = !config.initial_cluster.empty();
   if (config.advertise_client_urls.empty()) {
     config.advertise_client_urls =

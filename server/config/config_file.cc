@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "base/advice.h"
+#include "base/error_list.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "base/text_file.h"
@@ -57,9 +57,7 @@ struct FileSetting {
 };
 
 absl::Status WithPrefix(const std::string& prefix, const absl::Status& status) {
-  if (status.ok()) return status;
-  return base::WithAdvice(absl::Status(status.code(), prefix + std::string(status.message())),
-                          base::AdviceOf(status));
+  return base::RewordErrors(status, status.code(), prefix);
 }
 
 absl::Status ErrorInLine(int line, std::string_view what) {

@@ -1,6 +1,7 @@
 // The rows of Pintle's own flags, and of those that etcd has and that do nothing here.
 #include <algorithm>
 #include <initializer_list>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,10 +79,6 @@ absl::Status SetReportVersion(Config& config, std::string_view value) {
   if (dots != 2 || !digit) return absl::InvalidArgumentError("expected a version such as 3.6.4");
   config.report_version = std::string(value);
   return absl::OkStatus();
-}
-
-void Add(std::vector<Flag>& rows, std::vector<Flag> more) {
-  for (Flag& row : more) rows.push_back(std::move(row));
 }
 
 std::vector<Flag> RowsWithoutEffect() {
@@ -277,10 +274,9 @@ std::vector<Flag> OwnFlags() {
 }
 
 std::vector<Flag> OtherFlags() {
-  std::vector<Flag> rows = RowsWithoutEffect();
-  Add(rows, DiscoveryRows());
-  Add(rows, UnimplementedRows());
-  Add(rows, ObsoleteRows());
+  std::vector<Flag> rows;
+  for (const auto more : {RowsWithoutEffect, DiscoveryRows, UnimplementedRows, ObsoleteRows})
+    std::ranges::move(more(), std::back_inserter(rows));
   return rows;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/edit_distance.h"
 
 namespace pintle::server {
@@ -93,18 +94,11 @@ absl::Status SetFlag(Config& config, const Flag& flag, std::string_view value,
                                        Quoted(value), " for ", where, ": ", status.message()));
     }
   }
-  switch (flag.standing) {
-    case FlagStanding::kBuilt:
-      break;
-    case FlagStanding::kNoEffect:
-      if (IsDefault(flag, value)) return absl::OkStatus();
-      config.warnings.push_back(
-          absl::StrCat(where, " has no effect in Pintle: ", std::string(flag.help)));
-      return absl::OkStatus();
-    case FlagStanding::kObsolete:
-      config.warnings.push_back(absl::StrCat(where, " is obsolete and is ignored"));
-      return absl::OkStatus();
-  }
+  if (flag.standing == FlagStanding::kNoEffect && !IsDefault(flag, value))
+    config.warnings.push_back(
+        absl::StrCat(where, " has no effect in Pintle: ", std::string(flag.help)));
+  if (flag.standing == FlagStanding::kObsolete)
+    config.warnings.push_back(absl::StrCat(where, " is obsolete and is ignored"));
   return absl::OkStatus();
 }
 
@@ -113,11 +107,7 @@ std::string Quoted(std::string_view text) {
 }
 
 std::string EnvironmentName(std::string_view flag) {
-  std::string out = "ETCD_";
-  for (const char c : flag) {
-    out.push_back(c == '-' ? '_' : absl::ascii_toupper(static_cast<unsigned char>(c)));
-  }
-  return out;
+  return "ETCD_" + absl::AsciiStrToUpper(absl::StrReplaceAll(std::string(flag), {{"-", "_"}}));
 }
 
 }  // namespace pintle::server

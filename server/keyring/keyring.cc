@@ -125,18 +125,11 @@ absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now) {
 
 absl::StatusOr<std::vector<Keyring>> MakeKeyrings(
     const std::map<std::string, std::vector<std::string>>& members, absl::Time now) {
-  PINTLE_RETURN_IF_ERROR(CheckMembers(members));
   Keyring keyring;
-  keyring.members = members;
   keyring.cluster_token =
       absl::StrCat("pintle-", absl::BytesToHexString(crypto::NewSealingKey().substr(0, 8)));
   PINTLE_ASSIGN_OR_RETURN(keyring.current, MakeSecrets("", now));
-  std::vector<Keyring> all;
-  for (const auto& member : members) {
-    keyring.member = member.first;
-    all.push_back(keyring);
-  }
-  return all;
+  return MoreKeyrings(keyring, members);
 }
 
 absl::StatusOr<std::vector<Keyring>> MoreKeyrings(

@@ -1,22 +1,14 @@
 #include "server/page/sign_ins.h"
 
-#include <sys/random.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "base/check.h"
 #include "base/crypto/digest.h"
+#include "base/crypto/sealed.h"
 
 namespace pintle::server::page {
 namespace {
-
-std::string RandomSecret() {
-  std::string bytes(32, '\0');
-  PINTLE_CHECK(getentropy(bytes.data(), bytes.size()) == 0, "the kernel gives no random bytes");
-  return absl::BytesToHexString(bytes);
-}
 
 size_t MemoryOfCredentials(const Credentials& credentials) {
   constexpr size_t kFixedBytes = 4096, kFieldBytes = 128;  // the first with a certificate
@@ -50,7 +42,7 @@ std::string SignIns::Keep(Table& table, size_t most, Credentials credentials,
   std::erase_if(table, [now](const auto& entry) { return entry.second.end <= now; });
   const size_t bytes = MemoryOfCredentials(credentials);
   MakeRoom(table, most, bytes);
-  std::string secret = RandomSecret();
+  std::string secret = absl::BytesToHexString(crypto::NewSealingKey());
   table[crypto::Sha256(secret)] = {
       .credentials = std::move(credentials), .end = now + lifetime, .bytes = bytes};
   return secret;

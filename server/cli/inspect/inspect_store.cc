@@ -12,6 +12,7 @@
 #include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "kv/store.h"
+#include "server/cli/client/live_keys.h"
 #include "server/cli/inspect/inspect.h"
 #include "server/cli/inspect/printable.h"
 #include "server/conversion/leveldb_store.h"
@@ -78,18 +79,9 @@ bool PrintRecords(const kv::Backend& backend, std::ostream& out) {
   return scanned.ok() && !has_gaps;
 }
 
-// The first key behind all that begin with `prefix`, in etcd's spelling.
-std::string EndOfPrefix(std::string prefix) {
-  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-  if (prefix.empty()) return std::string(1, '\0');
-  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  return prefix;
-}
-
 bool PrintKeys(const kv::ReadView& view, const InspectOptions& options, std::ostream& out) {
   kv::RangeRequest request;
-  request.range = {options.prefix.empty() ? std::string(1, '\0') : options.prefix,
-                   EndOfPrefix(options.prefix)};
+  request.range = PrefixRange(options.prefix);
   request.limit = options.limit;
   const absl::StatusOr<kv::RangeResult> range = view.Range(request);
   if (!range.ok()) {

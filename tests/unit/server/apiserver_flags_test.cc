@@ -43,6 +43,26 @@ TEST(ApiServerFlags, EachIsInOneClassAndOneThatWorksHasItsMemberFlag) {
   }
 }
 
+// One row for each run of flags that have the same class and note.
+std::string ApiServerFlagsAsMarkdown() {
+  const char* const classes[] = {"Works", "Logged and ignored", "Stops the start"};
+  std::ostringstream text;
+  text << "| Class | Flags |\n|---|---";
+  const ApiServerFlag* previous = nullptr;
+  for (const ApiServerFlag& flag : ApiServerFlagTable()) {
+    if (previous != nullptr && previous->kind == flag.kind && previous->note == flag.note) {
+      text << ", ";
+    } else {
+      text << (previous == nullptr ? "|\n| " : " |\n| ") << classes[static_cast<size_t>(flag.kind)]
+           << (flag.note.empty() ? "" : ": ") << flag.note << " | ";
+    }
+    text << "`" << flag.name << "`";
+    if (!flag.harmless_value.empty()) text << " (unless " << flag.harmless_value << ")";
+    previous = &flag;
+  }
+  return text.str() + " |\n";
+}
+
 TEST(ApiServerFlags, TheManualHasTheTable) {
   std::ostringstream manual;
   manual << std::ifstream(PINTLE_SOURCE_DIR "/docs/from-kube-apiserver.md").rdbuf();

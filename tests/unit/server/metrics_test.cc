@@ -34,10 +34,10 @@ class MetricsTest : public ::testing::Test {
              },
          .peers =
              [] {
-               return PeerTraffic{.sent_bytes = {{0x32, 5}},
-                                  .received_bytes = {{0x32, 6}},
-                                  .send_failures = {{0x32, 1}},
-                                  .receive_failures = {{0x32, 2}}};
+               return replica::PeerTransport::Stats{.sent_bytes = {{0x32, 5}},
+                                                    .received_bytes = {{0x32, 6}},
+                                                    .send_failures = {{0x32, 1}},
+                                                    .receive_failures = {{0x32, 2}}};
              },
          .store_disk_bytes = [] { return uint64_t{4096}; },
          .quota_bytes = 99,
