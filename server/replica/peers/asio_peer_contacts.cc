@@ -89,7 +89,8 @@ Hello AsioPeerTransport::HelloTo(raft::MemberId peer) const {
 // while the peer may run that release; a peer of this one still responds in protocol 3.
 void AsioPeerTransport::RefreshHello(Hello& hello) const {
   hello.standing = std::make_shared<const pintlepb::Standing>(handler_->OwnStanding());
-  const PeerSession* session = SessionOf(hello.to);
+  // A check looks for another process than the connected one, which may have been rolled back.
+  const PeerSession* session = hello.is_check ? nullptr : SessionOf(hello.to);
   const bool is_upgraded =
       set()->feature_level > kRollbackFeatureLevel ||
       (session != nullptr && session->version() > previous_release::kPeerProtocol);
@@ -141,7 +142,12 @@ std::shared_ptr<PeerLink> AsioPeerTransport::MakeProbe(const Peer& peer,
                 if (refused.has_standing()) OnRefused(refused);
               },
           .objection = [](const HelloOk&) { return "a recovery has dropped this member: stop it"; },
-          .refresh = [this](Hello& next) { RefreshHello(next); }});
+          .refresh =
+              [this](Hello& next) {
+                RefreshHello(next);
+                // The feature level has risen without this member, which may still run 1.2.0.
+                next.lowest_version = options_.lowest_version;
+              }});
 }
 
 // A stranger is talked to for a while; one that listens elsewhere than we know there, too.

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "base/byte_codec.h"
 #include "proto/parse.h"
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/local_member.h"
@@ -18,6 +19,28 @@ using pintlepb::PeerMessage;
 constexpr int kMaxHandshakeUrls = 16;
 constexpr int kMaxStatusHashes = 16;
 constexpr int kMaxLeases = LocalMember::kMaxRenewalBatch;
+constexpr size_t kMaxMessageBytes = size_t{2} << 20;
+
+std::string_view LastFieldOf(std::string_view message, uint32_t number) {
+  std::string_view last;
+  base::ByteReader reader(message);
+  for (base::WireField field; base::NextField(reader, field);) {
+    if (field.number == number) last = field.bytes;
+  }
+  return last;
+}
+
+// Parsed, a list of empty elements takes 70 times its size, so this is checked first. Only the last
+// record of a page can be as large as a client's request, and a record has no lists.
+bool IsSmallEnoughToParse(const Frame& frame) {
+  if (frame.body.size() <= kMaxMessageBytes) return true;
+  if (frame.kind != FrameKind::kPeerMessage)
+    return previous_release::IsRecordResponse(static_cast<uint8_t>(frame.kind), frame.body);
+  const auto response = LastFieldOf(frame.body, PeerMessage::kResponseFieldNumber);
+  const auto page = LastFieldOf(response, pintlepb::PeerResponse::kRecordsFieldNumber);
+  const auto record = LastFieldOf(page, pintlepb::RecordResponse::kRecordsFieldNumber);
+  return frame.body.size() - record.size() <= kMaxMessageBytes;
+}
 
 // Member lists, standings and records have further limits, which their FromProto checks.
 bool IsWithinLimits(const PeerMessage& message) {
@@ -40,6 +63,7 @@ std::string EncodeFrame(const PeerMessage& message, uint32_t version) {
 }
 
 bool DecodeFrame(const Frame& frame, PeerMessage& message) {
+  if (!IsSmallEnoughToParse(frame)) return false;
   const bool is_valid = frame.kind == FrameKind::kPeerMessage
                             ? proto::Parse(frame.body, message)
                             : previous_release::DecodePeerFrame(static_cast<uint8_t>(frame.kind),

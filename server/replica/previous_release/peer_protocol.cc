@@ -296,7 +296,8 @@ void TakeRecordResponse(FieldReader& in, pintlepb::RecordResponse& page) {
   page.set_met_gap(in.Varint() != 0);
   page.set_through_main(in.SignedVarint());
   page.set_through_sub(in.SignedVarint());
-  while (in.has_more()) {
+  constexpr int kMaxRecords = 65536;  // more than fit into a page
+  while (in.has_more() && page.records_size() < kMaxRecords) {
     auto& record = *page.add_records();
     record.set_main(in.SignedVarint());
     record.set_sub(in.SignedVarint());
@@ -383,6 +384,10 @@ bool DecodePeerFrame(uint8_t kind, std::string_view body, PeerMessage& message) 
                         (kind == kAnswer && TakeAnswer(in, *message.mutable_response())) ||
                         (kind == kMembersAnswer && TakeMembers(in, *message.mutable_member_list()));
   return is_valid && in.ok() && !in.has_more();
+}
+
+bool IsRecordResponse(uint8_t kind, std::string_view body) {
+  return kind == kAnswer && FieldReader(body).Byte() == PeerRequest::kRecords;
 }
 
 // The flag `rejected` comes again before the last byte. No receiver looks at it.

@@ -268,6 +268,27 @@ TEST(PeerCodec, RejectsAListThatIsOneBeyondItsLimit) {
   });
 }
 
+TEST(PeerCodec, OnlyTheLastRecordOfAPageMayBeLarge) {
+  constexpr size_t kLargeBytes = size_t{3} << 20;
+  const auto check = [](bool is_valid, const PeerMessage& message) {
+    for (const uint32_t version : {kLowestPeerProtocol, kHighestPeerProtocol}) {
+      PeerMessage received;
+      const std::string bytes = EncodeFrame(message, version);
+      EXPECT_EQ(DecodeFrame(WholeFrameIn(bytes), received), is_valid) << version;
+    }
+  };
+  PeerMessage message;
+  message.mutable_response()->set_id(PeerRequest::kRecords);
+  pintlepb::RecordResponse& page = *message.mutable_response()->mutable_records();
+  for (int i = 0; i < 16'000; ++i) page.add_records()->set_pair("small");
+  page.add_records()->set_pair(std::string(kLargeBytes, 'x'));
+  check(true, message);
+  for (int i = 0; i < 100'000; ++i) page.add_records();
+  check(false, message);
+  message.mutable_request()->mutable_standing()->set_name(std::string(kLargeBytes, 'x'));
+  check(false, message);
+}
+
 // For the sanitizers, too.
 TEST(PeerCodec, RejectsOrDecodesDamagedBodies) {
   const std::vector<std::string> samples{Unhex(kSampleHello), Unhex(kSampleMembers),

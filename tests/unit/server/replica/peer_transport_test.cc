@@ -639,6 +639,16 @@ TEST_F(PeerTransportTest, VersionsMeetInTheMiddleOrNotAtAll) {
   EXPECT_TRUE(Connect(*two, *one));
 }
 
+Hello ReadHello(tcp::socket& socket) {
+  std::string bytes;
+  Frame frame;
+  while (TakeFrame(bytes, kLargestHelloBytes, frame) == FrameCheck::kIncomplete)
+    asio::read(socket, asio::dynamic_buffer(bytes), asio::transfer_at_least(1));
+  Hello hello;
+  EXPECT_TRUE(DecodeHello(frame, hello));
+  return hello;
+}
+
 // The next release will understand only protocol 3, and the previous one does only protocol 2.
 TEST_F(PeerTransportTest, OffersProtocolTwoOnlyBelowTheNewFeatureLevel) {
   for (const uint32_t level : {4, 6}) {
@@ -646,10 +656,38 @@ TEST_F(PeerTransportTest, OffersProtocolTwoOnlyBelowTheNewFeatureLevel) {
     tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
     const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2)}, .feature_level = level});
     tcp::socket link = acceptor.accept();
-    std::array<char, kFrameHeadBytes + 1> head{};
-    asio::read(link, asio::buffer(head));
-    EXPECT_EQ(head.back(), level == 4 ? 1 : 11);
+    EXPECT_EQ(ReadHello(link).lowest_version, level == 4 ? 2U : 3U);
   }
+}
+
+// Otherwise members of 1.2.0 that return would keep serving the old timeline.
+TEST_F(PeerTransportTest, OffersProtocolTwoToADroppedMemberAtAnyLevel) {
+  asio::io_context io;
+  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
+  const auto one = Make(OptionsOf(1), {.dropped = {PeerOf(2)}, .feature_level = 6});
+  tcp::socket link = acceptor.accept();
+  EXPECT_EQ(ReadHello(link).lowest_version, 2U);
+}
+
+// The connected process is a clone, or its connection has outlived a reboot.
+TEST_F(PeerTransportTest, ChecksInProtocolTwoWhetherAPeerWasRolledBack) {
+  asio::io_context io;
+  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), ports_[1]});
+  const auto one = Make(OptionsOf(1), {.peers = {PeerOf(2)}});
+  const tcp::socket link = acceptor.accept();  // without a response, it is not dialed again
+  Hello hello = kGoodHello;
+  Stranger upgraded(ports_[0]);
+  upgraded.Greet(hello);
+  ASSERT_TRUE(upgraded.IsAccepted());
+  hello.highest_version = 2;
+  hello.process = ProcessId(7);
+  Stranger rolled_back(ports_[0]);
+  rolled_back.Greet(hello);
+  EXPECT_THAT(rolled_back.RefusalText(), HasSubstr("checking which one responds"));
+  tcp::socket check = acceptor.accept();
+  const Hello received = ReadHello(check);
+  EXPECT_TRUE(received.is_check);
+  EXPECT_EQ(received.lowest_version, 2U);
 }
 
 // Even if it has been removed: any other reason would make it exit.
