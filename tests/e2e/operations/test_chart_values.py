@@ -68,7 +68,8 @@ class ChartValues(unittest.TestCase):
         for values in ({"recoverFrom": False}, {"keyringSecret": False}, {"affinity": []}, {"storage": {"className": False}},
                        {"image": {"tag": False}}, {"replicas": "3"}, {"enabled": "yes", "global": {"a": 1}},
                        {"archive": False, "restore": "", "podMonitor": [], "networkPolicy": False},
-                       {"extraVolumes": False, "extraVolumeMounts": ""}):
+                       {"extraVolumes": False, "extraVolumeMounts": ""},
+                       {"image": {"downgradeFrom": ""}}, {"image": {"downgradeFrom": None}}):
             self.assertEqual(self.text(**values), default, values)
         self.assertIn('storageClassName: "1"', self.text(storage={"className": 1}))
         self.assertRegex(self.text(image={"pullPolicy": ""}), "imagePullPolicy: *\n")
