@@ -72,7 +72,8 @@ absl::Status LogReplay::Apply(const raft::Entry& entry) {
     if (proposal.kind == RequestKind::kMigrationEnd || proposal.kind == RequestKind::kTakenOver)
       cluster_.FinishTakeOver({proposal.kind, std::string(proposal.body)});
     // The backup keeps the cluster's feature level and its hold.
-    if (proposal.kind == RequestKind::kInitialMembers)
+    if (proposal.kind == RequestKind::kInitialMembers ||
+        proposal.kind == RequestKind::kFirstMembers)
       cluster_.Begin({proposal.kind, std::string(proposal.body)});
     if (proposal.kind == RequestKind::kFeatureLevelRise)
       cluster_.RaiseFeatureLevel({proposal.kind, std::string(proposal.body)});

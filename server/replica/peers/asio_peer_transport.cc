@@ -30,6 +30,10 @@
 namespace pintle::server::replica {
 namespace {
 
+// Every member sends its status to all peers once a second. A peer that hangs, or whose machine has
+// lost power, leaves its connections open.
+constexpr absl::Duration kSilentPeerAfter = absl::Seconds(5);
+
 constexpr size_t kMostSessions = 64;
 constexpr size_t kMostQuestions = 4096;
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
@@ -257,7 +261,9 @@ void AsioPeerTransport::OnGreeted(PeerSession& session, const Hello& hello) {
     if (other.get() != &session && other->peer() == session.peer()) older.push_back(other);
   }
   for (const auto& other : older) other->Close();
-  contacts_.at(hello.from).counters->feature_level = hello.self.feature_level;
+  PeerCounters& counters = *contacts_.at(hello.from).counters;
+  counters.feature_level = hello.self.feature_level;
+  counters.heard_at_ns = absl::ToUnixNanos(base::MonotonicNow());
 }
 
 bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
@@ -268,6 +274,7 @@ bool AsioPeerTransport::OnFrame(PeerSession& session, const Frame& frame) {
   pintlepb::PeerMessage message;
   if (!DecodeFrame(frame, message)) return false;
   if (message.has_request()) {
+    contact->second.counters->heard_at_ns = absl::ToUnixNanos(base::MonotonicNow());
     OnRequest(session.peer(), message.request());
     return true;
   }
@@ -389,6 +396,7 @@ void AsioPeerTransport::FailQuestions(raft::MemberId peer) {
 
 PeerTransport::Stats AsioPeerTransport::stats() const {
   Stats stats;
+  const absl::Time now = base::MonotonicNow();
   const std::lock_guard lock(mutex_);
   for (const auto& [peer, contact] : contacts_) {
     stats.sent_bytes[peer.value()] = contact.counters->sent_bytes;
@@ -397,10 +405,12 @@ PeerTransport::Stats AsioPeerTransport::stats() const {
     stats.receive_failures[peer.value()] = contact.counters->receive_failures;
     stats.link_errors[peer.value()] = contact.link->error();
     const uint32_t level = contact.counters->feature_level;
-    if (level > 0 && stats.link_errors[peer.value()].empty())
+    const bool is_silent =
+        now - absl::FromUnixNanos(contact.counters->heard_at_ns) > kSilentPeerAfter;
+    if (level > 0 && !is_silent && stats.link_errors[peer.value()].empty())
       stats.feature_levels[peer.value()] = level;
   }
-  stats.clones = processes_.CloneSources(base::MonotonicNow());
+  stats.clones = processes_.CloneSources(now);
   return stats;
 }
 

@@ -32,6 +32,7 @@ struct PeerCounters {
   std::atomic<uint64_t> send_failures{0};
   std::atomic<uint64_t> receive_failures{0};
   std::atomic<uint32_t> feature_level{0};  // from the peer's handshake; 0: it has no session
+  std::atomic<int64_t> heard_at_ns{0};  // of its handshake or last request, by the monotonic clock
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {

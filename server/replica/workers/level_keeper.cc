@@ -33,13 +33,6 @@ uint32_t RollbackLevelOf(const MemberList& list) {
   return level;
 }
 
-// Only a leader knows of a peer that keeps its connections open but has stopped responding.
-bool AllFollowersRespond(const raft::RawNode& node) {
-  return std::ranges::all_of(node.GetStatus().peers, [](const raft::PeerStatus& peer) {
-    return peer.responsive || peer.departing;
-  });
-}
-
 }  // namespace
 
 LevelKeeper::LevelKeeper(const Dependencies& dependencies)
@@ -77,7 +70,7 @@ void LevelKeeper::Tick(Replica& replica) {
   // A restart replays the log, and so shows lists from before the upgrade.
   if (FindEarlierRelease(*list, /*trusts_list=*/applied >= count.index) != nullptr)
     return SetCount({});
-  if (!is_caught_up || !CheckAllUpgraded().ok() || !AllFollowersRespond(replica.node())) return;
+  if (!is_caught_up || !CheckAllUpgraded().ok()) return;
   counting_since_ = now;
   const absl::Duration window = deps_.options.rollback_window;
   const absl::Duration time = std::min(count.time + (now - since.value_or(now)), window);

@@ -33,7 +33,7 @@ void MembershipDuties::HurryListing(Replica& replica) {
   if (was_listed_ || node.soft_state().leader == raft::kNoMember) return;
   deps_.level_keeper.Tick(replica);
   if (deps_.cluster.recorded()) return PublishAttributes();
-  // An entry that is still to be applied may be the record of the first members.
+  // A leader with entries to apply leaves the record to the next Run.
   if (node.soft_state().role == raft::Role::kLeader &&
       deps_.apply_progress.applied_index() >= node.last_entry().index)
     RecordFirstMembers(replica);
@@ -71,6 +71,11 @@ void MembershipDuties::PublishAttributes() {
 }
 
 void MembershipDuties::RecordFirstMembers(Replica& replica) {
+  // An entry that is still to be applied may be that record. A second one could be of a kind at
+  // which the previous release stops.
+  if (deps_.apply_progress.applied_index() < replica.node().conf_index() ||
+      deps_.cluster.recorded())
+    return;
   base::FaultPoint("member.first_members_proposed");
   const raft::Payload payload = deps_.proposer.NewPayload(InitialMembersRequest(
       {.members = deps_.cluster.members(), .feature_level = deps_.level_keeper.FoundingLevel()}));

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, put
+from tests.lib import http1
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
 from tests.lib.member import Member
@@ -157,6 +158,19 @@ class FeatureLevelTest(ArchiveTest):
         switch(cluster, BINARY)
         wait_for("the day to begin again", lambda: (upgrade_of(cluster)["risesInSeconds"] or 0) > DAY * 0.9)
 
+    def test_no_member_counts_while_another_hangs(self) -> None:
+        cluster = self.upgraded(3)
+        hanging = (cluster.leader() + 1) % 3
+        cluster.members[hanging].pause()
+        first_uptimes: dict[tuple[int, int], int] = {}
+
+        def has_stopped_counting(i: int) -> bool:
+            details = http1.get(cluster.peer_url(i) + "/page/member").json["details"]
+            uptime = details["uptimeSeconds"]
+            return uptime >= first_uptimes.setdefault((i, details["upgradeWaitSeconds"]), uptime) + 3
+        wait_for("both counts to pause", lambda: all(has_stopped_counting(i) for i in {0, 1, 2} - {hanging}))
+        cluster.kill(hanging)
+
     def test_the_level_rises_by_itself(self) -> None:
         cluster = self.upgraded(3)
         self.set_count(cluster, DAY - 1)
@@ -197,6 +211,30 @@ class FeatureLevelTest(ArchiveTest):
                     self.assertEqual(cluster.gateway().get("key"), b"old")
                     cluster.stop()
             self.cluster.start()
+
+    def test_a_salvage_finds_the_rise_in_a_wal_that_the_previous_release_began(self) -> None:
+        cluster, backup = self.new_cluster(), os.path.join(self.folder, "salvage.db")
+        for program in (previous(), BINARY):
+            cluster.kill(0)  # so that the store stays empty
+            switch(cluster, program)
+        wait_state(cluster, "rising", 5)
+        command(cluster, "upgrade", "finish")
+        cluster.kill(0)
+        command(cluster, "salvage", backup)
+        cluster = self.restored_from(backup, BINARY)
+        cluster.start()
+        self.assertEqual(upgrade_of(cluster).get("state"), "finished")
+
+    def test_the_previous_release_returns_after_the_rise_by_a_restore(self) -> None:
+        cluster, backup = self.upgraded(), os.path.join(self.folder, "backup.db")
+        command(cluster, "upgrade", "finish")
+        command(cluster, "snapshot", "save", backup)
+        cluster.stop()
+        self.assertIn("newer version", command(cluster, "snapshot", "restore", backup, program=previous(), check=False).stderr)
+        os.rename(os.path.join(cluster.data_dir(0), "member"), os.path.join(self.folder, "kept"))
+        command(cluster, "snapshot", "restore", backup, program=previous())
+        switch(cluster, previous())
+        self.assertEqual(cluster.gateway().get("key"), b"old")
 
     def test_both_releases_restore_the_same_store(self) -> None:
         backup = os.path.join(self.folder, "backup.db")

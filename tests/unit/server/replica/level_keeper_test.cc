@@ -77,6 +77,23 @@ TEST(LevelKeeper, FoundsAClusterThatAConnectedMemberOfThePreviousReleaseCanRun) 
   EXPECT_EQ(cluster.member(0).whole().feature_level(), kRollbackFeatureLevel);
 }
 
+TEST(LevelKeeper, DoesNotFoundAClusterAgainWhileItsLogIsStillToBeApplied) {
+  VirtualMember member(raft::MemberId(1), {raft::MemberId(1)}, /*seed=*/1, {});
+  const auto run_without_applying = [&member](uint32_t level) {
+    member.Crash();
+    member.RunRelease(level);
+    member.Start();
+    for (int tick = 0; tick < 50; ++tick) {
+      member.Tick();
+      member.WriteLog();
+    }
+    return member.replica().node().conf_index();
+  };
+  const raft::Index founded = run_without_applying(kRollbackFeatureLevel);
+  ASSERT_GT(founded, raft::Index());
+  EXPECT_EQ(run_without_applying(kFeatureLevel), founded);
+}
+
 TEST_F(LevelKeeperTest, RisesAfterADay) { ExpectRiseAfter(absl::Hours(24)); }
 
 TEST_F(LevelKeeperTest, CountsAcrossCrashesButNotWhileDown) {
@@ -98,13 +115,6 @@ TEST_F(LevelKeeperTest, PausesWhileAMemberIsDown) {
   Restart(2, kFeatureLevel);
   Settle();
   ExpectRiseAfter(absl::Hours(14));
-}
-
-TEST_F(LevelKeeperTest, WaitsForAMemberThatIsConnectedButSilent) {
-  cluster_.Crash(2);
-  Settle();
-  Pass(absl::Hours(30));
-  EXPECT_EQ(level(), kRollbackFeatureLevel);
 }
 
 TEST_F(LevelKeeperTest, WaitsForALearnerThatHasNotStarted) {
