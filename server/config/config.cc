@@ -214,6 +214,21 @@ absl::Status CheckUrls(const Config& config) {
   return CheckApiUrls(config);
 }
 
+// A stored member list with more URLs cannot be read (docs/formats/members.md), so no member of the
+// cluster would start again.
+absl::Status CheckUrlCounts(const Config& config) {
+  constexpr size_t kMaxListedUrls = 64;
+  if (config.advertise_client_urls.size() > kMaxListedUrls)
+    return Contradiction(
+        absl::StrCat("--advertise-client-urls has more than ", kMaxListedUrls, " URLs"));
+  for (const auto& [name, urls] : config.initial_cluster) {
+    if (urls.size() > kMaxListedUrls)
+      return Contradiction(
+          absl::StrCat("member ", name, " has more than ", kMaxListedUrls, " peer URLs"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckTiming(const Config& config) {
   for (const auto& [name, value] : {std::pair("heartbeat-interval", config.heartbeat_interval_ms),
                                     std::pair("election-timeout", config.election_timeout_ms)}) {
@@ -317,6 +332,7 @@ absl::Status FillInAndCheck(Config& config, bool from_file) {
   if (!config.initial_cluster_given) {
     config.initial_cluster = {{config.name, config.initial_advertise_peer_urls}};
   }
+  base::AddErrors(errors, CheckUrlCounts(config));
   base::AddErrors(errors, CheckTls(config));
   return errors;
 }

@@ -114,6 +114,16 @@ class UpgradeCheckTest(unittest.TestCase):
             self.configure(line)
             self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "rejected", error)
 
+    def test_more_urls_than_the_member_list_holds(self):
+        urls = [f"https://127.0.0.1:{port}" for port in range(3000, 3065)]
+        self.configure("advertise-client-urls: " + ",".join(urls[:64]))
+        self.check(0, "--config-file=pintle.yaml")
+        own, others = "https://127.0.0.1:2380", ",".join("m2=" + url for url in urls)
+        for line, error in (("advertise-client-urls: " + ",".join(urls), "advertise-client-urls has more than 64"),
+                            (f"initial-cluster: m1={own},{others}", "m2 has more than 64 peer URLs")):
+            self.configure(line, "initial-advertise-peer-urls: " + own)
+            self.assert_findings(self.check(1, "--config-file=pintle.yaml"), "rejected", error)
+
     def test_a_changed_meaning_counts_until_it_is_settled_or_older_than_the_member(self):
         pair = self.own_certificate()
         self.configure("client-transport-security: " + json.dumps(pair))
