@@ -238,7 +238,7 @@ void Applier::FinishMemberChange(const raft::EntryId& id) {
 
 void Applier::ApplyToCluster(const ClusterRequest& request, raft::Index index) {
   const auto& [kind, body] = request;
-  if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body);
+  if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body, index);
   if (kind == RequestKind::kInitialMembers || kind == RequestKind::kFirstMembers)
     return deps_.cluster.Begin(request);
   if (kind == RequestKind::kFeatureLevelRise || kind == RequestKind::kFeatureLevel)

@@ -10,6 +10,7 @@
 #include "raft/membership.h"
 #include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/core/cluster_requests.h"
+#include "server/replica/membership/member_rules.h"
 #include "server/storage/fatal.h"
 
 namespace pintle::server::replica {
@@ -54,6 +55,7 @@ void Cluster::Notify() {
 }
 
 void Cluster::Reload() {
+  release_change_index_ = store_.sequence().value();
   Load();
   Notify();
 }
@@ -93,7 +95,7 @@ void Cluster::Begin(const ClusterRequest& request) {
   if (!recorded() && DecodeInitialMembers(request, list)) Store(std::move(list));
 }
 
-void Cluster::Publish(std::string_view attributes) {
+void Cluster::Publish(std::string_view attributes, raft::Index index) {
   ClusterMember said;
   if (!recorded() || !DecodeAttributes(attributes, said)) return;
   MemberList now = *list();
@@ -101,6 +103,8 @@ void Cluster::Publish(std::string_view attributes) {
   if (member == now.members.end() || SaysTheSame(*member, said)) return;
   // Whoever lost its data is somebody else.
   if (member->data_dir != storage::DataDirId{} && member->data_dir != said.data_dir) return;
+  if (member->feature_level != said.feature_level && member->feature_level != 0)
+    release_change_index_ = index.value();
   member->name = std::move(said.name);
   member->client_urls = std::move(said.client_urls);
   member->data_dir = said.data_dir;
@@ -183,10 +187,7 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
 }
 
 bool WasSkipped(const Timeline& timeline, const MemberList& list) {
-  const auto has_published = [](const ClusterMember& member) {
-    return member.data_dir != storage::DataDirId{};
-  };
-  return timeline.is_pending() && std::ranges::any_of(list.members, has_published);
+  return timeline.is_pending() && std::ranges::any_of(list.members, HasPublished);
 }
 
 std::shared_ptr<const Timeline> Cluster::timeline() const {

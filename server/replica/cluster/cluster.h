@@ -8,6 +8,7 @@
 // Threads: what changes something from the apply thread; the rest from any.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -44,7 +45,7 @@ class Cluster {
   // Each with its proposal, or its body. What is malformed, or speaks of an unknown member, changes
   // nothing, on every member alike.
   void Begin(const ClusterRequest& request);
-  void Publish(std::string_view attributes);
+  void Publish(std::string_view attributes, raft::Index index);
   void RaiseFeatureLevel(const ClusterRequest& request);
   void SetDowngrade(std::string_view body);
   // What members had as etcd's is the same from here on, and so is their hash chain, which begins:
@@ -69,6 +70,8 @@ class Cluster {
   bool taking_over() const;
   // The version to go back to; empty: none.
   std::string downgrade_target() const;
+  // A member may have changed its release at this entry, but at no later one since the start.
+  uint64_t release_change_index() const { return release_change_index_; }
   // What the member says about itself is what the list says.
   bool Published(const ClusterMember& member) const;
 
@@ -87,6 +90,7 @@ class Cluster {
   bool recorded_ = false;
   bool taking_over_ = false;
   std::string downgrade_target_;
+  std::atomic<uint64_t> release_change_index_ = 0;
 };
 
 // Members publish themselves only once the timeline has begun, unless they run release 1.0.0, which

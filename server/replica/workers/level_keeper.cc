@@ -70,6 +70,8 @@ void LevelKeeper::Tick(Replica& replica) {
   // A restart replays the log, and so shows lists from before the upgrade.
   if (FindEarlierRelease(*list, /*trusts_list=*/applied >= count.index) != nullptr)
     return SetCount({});
+  // This member may have been away during a rollback and the next upgrade.
+  if (deps_.cluster.release_change_index() > count.index) return SetCount({.index = applied});
   if (!is_caught_up || !CheckAllUpgraded().ok()) return;
   counting_since_ = now;
   const absl::Duration window = deps_.options.rollback_window;

@@ -137,6 +137,18 @@ TEST_F(LevelKeeperTest, BeginsTheDayAgainAfterARollback) {
   ExpectRiseAfter(absl::Hours(24));
 }
 
+TEST_F(LevelKeeperTest, FindsARollbackInTheLogThatItWasDownFor) {
+  Pass(absl::Hours(20));
+  Stop(0);
+  for (const uint32_t release : {kRollbackFeatureLevel, kFeatureLevel}) {
+    Restart(2, release);
+    Settle();
+  }
+  Restart(0, kFeatureLevel);
+  Settle();
+  EXPECT_GT(cluster_.member(0).whole().upgrade_wait(), absl::Hours(23));
+}
+
 TEST_F(LevelKeeperTest, SeesARollbackThatTheMemberListDoesNotShowYet) {
   Pass(absl::Hours(23.5));
   running_[3] = kRollbackFeatureLevel;
