@@ -28,7 +28,7 @@ class EtcdSnapshot {
   static absl::StatusOr<std::unique_ptr<EtcdSnapshot>> Open(storage::FileSystem& files,
                                                             const std::string& path,
                                                             HashCheck check,
-                                                            const Progress& progress);
+                                                            const Progress& progress = NoProgress);
 
   const BoltReader& database() const { return *database_; }
   bool has_hash() const { return has_hash_; }

@@ -10,6 +10,8 @@ namespace pintle::server::backup {
 
 using Progress = std::function<void(const char* what, uint64_t done_bytes, uint64_t all_bytes)>;
 
+inline void NoProgress(const char*, uint64_t, uint64_t) {}
+
 // The same for work that can be told to end: it returns the error.
 using StoppableProgress =
     std::function<absl::Status(const char* what, uint64_t done_bytes, uint64_t all_bytes)>;

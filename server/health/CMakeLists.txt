@@ -2,7 +2,6 @@ pintle_sources(pintle_health
   COLD
     agreement.cc
     archive_findings.cc
-    archive_json.cc
     causes.cc
     damage.cc
     diagnosis.cc

@@ -1,72 +1,141 @@
 #include "server/health/member_facts.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
-#include "server/health/archive_json.h"
 
 namespace pintle::server::health {
 namespace {
 
 using nlohmann::json;
 
+// The fields that are written and read as they are: each calls `visit(name, value)` for all of
+// them.
+constexpr auto kFactsFields = [](auto& facts, auto visit) {
+  visit("applied", facts.applied);
+  visit("dbSize", facts.used_bytes);
+  visit("version", facts.version);
+  visit("release", facts.release);
+  visit("commit", facts.commit);
+  visit("hasLeader", facts.has_leader);
+  visit("isLeader", facts.is_leader);
+  visit("diskFull", facts.disk_full);
+  visit("quota", facts.quota_bytes);
+  visit("alarms", facts.alarms);
+};
+
+constexpr auto kDetailsFields = [](auto& details, auto visit) {
+  visit("settings", details.settings);
+  visit("ignoredKeys", details.ignored_keys);
+  visit("forcesNewCluster", details.forces_new_cluster);
+  visit("encryption", details.encryption);
+  visit("rotationStep", details.rotation_step);
+  visit("rotationID", details.rotation_id);
+  visit("downgradeTarget", details.downgrade_target);
+  visit("repairing", details.is_repairing);
+  visit("unreadableRecords", details.damage.unreadable_records);
+  visit("unknownKeys", details.damage.has_unknown_keys);
+  visit("corrupt", details.damage.is_corrupt);
+  visit("applyWaits", details.damage.apply_waits);
+  visit("restoredRevision", details.restored.revision);
+  visit("restoredHash", details.restored.hash);
+  visit("featureLevel", details.feature_level);
+  visit("supportedLevel", details.supported_level);
+  visit("upgradeWaitSeconds", details.upgrade_wait);
+  visit("authRevision", details.auth_revision);
+  visit("uptimeSeconds", details.uptime);
+  visit("dataAgeSeconds", details.data_age);
+  visit("checkIntervalSeconds", details.check_interval);
+  visit("checkAgeSeconds", details.check_age);
+  visit("backupMaxAgeSeconds", details.backup_max_age);
+  visit("backupAgeSeconds", details.backup_age);
+  visit("wantsArchive", details.wants_archive);
+  visit("archiveAgeSeconds", details.archive_age);
+  visit("measured", details.is_measured);
+  visit("freeBytes", details.free_bytes);
+  visit("unreadable", details.unreadable);
+};
+
+constexpr auto kArchiveFields = [](auto& report, auto visit) {
+  visit("location", report.location);
+  visit("series", report.series);
+  visit("encrypted", report.is_encrypted);
+  visit("leavesMachine", report.leaves_machine);
+  visit("writingBase", report.is_writing_base);
+  visit("stuck", report.is_stuck);
+  visit("otherSeries", report.others);
+  visit("error", report.error);
+  visit("retentionError", report.retention_error);
+};
+
+// A duration is in seconds, and an empty optional is left out.
+struct FieldWriter {
+  void operator()(const char* name, const auto& value) const { object[name] = value; }
+  void operator()(const char* name, absl::Duration value) const {
+    object[name] = absl::ToInt64Seconds(value);
+  }
+  template <typename Value>
+  void operator()(const char* name, const std::optional<Value>& value) const {
+    if (value.has_value()) (*this)(name, *value);
+  }
+
+  json& object;
+};
+
+// Throws nlohmann's exceptions for a field of the wrong type.
+struct FieldReader {
+  void operator()(const char* name, auto& value) const {
+    if (object.contains(name)) object.at(name).get_to(value);
+  }
+  void operator()(const char* name, absl::Duration& value) const {
+    value = absl::Seconds(object.value(name, int64_t{0}));
+  }
+  template <typename Value>
+  void operator()(const char* name, std::optional<Value>& value) const {
+    if (object.contains(name)) (*this)(name, value.emplace());
+  }
+
+  const json& object;
+};
+
+json PointJson(const std::optional<archive::Point>& point) {
+  if (!point) return nullptr;
+  return {{"revision", point->revision}, {"unixMilliseconds", absl::ToUnixMillis(point->time)}};
+}
+
+std::optional<archive::Point> ParsePoint(const json& object, const char* name) {
+  if (!object.contains(name) || object.at(name).is_null()) return std::nullopt;
+  const json& point = object.at(name);
+  return archive::Point{point.at("revision").get<int64_t>(),
+                        absl::FromUnixMillis(point.at("unixMilliseconds").get<int64_t>())};
+}
+
+archive::Report ParseArchive(const json& object) {
+  archive::Report report{.oldest = ParsePoint(object, "oldest"),
+                         .newest = ParsePoint(object, "newest")};
+  kArchiveFields(report, FieldReader{object});
+  for (const json& gap : object.value("gaps", json::array())) {
+    const std::optional<archive::Point> from = ParsePoint(gap, "from");
+    const std::optional<archive::Point> to = ParsePoint(gap, "to");
+    if (from && to) report.gaps.push_back({*from, *to});
+  }
+  return report;
+}
+
 json DetailsJson(const Details& details) {
   json object = {{"standing", absl::Base64Escape(EncodeStanding(details.standing))},
-                 {"settings", details.settings},
-                 {"ignoredKeys", details.ignored_keys},
-                 {"forcesNewCluster", details.forces_new_cluster},
-                 {"rotationStep", details.rotation_step},
-                 {"rotationID", details.rotation_id},
-                 {"downgradeTarget", details.downgrade_target},
-                 {"repairing", details.is_repairing},
-                 {"unreadableRecords", details.damage.unreadable_records},
-                 {"unknownKeys", details.damage.has_unknown_keys},
-                 {"corrupt", details.damage.is_corrupt},
-                 {"applyWaits", details.damage.apply_waits},
-                 {"wantsArchive", details.wants_archive},
-                 {"restoredRevision", details.restored.revision},
-                 {"restoredHash", details.restored.hash},
-                 {"featureLevel", details.feature_level},
-                 {"supportedLevel", details.supported_level},
-                 {"upgradeWaitSeconds", absl::ToInt64Seconds(details.upgrade_wait)},
-                 {"authRevision", details.auth_revision},
-                 {"uptimeSeconds", absl::ToInt64Seconds(details.uptime)},
-                 {"dataAgeSeconds", absl::ToInt64Seconds(details.data_age)},
-                 {"checkIntervalSeconds", absl::ToInt64Seconds(details.check_interval)},
-                 {"backupMaxAgeSeconds", absl::ToInt64Seconds(details.backup_max_age)},
-                 {"measured", details.is_measured},
-                 {"unreadable", details.unreadable}};
+                 {"links", LinksJson(details)}};
+  kDetailsFields(details, FieldWriter{object});
   if (details.meeting)
     object["meeting"] = {{"text", details.meeting->text},
                          {"advice", details.meeting->advice},
                          {"stopped", details.stopped_member}};
   if (details.progress) object["log"] = ProgressJson(*details.progress);
-  object["links"] = LinksJson(details);
-  if (details.encryption) object["encryption"] = *details.encryption;
-  if (details.check_age) object["checkAgeSeconds"] = absl::ToInt64Seconds(*details.check_age);
-  if (details.backup_age) object["backupAgeSeconds"] = absl::ToInt64Seconds(*details.backup_age);
   if (details.archive) object["archive"] = ArchiveJson(*details.archive);
-  if (details.archive_age) object["archiveAgeSeconds"] = absl::ToInt64Seconds(*details.archive_age);
-  if (details.free_bytes) object["freeBytes"] = *details.free_bytes;
   return object;
-}
-
-template <typename Value>
-void ReadField(const json& object, const char* name, Value& value) {
-  if (object.contains(name)) object.at(name).get_to(value);
-}
-
-void ReadField(const json& object, const char* name, absl::Duration& value) {
-  value = absl::Seconds(object.value(name, int64_t{0}));
-}
-
-template <typename Value>
-void ReadField(const json& object, const char* name, std::optional<Value>& value) {
-  if (object.contains(name)) ReadField(object, name, value.emplace());
 }
 
 replica::WriteProgress ParseProgress(const json& object) {
@@ -90,49 +159,31 @@ Details ParseDetails(const json& object) {
     const json& meeting = object.at("meeting");
     details.meeting =
         Warning(kinds::kTimelinesMet, meeting.value("text", ""), meeting.value("advice", ""));
-    ReadField(meeting, "stopped", details.stopped_member);
+    FieldReader{meeting}("stopped", details.stopped_member);
   }
   if (object.contains("log")) details.progress = ParseProgress(object.at("log"));
   for (const json& link : object.value("links", json::array())) {
     if (uint64_t peer = 0; absl::SimpleHexAtoi(link.value("peer", ""), &peer)) {
       details.links[peer] = link.value("error", "");
-      if (link.contains("clones")) ReadField(link, "clones", details.clones[peer]);
+      if (link.contains("clones")) link.at("clones").get_to(details.clones[peer]);
     }
   }
-  ReadField(object, "settings", details.settings);
-  ReadField(object, "ignoredKeys", details.ignored_keys);
-  ReadField(object, "forcesNewCluster", details.forces_new_cluster);
-  ReadField(object, "encryption", details.encryption);
-  ReadField(object, "rotationStep", details.rotation_step);
-  ReadField(object, "rotationID", details.rotation_id);
-  ReadField(object, "downgradeTarget", details.downgrade_target);
-  ReadField(object, "repairing", details.is_repairing);
-  ReadField(object, "unreadableRecords", details.damage.unreadable_records);
-  ReadField(object, "unknownKeys", details.damage.has_unknown_keys);
-  ReadField(object, "corrupt", details.damage.is_corrupt);
-  ReadField(object, "applyWaits", details.damage.apply_waits);
-  ReadField(object, "restoredRevision", details.restored.revision);
-  ReadField(object, "restoredHash", details.restored.hash);
-  ReadField(object, "featureLevel", details.feature_level);
-  ReadField(object, "supportedLevel", details.supported_level);
-  ReadField(object, "upgradeWaitSeconds", details.upgrade_wait);
-  ReadField(object, "authRevision", details.auth_revision);
-  ReadField(object, "uptimeSeconds", details.uptime);
-  ReadField(object, "dataAgeSeconds", details.data_age);
-  ReadField(object, "checkIntervalSeconds", details.check_interval);
-  ReadField(object, "checkAgeSeconds", details.check_age);
-  ReadField(object, "backupMaxAgeSeconds", details.backup_max_age);
-  ReadField(object, "backupAgeSeconds", details.backup_age);
-  ReadField(object, "wantsArchive", details.wants_archive);
   if (object.contains("archive")) details.archive = ParseArchive(object.at("archive"));
-  ReadField(object, "archiveAgeSeconds", details.archive_age);
-  ReadField(object, "measured", details.is_measured);
-  ReadField(object, "freeBytes", details.free_bytes);
-  ReadField(object, "unreadable", details.unreadable);
+  kDetailsFields(details, FieldReader{object});
   return details;
 }
 
 }  // namespace
+
+json ArchiveJson(const archive::Report& report) {
+  json object = {{"oldest", PointJson(report.oldest)},
+                 {"newest", PointJson(report.newest)},
+                 {"gaps", json::array()}};
+  kArchiveFields(report, FieldWriter{object});
+  for (const archive::Gap& gap : report.gaps)
+    object["gaps"].push_back({{"from", PointJson(gap.from)}, {"to", PointJson(gap.to)}});
+  return object;
+}
 
 json ProgressJson(const replica::WriteProgress& progress) {
   return {{"lastTerm", progress.last.term},
@@ -156,11 +207,8 @@ json LinksJson(const Details& details) {
 }
 
 std::string FactsJson(const MemberFacts& facts) {
-  json object = {{"applied", facts.applied},    {"dbSize", facts.used_bytes},
-                 {"version", facts.version},    {"release", facts.release},
-                 {"commit", facts.commit},      {"hasLeader", facts.has_leader},
-                 {"isLeader", facts.is_leader}, {"diskFull", facts.disk_full},
-                 {"quota", facts.quota_bytes},  {"alarms", facts.alarms}};
+  json object;
+  kFactsFields(facts, FieldWriter{object});
   if (facts.details) object["details"] = DetailsJson(*facts.details);
   return object.dump(-1, ' ', false, json::error_handler_t::replace);
 }
@@ -170,16 +218,7 @@ std::optional<MemberFacts> ParseFacts(std::string_view text) {
   if (!object.is_object()) return std::nullopt;
   MemberFacts facts;
   try {
-    ReadField(object, "applied", facts.applied);
-    ReadField(object, "dbSize", facts.used_bytes);
-    ReadField(object, "version", facts.version);
-    ReadField(object, "release", facts.release);
-    ReadField(object, "commit", facts.commit);
-    ReadField(object, "hasLeader", facts.has_leader);
-    ReadField(object, "isLeader", facts.is_leader);
-    ReadField(object, "diskFull", facts.disk_full);
-    ReadField(object, "quota", facts.quota_bytes);
-    ReadField(object, "alarms", facts.alarms);
+    kFactsFields(facts, FieldReader{object});
     if (object.contains("details")) facts.details = ParseDetails(object.at("details"));
   } catch (const json::exception&) {
     return std::nullopt;

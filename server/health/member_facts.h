@@ -97,6 +97,7 @@ struct MemberFacts {
   bool is_too_old() const { return !details || release.starts_with("1.1."); }
 };
 
+nlohmann::json ArchiveJson(const archive::Report& report);
 nlohmann::json ProgressJson(const replica::WriteProgress& progress);
 nlohmann::json LinksJson(const Details& details);
 std::string FactsJson(const MemberFacts& facts);

@@ -1,7 +1,6 @@
 #include "server/takeover/etcd_member.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "raft/membership.h"
 #include "server/backup/bolt_reader.h"
 #include "server/backup/etcd_schema.h"
+#include "server/storage/descriptor.h"
 #include "server/storage/layout.h"
 #include "server/takeover/etcd_entry.h"
 #include "server/takeover/etcd_members.h"
@@ -51,13 +51,10 @@ absl::StatusOr<Noted> NotedIn(const backup::EtcdSnapshot& database) {
 }
 
 bool HasRecordLock(const std::string& path) {
-  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return false;
+  const storage::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct flock lock {};
   lock.l_type = F_WRLCK;
-  const bool locked = fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-  close(file);
-  return locked;
+  return file.valid() && fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 class Opener {
@@ -158,10 +155,8 @@ class Opener {
   }
 
   absl::StatusOr<Noted> OpenDatabaseAt(const std::string& path) {
-    const auto silent = [](const char*, uint64_t, uint64_t) {};
-    PINTLE_ASSIGN_OR_RETURN(
-        member_.database,
-        backup::EtcdSnapshot::Open(files_, path, backup::HashCheck::kSkipped, silent));
+    PINTLE_ASSIGN_OR_RETURN(member_.database,
+                            backup::EtcdSnapshot::Open(files_, path, backup::HashCheck::kSkipped));
     return NotedIn(*member_.database);
   }
 

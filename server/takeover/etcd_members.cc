@@ -24,8 +24,6 @@ absl::Status Unreadable(std::string_view what) {
   return absl::DataLossError(absl::StrCat("etcd's ", std::string(what), " cannot be read"));
 }
 
-Json ParseJson(std::string_view text) { return base::ParseJson(text); }
-
 // Null where there is none.
 const Json& Child(const Json& node, const std::string& name) {
   static const Json kNone;
@@ -80,7 +78,7 @@ EtcdMembers EtcdMembers::OfDatabase(raft::EntryId as_of) {
 
 // Where the members are: /0/members/<id>/raftAttributes.
 absl::Status EtcdMembers::ParseStore(std::string_view json) {
-  const Json store = ParseJson(json);
+  const Json store = base::ParseJson(json);
   const Json& cluster = Child(Child(Child(store, "Root"), "Children"), "0");
   const Json& known = Child(Child(Child(cluster, "Children"), "members"), "Children");
   const Json& gone = Child(Child(Child(cluster, "Children"), "removed_members"), "Children");
@@ -90,7 +88,7 @@ absl::Status EtcdMembers::ParseStore(std::string_view json) {
     if (!id || !text.is_string()) continue;
     const auto member = members_.find(*id);
     if (member == members_.end()) continue;
-    member->second.peer_urls = Texts(Child(ParseJson(text.get<std::string>()), "peerURLs"));
+    member->second.peer_urls = Texts(Child(base::ParseJson(text.get<std::string>()), "peerURLs"));
   }
   for (const auto& [name, node] : gone.items()) {
     if (const std::optional<uint64_t> id = MemberIdIn(name)) removed_.insert(*id);
@@ -112,7 +110,7 @@ bool EtcdMembers::Uses(const std::vector<std::string>& peer_urls, uint64_t but_f
 void EtcdMembers::NoteStored(std::string_view id, std::string_view json) {
   const std::optional<uint64_t> number = MemberIdIn(std::string(id));
   if (!number) return;
-  const Json member = ParseJson(json);
+  const Json member = base::ParseJson(json);
   const Json& name = Child(member, "name");
   stored_[*number] = {.name = name.is_string() ? name.get<std::string>() : "",
                       .client_urls = Texts(Child(member, "clientURLs"))};
@@ -156,7 +154,7 @@ absl::Status EtcdMembers::Apply(std::string_view conf_change, int64_t max_learne
     if (members_.erase(id) > 0) removed_.insert(id);
     return absl::OkStatus();
   }
-  const Json json = ParseJson(change.context());
+  const Json json = base::ParseJson(change.context());
   if (!json.is_object()) return Unreadable("membership change");
   const Member member{.peer_urls = Texts(Child(json, "peerURLs")),
                       .is_learner = type == kAddLearnerNode};

@@ -27,8 +27,7 @@ bool HasEtcdLog(storage::FileSystem& files, const std::string& data_dir) {
 
 bool IsUnusedDatabase(storage::FileSystem& files, const std::string& path) {
   if (!files.LockUnchanged(path).ok()) return false;
-  const auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped,
-                                                   [](const char*, uint64_t, uint64_t) {});
+  const auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped);
   const auto stop = [](std::string_view, std::string_view) { return absl::CancelledError(); };
   return snapshot.ok() && (*snapshot)->database().ForEach(backup::kKeyBucket, stop).ok();
 }

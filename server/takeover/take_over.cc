@@ -20,42 +20,26 @@ namespace {
 
 constexpr size_t kWriteBytes = size_t{4} << 20;
 
-// Entries go to the disk some megabytes at a time.
-class LogFiller {
- public:
-  explicit LogFiller(storage::Wal& wal) : wal_(wal) {}
-
-  absl::Status Add(raft::Entry entry) {
-    bytes_ += entry.cost_bytes();
-    entries_.push_back(std::move(entry));
-    return bytes_ < kWriteBytes ? absl::OkStatus() : Write(/*sync=*/false);
-  }
-  absl::Status Write(bool sync) {
-    bytes_ = 0;
-    return wal_.Append(std::nullopt, std::exchange(entries_, {}), sync);
-  }
-
- private:
-  storage::Wal& wal_;
-  std::vector<raft::Entry> entries_;
-  size_t bytes_ = 0;
-};
-
 absl::Status FillLog(storage::Wal& wal, const EtcdMember& member) {
   const raft::Index last = std::max(member.base.index, member.wal->last());
   raft::HardState hard_state = member.wal->hard_state();
   hard_state.commit_index = std::min(hard_state.commit_index, last);
   PINTLE_RETURN_IF_ERROR(
       wal.ResetTo(member.base, raft::EncodeConfChange(member.conf_state, {}), hard_state));
-  LogFiller filler(wal);
+  // Entries go to the disk some megabytes at a time.
+  std::vector<raft::Entry> batch;
+  size_t bytes = 0;
   for (raft::Index index = member.base.index + 1; index <= last; ++index) {
     const EtcdWal::Entry& entry = member.wal->At(index);
     PINTLE_ASSIGN_OR_RETURN(const std::string data, member.wal->DataOf(index));
     PINTLE_ASSIGN_OR_RETURN(raft::Entry translated, Translated({raft::Term(entry.term), index},
                                                                entry.type, data, member.settings));
-    PINTLE_RETURN_IF_ERROR(filler.Add(std::move(translated)));
+    bytes += batch.emplace_back(std::move(translated)).cost_bytes();
+    if (bytes < kWriteBytes) continue;
+    bytes = 0;
+    PINTLE_RETURN_IF_ERROR(wal.Append(std::nullopt, std::exchange(batch, {}), /*sync=*/false));
   }
-  return filler.Write(/*sync=*/true);
+  return wal.Append(std::nullopt, batch, /*sync=*/true);
 }
 
 // The store, the copied log, and the unused parts of the log's last segments.

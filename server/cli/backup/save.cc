@@ -34,25 +34,19 @@ std::optional<std::string> WhyBackupMayBeStale(Client& client) {
                       read.message(), "), so the backup may lack acknowledged writes");
 }
 
-absl::StatusOr<etcdserverpb::StatusResponse> StatusOfMember(Client& client) {
-  return client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                   etcdserverpb::StatusRequest());
-}
-
 absl::StatusOr<int64_t> RevisionOfBackup(const std::string& path) {
   const auto files = storage::MakePosixFileSystem();
-  const backup::Progress silent = [](const char*, uint64_t, uint64_t) {};
-  PINTLE_ASSIGN_OR_RETURN(
-      const auto snapshot,
-      backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped, silent));
-  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status, backup::StatusOf(*snapshot, silent));
+  PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
+                          backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped));
+  PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
+                          backup::StatusOf(*snapshot, backup::NoProgress));
   return status.store_revision;
 }
 
 absl::Status CheckReplacesNoNewerBackup(Client& client, const std::string& path) {
   const absl::StatusOr<int64_t> saved = RevisionOfBackup(path);
   if (!saved.ok()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   if (*saved <= status.header().revision()) return absl::OkStatus();
   return RefuseLosses({{absl::StrCat(path, " has revision ", *saved, ", but the member has only ",
                                      status.header().revision(), " and may be outdated"),
@@ -67,8 +61,7 @@ std::string AddressOf(const Client& client) {
 absl::Status SendReceipt(Client& client, const std::string& path) {
   const auto files = storage::MakePosixFileSystem();
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot,
-                          backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped,
-                                                     [](const char*, uint64_t, uint64_t) {}));
+                          backup::EtcdSnapshot::Open(*files, path, backup::HashCheck::kSkipped));
   PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
   if (!origin || !origin->had_leader) return absl::OkStatus();
   google::protobuf::Int64Value seconds;
@@ -86,7 +79,7 @@ absl::StatusOr<std::string> CheckSave(Client& client, const std::string& path) {
                           storage::MakePosixFileSystem()->FreeBytes(directory));
   // A backup needs no quorum, but this check does.
   if (absl::Status root = CheckIsRoot(client); absl::IsFailedPrecondition(root)) return root;
-  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   return absl::StrCat("revision ", status.header().revision(), " of ", AddressOf(client),
                       ", about ", backup::HumanBytes(static_cast<uint64_t>(status.dbsizeinuse())),
                       ", at ", path, " (", backup::HumanBytes(free), " free)");
@@ -103,7 +96,7 @@ absl::Status CheckIsIntendedMember(Client& client, const Installation* member) {
     return Obstacle(absl::StrCat("the member in ", member->config.data_dir, " is not running"),
                     "Start it. " + advice);
   }
-  PINTLE_ASSIGN_OR_RETURN(const auto status, StatusOfMember(client));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   if (identity && status.header().cluster_id() != identity->cluster_id)
     return Obstacle("a member of another cluster listens at " + address, advice);
   if (!client.IsPintle(absl::Seconds(5)))
@@ -121,7 +114,7 @@ bool ListsClusterOf(const Installation& member, const Connector& connector,
          std::ranges::any_of(endpoints, [&](const std::string& url) {
            const absl::StatusOr<std::shared_ptr<Client>> client = connector.Connect(url);
            if (!client.ok() || !identity) return false;
-           const auto status = StatusOfMember(**client);
+           const auto status = (*client)->MemberStatus();
            return status.ok() && status->header().cluster_id() == identity->cluster_id;
          });
 }

@@ -71,6 +71,29 @@ void Client::OnThread(absl::FunctionRef<void()> work) {
   done.future().wait();
 }
 
+absl::StatusOr<etcdserverpb::StatusResponse> Client::MemberStatus(absl::Duration timeout) {
+  return Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest(),
+                                            timeout);
+}
+
+absl::StatusOr<etcdserverpb::MemberListResponse> Client::ListMembers() {
+  return Call<etcdserverpb::MemberListResponse>("Cluster/MemberList",
+                                                etcdserverpb::MemberListRequest());
+}
+
+absl::Status Client::GrantLease(int64_t id, int64_t ttl_seconds, absl::Duration timeout) {
+  etcdserverpb::LeaseGrantRequest request;
+  request.set_id(id);
+  request.set_ttl(ttl_seconds);
+  return Call<etcdserverpb::LeaseGrantResponse>("Lease/LeaseGrant", request, timeout).status();
+}
+
+void Client::RevokeLease(int64_t id, absl::Duration timeout) {
+  etcdserverpb::LeaseRevokeRequest request;
+  request.set_id(id);
+  Call<etcdserverpb::LeaseRevokeResponse>("Lease/LeaseRevoke", request, timeout).IgnoreError();
+}
+
 absl::Status Client::Receive(const std::string& method, const std::string& request,
                              absl::Duration patience, Take take) {
   // A member authorizes a stream before its first message, so none is taken twice.
@@ -103,8 +126,7 @@ bool Client::IsPintleMember(uint64_t id) {
     return absl::StrContains(metrics->body,
                              absl::StrCat("etcd_server_id{server_id=\"", absl::Hex(id), "\"}"));
   }
-  const auto status =
-      Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest());
+  const auto status = MemberStatus();
   return status.ok() && status->header().member_id() == id;
 }
 

@@ -18,6 +18,11 @@
 #include "net/tls/memory_file.h"
 #include "server/cli/client/credentials.h"
 
+namespace etcdserverpb {
+class MemberListResponse;
+class StatusResponse;
+}  // namespace etcdserverpb
+
 namespace pintle::server::cli {
 
 using MemoryFiles = std::vector<std::shared_ptr<net::MemoryFile>>;
@@ -27,6 +32,8 @@ bool NeedsLogin(const absl::Status& status);
 
 class Client {
  public:
+  static constexpr absl::Duration kCallTimeout = absl::Seconds(5);
+
   // `files`: those that the endpoint's TLS policy reads. `server_name`: the one that HTTP
   // requests expect in the certificate; empty: the host.
   explicit Client(net::Endpoint endpoint, std::optional<Credentials> credentials = std::nullopt,
@@ -43,7 +50,7 @@ class Client {
   // `method`: as in "Lease/LeaseGrant", or a whole path. Logs in whenever etcd asks for it.
   template <typename Response, typename Request>
   absl::StatusOr<Response> Call(const std::string& method, const Request& request,
-                                absl::Duration timeout = absl::Seconds(5)) {
+                                absl::Duration timeout = kCallTimeout) {
     const std::string path = method.starts_with('/') ? method : "/etcdserverpb." + method;
     std::string bytes;
     PINTLE_RETURN_IF_ERROR(AsUser(timeout, [&] {
@@ -56,10 +63,16 @@ class Client {
     return response;
   }
 
+  absl::StatusOr<etcdserverpb::StatusResponse> MemberStatus(absl::Duration timeout = kCallTimeout);
+  absl::StatusOr<etcdserverpb::MemberListResponse> ListMembers();
+  absl::Status GrantLease(int64_t id, int64_t ttl_seconds, absl::Duration timeout = kCallTimeout);
+  // A failure is ignored, since the lease expires anyway.
+  void RevokeLease(int64_t id, absl::Duration timeout = kCallTimeout);
+
   // Does not log in. `token` may be empty.
   absl::Status CallWithToken(const std::string& method, const std::string& request,
                              const std::string& token) {
-    return Unary("/etcdserverpb." + method, request, absl::Seconds(5), token).status();
+    return Unary("/etcdserverpb." + method, request, kCallTimeout, token).status();
   }
 
   // For a stream of responses. `take` runs on another thread, and holds the sender back meanwhile.

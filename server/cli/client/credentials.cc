@@ -12,33 +12,21 @@
 namespace pintle::server::cli {
 namespace {
 
-// What is typed is not shown while it lives.
-class EchoOff {
- public:
-  EchoOff() : terminal_(tcgetattr(STDIN_FILENO, &before_) == 0) {
-    if (!terminal_) return;
-    termios quiet = before_;
-    quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
-  }
-  ~EchoOff() {
-    if (!terminal_) return;
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
-    Prompt("\n");
-  }
-  EchoOff(const EchoOff&) = delete;
-  EchoOff& operator=(const EchoOff&) = delete;
-
- private:
-  termios before_{};
-  const bool terminal_;
-};
-
 absl::StatusOr<std::string> AskPassword() {
   if (isatty(STDIN_FILENO) == 0 || !Prompt("Password: ")) std::fputs("Password: ", stderr);
-  const EchoOff quiet;
+  // What is typed is not shown.
+  termios before{};
+  const bool is_terminal = tcgetattr(STDIN_FILENO, &before) == 0;
+  termios quiet = before;
+  quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+  if (is_terminal) tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
   std::string line;
-  if (!std::getline(std::cin, line))
+  const bool was_entered = static_cast<bool>(std::getline(std::cin, line));
+  if (is_terminal) {
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+    Prompt("\n");
+  }
+  if (!was_entered)
     return absl::FailedPreconditionError("--user requires a password, and none was entered");
   return line;
 }

@@ -92,10 +92,8 @@ const MemberReport* FindByName(const Survey& survey, const std::string& name,
 
 absl::StatusOr<Survey> TakeSurvey(const Connector& connector,
                                   const std::vector<std::string>& peer_urls, uint64_t cluster_id) {
-  const auto ask = [&](const std::vector<std::string>& urls, PeerResponses& responses) {
-    AskPeers(connector, urls, responses);
-  };
-  return health::GatherSurvey(ask, peer_urls, cluster_id);
+  return health::GatherSurvey(std::bind_front(AskPeers, std::cref(connector)), peer_urls,
+                              cluster_id);
 }
 
 absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,

@@ -87,7 +87,7 @@ std::string Aligned(const TableRows& rows) {
 backup::Progress TerminalProgress() {
   using Clock = std::chrono::steady_clock;
   constexpr uint64_t kWidth = 24;
-  if (isatty(STDERR_FILENO) == 0) return [](const char*, uint64_t, uint64_t) {};
+  if (isatty(STDERR_FILENO) == 0) return backup::NoProgress;
   return [last = Clock::time_point()](const char* what, uint64_t done, uint64_t all) mutable {
     const bool end = done >= all;
     if (!end && Clock::now() - last < std::chrono::milliseconds(200)) return;

@@ -12,12 +12,6 @@
 namespace pintle::server::cli::inspect {
 namespace {
 
-const backup::Progress kSilent = [](const char*, uint64_t, uint64_t) {};
-
-std::string Hexadecimal(std::string_view bytes) {
-  return absl::BytesToHexString({bytes.data(), bytes.size()});
-}
-
 // One thing in a bucket, as text; false: not what etcd writes.
 bool Describe(std::string_view bucket, std::string_view key, std::string_view value,
               std::string& text) {
@@ -41,7 +35,7 @@ bool Describe(std::string_view bucket, std::string_view key, std::string_view va
     return true;
   }
   if (bucket == backup::kMetaBucket && key != backup::kConfStateName) {
-    text = absl::StrCat(Printable(key), ": ", Hexadecimal(value));
+    text = absl::StrCat(Printable(key), ": ", absl::BytesToHexString({value.data(), value.size()}));
     return true;
   }
   const bool secret = bucket == backup::kAuthUsersBucket;  // hashes of passwords
@@ -81,11 +75,11 @@ bool PrintBucket(const backup::BoltReader& database, const std::string& name,
 absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::string& path,
                                      const InspectOptions& options, std::ostream& out) {
   bool intact = true;
-  auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kIfPresent, kSilent);
+  auto snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kIfPresent);
   if (absl::IsDataLoss(snapshot.status())) {
     out << "CORRUPT: " << snapshot.status().ToString() << "\n";
     intact = false;
-    snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped, kSilent);
+    snapshot = backup::EtcdSnapshot::Open(files, path, backup::HashCheck::kSkipped);
     if (absl::IsDataLoss(snapshot.status())) return false;
   }
   if (!snapshot.ok()) return snapshot.status();

@@ -47,9 +47,7 @@ absl::Status CheckWritesCommit(Client& client) {
 
 // Another machine's Unix socket or loopback URL leads to whatever listens there on this one.
 absl::Status CheckIsOfCluster(Client& client, uint64_t cluster_id) {
-  PINTLE_ASSIGN_OR_RETURN(const auto status,
-                          client.Call<etcdserverpb::StatusResponse>(
-                              "Maintenance/Status", etcdserverpb::StatusRequest(), kChangeTimeout));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus(kChangeTimeout));
   if (status.header().cluster_id() == cluster_id) return absl::OkStatus();
   return absl::UnavailableError("a member of another cluster listens there");
 }

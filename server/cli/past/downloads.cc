@@ -21,34 +21,13 @@
 namespace pintle::server::cli {
 namespace {
 
-class WrappedBucket : public archive::Bucket {
+class Copies {
  public:
-  explicit WrappedBucket(std::unique_ptr<Bucket> inner) : inner_(std::move(inner)) {}
+  Copies() { OpenCopies().IgnoreError(); }  // then there is no space
 
-  absl::Status Put(const std::string& path, std::string_view bytes) override {
-    return inner_->Put(path, bytes);
-  }
-  absl::StatusOr<std::string> Get(const std::string& path) override { return inner_->Get(path); }
-  absl::Status Remove(const std::string& path) override { return inner_->Remove(path); }
-  absl::StatusOr<archive::Listing> List(const std::string& directory) override {
-    return inner_->List(directory);
-  }
-  void Cancel() override { inner_->Cancel(); }
-  bool LeavesMachine() override { return inner_->LeavesMachine(); }
-
- private:
-  const std::unique_ptr<Bucket> inner_;
-};
-
-class CopyingBucket final : public WrappedBucket {
- public:
-  explicit CopyingBucket(std::unique_ptr<Bucket> inner) : WrappedBucket(std::move(inner)) {
-    OpenCopies().IgnoreError();  // then there is no space
-  }
-
-  absl::StatusOr<std::string> Get(const std::string& path) override {
+  absl::StatusOr<std::string> Get(archive::Bucket& bucket, const std::string& path) {
     if (std::optional<std::string> copy = CopyOf(path)) return *std::move(copy);
-    absl::StatusOr<std::string> bytes = WrappedBucket::Get(path);
+    absl::StatusOr<std::string> bytes = bucket.Get(path);
     if (bytes.ok()) Keep(path, *bytes);
     return bytes;
   }
@@ -95,21 +74,30 @@ class CopyingBucket final : public WrappedBucket {
   std::map<std::string, Place> places_ ABSL_GUARDED_BY(mutex_);
 };
 
-class ReportingBucket final : public WrappedBucket {
+class DownloadBucket final : public archive::Bucket {
  public:
-  using WrappedBucket::WrappedBucket;
+  DownloadBucket(std::unique_ptr<Bucket> inner, bool keeps_copies) : inner_(std::move(inner)) {
+    if (keeps_copies) copies_.emplace();
+  }
+
+  absl::Status Put(const std::string& path, std::string_view bytes) override {
+    return inner_->Put(path, bytes);
+  }
+  absl::Status Remove(const std::string& path) override { return inner_->Remove(path); }
+  void Cancel() override { inner_->Cancel(); }
+  bool LeavesMachine() override { return inner_->LeavesMachine(); }
 
   absl::StatusOr<std::string> Get(const std::string& path) override {
     if (Interrupted()) return absl::CancelledError("interrupted");
     const absl::Time began = base::MonotonicNow();
-    absl::StatusOr<std::string> bytes = WrappedBucket::Get(path);
+    absl::StatusOr<std::string> bytes = copies_ ? copies_->Get(*inner_, path) : inner_->Get(path);
     Count(path.substr(0, path.rfind('/')), began, bytes.ok() ? bytes->size() : 0);
     return bytes;
   }
 
   absl::StatusOr<archive::Listing> List(const std::string& directory) override {
     const absl::Time began = base::MonotonicNow();
-    absl::StatusOr<archive::Listing> listing = WrappedBucket::List(directory);
+    absl::StatusOr<archive::Listing> listing = inner_->List(directory);
     Count(directory, began, 0);
     return listing;
   }
@@ -130,6 +118,8 @@ class ReportingBucket final : public WrappedBucket {
                               backup::HumanBytes(bytes_), " so far, now in ", directory, "/\n");
   }
 
+  const std::unique_ptr<Bucket> inner_;
+  std::optional<Copies> copies_;
   base::Mutex mutex_;
   uint64_t reads_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
@@ -140,12 +130,9 @@ class ReportingBucket final : public WrappedBucket {
 
 }  // namespace
 
-std::unique_ptr<archive::Bucket> WithCopies(std::unique_ptr<archive::Bucket> bucket) {
-  return std::make_unique<CopyingBucket>(std::move(bucket));
-}
-
-std::unique_ptr<archive::Bucket> WithProgress(std::unique_ptr<archive::Bucket> bucket) {
-  return std::make_unique<ReportingBucket>(std::move(bucket));
+std::unique_ptr<archive::Bucket> ForDownloads(std::unique_ptr<archive::Bucket> bucket,
+                                              bool keeps_copies) {
+  return std::make_unique<DownloadBucket>(std::move(bucket), keeps_copies);
 }
 
 }  // namespace pintle::server::cli

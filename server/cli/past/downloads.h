@@ -7,11 +7,11 @@
 
 namespace pintle::server::cli {
 
-// Downloads each file once. The copies lie in scratch space as they came, so encrypted ones stay
-// encrypted. They take at most a quarter of the free space; further files are not kept.
-std::unique_ptr<archive::Bucket> WithCopies(std::unique_ptr<archive::Bucket> bucket);
-
 // Reports long reads on the standard error. Get fails after a signal (Interrupted).
-std::unique_ptr<archive::Bucket> WithProgress(std::unique_ptr<archive::Bucket> bucket);
+// `keeps_copies`: each file is downloaded once. The copies lie in scratch space as they came, so
+// encrypted ones stay encrypted. They take at most a quarter of the free space; further files are
+// not kept.
+std::unique_ptr<archive::Bucket> ForDownloads(std::unique_ptr<archive::Bucket> bucket,
+                                              bool keeps_copies);
 
 }  // namespace pintle::server::cli

@@ -74,8 +74,8 @@ absl::StatusOr<std::unique_ptr<archive::ArchiveFiles>> OpenArchiveFiles(const Pa
                                                .settings_owner = source.settings_owner,
                                                .may_prompt = isatty(STDIN_FILENO) == 1,
                                                .warn = Warn}));
-  if (!archive::DirectoryOf(source.from)) bucket = WithCopies(std::move(bucket));
-  return std::make_unique<archive::ArchiveFiles>(WithProgress(std::move(bucket)), std::move(keys),
+  bucket = ForDownloads(std::move(bucket), /*keeps_copies=*/!archive::DirectoryOf(source.from));
+  return std::make_unique<archive::ArchiveFiles>(std::move(bucket), std::move(keys),
                                                  WarnOnceOfArchive);
 }
 

@@ -8,7 +8,6 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/status/upgrade_state.h"
 #include "server/health/archive_findings.h"
-#include "server/health/archive_json.h"
 #include "server/health/causes.h"
 #include "server/health/diagnosis.h"
 

@@ -60,8 +60,7 @@ Trial OpenRoute(const Connector& connector, uint64_t cluster_id, const std::stri
   if (!client.ok()) return {Trial::Outcome::kDenied, url, std::string(client.status().message())};
   route.client = *std::move(client);
   route.client->set_token(token);
-  const auto status = route.client->Call<etcdserverpb::StatusResponse>(
-      "Maintenance/Status", etcdserverpb::StatusRequest(), kTrialTimeout);
+  const auto status = route.client->MemberStatus(kTrialTimeout);
   // A Unix socket may be on another machine, or in a container.
   if (!url.starts_with("http") && (!status.ok() || status->header().cluster_id() != cluster_id))
     return {Trial::Outcome::kNoOwnRoute, url, "the socket cannot be reached from here"};

@@ -44,9 +44,7 @@ absl::Status CheckCanHold(const UpgradeState& state) {
 // The hold is etcd's downgrade, so members of the previous release can set and keep it too.
 absl::Status SetHold(Client& client, bool holds) {
   using etcdserverpb::DowngradeRequest;
-  PINTLE_ASSIGN_OR_RETURN(const auto status,
-                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   if (holds && status.downgradeinfo().enabled()) return absl::OkStatus();
   DowngradeRequest request;
   request.set_action(holds ? DowngradeRequest::ENABLE : DowngradeRequest::CANCEL);

@@ -179,7 +179,6 @@ Member::Member(std::unique_ptr<const MemberOptions> options, const MemberEnviron
                     .snapshot_mailbox = snapshot_mailbox_}),
       intake_({.options = *options_,
                .lifecycle = lifecycle_,
-               .cluster = cluster_,
                .disk_space = disk_space_,
                .space_control = space_control_,
                .proposals = proposals_,

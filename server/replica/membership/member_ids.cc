@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_join.h"
 #include "base/byte_codec.h"
 
 namespace pintle::server::replica {
@@ -21,10 +22,7 @@ uint64_t FirstBytesOfSha1(std::string_view text) {
 
 uint64_t MemberIdOf(std::vector<std::string> peer_urls, std::string_view token) {
   std::sort(peer_urls.begin(), peer_urls.end());
-  std::string text;
-  for (const auto& url : peer_urls) text += url;
-  text += token;
-  return FirstBytesOfSha1(text);
+  return FirstBytesOfSha1(absl::StrJoin(peer_urls, "").append(token));
 }
 
 uint64_t ClusterIdOf(std::vector<uint64_t> member_ids) {

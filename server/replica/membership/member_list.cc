@@ -23,14 +23,12 @@ const ClusterMember* MemberList::Find(uint64_t id) const {
 
 bool MemberList::WasRemoved(uint64_t id) const { return std::ranges::count(removed, id) > 0; }
 
-const ClusterMember* FindByPeerUrls(const MemberList& list, std::vector<std::string> peer_urls) {
-  std::ranges::sort(peer_urls);
+const ClusterMember* FindByPeerUrls(const MemberList& list,
+                                    const std::vector<std::string>& peer_urls) {
   const ClusterMember* found = nullptr;
   for (const ClusterMember& member : list.members) {
-    std::vector<std::string> urls = member.peer_urls;
-    std::ranges::sort(urls);
     const bool is_better = found == nullptr || member.replaces == found->id;
-    if (urls == peer_urls && is_better) found = &member;
+    if (is_better && std::ranges::is_permutation(member.peer_urls, peer_urls)) found = &member;
   }
   return found;
 }

@@ -51,7 +51,8 @@ struct JoinFacts {
 };
 
 // The member with exactly these peer URLs, in whatever order; nullptr: none.
-const ClusterMember* FindByPeerUrls(const MemberList& list, std::vector<std::string> peer_urls);
+const ClusterMember* FindByPeerUrls(const MemberList& list,
+                                    const std::vector<std::string>& peer_urls);
 
 void Apply(const MemberChange& change, MemberList& list);
 

@@ -6,7 +6,6 @@
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/errors.h"
 #include "server/replica/membership/member_codec.h"
-#include "server/replica/previous_release/fixed_layouts.h"
 
 namespace pintle::server::replica {
 

@@ -6,7 +6,6 @@
 
 #include <string_view>
 
-#include "server/replica/cluster/cluster.h"
 #include "server/replica/core/lifecycle.h"
 #include "server/replica/core/log_proposer.h"
 #include "server/replica/core/loop_mailbox.h"
@@ -24,7 +23,6 @@ class RequestIntake {
   struct Dependencies {
     const MemberOptions& options;
     const Lifecycle& lifecycle;
-    const Cluster& cluster;
     DiskSpace& disk_space;
     const SpaceControl& space_control;
     Proposals& proposals;

@@ -17,49 +17,33 @@ constexpr absl::Duration kRevisionInterval = absl::Minutes(5);
 }  // namespace
 
 void AutoCompactor::Tick(absl::Time now, bool is_leader, int64_t newest) {
-  if (options_.period > absl::ZeroDuration()) return TickPeriodic(now, is_leader, newest);
-  if (options_.revisions > 0) TickByRevision(now, is_leader, newest);
-}
-
-void AutoCompactor::TickPeriodic(absl::Time now, bool is_leader, int64_t newest) {
-  const absl::Duration interval = std::min(options_.period, kLongestInterval);
-  const absl::Duration between_notes = interval / kNotesPerInterval;
+  const bool is_periodic = options_.period > absl::ZeroDuration();
+  if (!is_periodic && options_.revisions <= 0) return;
   int64_t revision = 0;
   {
     const std::lock_guard lock(mutex_);
     if (now < next_) return;
     const bool begins = next_ == absl::InfinitePast();
-    next_ = now + between_notes;
     if (begins) last_success_ = now;
-    if (!begins && is_leader && !under_way_ && !noted_.empty()) {
-      const absl::Duration wait = first_ ? options_.period : interval;
-      const int64_t oldest = noted_.front();
-      if (now - last_success_ >= wait && oldest != last_revision_) {
-        first_ = false;
-        under_way_ = true;
-        revision = oldest;
-      }
-    }
-    noted_.push_back(newest);
-    const auto most = static_cast<size_t>(options_.period / between_notes) + 1;
-    if (noted_.size() > most) noted_.pop_front();
-  }
-  if (revision > 0) Compact(revision, now);
-}
-
-void AutoCompactor::TickByRevision(absl::Time now, bool is_leader, int64_t newest) {
-  int64_t revision = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    if (now < next_) return;
-    const bool begins = next_ == absl::InfinitePast();
-    next_ = now + kRevisionInterval;
-    const int64_t wanted = newest - options_.revisions;
-    if (begins || !is_leader || under_way_ || wanted <= 0 || wanted == last_revision_) return;
+    if (!is_periodic) next_ = now + kRevisionInterval;
+    revision = is_periodic ? NotePeriodic(now, newest) : newest - options_.revisions;
+    if (begins || !is_leader || under_way_ || revision <= 0 || revision == last_revision_) return;
+    first_ = false;
     under_way_ = true;
-    revision = wanted;
   }
   Compact(revision, now);
+}
+
+int64_t AutoCompactor::NotePeriodic(absl::Time now, int64_t newest) {
+  const absl::Duration interval = std::min(options_.period, kLongestInterval);
+  const absl::Duration between_notes = interval / kNotesPerInterval;
+  next_ = now + between_notes;
+  const bool is_due = now - last_success_ >= (first_ ? options_.period : interval);
+  const int64_t oldest = is_due && !noted_.empty() ? noted_.front() : 0;
+  noted_.push_back(newest);
+  const auto most = static_cast<size_t>(options_.period / between_notes) + 1;
+  if (noted_.size() > most) noted_.pop_front();
+  return oldest;
 }
 
 void AutoCompactor::Compact(int64_t revision, absl::Time now) {

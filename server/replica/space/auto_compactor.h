@@ -32,8 +32,8 @@ class AutoCompactor {
   void Tick(absl::Time now, bool is_leader, int64_t newest);
 
  private:
-  void TickPeriodic(absl::Time now, bool is_leader, int64_t newest);
-  void TickByRevision(absl::Time now, bool is_leader, int64_t newest);
+  // Under the lock. Returns the revision to compact to; 0: none is due.
+  int64_t NotePeriodic(absl::Time now, int64_t newest);
   void Compact(int64_t revision, absl::Time now);
 
   const Options options_;

@@ -102,29 +102,23 @@ class Switcher {
 
   // The name of a member that does not run Pintle, or has no leader. Empty: all do.
   std::string MissingMember() const {
-    const auto list = job_.client.Call<etcdserverpb::MemberListResponse>(
-        "Cluster/MemberList", etcdserverpb::MemberListRequest());
+    const auto list = job_.client.ListMembers();
     if (!list.ok()) return "this member";
     for (const auto& member : list->members()) {
       const auto connected =
           job_.connector.Connect(member.clienturls().empty() ? "" : member.clienturls(0));
       if (!connected.ok()) return absl::StrCat("member ", absl::Hex(member.id()));
       Client& client = **connected;
-      const auto status = client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest());
+      const auto status = client.MemberStatus();
       if (!status.ok() || status->leader() == 0 || !client.IsPintle()) return member.name();
     }
     return "";
   }
 
   absl::Status TakeTurn() const {
-    etcdserverpb::LeaseGrantRequest request;
-    request.set_id(kTurnLease);
-    request.set_ttl(kTurnSeconds);
     for (std::string said; !Interrupted(); absl::SleepFor(absl::Seconds(1))) {
       const std::string missing = MissingMember();
-      if (missing.empty() &&
-          job_.client.Call<etcdserverpb::LeaseGrantResponse>("Lease/LeaseGrant", request).ok())
+      if (missing.empty() && job_.client.GrantLease(kTurnLease, kTurnSeconds).ok())
         return absl::OkStatus();
       const std::string text = "waiting for " + (missing.empty() ? "another machine" : missing);
       if (std::exchange(said, text) != text) Say(text);
@@ -134,9 +128,7 @@ class Switcher {
 
   void EndTurn() const {
     absl::SleepFor(kSettleTime);
-    etcdserverpb::LeaseRevokeRequest request;
-    request.set_id(kTurnLease);
-    job_.client.Call<etcdserverpb::LeaseRevokeResponse>("Lease/LeaseRevoke", request).IgnoreError();
+    job_.client.RevokeLease(kTurnLease);
   }
 
   const ApiSwitch& job_;

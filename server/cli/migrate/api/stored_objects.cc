@@ -59,9 +59,9 @@ absl::Status ObjectSurvey::Read(Client& client) {
 
 absl::Status ObjectSurvey::Read(const std::string& database) {
   const auto files = storage::MakePosixFileSystem();
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<backup::EtcdSnapshot> file,
-                          backup::EtcdSnapshot::Open(*files, database, backup::HashCheck::kSkipped,
-                                                     [](const char*, uint64_t, uint64_t) {}));
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::unique_ptr<backup::EtcdSnapshot> file,
+      backup::EtcdSnapshot::Open(*files, database, backup::HashCheck::kSkipped));
   return file->database().ForEach(backup::kKeyBucket, [this](auto, std::string_view record) {
     kv::KeyValueView pair;
     if (!kv::ParseKeyValue(record, pair) || !pair.key.starts_with(kRegistry))

@@ -35,9 +35,7 @@ int64_t DecisionLease(uint64_t attempt) { return ReadyLease(attempt, 0); }
 
 absl::StatusOr<Agreement> Agreement::Open(Client& client, const Connector& connector,
                                           takeover::EtcdTail tail) {
-  PINTLE_ASSIGN_OR_RETURN(const auto list,
-                          client.Call<etcdserverpb::MemberListResponse>(
-                              "Cluster/MemberList", etcdserverpb::MemberListRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto list, client.ListMembers());
   tail.SkipTo(tail.wal().hard_state().commit_index);
   Agreement agreement(client, std::move(tail));
   agreement.self_ = list.header().member_id();
@@ -67,7 +65,7 @@ absl::StatusOr<Agreement> Agreement::Open(Client& client, const Connector& conne
 absl::Status Agreement::Announce() {
   if (base::MonotonicNow() >= next_announcement_) {
     next_announcement_ = base::MonotonicNow() + kGrantInterval;
-    Grant(announcement_, kReadyTtl).IgnoreError();
+    client_->GrantLease(announcement_, kReadyTtl, kCallTimeout).IgnoreError();
   }
   return tail_.Read([this](raft::Index, std::string_view data) {
     const std::optional<int64_t> lease = takeover::LeaseGrantedIn(data);
@@ -93,22 +91,24 @@ Agreement::Decision Agreement::Offer(std::vector<std::string>& missing) {
     return decision;
   if (base::MonotonicNow() < next_offer_) return Decision::kNone;
   next_offer_ = base::MonotonicNow() + kGrantInterval;
-  if (id) Grant(ReadyLease(*id, self_), kReadyTtl).IgnoreError();
+  if (id) client_->GrantLease(ReadyLease(*id, self_), kReadyTtl, kCallTimeout).IgnoreError();
   missing.clear();
   for (const Member& member : members_) {
     if (id ? GrantedTtl(ReadyLease(*id, member.id)) <= 0 : !member.announcement)
       missing.push_back(member.name);
   }
   if (!id) return Decision::kNone;
-  if (missing.empty() && Grant(DecisionLease(*id), kSwitchTtl).ok()) return Decision::kSwitch;
+  if (missing.empty() && client_->GrantLease(DecisionLease(*id), kSwitchTtl, kCallTimeout).ok())
+    return Decision::kSwitch;
   return Read(*id);
 }
 
 Agreement::Decision Agreement::Withdraw() {
-  Revoke(announcement_);
+  client_->RevokeLease(announcement_, kCallTimeout);
   const std::optional<uint64_t> id = attempt();
   // The abort stays until it expires: this attempt is over, and the next has another ID.
-  if (id && Grant(DecisionLease(*id), kAbortTtl).ok()) return Decision::kAbort;
+  if (id && client_->GrantLease(DecisionLease(*id), kAbortTtl, kCallTimeout).ok())
+    return Decision::kAbort;
   return (id && Read(*id) == Decision::kSwitch) || SwitchHasBegun() ? Decision::kSwitch
                                                                     : Decision::kAbort;
 }
@@ -120,29 +120,14 @@ bool Agreement::SwitchHasBegun() {
 }
 
 void Agreement::CleanUp() {
-  Revoke(announcement_);
+  client_->RevokeLease(announcement_, kCallTimeout);
   const std::optional<uint64_t> id = attempt();
   if (!id) return;
-  Revoke(ReadyLease(*id, self_));
+  client_->RevokeLease(ReadyLease(*id, self_), kCallTimeout);
   const bool all = std::ranges::all_of(members_, [](const Member& member) {
     return member.client == nullptr || member.client->IsPintle();
   });
-  if (all) Revoke(DecisionLease(*id));
-}
-
-absl::Status Agreement::Grant(int64_t id, int64_t ttl) {
-  etcdserverpb::LeaseGrantRequest request;
-  request.set_id(id);
-  request.set_ttl(ttl);
-  return client_->Call<etcdserverpb::LeaseGrantResponse>("Lease/LeaseGrant", request, kCallTimeout)
-      .status();
-}
-
-void Agreement::Revoke(int64_t id) {
-  etcdserverpb::LeaseRevokeRequest request;
-  request.set_id(id);
-  client_->Call<etcdserverpb::LeaseRevokeResponse>("Lease/LeaseRevoke", request, kCallTimeout)
-      .IgnoreError();
+  if (all) client_->RevokeLease(DecisionLease(*id), kCallTimeout);
 }
 
 // 0: there is no such lease, or no response.

@@ -52,8 +52,6 @@ class Agreement {
   };
 
   Agreement(Client& client, takeover::EtcdTail tail) : client_(&client), tail_(std::move(tail)) {}
-  absl::Status Grant(int64_t id, int64_t ttl);
-  void Revoke(int64_t id);
   int64_t GrantedTtl(int64_t id);
   Decision Read(uint64_t attempt);
 

@@ -58,9 +58,7 @@ absl::Status CompareHashes(StandbyLink& standby, Client& etcd) {
 
 // A standby that has skipped the newest write agrees with etcd at its own, older revision.
 absl::Status CheckReachesRevision(StandbyLink& standby, Client& etcd, OthersHaveSwitched switched) {
-  PINTLE_ASSIGN_OR_RETURN(
-      const auto status,
-      etcd.Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, etcd.MemberStatus());
   const int64_t wanted = status.header().revision();
   absl::Status written;
   for (const absl::Time deadline = base::MonotonicNow() + absl::Seconds(30);

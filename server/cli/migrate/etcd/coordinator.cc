@@ -225,9 +225,7 @@ absl::Status Coordinator::Finish() {
 absl::Status Coordinator::CheckServes() {
   PINTLE_ASSIGN_OR_RETURN(client_, ConnectToPintle(connector_, urls_, place_.data_dir));
   PINTLE_RETURN_IF_ERROR(WriteThroughQuorum(*client_).status());
-  PINTLE_ASSIGN_OR_RETURN(const auto list,
-                          client_->Call<etcdserverpb::MemberListResponse>(
-                              "Cluster/MemberList", etcdserverpb::MemberListRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto list, client_->ListMembers());
   for (const auto& each : list.members()) {
     if (each.name().empty() || each.clienturls().empty())
       return absl::UnavailableError(

@@ -16,9 +16,7 @@ namespace pintle::server::cli {
 namespace {
 
 absl::Status CheckIds(Client& client, uint64_t cluster_id, uint64_t member_id) {
-  PINTLE_ASSIGN_OR_RETURN(const auto status,
-                          client.Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, client.MemberStatus());
   const etcdserverpb::ResponseHeader& header = status.header();
   if (header.cluster_id() == cluster_id && header.member_id() == member_id) return absl::OkStatus();
   return absl::NotFoundError(
@@ -95,15 +93,10 @@ absl::StatusOr<std::shared_ptr<Client>> ConnectToPintle(const Connector& connect
 }
 
 absl::StatusOr<int64_t> WriteThroughQuorum(Client& client) {
-  etcdserverpb::LeaseGrantRequest grant;
-  grant.set_id(absl::Uniform(absl::BitGen(), int64_t{1}, std::numeric_limits<int64_t>::max()));
-  grant.set_ttl(5);
-  PINTLE_RETURN_IF_ERROR(
-      client.Call<etcdserverpb::LeaseGrantResponse>("Lease/LeaseGrant", grant).status());
-  etcdserverpb::LeaseRevokeRequest revoke;
-  revoke.set_id(grant.id());
-  client.Call<etcdserverpb::LeaseRevokeResponse>("Lease/LeaseRevoke", revoke).IgnoreError();
-  return grant.id();
+  const int64_t id = absl::Uniform(absl::BitGen(), int64_t{1}, std::numeric_limits<int64_t>::max());
+  PINTLE_RETURN_IF_ERROR(client.GrantLease(id, /*ttl_seconds=*/5));
+  client.RevokeLease(id);
+  return id;
 }
 
 }  // namespace pintle::server::cli

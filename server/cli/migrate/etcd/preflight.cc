@@ -69,8 +69,7 @@ class Checks {
 
   absl::StatusOr<etcdserverpb::StatusResponse> Connect() {
     PINTLE_RETURN_IF_ERROR(coordinator_.Connect());
-    return coordinator_.client().Call<etcdserverpb::StatusResponse>("Maintenance/Status",
-                                                                    etcdserverpb::StatusRequest());
+    return coordinator_.client().MemberStatus();
   }
 
   void Flags(const std::string& version) {

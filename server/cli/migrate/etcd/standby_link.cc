@@ -40,9 +40,7 @@ absl::Status StandbyLink::MakeDirectory() {
 }
 
 absl::Status StandbyLink::NoteVersion(Client& etcd) {
-  PINTLE_ASSIGN_OR_RETURN(
-      const auto status,
-      etcd.Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest()));
+  PINTLE_ASSIGN_OR_RETURN(const auto status, etcd.MemberStatus());
   PINTLE_RETURN_IF_ERROR(
       storage::WriteDurably(*files_, directory_ + takeover::kVersionFile, status.version()));
   return GiveToStandby(takeover::kVersionFile);
