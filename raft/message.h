@@ -43,7 +43,7 @@ struct RequestVote {
 
 // `intact_last` is the last entry that the sender really holds; `doubtful` says that it may have
 // acknowledged more than that (vote_floor.h). `voters` are those of the sender's configuration,
-// in the response to a pre-vote. They are empty if it does not know them, or is an older release.
+// in the response to a pre-vote. They are empty if it does not know them.
 struct RequestVoteResponse {
   bool pre_vote = false;
   bool granted = false;

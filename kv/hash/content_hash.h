@@ -8,7 +8,7 @@
 //     H = h over the compact revision, and every key and value in order
 //
 // where h folds byte strings with XXH3, each result being the seed of the next. The number is not
-// stored anywhere; members compare it (docs/formats/peers.md, "Reports").
+// stored anywhere; members compare it (MemberStatus in proto/pintle/peer.proto).
 //
 // Owner and thread: one at a time; no step reads much more than it is told. Errors: the backend's
 // (DATA_LOSS: damaged).

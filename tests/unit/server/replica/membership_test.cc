@@ -308,7 +308,7 @@ class ClusterTest : public ::testing::Test {
 
 TEST_F(ClusterTest, OnlyTheLogCountsOnceItSaysWhoTheMembersAre) {
   EXPECT_FALSE(cluster_->recorded());
-  cluster_->Publish(EncodeAttributes(Started(1)));
+  cluster_->Publish(EncodeAttributes(Started(1)), raft::Index(1));
   cluster_->RaiseFeatureLevel(FeatureLevelRequest(5));
   EXPECT_EQ(observer_.changes, 0) << "some would know the member and some not";
   MemberList other = Three();
@@ -327,18 +327,18 @@ TEST_F(ClusterTest, AMemberWithoutItsDataCannotSpeakForTheOneThatItWas) {
   cluster_->Begin(InitialMembersRequest({.members = {{.id = 1}, {.id = 2}}}));
   ClusterMember self = Started(1);
   EXPECT_FALSE(cluster_->Published(self));
-  cluster_->Publish(EncodeAttributes(self));
+  cluster_->Publish(EncodeAttributes(self), raft::Index(1));
   EXPECT_TRUE(cluster_->Published(self));
   self.client_urls = {"http://elsewhere:2379"};
-  cluster_->Publish(EncodeAttributes(self));
+  cluster_->Publish(EncodeAttributes(self), raft::Index(1));
   EXPECT_TRUE(cluster_->Published(self));
   self.data_dir = {77, 77};
-  cluster_->Publish(EncodeAttributes(self));
+  cluster_->Publish(EncodeAttributes(self), raft::Index(1));
   EXPECT_FALSE(cluster_->Published(self));
   EXPECT_EQ(cluster_->list()->Find(1)->data_dir, (storage::DataDirId{1, 2}));
   const int before = observer_.changes;
-  cluster_->Publish(EncodeAttributes(Started(9)));
-  cluster_->Publish("no attributes");
+  cluster_->Publish(EncodeAttributes(Started(9)), raft::Index(1));
+  cluster_->Publish("no attributes", raft::Index(1));
   EXPECT_EQ(observer_.changes, before);
 }
 
