@@ -12,7 +12,6 @@ namespace pintle::crypto {
 namespace {
 
 // The nonce and the tag precede the ciphertext here. ValueCipher has the tag at the end.
-
 constexpr size_t kNonceBytes = 12;
 constexpr size_t kTagBytes = 16;
 
@@ -24,7 +23,6 @@ std::string NewSealingKey() {
   return key;
 }
 
-// nonce, tag, ciphertext
 std::string Seal(std::string_view key, std::string_view context, std::string_view bytes) {
   PINTLE_CHECK(key.size() == kSealingKeyBytes, "wrong key length");
   std::string out = MakeAesGcm(std::string(key))->Encrypt(bytes, context);
@@ -37,9 +35,9 @@ std::optional<std::string> Unseal(std::string_view key, std::string_view context
                                   std::string_view sealed) {
   if (key.size() != kSealingKeyBytes || sealed.size() < kNonceBytes + kTagBytes)
     return std::nullopt;
-  std::string bytes(sealed);
-  bytes.erase(kNonceBytes, kTagBytes).append(sealed.substr(kNonceBytes, kTagBytes));
-  absl::StatusOr<std::string> out = MakeAesGcm(std::string(key))->Decrypt(bytes, context);
+  absl::StatusOr<std::string> out =
+      DecryptAesGcm(key, sealed.substr(0, kNonceBytes), sealed.substr(kNonceBytes, kTagBytes),
+                    sealed.substr(kNonceBytes + kTagBytes), context);
   return out.ok() ? std::optional(*std::move(out)) : std::nullopt;
 }
 

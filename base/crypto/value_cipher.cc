@@ -26,6 +26,10 @@ absl::Status TooShort() {
   return absl::InvalidArgumentError("the stored data was shorter than the required size");
 }
 
+absl::Status NotAuthentic() {
+  return absl::InvalidArgumentError("cipher: message authentication failed");
+}
+
 // `size` random bytes, and room for `more`.
 std::string BeginWithRandom(size_t size, size_t more) {
   std::string out(size + more, '\0');
@@ -40,11 +44,13 @@ const EVP_CIPHER* AesOf(std::string_view key, const EVP_CIPHER* with16, const EV
   return key.size() == 16 ? with16 : key.size() == 24 ? with24 : with32;
 }
 
+const EVP_CIPHER* AesGcmOf(std::string_view key) {
+  return AesOf(key, EVP_aes_128_gcm(), EVP_aes_192_gcm(), EVP_aes_256_gcm());
+}
+
 class AesGcm final : public ValueCipher {
  public:
-  explicit AesGcm(std::string key)
-      : key_(std::move(key)),
-        cipher_(AesOf(key_, EVP_aes_128_gcm(), EVP_aes_192_gcm(), EVP_aes_256_gcm())) {}
+  explicit AesGcm(std::string key) : key_(std::move(key)), cipher_(AesGcmOf(key_)) {}
 
   std::string Encrypt(std::string_view value, std::string_view place) const override {
     std::string out = BeginWithRandom(kGcmNonceBytes, value.size() + kGcmTagBytes);
@@ -66,26 +72,10 @@ class AesGcm final : public ValueCipher {
   absl::StatusOr<std::string> Decrypt(std::string_view bytes,
                                       std::string_view place) const override {
     if (bytes.size() < kGcmNonceBytes) return TooShort();
-    const absl::Status changed =
-        absl::InvalidArgumentError("cipher: message authentication failed");
-    if (bytes.size() < kGcmNonceBytes + kGcmTagBytes) return changed;
-    std::string tag(bytes.substr(bytes.size() - kGcmTagBytes));
-    const std::string_view secret =
-        bytes.substr(kGcmNonceBytes, bytes.size() - kGcmNonceBytes - kGcmTagBytes);
-    std::string out(secret.size(), '\0');
-    const CipherContext context(EVP_CIPHER_CTX_new());
-    int size = 0;
-    const bool good =
-        EVP_DecryptInit_ex(context.get(), cipher_, nullptr, Bytes(key_), Bytes(bytes)) == 1 &&
-        EVP_DecryptUpdate(context.get(), nullptr, &size, Bytes(place),
-                          static_cast<int>(place.size())) == 1 &&
-        EVP_DecryptUpdate(context.get(), Bytes(out), &size, Bytes(secret),
-                          static_cast<int>(secret.size())) == 1 &&
-        EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kGcmTagBytes, tag.data()) == 1 &&
-        EVP_DecryptFinal_ex(context.get(), nullptr, &size) == 1;
-    if (good) return out;
-    ERR_clear_error();  // TLS on this thread would take it for its own
-    return changed;
+    if (bytes.size() < kGcmNonceBytes + kGcmTagBytes) return NotAuthentic();
+    const size_t tag_at = bytes.size() - kGcmTagBytes;
+    return DecryptAesGcm(key_, bytes.substr(0, kGcmNonceBytes), bytes.substr(tag_at),
+                         bytes.substr(kGcmNonceBytes, tag_at - kGcmNonceBytes), place);
   }
 
  private:
@@ -211,6 +201,27 @@ class Secretbox final : public ValueCipher {
 };
 
 }  // namespace
+
+absl::StatusOr<std::string> DecryptAesGcm(std::string_view key, std::string_view nonce,
+                                          std::string_view tag, std::string_view secret,
+                                          std::string_view place) {
+  PINTLE_CHECK(nonce.size() == kGcmNonceBytes && tag.size() == kGcmTagBytes, "wrong lengths");
+  std::string out(secret.size(), '\0');
+  const CipherContext context(EVP_CIPHER_CTX_new());
+  int size = 0;
+  const bool good =
+      EVP_DecryptInit_ex(context.get(), AesGcmOf(key), nullptr, Bytes(key), Bytes(nonce)) == 1 &&
+      EVP_DecryptUpdate(context.get(), nullptr, &size, Bytes(place),
+                        static_cast<int>(place.size())) == 1 &&
+      EVP_DecryptUpdate(context.get(), Bytes(out), &size, Bytes(secret),
+                        static_cast<int>(secret.size())) == 1 &&
+      EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kGcmTagBytes,
+                          std::string(tag).data()) == 1 &&
+      EVP_DecryptFinal_ex(context.get(), nullptr, &size) == 1;
+  if (good) return out;
+  ERR_clear_error();  // TLS on this thread would take it for its own
+  return NotAuthentic();
+}
 
 std::unique_ptr<const ValueCipher> MakeAesGcm(std::string key) {
   return std::make_unique<AesGcm>(std::move(key));

@@ -31,6 +31,11 @@ std::unique_ptr<const ValueCipher> MakeAesGcm(std::string key);
 std::unique_ptr<const ValueCipher> MakeAesCbc(std::string key);
 std::unique_ptr<const ValueCipher> MakeSecretbox(std::string key);
 
+// For another layout than MakeAesGcm's, so that a large ciphertext need not be copied.
+absl::StatusOr<std::string> DecryptAesGcm(std::string_view key, std::string_view nonce,
+                                          std::string_view tag, std::string_view secret,
+                                          std::string_view place);
+
 // For KMS v2: 32 random bytes, then AES-GCM with the key that HKDF-Expand (SHA-256) derives from
 // the seed and those bytes.
 inline constexpr size_t kSeedBytes = 32;
