@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/bounded_json.h"
+#include "server/replica/previous_release/peer_protocol.h"
 
 namespace pintle::server::health {
 namespace {
@@ -117,6 +118,7 @@ archive::Report ParseArchive(const json& object) {
   archive::Report report{.oldest = ParsePoint(object, "oldest"),
                          .newest = ParsePoint(object, "newest")};
   kArchiveFields(report, FieldReader{object});
+  report.is_stuck |= report.error.starts_with(replica::previous_release::kStuckArchiveError);
   for (const json& gap : object.value("gaps", json::array())) {
     const std::optional<archive::Point> from = ParsePoint(gap, "from");
     const std::optional<archive::Point> to = ParsePoint(gap, "to");

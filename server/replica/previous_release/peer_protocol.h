@@ -17,6 +17,8 @@ class PeerMessage;
 namespace pintle::server::replica::previous_release {
 
 inline constexpr uint32_t kPeerProtocol = 2;
+// Its facts show a hanging archive only by an error that begins with this text.
+inline constexpr std::string_view kStuckArchiveError = "still waiting";
 
 // Appends the frame's body to `body`, and returns its kind.
 uint8_t EncodePeerFrame(const pintlepb::PeerMessage& message, std::string& body);

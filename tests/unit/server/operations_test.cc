@@ -330,6 +330,13 @@ TEST(MemberFacts, SurviveJsonAndRejectOtherTypes) {
   EXPECT_EQ(FactsJson(health::ParseFacts(json).value_or(health::MemberFacts())), json);
   for (const char* text : {"[]", R"({"applied": "x"})", R"({"details": {"meeting": 1}})"})
     EXPECT_FALSE(health::ParseFacts(text)) << text;
+
+  // Release 1.2.0 reports a hanging archive only by its error.
+  DetailsOf(survey, 0).archive = archive::Report{.error = "still waiting for the location"};
+  const auto parsed =
+      health::ParseFacts(FactsJson(FactsOf(survey, 0))).value_or(health::MemberFacts());
+  EXPECT_TRUE(
+      parsed.details.value_or(health::Details()).archive.value_or(archive::Report()).is_stuck);
 }
 
 TEST(ParseUnitLaunch, ReadsWhatSystemdShows) {
