@@ -32,8 +32,10 @@ struct ClusterLevel {
   friend bool operator==(const ClusterLevel&, const ClusterLevel&) = default;
 };
 
-// False: a later release has written the entry.
-constexpr bool IsKnownKind(RequestKind kind) {
+// What an entry changes. kUnknown: a later release has written it.
+enum class RequestScope { kUnknown, kStore, kCluster };
+
+constexpr RequestScope ScopeOf(RequestKind kind) {
   switch (kind) {
     case RequestKind::kPut:
     case RequestKind::kDeleteRange:
@@ -43,16 +45,6 @@ constexpr bool IsKnownKind(RequestKind kind) {
     case RequestKind::kLeaseRevoke:
     case RequestKind::kLeaseCheckpoint:
     case RequestKind::kAlarm:
-    case RequestKind::kHashCheck:
-    case RequestKind::kMemberAttributes:
-    case RequestKind::kFirstMembers:
-    case RequestKind::kMemberChange:
-    case RequestKind::kFeatureLevel:
-    case RequestKind::kTimeline:
-    case RequestKind::kInitialMembers:
-    case RequestKind::kMembershipChange:
-    case RequestKind::kFeatureLevelRise:
-    case RequestKind::kMigrationEnd:
     case RequestKind::kAuthEnable:
     case RequestKind::kAuthDisable:
     case RequestKind::kAuthenticate:
@@ -65,11 +57,22 @@ constexpr bool IsKnownKind(RequestKind kind) {
     case RequestKind::kAuthRoleDelete:
     case RequestKind::kAuthRoleGrantPermission:
     case RequestKind::kAuthRoleRevokePermission:
+      return RequestScope::kStore;
+    case RequestKind::kMemberAttributes:
+    case RequestKind::kFirstMembers:
+    case RequestKind::kFeatureLevel:
     case RequestKind::kDowngrade:
     case RequestKind::kTakenOver:
-      return true;
+    case RequestKind::kTimeline:
+    case RequestKind::kMemberChange:
+    case RequestKind::kInitialMembers:
+    case RequestKind::kMembershipChange:
+    case RequestKind::kFeatureLevelRise:
+    case RequestKind::kMigrationEnd:
+    case RequestKind::kHashCheck:
+      return RequestScope::kCluster;
   }
-  return false;
+  return RequestScope::kUnknown;
 }
 
 }  // namespace pintle::server::replica

@@ -67,7 +67,7 @@ absl::Status LogReplay::Apply(const raft::Entry& entry) {
   }
   replica::DecodedProposal proposal;
   if (entry.kind != raft::EntryKind::kNoOp && DecodeProposal(payload, proposal)) {
-    if (!IsKnownKind(proposal.kind))
+    if (ScopeOf(proposal.kind) == replica::RequestScope::kUnknown)
       return absl::FailedPreconditionError(absl::StrCat("a newer release wrote entry ", index_));
     if (proposal.kind == RequestKind::kMigrationEnd || proposal.kind == RequestKind::kTakenOver)
       cluster_.FinishTakeOver({proposal.kind, std::string(proposal.body)});

@@ -22,27 +22,6 @@
 namespace pintle::server::replica {
 namespace {
 
-// No command of the store.
-bool IsOfCluster(RequestKind kind) {
-  switch (kind) {
-    case RequestKind::kMemberAttributes:
-    case RequestKind::kFirstMembers:
-    case RequestKind::kFeatureLevel:
-    case RequestKind::kDowngrade:
-    case RequestKind::kTakenOver:
-    case RequestKind::kTimeline:
-    case RequestKind::kMemberChange:
-    case RequestKind::kInitialMembers:
-    case RequestKind::kMembershipChange:
-    case RequestKind::kFeatureLevelRise:
-    case RequestKind::kMigrationEnd:
-    case RequestKind::kHashCheck:  // the worker's (apply_worker.h)
-      return true;
-    default:
-      return false;
-  }
-}
-
 // A put, or a guarded one as Kubernetes sends it.
 bool IsSingleKeyWrite(const kv::Command& command) {
   const auto* txn = std::get_if<kv::TxnRequest>(&command);
@@ -146,9 +125,9 @@ bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
 bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace) {
   DecodedProposal proposal;
   if (!DecodeProposal(payload, proposal)) return true;  // the same on every member
-  const bool of_cluster = IsOfCluster(proposal.kind);
+  const bool of_cluster = ScopeOf(proposal.kind) == RequestScope::kCluster;
   if (of_cluster && pace == Pace::kQuick) return false;
-  if (!IsKnownKind(proposal.kind)) {
+  if (ScopeOf(proposal.kind) == RequestScope::kUnknown) {
     storage::Fatal(
         absl::StrFormat("log entry %d contains a request of kind %d, which this version does not "
                         "support: start a newer version",
