@@ -214,7 +214,7 @@ Resource CertificateSigningRequestRow() {
   row.subresources = {ApprovalPart(), SignerPart()};
   row.unobeyed = "Pintle stores CertificateSigningRequests, but its controllers do not sign them";
   row.reconciler = Reconciler::kControllerManager;
-  // Who asks is the server's to say (admission/certificate_requests.cc).
+  // Who asks is the server's to say (admission/plugins/certificate_requests.cc).
   row.prepare_for_create = [](Json& object, absl::Time) {
     Json& spec = MakeObject(object, "spec");
     for (const char* name : {"username", "uid", "groups", "extra"}) spec.erase(name);
