@@ -58,6 +58,7 @@ pintle_sources(pintle_kube
     flowcontrol/ticket.cc
     flowcontrol/user_shares.cc
     flowcontrol/watch_batching.cc
+    flowcontrol/watch_group.cc
     handlers/access.cc
     handlers/await.cc
     handlers/filters/authentication.cc

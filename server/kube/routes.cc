@@ -124,7 +124,6 @@ void Dispatch(const CallPtr& call) {
       return HandleList(call);
     case Verb::kWatch:
       call->ticket->Leave();
-      call->presence = call->face.upstream_controllers.NoteWatch(call->request);
       return HandleWatch(call);
     case Verb::kCreate:
       return HandleWrite(call, MakeCreate);

@@ -76,7 +76,7 @@ void Ticket::TakeSeat(net::HttpExchange& exchange, absl::Duration max_wait, Next
       waiting->next(Done{});
     });
   };
-  switch (state_->seats.Enter(claim_, schema_->level, flow_, on_seated)) {
+  switch (state_->seats.Enter(claim_, schema_->level, std::exchange(flow_, {}), on_seated)) {
     case Seats::Outcome::kSeated:
       state_->metrics.waits.Record(schema_->metric_labels + LabelValues({"true"}), 0);
       NoteSeated();

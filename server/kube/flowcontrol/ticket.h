@@ -104,7 +104,7 @@ class Ticket : public std::enable_shared_from_this<Ticket> {
 
   const std::shared_ptr<FlowState> state_;
   const std::shared_ptr<const FlowSchema> schema_;
-  const std::string flow_;
+  std::string flow_;  // until it has asked for a seat
   const std::shared_ptr<UserShare> share_;
   std::shared_ptr<net::CpuMeter> client_;
   net::Charge memory_;

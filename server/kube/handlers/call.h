@@ -74,12 +74,11 @@ struct Call {
   Verdicts verdicts{};
   Rechecks rechecks = Rechecks::kEverything;
   int restarts = 0;
-  bool has_requester = false;        // the audit log and the metrics have been told of its user
-  bool is_gathered = false;          // it has waited to share a Raft round
-  bool is_confirmed = false;         // it has restarted after a linearizable read
-  bool has_documents = false;        // their memory is reserved, and it is on its final thread
-  bool is_ended = false;             // it has failed or restarted: whatever still waits is dropped
-  std::shared_ptr<void> presence{};  // UpstreamControllers::NoteWatch
+  bool has_requester = false;  // the audit log and the metrics have been told of its user
+  bool is_gathered = false;    // it has waited to share a Raft round
+  bool is_confirmed = false;   // it has restarted after a linearizable read
+  bool has_documents = false;  // their memory is reserved, and it is on its final thread
+  bool is_ended = false;       // it has failed or restarted: whatever still waits is dropped
 
   bool has_resource() const { return info.resource != nullptr; }
   const Resource& resource() const { return *info.resource; }

@@ -24,6 +24,7 @@
 #include "server/kube/flowcontrol/flow_controller.h"
 #include "server/kube/flowcontrol/heartbeats.h"
 #include "server/kube/flowcontrol/watch_batching.h"
+#include "server/kube/flowcontrol/watch_group.h"
 #include "server/kube/handlers/node_clients.h"
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
@@ -68,6 +69,7 @@ struct FaceContext {
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};
   Heartbeats heartbeats{};
   WatchBatching watch_batching{};
+  WatchGroups watch_groups{store, options.bookmark_interval};
   FlowController flow{store, options.flow};
   // Writes that change the same keys would only break each other's guards. Held only while a write
   // waits for the store.

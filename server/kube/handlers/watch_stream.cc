@@ -5,6 +5,8 @@
 
 #include "absl/hash/hash.h"
 #include "absl/strings/escaping.h"
+#include "base/byte_codec.h"
+#include "object/model/codec/protobuf_objects.h"
 #include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
 #include "server/kube/handlers/await.h"
@@ -41,143 +43,143 @@ std::string_view SubprotocolOf(const net::HttpRequest& request) {
 }
 
 // An empty list in the client's own form, from which it builds the list that it was sent in events.
-std::string ListBlueprint(const Call& call) {
-  ResponseForm form = call.form;
+std::string ListBlueprint(FaceContext& face, const Resource& resource, ResponseForm form) {
   form.pretty = false;
   const std::unique_ptr<ListBody> list =
-      ListBody::Create(call.resource(), form, call.now(), call.face.messages);
+      ListBody::Create(resource, form, face.options.now(), face.messages);
   list->Begin(0);
   list->End(Json::object());
   return absl::Base64Escape(list->TakeAll() + (form.encoding == Encoding::kJson ? "\n" : ""));
 }
 
+// Its default user agent is "PROGRAM/VERSION (OS/ARCH) kubernetes/COMMIT".
+bool IsClientGo(const Call& call) {
+  return call.form.encoding == Encoding::kProtobuf ||
+         Contains(call.request.headers.Get("user-agent"), ") kubernetes/");
+}
+
+// Every kind has its metadata in field 1, and that its resourceVersion in field 6.
+void AppendProtobufBookmark(const Resource& resource, int64_t revision, std::string& out) {
+  std::string metadata, message;
+  base::AppendMessageField(metadata, 6, StrCat(revision));
+  base::AppendMessageField(message, 1, metadata);
+  AppendProtobufEvent("BOOKMARK", ProtobufEnvelopeHead(resource.group_version(), resource.kind),
+                      message, out);
+}
+
 }  // namespace
 
-WatchStream::WatchStream(CallPtr call, WatchOptions options)
-    : call_(std::move(call)),
-      options_(std::move(options)),
-      form_name_(NameOfForm(call_->resource(), call_->form)),
-      connection_(absl::HashOf(call_->request.peer)),
-      range_(TakeRange(call_->info, options_.selection)),
-      reader_(call_, options_.selection) {}
+WatchStream::WatchStream(const CallPtr& call)
+    : face_(call->face),
+      registry_(call->registry),
+      resource_(call->resource()),
+      form_(call->form),
+      exchange_(call->reply.exchange),
+      executor_(call->executor()),
+      ticket_(call->ticket),
+      presence_(face_.upstream_controllers.NoteWatch(call->request)),
+      converting_(resource_.converter == nullptr ? nullptr : call),
+      connection_(absl::HashOf(call->request.peer)) {}
 
-bool WatchStream::Open() {
-  net::HttpExchange& exchange = *call_->reply.exchange;
-  if (!net::OffersWebSocket(call_->request)) {
-    const Encoding encoding = call_->form.encoding;
-    const std::string_view stream = encoding == Encoding::kProtobuf ? ";stream=watch" : "";
-    exchange.Start(200, call_->reply.MakeHeaders(StrCat(ContentTypeOf(encoding), stream)));
+bool WatchStream::Open(const Call& call) {
+  if (!net::OffersWebSocket(call.request)) {
+    const std::string_view stream = form_.encoding == Encoding::kProtobuf ? ";stream=watch" : "";
+    exchange_->Start(200, call.reply.MakeHeaders(StrCat(ContentTypeOf(form_.encoding), stream)));
     return true;
   }
   net::Headers headers;
-  if (const std::string_view protocol = SubprotocolOf(call_->request); !protocol.empty())
+  if (const std::string_view protocol = SubprotocolOf(call.request); !protocol.empty())
     headers.Add("sec-websocket-protocol", std::string(protocol));
-  socket_ = exchange.Upgrade(std::move(headers), [](const std::string& /*ignored*/) {});
-  if (!socket_) call_->reply.SendError(BadRequest("the WebSocket's handshake is not complete"));
+  socket_ = exchange_->Upgrade(std::move(headers), [](const std::string& /*ignored*/) {});
+  if (!socket_) call.reply.SendError(BadRequest("the WebSocket's handshake is not complete"));
   return socket_;
 }
 
-void WatchStream::Start(const std::optional<StoreView>& view) {
-  if (!Open()) return;
-  net::HttpExchange& exchange = *call_->reply.exchange;
+void WatchStream::Start(const CallPtr& call, WatchOptions options,
+                        const std::optional<StoreView>& view) {
+  if (!Open(*call)) return;
+  wants_bookmarks_ = options.bookmarks;
   // Keeps this alive until the client is gone or the answer is finished.
-  exchange.OnClose([self = shared_from_this()] {
+  exchange_->OnClose([self = shared_from_this()] {
     self->finished_ = true;
     self->subscription_.reset();
     self->definition_changes_.reset();
     self->end_timer_.reset();
-    self->bookmark_timer_.reset();
-    self->leader_timer_.reset();
     self->batch_timer_.reset();
+    self->Leave();
   });
-  exchange.OnDrain([weak = weak_from_this()] {
+  exchange_->OnDrain([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->Pump();
   });
   // Clients resume after a closed connection, even from the middle of a revision.
-  exchange.OnShutdown([weak = weak_from_this()] {
+  exchange_->OnShutdown([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->FinishWithBookmark();
   });
-  StartTimers();
-  if (const auto& crd = call_->resource().crd)
-    definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
-  Begin(view);
+  EndAfter(options.timeout_seconds);
+  Join(face_.watch_groups.Of(executor_.loop(), connection_));
+  if (const auto& crd = resource_.crd) definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
+  Begin(call, std::move(options), view);
+  // client-go relists after a watch that ends within a second without an event, as it does if this
+  // member fails. The bookmark leaves in one write with the headers.
+  if (first_frame_ && IsClientGo(*call)) SendLastRevision();
 }
 
-void WatchStream::Begin(const std::optional<StoreView>& view) {
-  const int64_t asked = options_.resource_version.value_or(0);
-  if (!view) {
-    Subscribe(asked + 1);
-  } else if (!options_.initial_state) {
-    Subscribe(view->revision() + 1);
+void WatchStream::Begin(const CallPtr& call, WatchOptions options,
+                        const std::optional<StoreView>& view) {
+  kv::KeyRange range = TakeRange(call->info, options.selection);
+  if (!options.selection.empty())
+    matcher_ = std::make_unique<const Matcher>(resource_, options.selection);
+  const int64_t asked = options.resource_version.value_or(0);
+  if (!view || !options.initial_state) {
+    Subscribe(std::move(range), (view ? view->revision() : asked) + 1);
   } else if (asked > view->revision()) {
     return SendError(TooLargeResourceVersion(asked, view->revision()));
   } else {
-    initial_revision_ = view->revision();
-    initial_rest_ = range_;
-    if (call_->form.encoding == Encoding::kProtobuf)
-      initial_messages_ =
-          std::make_unique<ObjectMessages>(call_->resource(), call_->form, call_->face.messages);
+    initial_.reset(new Initial{PageReader(call, std::move(options.selection)), std::move(range),
+                               view->revision()});
+    if (form_.encoding == Encoding::kProtobuf)
+      initial_->messages = std::make_unique<ObjectMessages>(resource_, form_, face_.messages);
   }
   Pump();
 }
 
-void WatchStream::StartTimers() {
-  const absl::Duration least = call_->face.options.default_watch_timeout;
+void WatchStream::EndAfter(int64_t timeout_seconds) {
+  const absl::Duration least = face_.options.default_watch_timeout;
   // Spread out, so that the watches of a restarted server do not all end together.
   const absl::Duration timeout =
-      options_.timeout_seconds > 0
-          ? absl::Seconds(options_.timeout_seconds)
+      timeout_seconds > 0
+          ? absl::Seconds(timeout_seconds)
           : least + absl::Milliseconds(RandomBelow(absl::ToInt64Milliseconds(least) + 1));
-  net::Executor& executor = call_->reply.exchange->executor();
-  end_timer_ = executor.After(timeout, [weak = weak_from_this()] {
-    auto self = weak.lock();
-    if (self == nullptr || self->finished_) return;
-    self->Pump();
-    if (self->options_.bookmarks) self->SendProgress();
-    self->Finish();
+  // A timer of the exchange's own executor would take a further allocation.
+  end_timer_ = executor_.loop().After(timeout, [this] {
+    executor_.Invoke([self = shared_from_this()] {
+      self->Pump();
+      self->SendProgress();
+      self->Finish();
+    });
   });
-  if (options_.bookmarks) RestartBookmarks();
-  WatchLeader(std::nullopt);
 }
 
-// A member that is cut off gets no events, and its clients' caches must not go stale silently.
-// `lost_at`: the number of leader changes at the previous look, if there was no leader then.
-void WatchStream::WatchLeader(std::optional<int64_t> lost_at) {
-  constexpr absl::Duration kInterval = absl::Seconds(5);  // longer than an election
-  net::Executor& executor = call_->reply.exchange->executor();
-  leader_timer_ = executor.After(kInterval, [weak = weak_from_this(), lost_at] {
-    const auto self = weak.lock();
-    if (self == nullptr || self->finished_) return;
-    const Store& store = self->call_->face.store;
-    if (store.has_leader()) return self->WatchLeader(std::nullopt);
-    const int64_t changes = store.leader_changes();
-    if (changes != lost_at) return self->WatchLeader(changes);
+void WatchStream::OnBookmarkDue() {
+  executor_.Invoke([self = shared_from_this()] { self->SendProgress(); });
+}
+
+void WatchStream::OnLeaderLost() {
+  if (finished_) return;
+  executor_.Invoke([self = shared_from_this()] {
     self->SendError(FromMember(absl::UnavailableError("etcdserver: no leader"), false));
   });
 }
 
-void WatchStream::RestartBookmarks() {
-  net::Executor& executor = call_->reply.exchange->executor();
-  bookmark_timer_ =
-      executor.After(call_->face.options.bookmark_interval, [weak = weak_from_this()] {
-        auto self = weak.lock();
-        if (self == nullptr || self->finished_) return;
-        self->SendProgress();
-        self->RestartBookmarks();
-      });
-}
-
-void WatchStream::Subscribe(int64_t from_revision) {
+void WatchStream::Subscribe(kv::KeyRange range, int64_t from_revision) {
   last_revision_ = from_revision - 1;
-  const Matcher& matcher = reader_.matcher();
-  if (!matcher.matches_all()) {
-    subscription_ = SubscribeToSelection(call_->face.store, *call_->face.indexes,
-                                         call_->reply.exchange->executor(), matcher, range_,
-                                         from_revision, Waker());
+  if (matcher_ != nullptr) {
+    subscription_ = SubscribeToSelection(face_.store, *face_.indexes, executor_, *matcher_,
+                                         std::move(range), from_revision, Waker());
     return;
   }
   // A DELETED event carries the last state.
-  subscription_ = SubscribeTo({.range = range_,
+  subscription_ = SubscribeTo({.range = std::move(range),
                                .start_revision = from_revision,
                                .prev_kv_of_deletes = true,
                                .large_revisions = watch::LargeRevisions::kInParts});
@@ -194,23 +196,23 @@ void WatchStream::CheckDefinition() {
   }
   definition_revision_ = std::max(definition_revision_, changed_at);
   // Events are published before the store shows them, and the registry follows the store.
-  const bool is_readable = call_->face.store.view().revision() >= definition_revision_;
+  const bool is_readable = face_.store.view().revision() >= definition_revision_;
   if (!is_readable) return PostPump();
   if (std::exchange(checked_revision_, definition_revision_) == definition_revision_) return;
-  const Resource& own = call_->resource();
-  const RegistryPtr registry = call_->face.kinds.registry();
-  const Resource* current = registry->Find(own.group, own.version, own.plural);
-  outdated_ =
-      current == nullptr || current->crd == nullptr || current->crd->identity != own.crd->identity;
+  const RegistryPtr registry = face_.kinds.registry();
+  const Resource* current = registry->Find(resource_.group, resource_.version, resource_.plural);
+  outdated_ = current == nullptr || current->crd == nullptr ||
+              current->crd->identity != resource_.crd->identity;
 }
 
 std::unique_ptr<watch::Subscription> WatchStream::SubscribeTo(watch::SubscribeOptions options) {
-  return call_->face.store.Watch(std::move(options), Waker(), OnPendingKey::kWait);
+  return face_.store.Watch(std::move(options), Waker(), OnPendingKey::kWait);
 }
 
+// No wake follows a subscription's destructor.
 std::function<void()> WatchStream::Waker() {
-  return [weak = weak_from_this(), &executor = call_->reply.exchange->executor()] {
-    executor.Post([weak] {
+  return [this] {
+    executor_.Post([weak = weak_from_this()] {
       if (auto self = weak.lock()) self->Wake();
     });
   };
@@ -218,10 +220,9 @@ std::function<void()> WatchStream::Waker() {
 
 void WatchStream::Wake() {
   if (finished_ || batch_timer_ != nullptr) return;
-  FaceContext& face = call_->face;
-  const absl::Duration delay = face.watch_batching.DelayAt(face.options.monotonic_now());
+  const absl::Duration delay = face_.watch_batching.DelayAt(face_.options.monotonic_now());
   if (delay == absl::ZeroDuration()) return Pump();
-  batch_timer_ = call_->reply.exchange->executor().After(delay, [weak = weak_from_this()] {
+  batch_timer_ = executor_.After(delay, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
     self->batch_timer_.reset();
@@ -231,34 +232,38 @@ void WatchStream::Wake() {
 
 void WatchStream::PostPump() {
   if (std::exchange(pump_posted_, true)) return;
-  Yield(call_, [weak = weak_from_this()] {
+  auto pump = [weak = weak_from_this()] {
     auto self = weak.lock();
     if (self == nullptr) return;
     self->pump_posted_ = false;
     self->Pump();
-  });
+  };
+  ticket_->is_heavy() ? ticket_->QueueLast(executor_, std::move(pump))
+                      : executor_.Post(std::move(pump));
 }
 
 void WatchStream::Pump() {
   if (finished_ || waiting_ || full()) return;  // when full, OnDrain calls again
   CheckDefinition();
-  if (initial_revision_ != 0) return PumpInitial();
+  if (initial_ != nullptr) return PumpInitial();
   PumpEvents();
   Flush();
 }
 
 void WatchStream::PumpInitial() {
   waiting_ = true;
-  reader_.Read({initial_rest_, initial_revision_, initial_slice_, INT64_MAX,
-                initial_messages_ == nullptr ? nullptr : initial_messages_->Finder()},
-               [self = shared_from_this()](const Result<SelectedPage>& page) {
-                 self->waiting_ = false;
-                 if (self->finished_) return;
-                 if (!page.ok()) return self->SendError(page.error());
-                 self->SendPage(*page);
-                 self->Flush();
-                 self->PostPump();
-               });
+  Initial& initial = *initial_;
+  initial.reader.Read(
+      {initial.rest, initial.revision, initial.slice, INT64_MAX,
+       initial.messages == nullptr ? nullptr : initial.messages->Finder()},
+      [self = shared_from_this(), kept = initial_](const Result<SelectedPage>& page) {
+        self->waiting_ = false;
+        if (self->finished_) return;
+        if (!page.ok()) return self->SendError(page.error());
+        self->SendPage(*page);
+        self->Flush();
+        self->PostPump();
+      });
 }
 
 void WatchStream::SendPage(const SelectedPage& page) {
@@ -276,34 +281,33 @@ void WatchStream::SendPage(const SelectedPage& page) {
     }
     if (finished_) return;
   }
-  if (sent > 0) initial_rest_.key = kv::KeyAfter(pair.key);
-  call_->face.metrics->RecordWatchEvents(call_->resource(), sent);
+  if (sent > 0) initial_->rest.key = kv::KeyAfter(pair.key);
+  face_.metrics->RecordWatchEvents(resource_, sent);
   // What a turn cannot send would be read twice.
   const int64_t fitting =
       bytes == 0 ? kMostInSlice : kMaxUnsentBytes * 3 / 4 * page.pairs.size() / bytes;
-  initial_slice_ = std::clamp<int64_t>(fitting, 1, std::min(initial_slice_ * 2, kMostInSlice));
+  initial_->slice = std::clamp<int64_t>(fitting, 1, std::min(initial_->slice * 2, kMostInSlice));
   if (sent < page.pairs.size()) return;
   if (page.next_key) {
-    initial_rest_.key = *page.next_key;
+    initial_->rest.key = *page.next_key;
     return;
   }
-  const int64_t revision = std::exchange(initial_revision_, 0);
-  initial_messages_.reset();
-  if (options_.bookmarks) SendBookmark(revision, /*ends_initial=*/true);
-  Subscribe(revision + 1);
+  const std::shared_ptr<Initial> sent_state = std::move(initial_);
+  if (wants_bookmarks_) SendBookmark(sent_state->revision, /*ends_initial=*/true);
+  Subscribe(sent_state->range, sent_state->revision + 1);
 }
 
 void WatchStream::SendInitial(const kv::KeyValueView& pair) {
-  if (initial_messages_ == nullptr)
+  if (initial_->messages == nullptr)
     return SendUnshared("ADDED", pair, std::exchange(first_frame_, false));
-  const Result<kv::EncodedKeyValue> message = initial_messages_->Of(pair);
+  const Result<kv::EncodedKeyValue> message = initial_->messages->Of(pair);
   if (!message.ok()) return SendError(message.error());
   SendInitialMessage(**message);
 }
 
 void WatchStream::SendInitialMessage(std::string_view message) {
   std::string own;
-  AppendProtobufEvent("ADDED", initial_messages_->envelope_head(), message,
+  AppendProtobufEvent("ADDED", initial_->messages->envelope_head(), message,
                       socket_ ? own : unsent_);
   Send(std::move(own));
 }
@@ -311,7 +315,7 @@ void WatchStream::SendInitialMessage(std::string_view message) {
 void WatchStream::PumpEvents() {
   if (finished_) return;
   watch::Batch batch = subscription_->Next(kBatchBytes);
-  if (call_->resource().converter == nullptr || batch.events.empty()) return SendBatch(batch);
+  if (converting_ == nullptr || batch.events.empty()) return SendBatch(batch);
   ConvertAndSend(std::move(batch));
 }
 
@@ -324,7 +328,7 @@ void WatchStream::ConvertAndSend(watch::Batch batch) {
   }
   waiting_ = true;
   ConvertPairs(
-      call_, std::move(pairs),
+      converting_, std::move(pairs),
       [self = shared_from_this(), batch = std::move(batch)](Result<Pairs> converted) mutable {
         self->waiting_ = false;
         if (self->finished_) return;
@@ -336,8 +340,7 @@ void WatchStream::ConvertAndSend(watch::Batch batch) {
           delivered.event = std::make_shared<const kv::Event>(std::move(event));
           delivered.prev_kv = *pair++;
         }
-        const Matcher& matcher = self->reader_.matcher();
-        if (!matcher.matches_all()) NarrowToSelection(matcher, batch);
+        if (self->matcher_ != nullptr) NarrowToSelection(*self->matcher_, batch);
         self->SendBatch(batch);
         self->Flush();
         self->PostPump();  // what came meanwhile woke nobody
@@ -346,10 +349,9 @@ void WatchStream::ConvertAndSend(watch::Batch batch) {
 
 void WatchStream::SendBatch(const watch::Batch& batch) {
   if (!batch.events.empty()) {
-    FaceContext& face = call_->face;
-    face.metrics->RecordWatchEvents(call_->resource(), batch.events.size());
-    face.watch_batching.RecordEvents(batch.events.size(), connection_,
-                                     face.options.monotonic_now());
+    face_.metrics->RecordWatchEvents(resource_, batch.events.size());
+    face_.watch_batching.RecordEvents(batch.events.size(), connection_,
+                                      face_.options.monotonic_now());
   }
   for (const watch::Delivered& delivered : batch.events) {
     mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
@@ -388,6 +390,7 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
 }
 
 void WatchStream::SendProgress() {
+  if (!wants_bookmarks_ || finished_) return;
   // Events that wait for a conversion webhook have left the subscription but are not sent yet.
   if (subscription_ == nullptr || waiting_ || full()) return;
   const int64_t revision = subscription_->synced_revision();
@@ -398,25 +401,37 @@ void WatchStream::SendProgress() {
 }
 
 void WatchStream::SendBookmark(int64_t revision, bool ends_initial) {
-  const Resource& resource = call_->resource();
+  const bool first = std::exchange(first_frame_, false);
+  // What kubelets get is not worth a document.
+  if (form_.encoding == Encoding::kProtobuf && form_.transform == Transform::kNone && !ends_initial)
+    return AppendProtobufBookmark(resource_, revision, unsent_);
   Json metadata = {{"resourceVersion", StrCat(revision)}};
   if (ends_initial)
     metadata["annotations"] = {
         {"k8s.io/initial-events-end", "true"},
-        {"kubernetes.io/initial-events-list-blueprint", ListBlueprint(*call_)}};
-  Json object = {{"kind", resource.kind},
-                 {"apiVersion", resource.group_version()},
+        {"kubernetes.io/initial-events-list-blueprint", ListBlueprint(face_, resource_, form_)}};
+  Json object = {{"kind", resource_.kind},
+                 {"apiVersion", resource_.group_version()},
                  {"metadata", std::move(metadata)}};
-  ResponseForm form = call_->form;
+  ResponseForm form = form_;
   form.include_object = IncludeObject::kMetadata;  // a table's row has nothing else to say
-  const bool first = std::exchange(first_frame_, false);
-  Send(EventFrame(form.encoding, "BOOKMARK",
-                  Dump(RenderEventObject(resource, form, std::move(object), first, call_->now()))));
+  Send(EventFrame(
+      form.encoding, "BOOKMARK",
+      Dump(RenderEventObject(resource_, form, std::move(object), first, face_.options.now()))));
+}
+
+// A bookmark, even if it tells nothing new.
+void WatchStream::SendLastRevision() {
+  // Without a subscription, the initial state is incomplete.
+  if (!wants_bookmarks_ || subscription_ == nullptr || finished_ || mid_revision_) return;
+  if (!waiting_) last_revision_ = std::max(last_revision_, subscription_->synced_revision());
+  SendBookmark(last_revision_, /*ends_initial=*/false);
+  Flush();
 }
 
 void WatchStream::SendError(const StatusError& error) {
   const StatusError sent = std::exchange(mid_revision_, false) ? Expired(error.message) : error;
-  Send(EventFrame(call_->form.encoding, "ERROR", Dump(sent.ToJson())));
+  Send(EventFrame(form_.encoding, "ERROR", Dump(sent.ToJson())));
   Finish();
 }
 
@@ -429,9 +444,9 @@ std::string WatchStream::MakeFrame(std::string_view type, const kv::KeyValueView
                                    bool first) const {
   std::string object;
   object.reserve(pair.value.size() + 128);
-  const ObjectText text(call_->resource(), call_->form, call_->now());
+  const ObjectText text(resource_, form_, face_.options.now());
   if (!text.AppendAlone(pair, first, object).ok()) return {};
-  return EventFrame(call_->form.encoding, type, std::move(object));
+  return EventFrame(form_.encoding, type, std::move(object));
 }
 
 void WatchStream::SendUnshared(std::string_view type, const kv::KeyValueView& pair, bool first) {
@@ -443,15 +458,15 @@ void WatchStream::SendUnshared(std::string_view type, const kv::KeyValueView& pa
 void WatchStream::SendObject(const kv::Event& event, std::string_view type,
                              const kv::KeyValueView& pair) {
   const bool first = std::exchange(first_frame_, false);
-  const bool apart = first && call_->form.transform == Transform::kTable;
+  const bool apart = first && form_.transform == Transform::kTable;
   if (apart) return SendUnshared(type, pair, first);
-  const std::shared_ptr<SharedEvent> shared =
-      call_->face.events.Find(event.revision, pair.value.size());
+  if (form_name_.empty()) form_name_ = NameOfForm(resource_, form_);
+  const std::shared_ptr<SharedEvent> shared = face_.events.Find(event.revision, pair.value.size());
   const std::shared_ptr<const std::string> frame =
       shared->frames.Get(StrCat(form_name_, type), [&] {
-        if (call_->form.encoding != Encoding::kProtobuf || event.type != kv::EventType::kPut)
+        if (form_.encoding != Encoding::kProtobuf || event.type != kv::EventType::kPut)
           return MakeFrame(type, pair, false);
-        ObjectMessages messages(call_->resource(), call_->form, call_->face.messages);
+        ObjectMessages messages(resource_, form_, face_.messages);
         const Result<kv::EncodedKeyValue> message = messages.Of(pair, event.previous.main);
         std::string made;
         if (message.ok()) AppendProtobufEvent(type, messages.envelope_head(), **message, made);
@@ -466,13 +481,13 @@ void WatchStream::Send(std::string frame) {
   if (!socket_) {
     unsent_ += frame;
   } else if (!frame.empty()) {
-    call_->reply.exchange->Write(std::move(frame));
+    exchange_->Write(std::move(frame));
   }
 }
 
 void WatchStream::Flush() {
   if (unsent_.empty()) return;
-  if (!call_->reply.exchange->Write(std::exchange(unsent_, std::string()))) finished_ = true;
+  if (!exchange_->Write(std::exchange(unsent_, std::string()))) finished_ = true;
 }
 
 void WatchStream::Finish() {
@@ -482,18 +497,13 @@ void WatchStream::Finish() {
   finished_ = true;
   subscription_.reset();
   Flush();
-  call_->reply.exchange->Finish();
+  exchange_->Finish();
 }
 
-// A recent revision spares the next member a search of the history. The bookmark is sent even if
-// it tells nothing new: client-go relists after a watch that ends within a second without an event.
+// A recent revision spares the next member a search of the history.
 void WatchStream::FinishWithBookmark() {
   Pump();
-  // Without a subscription, the initial state is incomplete.
-  if (options_.bookmarks && subscription_ != nullptr && !finished_ && !mid_revision_) {
-    if (!waiting_) last_revision_ = std::max(last_revision_, subscription_->synced_revision());
-    SendBookmark(last_revision_, /*ends_initial=*/false);
-  }
+  SendLastRevision();
   Finish();
 }
 
@@ -502,12 +512,14 @@ void HandleWatch(CallPtr call) {
   if (!options.ok()) return call->reply.SendError(options.error());
   const std::optional<int64_t> least = options->resource_version;
   const bool from_there = !options->initial_state && least.value_or(0) > 0;
-  auto stream = std::make_shared<WatchStream>(call, *std::move(options));
-  if (from_there) return stream->Start(std::nullopt);
+  auto start = [call, options = *std::move(options)](const std::optional<StoreView>& view) mutable {
+    std::make_shared<WatchStream>(call)->Start(call, std::move(options), view);
+  };
+  if (from_there) return start(std::nullopt);
   const StoreView local = call->face.store.view();
-  if (least && *least <= local.revision()) return stream->Start(local);
-  AwaitView(call, [call, stream](const absl::StatusOr<StoreView>& view) {
-    view.ok() ? stream->Start(*view) : call->Fail(FromMember(view.status(), false));
+  if (least && *least <= local.revision()) return start(local);
+  AwaitView(call, [call, start = std::move(start)](const absl::StatusOr<StoreView>& view) mutable {
+    view.ok() ? start(*view) : call->Fail(FromMember(view.status(), false));
   });
 }
 

@@ -7,12 +7,16 @@
 // lags alone, in the store's history, and gets a 410 when that is gone. Events are sent at once,
 // except under sustained load (flowcontrol/watch_batching.h). What an event looks like is
 // made once for all watchers (shared_events.h). Source of order and completeness: watch/hub.h.
+//
+// A member holds a hundred thousand idle watches, so it lets go of its Call as soon as it can, and
+// every field counts (tests/cost/watch_memory.py).
 #pragma once
 
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "server/kube/flowcontrol/watch_group.h"
 #include "server/kube/handlers/call.h"
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
@@ -22,12 +26,13 @@
 
 namespace pintle::server::kube {
 
-class WatchStream : public std::enable_shared_from_this<WatchStream> {
+class WatchStream final : public std::enable_shared_from_this<WatchStream>,
+                          private WatchGroup::Member {
  public:
-  WatchStream(CallPtr call, WatchOptions options);
+  explicit WatchStream(const CallPtr& call);
 
   // `view`: the state that it begins with, or after; nullopt: after a resourceVersion.
-  void Start(const std::optional<StoreView>& view);
+  void Start(const CallPtr& call, WatchOptions options, const std::optional<StoreView>& view);
 
  private:
   static constexpr size_t kMaxUnsentBytes = 256 << 10;
@@ -35,12 +40,22 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   static constexpr int64_t kFirstSlice = 50;  // of the initial state, in pairs
   static constexpr int64_t kMostInSlice = 500;
 
-  bool Open();  // false: refused
-  void Begin(const std::optional<StoreView>& view);
-  void StartTimers();
-  void RestartBookmarks();
-  void WatchLeader(std::optional<int64_t> lost_at);
-  void Subscribe(int64_t from_revision);
+  // The state that it begins with, while that is being sent.
+  struct Initial {
+    PageReader reader;
+    const kv::KeyRange range;
+    const int64_t revision;
+    kv::KeyRange rest = range;
+    std::unique_ptr<ObjectMessages> messages{};  // null: it is told in JSON
+    int64_t slice = kFirstSlice;
+  };
+
+  bool Open(const Call& call);  // false: refused
+  void Begin(const CallPtr& call, WatchOptions options, const std::optional<StoreView>& view);
+  void EndAfter(int64_t timeout_seconds);
+  void OnBookmarkDue() override;
+  void OnLeaderLost() override;
+  void Subscribe(kv::KeyRange range, int64_t from_revision);
   std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
   std::function<void()> Waker();
   void Wake();
@@ -56,6 +71,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void SendInitialMessage(std::string_view message);
   void SendEvent(const watch::Delivered& delivered);
   void SendBookmark(int64_t revision, bool ends_initial);
+  void SendLastRevision();
   void SendProgress();
   void SendError(const StatusError& error);  // and ends
   void SendExpired(int64_t compact_revision);
@@ -70,23 +86,26 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   // For one turn.
   bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (socket_ && full()); }
-  bool full() { return !call_->reply.exchange->WantsMore(kMaxUnsentBytes); }
+  bool full() { return !exchange_->WantsMore(kMaxUnsentBytes); }
 
-  const CallPtr call_;
-  WatchOptions options_;
-  const std::string form_name_;  // whoever has the same is sent the same
-  const size_t connection_;      // a hash
-  const kv::KeyRange range_;
-  PageReader reader_;
-  int64_t initial_revision_ = 0;  // of the state it begins with; 0: that is out
-  kv::KeyRange initial_rest_;
-  std::unique_ptr<ObjectMessages> initial_messages_;  // null: it is told in JSON
-  int64_t initial_slice_ = kFirstSlice;
+  FaceContext& face_;
+  const RegistryPtr registry_;  // keeps the resource
+  const Resource& resource_;
+  const ResponseForm form_;
+  const std::shared_ptr<net::HttpExchange> exchange_;
+  net::Executor& executor_;  // the exchange's
+  const TicketPtr ticket_;   // charges the watch to its user
+  const std::shared_ptr<void> presence_;
+  const CallPtr converting_;  // null: no event waits for a conversion webhook
+  const size_t connection_;   // a hash
+  std::string form_name_;     // from the first event on; whoever has the same is sent the same
+  std::unique_ptr<const Matcher> matcher_;  // null: all objects of its range are selected
+  std::shared_ptr<Initial> initial_;        // null: that is out
+  // After the fields that their wake uses.
   std::unique_ptr<watch::Subscription> subscription_;
   std::unique_ptr<watch::Subscription> definition_changes_;  // of a custom resource
   int64_t definition_revision_ = 0, checked_revision_ = -1;
-  bool outdated_ = false;  // its CRD has changed or gone: it ends after the events so far
-  std::unique_ptr<net::Executor::Timer> end_timer_, bookmark_timer_, leader_timer_;
+  std::unique_ptr<net::Executor::Timer> end_timer_;
   std::unique_ptr<net::Executor::Timer> batch_timer_;  // while it collects events
   int64_t last_revision_ = 0;                          // told to the client, by event or bookmark
   std::string unsent_;   // frames of this turn; they leave in one piece
@@ -94,6 +113,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   // The client has a part of last_revision_. If it resumed from there, it would miss the rest.
   bool mid_revision_ = false;
   bool first_frame_ = true;
+  bool wants_bookmarks_ = false;
+  bool outdated_ = false;  // its CRD has changed or gone: it ends after the events so far
   bool pump_posted_ = false;
   bool waiting_ = false;  // for a page or a conversion webhook: nothing is sent meanwhile
   bool finished_ = false;

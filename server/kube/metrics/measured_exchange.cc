@@ -186,7 +186,13 @@ void MeasuredExchange::NoteStart(int status) {
   if (is_complete_ || kind_ != ResponseTotals::Kind::kStream) return;
   metrics_->totals_.Observe(kind_, status, SecondsOf(Clock::now() - start_));
   CountRequest();
-  if (is_watch_) client_->AddWatches(1);
+  if (!is_watch_) return;
+  client_->AddWatches(1);
+  // A watch lasts long, and is never reported as slow.
+  std::string().swap(head_);
+  requester_.reset();
+  labels_.of_route.shrink_to_fit();
+  labels_.of_request.shrink_to_fit();
 }
 
 // A stream is charged as it goes, and any other request at its end.

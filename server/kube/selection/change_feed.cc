@@ -198,7 +198,7 @@ void ChangeFeed::WakeAll() {
   for (FeedWatcher* watcher : watchers_) WakeOnce(*watcher);
 }
 
-bool ChangeFeed::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) const {
+bool ChangeFeed::Take(FeedWatcher& watcher, std::vector<ChangePtr>& changes) const {
   if (watcher.live) {
     for (ChangePtr& change : std::exchange(watcher.queue, {})) changes.push_back(std::move(change));
   } else {

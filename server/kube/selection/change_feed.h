@@ -74,7 +74,7 @@ class ChangeFeed {
   void WakeAll();
   // Appends whole revisions of the changes that may concern it. Unless it is live afterwards, there
   // is more. False: the log no longer reaches back to its next_revision.
-  bool Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) const;
+  bool Take(FeedWatcher& watcher, std::vector<ChangePtr>& changes) const;
 
  private:
   using Log = std::deque<ChangePtr>;

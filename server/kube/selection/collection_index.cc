@@ -280,7 +280,8 @@ void CollectionIndex::Detach(FeedWatcher& watcher) {
   ReportWatchers();
 }
 
-CollectionIndex::Taken CollectionIndex::Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes) {
+CollectionIndex::Taken CollectionIndex::Take(FeedWatcher& watcher,
+                                             std::vector<ChangePtr>& changes) {
   const base::MutexLock lock(mutex_);
   if (!status_.ok() || !feed_.Take(watcher, changes)) return Taken::kLost;
   return watcher.live ? Taken::kAll : Taken::kSome;

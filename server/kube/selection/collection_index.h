@@ -9,7 +9,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -67,7 +66,7 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
   bool Attach(FeedWatcher& watcher);
   void Detach(FeedWatcher& watcher);
   enum class Taken { kAll, kSome, kLost };
-  Taken Take(FeedWatcher& watcher, std::deque<ChangePtr>& changes);
+  Taken Take(FeedWatcher& watcher, std::vector<ChangePtr>& changes);
   // As watch::Subscription::synced_revision.
   int64_t SyncedRevision(FeedWatcher& watcher);
 

@@ -1,8 +1,8 @@
 #include "server/kube/selection/selected_watch.h"
 
 #include <algorithm>
-#include <deque>
 #include <utility>
+#include <vector>
 
 #include "server/kube/storage/stored_form.h"
 
@@ -121,12 +121,13 @@ class SelectedSubscription final : public watch::Subscription {
     }
     if (taken_.empty()) return batch;
     const StoreView view = store_.view();
-    for (size_t bytes = 0; !taken_.empty(); taken_.pop_front()) {
-      const int64_t revision = taken_.front()->revision.main;
+    auto change = taken_.begin();
+    for (size_t bytes = 0; change != taken_.end(); ++change) {
+      const int64_t revision = (*change)->revision.main;
       if (bytes > max_bytes && revision != batch.revision) break;
       batch.revision = revision;
       const bool is_large = bytes > max_bytes && bytes - max_bytes > kMaxExcessBytes;
-      if (!is_large && AddChange(view, *taken_.front(), batch, bytes)) continue;
+      if (!is_large && AddChange(view, **change, batch, bytes)) continue;
       // The store returns a large revision in parts, and knows why a record cannot be read.
       std::erase_if(batch.events,
                     [&](const auto& each) { return each.event->revision.main == revision; });
@@ -135,6 +136,8 @@ class SelectedSubscription final : public watch::Subscription {
       batch.more = true;
       return batch;
     }
+    taken_.erase(taken_.begin(), change);
+    if (taken_.empty()) taken_.shrink_to_fit();
     batch.more = batch.more || !taken_.empty();
     return batch;
   }
@@ -178,7 +181,7 @@ class SelectedSubscription final : public watch::Subscription {
   // Exactly one of the two is set.
   std::shared_ptr<CollectionIndex> index_;
   std::unique_ptr<watch::Subscription> own_;
-  std::deque<ChangePtr> taken_;  // from the index, and not returned yet
+  std::vector<ChangePtr> taken_;  // from the index, and not returned yet
   int64_t left_at_ = 0;
 };
 

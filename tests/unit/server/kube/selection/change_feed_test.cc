@@ -54,7 +54,7 @@ TEST_F(ChangeFeedTest, ASlowWatcherGetsEverythingFromTheLog) {
   EXPECT_TRUE(slow.watcher.queue.empty());
   std::vector<int64_t> revisions;
   while (!slow.watcher.live) {
-    std::deque<ChangePtr> changes;
+    std::vector<ChangePtr> changes;
     ASSERT_TRUE(feed_.Take(slow.watcher, changes));
     for (const ChangePtr& change : changes) revisions.push_back(change->revision.main);
   }
@@ -67,7 +67,7 @@ TEST_F(ChangeFeedTest, TheLogIsBounded) {
   Watch& late = Attach("node=n1");
   feed_.Trim(/*compacted=*/-1, /*max_bytes=*/10'000);
   EXPECT_LE(feed_.bytes(), 10'000U);
-  std::deque<ChangePtr> changes;
+  std::vector<ChangePtr> changes;
   EXPECT_FALSE(feed_.Take(late.watcher, changes));
 }
 
