@@ -7,8 +7,25 @@
 
 #include "base/check.h"
 #include "net/http/http_text.h"
+#include "net/io/concat.h"
 
 namespace pintle::net {
+
+namespace {
+
+std::unique_ptr<HttpRequest> RequestOfHead(const Http2Request& head, const PeerIdentity& peer) {
+  auto request = std::make_unique<HttpRequest>();
+  SplitTarget(head.path, request->path, request->query);
+  request->method = head.method;
+  request->headers = head.headers;
+  if (!head.content_type.empty()) request->headers.Add("content-type", head.content_type);
+  request->peer = peer.address;
+  request->secure = peer.secure;
+  request->certificate = peer.certificate;
+  return request;
+}
+
+}  // namespace
 
 Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler& handler,
                              size_t max_body_bytes, const AnswerLargeBody& answer_large_body)
@@ -16,32 +33,31 @@ Http2Exchange::Http2Exchange(Http2Stream& stream, SessionHost& host, HttpHandler
       handler_(handler),
       max_body_bytes_(max_body_bytes),
       answer_large_body_(answer_large_body),
-      head_(stream.shared_request()) {
-  const Http2Request& head = stream.request();
-  SplitTarget(head.path, request_.path, request_.query);
-  request_.method = head.method;
-  request_.headers = head.headers;
-  if (!head.content_type.empty()) request_.headers.Add("content-type", head.content_type);
-  request_.peer = host.peer()->address;
-  request_.secure = host.peer()->secure;
-  request_.certificate = host.peer()->certificate;
-  head_only_ = request_.method == "HEAD";
+      request_(RequestOfHead(stream.request(), *host.peer())),
+      description_(Concat(request_->method, " ", request_->path)),
+      content_length_(stream.request().content_length),
+      head_only_(request_->method == "HEAD") {}
+
+void Http2Exchange::Dispatch() {
+  if (upload_ == nullptr && stream_ != nullptr) stream_->ForgetRequest();
+  const std::unique_ptr<HttpRequest> request = std::move(request_);
+  handler_.Handle(std::move(*request), SharedAs<Http2Exchange>());
 }
 
 void Http2Exchange::Begin(bool over_limit, const StreamsBody& streams_body) {
   if (over_limit) return Refuse(stream_->backlog().heads.http_status());
-  if (request_.method == "CONNECT") return Refuse(405);
+  if (request_->method == "CONNECT") return Refuse(405);
   if (!stream_->has_body()) return;
-  if (head_->content_length != 0 && streams_body && streams_body(request_)) {
-    request_.streamed_body = StreamedBody{head_->content_length};
+  if (content_length_ != 0 && streams_body && streams_body(*request_)) {
+    request_->streamed_body = StreamedBody{content_length_};
     upload_ = std::make_unique<Upload>();
     // Never at once, since the stream does not know its user before this returns.
     return OnRoom(0, [this] { Dispatch(); });
   }
   stream_->SetDeadline(kBodyTimeout);
   stream_->SendContinueIfExpected();
-  if (head_->content_length.value_or(0) > BacklogPart::kShareBytes)
-    stream_->backlog().Identify(request_);
+  if (content_length_.value_or(0) > BacklogPart::kShareBytes)
+    stream_->backlog().Identify(*request_);
 }
 
 std::shared_ptr<Account> Http2Exchange::account() const {
@@ -52,9 +68,7 @@ void Http2Exchange::AssignConnection(const std::shared_ptr<Account>& account) {
   if (stream_ != nullptr) stream_->backlog().AssignTo(account);
 }
 
-std::string Http2Exchange::Describe() const {
-  return head_->method + " " + head_->path.substr(0, head_->path.find('?'));
-}
+std::string Http2Exchange::Describe() const { return description_; }
 
 void Http2Exchange::Fail() {
   if (ended_ || stream_ == nullptr) return;
@@ -65,7 +79,7 @@ void Http2Exchange::Fail() {
 
 void Http2Exchange::Refuse(int status) {
   if (stream_ != nullptr && stream_->head_sent()) return Fail();
-  std::string().swap(request_.body);
+  request_.reset();
   Headers headers;
   headers.Add("content-type", "text/plain; charset=utf-8");
   if (status == 429) headers.Add("retry-after", "1");
@@ -73,7 +87,8 @@ void Http2Exchange::Refuse(int status) {
 }
 
 void Http2Exchange::RefuseBody() {
-  const auto answer = answer_large_body_ ? answer_large_body_(request_, body_bytes_) : std::nullopt;
+  const auto answer =
+      answer_large_body_ ? answer_large_body_(*request_, body_bytes_) : std::nullopt;
   if (!answer.has_value()) return Refuse(413);
   Headers headers;
   headers.Add("content-type", answer->content_type);
@@ -191,15 +206,16 @@ void Http2Exchange::OnStreamData(std::string_view bytes) {
   body_bytes_ += bytes.size();
   if (body_bytes_ > kReadOn * max_body_bytes_) return RefuseBody();
   if (body_bytes_ > max_body_bytes_) {
-    std::string().swap(request_.body);
+    std::string().swap(request_->body);
   } else {
-    request_.body.append(bytes);
+    request_->body.append(bytes);
   }
 }
 
 size_t Http2Exchange::held_bytes() const {
   if (ended_) return 0;
-  return upload_ != nullptr ? upload_->unread.size() : request_.body.size();
+  if (upload_ != nullptr) return upload_->unread.size();
+  return request_ == nullptr ? 0 : request_->body.size();
 }
 
 bool Http2Exchange::WantsData() const {
@@ -211,8 +227,7 @@ size_t Http2Exchange::missing_bytes() const {
   // A body of unknown length counts as small until it is not.
   const uint64_t guess =
       body_bytes_ < BacklogPart::kShareBytes ? BacklogPart::kShareBytes : UINT64_MAX;
-  return std::min<uint64_t>(head_->content_length.value_or(guess), max_body_bytes_ + 1) -
-         body_bytes_;
+  return std::min<uint64_t>(content_length_.value_or(guess), max_body_bytes_ + 1) - body_bytes_;
 }
 
 void Http2Exchange::OnStreamEnd() {

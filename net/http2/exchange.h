@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -54,7 +55,7 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
     bool is_complete = false;
   };
 
-  void Dispatch() { handler_.Handle(std::move(request_), SharedAs<Http2Exchange>()); }
+  void Dispatch();
   void DeliverUpload();
   std::string Describe() const override;
   void Fail() override;
@@ -65,8 +66,9 @@ class Http2Exchange final : public Http2Answer<HttpExchange> {
   HttpHandler& handler_;
   const size_t max_body_bytes_;
   const AnswerLargeBody& answer_large_body_;  // the server's
-  const std::shared_ptr<const Http2Request> head_;
-  HttpRequest request_;
+  std::unique_ptr<HttpRequest> request_;      // null once the handler has it
+  const std::string description_;
+  const std::optional<uint64_t> content_length_;
   std::unique_ptr<Upload> upload_;  // null unless the body streams
   absl::AnyInvocable<void()> on_shutdown_;
   uint64_t body_bytes_ = 0;  // received, kept or not

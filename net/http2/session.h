@@ -123,6 +123,8 @@ class Http2Stream final : public Http2Connection::Stream, public base::Pooled<Ht
 
   const Http2Request& request() const { return *request_; }
   const std::shared_ptr<const Http2Request>& shared_request() const { return request_; }
+  // Once the client's half is complete. A watch would keep the fields for hours.
+  void ForgetRequest() { request_.reset(); }
   bool is_shutting_down() const;
   // The client is to send further requests on a new connection. Open streams continue.
   void RetireConnection();
