@@ -1,12 +1,15 @@
 #include "server/kube/flowcontrol/watch_group.h"
 
+#include <algorithm>
+
 #include "server/kube/meta/random.h"
 
 namespace pintle::server::kube {
 
-void WatchGroup::Member::Join(std::shared_ptr<WatchGroup> group) {
+void WatchGroup::Member::Join(std::shared_ptr<WatchGroup> group, absl::Duration timeout) {
   group_ = std::move(group);
-  place_ = group_->members_.insert(group_->members_.end(), this);
+  place_ = group_->members_.emplace(group_->Now() + timeout, this);
+  if (place_ == group_->members_.begin()) group_->AwaitFirstDeadline();
 }
 
 void WatchGroup::Member::Leave() {
@@ -16,8 +19,9 @@ void WatchGroup::Member::Leave() {
   group->members_.erase(place_);
 }
 
-WatchGroup::WatchGroup(const Store& store, net::Executor& loop, absl::Duration bookmark_interval)
-    : store_(store), loop_(loop), bookmark_interval_(bookmark_interval) {
+WatchGroup::WatchGroup(const Dependencies& dependencies, net::Executor& loop)
+    : dependencies_(dependencies), loop_(loop) {
+  const absl::Duration bookmark_interval = dependencies_.bookmark_interval;
   // Spread out, since all clients of a member that has failed arrive together.
   const auto half = static_cast<uint64_t>(absl::ToInt64Milliseconds(bookmark_interval / 2));
   SendBookmarksAfter(bookmark_interval - absl::Milliseconds(RandomBelow(half + 1)));
@@ -26,7 +30,7 @@ WatchGroup::WatchGroup(const Store& store, net::Executor& loop, absl::Duration b
 
 void WatchGroup::SendBookmarksAfter(absl::Duration delay) {
   bookmark_timer_ = loop_.After(delay, [this] {
-    SendBookmarksAfter(bookmark_interval_);
+    SendBookmarksAfter(dependencies_.bookmark_interval);
     TellAll(&Member::OnBookmarkDue);
   });
 }
@@ -34,17 +38,34 @@ void WatchGroup::SendBookmarksAfter(absl::Duration delay) {
 void WatchGroup::WatchLeader(std::optional<int64_t> lost_at) {
   constexpr absl::Duration kInterval = absl::Seconds(5);  // longer than an election
   leader_timer_ = loop_.After(kInterval, [this, lost_at] {
-    if (store_.has_leader()) return WatchLeader(std::nullopt);
-    const int64_t changes = store_.leader_changes();
+    if (dependencies_.store.has_leader()) return WatchLeader(std::nullopt);
+    const int64_t changes = dependencies_.store.leader_changes();
     WatchLeader(changes);
     if (changes == lost_at) TellAll(&Member::OnLeaderLost);
+  });
+}
+
+absl::Time WatchGroup::Now() { return now_ = std::max(now_, dependencies_.monotonic_now()); }
+
+// The timer stays when that member leaves, and then only looks for the next deadline.
+void WatchGroup::AwaitFirstDeadline() {
+  const absl::Time deadline = members_.begin()->first;
+  deadline_timer_ = loop_.After(deadline - Now(), [this, deadline] {
+    const std::shared_ptr<WatchGroup> self = shared_from_this();
+    now_ = std::max(now_, deadline);
+    while (!members_.empty() && members_.begin()->first <= now_) {
+      Member& member = *members_.begin()->second;
+      member.Leave();
+      member.OnTimeout();
+    }
+    if (!members_.empty()) AwaitFirstDeadline();
   });
 }
 
 void WatchGroup::TellAll(void (Member::*tell)()) {
   const std::shared_ptr<WatchGroup> self = shared_from_this();  // the last member may leave
   for (next_ = members_.begin(); next_ != members_.end();) {
-    Member& member = **next_++;
+    Member& member = *(next_++)->second;
     (member.*tell)();
   }
 }
@@ -57,8 +78,7 @@ std::shared_ptr<WatchGroup> WatchGroups::Of(net::Executor& loop, size_t connecti
   }
   std::weak_ptr<WatchGroup>& known = groups_[{&loop, connection}];
   std::shared_ptr<WatchGroup> group = known.lock();
-  if (group == nullptr)
-    known = group = std::make_shared<WatchGroup>(store_, loop, bookmark_interval_);
+  if (group == nullptr) known = group = std::make_shared<WatchGroup>(dependencies_, loop);
   return group;
 }
 

@@ -69,7 +69,7 @@ struct FaceContext {
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};
   Heartbeats heartbeats{};
   WatchBatching watch_batching{};
-  WatchGroups watch_groups{store, options.bookmark_interval};
+  WatchGroups watch_groups{{store, options.monotonic_now, options.bookmark_interval}};
   FlowController flow{store, options.flow};
   // Writes that change the same keys would only break each other's guards. Held only while a write
   // waits for the store.

@@ -52,6 +52,13 @@ std::string ListBlueprint(FaceContext& face, const Resource& resource, ResponseF
   return absl::Base64Escape(list->TakeAll() + (form.encoding == Encoding::kJson ? "\n" : ""));
 }
 
+absl::Duration TimeoutOfWatch(const FaceContext& face, const WatchOptions& options) {
+  if (options.timeout_seconds > 0) return absl::Seconds(options.timeout_seconds);
+  // Spread out, so that the watches of a restarted server do not all end together.
+  const absl::Duration least = face.options.default_watch_timeout;
+  return least + absl::Milliseconds(RandomBelow(absl::ToInt64Milliseconds(least) + 1));
+}
+
 // Its default user agent is "PROGRAM/VERSION (OS/ARCH) kubernetes/COMMIT".
 bool IsClientGo(const Call& call) {
   return call.form.encoding == Encoding::kProtobuf ||
@@ -104,7 +111,6 @@ void WatchStream::Start(const CallPtr& call, WatchOptions options,
     self->finished_ = true;
     self->subscription_.reset();
     self->definition_changes_.reset();
-    self->end_timer_.reset();
     self->batch_timer_.reset();
     self->Leave();
   });
@@ -115,8 +121,7 @@ void WatchStream::Start(const CallPtr& call, WatchOptions options,
   exchange_->OnShutdown([weak = weak_from_this()] {
     if (auto self = weak.lock()) self->FinishWithBookmark();
   });
-  EndAfter(options.timeout_seconds);
-  Join(face_.watch_groups.Of(executor_.loop(), connection_));
+  Join(face_.watch_groups.Of(executor_.loop(), connection_), TimeoutOfWatch(face_, options));
   if (const auto& crd = resource_.crd) definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
   Begin(call, std::move(options), view);
   // client-go relists after a watch that ends within a second without an event, as it does if this
@@ -143,20 +148,11 @@ void WatchStream::Begin(const CallPtr& call, WatchOptions options,
   Pump();
 }
 
-void WatchStream::EndAfter(int64_t timeout_seconds) {
-  const absl::Duration least = face_.options.default_watch_timeout;
-  // Spread out, so that the watches of a restarted server do not all end together.
-  const absl::Duration timeout =
-      timeout_seconds > 0
-          ? absl::Seconds(timeout_seconds)
-          : least + absl::Milliseconds(RandomBelow(absl::ToInt64Milliseconds(least) + 1));
-  // A timer of the exchange's own executor would take a further allocation.
-  end_timer_ = executor_.loop().After(timeout, [this] {
-    executor_.Invoke([self = shared_from_this()] {
-      self->Pump();
-      self->SendProgress();
-      self->Finish();
-    });
+void WatchStream::OnTimeout() {
+  executor_.Invoke([self = shared_from_this()] {
+    self->Pump();
+    self->SendProgress();
+    self->Finish();
   });
 }
 

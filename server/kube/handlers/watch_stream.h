@@ -52,8 +52,8 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
 
   bool Open(const Call& call);  // false: refused
   void Begin(const CallPtr& call, WatchOptions options, const std::optional<StoreView>& view);
-  void EndAfter(int64_t timeout_seconds);
   void OnBookmarkDue() override;
+  void OnTimeout() override;
   void OnLeaderLost() override;
   void Subscribe(kv::KeyRange range, int64_t from_revision);
   std::unique_ptr<watch::Subscription> SubscribeTo(watch::SubscribeOptions options);
@@ -105,7 +105,6 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   std::unique_ptr<watch::Subscription> subscription_;
   std::unique_ptr<watch::Subscription> definition_changes_;  // of a custom resource
   int64_t definition_revision_ = 0, checked_revision_ = -1;
-  std::unique_ptr<net::Executor::Timer> end_timer_;
   std::unique_ptr<net::Executor::Timer> batch_timer_;  // while it collects events
   int64_t last_revision_ = 0;                          // told to the client, by event or bookmark
   std::string unsent_;   // frames of this turn; they leave in one piece
