@@ -106,17 +106,24 @@ std::span<const NodeRule> NodeRules() {
   return kNodeRules;
 }
 
+// `words` are separated by spaces.
+bool CoversWord(std::string_view words, std::string_view word) {
+  if (words == "*" || words == word) return true;
+  for (size_t at = 0; at < words.size();) {
+    const size_t end = std::min(words.find(' ', at), words.size());
+    if (words.substr(at, end - at) == word) return true;
+    at = end + 1;
+  }
+  return false;
+}
+
 const NodeRule* FindNodeRule(const Attributes& wanted) {
-  const auto has = [](std::string_view words, std::string_view word) {
-    return words == "*" ||
-           (Contains(words, word) && std::ranges::count(Split(words, ' '), word) > 0);
-  };
   const Resource* resource = FindResource(wanted.group, "v1", wanted.resource);
   if (resource == nullptr) return nullptr;
   const std::string name = resource->qualified();
   for (const NodeRule& rule : NodeRules()) {
-    if (has(rule.resources, name) && has(rule.subresource, wanted.subresource) &&
-        has(rule.verbs, wanted.verb))
+    if (CoversWord(rule.resources, name) && CoversWord(rule.subresource, wanted.subresource) &&
+        CoversWord(rule.verbs, wanted.verb))
       return &rule;
   }
   return nullptr;

@@ -62,7 +62,9 @@ class NodeGraphWalk {
 
   bool Uses(std::string_view resource, const std::string& name_space, std::string_view name) {
     const std::string vertex = GraphVertex(resource, name_space, name);
-    return First(pods_, vertex) == vertex ||
+    bool is_indexed = false;
+    LookUp(pods_, [&](const EdgeTable& table) { is_indexed = table.Has(pods_.from, vertex); });
+    return is_indexed ||
            ReadUnindexed(pods_, name_space, [&](const std::string& to) { return to == vertex; });
   }
 

@@ -9,7 +9,7 @@
 namespace pintle::server::kube {
 namespace {
 
-constexpr size_t kEdgeEntryBytes = 96;  // overhead of the containers and the allocator
+constexpr size_t kEdgeEntryBytes = 112;  // overhead of the containers and the allocator
 
 // An unindexed object has edges of another kind, to its key. They start at "" if it is unreadable.
 std::string EdgePrefix(std::string_view from, bool is_indexed) {
@@ -40,6 +40,7 @@ void EdgeTable::Put(const kv::KeyValueView& pair, size_t max_bytes) {
     for (const std::string& to : edges.to) {
       const auto edge = counts_.try_emplace(EdgePrefix(from, is_indexed) + to).first;
       bytes_ += sizeof edge + (edge->second++ == 0 ? kEdgeEntryBytes + edge->first.size() : 0);
+      if (edge->second == 1) hashed_.insert(edge->first);
       object.edges.push_back(edge);
     }
   }
@@ -51,8 +52,14 @@ void EdgeTable::Remove(std::string_view key) {
   bytes_ -= kEdgeEntryBytes + key.size();
   for (const auto edge : object.mapped().edges) {
     bytes_ -= sizeof edge + (--edge->second == 0 ? kEdgeEntryBytes + edge->first.size() : 0);
-    if (edge->second == 0) counts_.erase(edge);
+    if (edge->second > 0) continue;
+    hashed_.erase(edge->first);
+    counts_.erase(edge);
   }
+}
+
+bool EdgeTable::Has(std::string_view from, std::string_view to) const {
+  return hashed_.contains(StrCat(EdgePrefix(from, /*is_indexed=*/true), to));
 }
 
 std::string EdgeTable::First(std::string_view from, std::string_view at) const {

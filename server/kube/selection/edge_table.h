@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "kv/types.h"
 #include "server/kube/selection/references.h"
 
@@ -23,6 +24,7 @@ class EdgeTable {
   void Put(const kv::KeyValueView& pair, size_t max_bytes);
   void Remove(std::string_view key);
 
+  bool Has(std::string_view from, std::string_view to) const;
   // The first vertex from `at` on to which `from` has an edge; empty: there is none.
   std::string First(std::string_view from, std::string_view at) const;
   // The keys of the unindexed objects that may have further edges from it.
@@ -40,6 +42,8 @@ class EdgeTable {
   const Resource& resource_;
   const JsonProjection projection_;
   Counts counts_;
+  // The same keys. A search of the tree would miss the CPU's caches at nearly every level.
+  absl::flat_hash_set<std::string_view> hashed_;
   absl::flat_hash_map<std::string, Object> objects_;
   size_t bytes_ = 0;
 };
