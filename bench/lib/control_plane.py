@@ -42,10 +42,15 @@ def run_main(main: Callable[[], None]) -> None:
 
 
 @contextlib.contextmanager
-def sandbox() -> Iterator[str]:
-    """Enters a new network namespace, if permitted, and gives a temporary directory on the disk that holds build/."""
+def sandbox(address: str | None = None) -> Iterator[str]:
+    """Enters a new network namespace, if permitted, and gives a temporary directory on the disk that holds build/.
+    The namespace's loopback interface also gets `address`."""
     if shutil.which("ip") and ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0:
         run("ip", "link", "set", "lo", "up")
+        if address:
+            run("ip", "address", "add", address, "dev", "lo")
+    elif address:
+        raise deploy.ClusterError("cannot create a network namespace: run as root, with iproute2 installed")
     else:
         log("cannot create a network namespace: using the host's loopback interface")
     _, max_files = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -109,6 +114,13 @@ class Store(deploy.Cluster):
                 *self.tls_flags("--trusted-ca-file", "--cert-file", "--key-file"),
                 *self.tls_flags("--peer-trusted-ca-file", "--peer-cert-file", "--peer-key-file"),
                 *(["--client-cert-auth", "--peer-client-cert-auth"] if self.secure else [])]
+
+    def leader(self) -> int:
+        def leaders() -> list[int]:
+            return [i for i, url in enumerate(self.client_urls())
+                    if "\netcd_server_is_leader 1\n" in deploy.http_get(url + "/metrics", 60, self.tls())[1]]
+        found: list[int] = deploy.wait_for("a leader", leaders)
+        return found[0]
 
 
 class ControlPlane:

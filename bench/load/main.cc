@@ -32,7 +32,7 @@ constexpr char kDescription[] =
     "  listing       range requests that return all keys in one response\n"
     "  other         your own load, from the first result until you press Enter\n"
     "\n"
-    "With --server-pids, it also reports the servers' CPU time per operation and largest RSS.\n"
+    "With --server-pids, it also reports the servers' CPU time, disk writes and largest RSS.\n"
     "bench/compare runs it against Pintle and etcd in turn.";
 
 // `trouble`: what was going on beside, empty for nothing.
@@ -42,6 +42,7 @@ void Print(const Options& options, const std::string& trouble, const Result& res
   const double cpu = result.server_cpu_seconds * 1e6 / operations;
   const double own_cpu = result.own_cpu_seconds * 1e6 / operations;
   const double switches = static_cast<double>(result.server_switches) / operations;
+  const double written = static_cast<double>(result.server_written_bytes) / operations;
   if (options.json) {
     std::printf(
         "{\"workload\":\"%s\",\"clients\":%d,\"operations\":%ld,\"errors\":%ld,\"seconds\":%.3f,"
@@ -49,13 +50,13 @@ void Print(const Options& options, const std::string& trouble, const Result& res
         "\"p50_us\":%.0f,\"p99_us\":%.0f,\"max_us\":%.0f,\"server_cpu_us_per_op\":%.3f,"
         "\"server_switches_per_op\":%.2f,\"own_cpu_us_per_op\":%.3f,\"server_rss_bytes\":%ld,"
         "\"while\":\"%s\",\"rounds\":%.2f,\"watched_events\":%ld,\"loop_cpu_us_per_op\":%.3f,"
-        "\"apply_cpu_us_per_op\":%.3f}\n",
+        "\"apply_cpu_us_per_op\":%.3f,\"server_written_bytes_per_op\":%.0f}\n",
         options.workload.c_str(), options.clients, static_cast<long>(result.operations),
         static_cast<long>(result.errors), result.seconds, rate, result.latency.Percentile(0.5),
         result.latency.Percentile(0.99), result.latency.max(), cpu, switches, own_cpu,
         static_cast<long>(result.server_rss_bytes), trouble.c_str(), result.trouble_rounds,
         static_cast<long>(result.watched_events), result.leader.loop * 1e6 / operations,
-        result.leader.apply * 1e6 / operations);
+        result.leader.apply * 1e6 / operations, written);
     return;
   }
   if (!trouble.empty())
@@ -70,8 +71,9 @@ void Print(const Options& options, const std::string& trouble, const Result& res
   std::printf("pintle-bench itself: %.1f us CPU per operation\n", own_cpu);
   if (!options.server_pids.empty()) {
     std::printf(
-        "servers: %.1f us CPU and %.1f context switches per operation, largest RSS %.0f MB\n", cpu,
-        switches, static_cast<double>(result.server_rss_bytes) / 1e6);
+        "servers: %.1f us CPU, %.1f context switches and %.0f bytes to disk per operation, "
+        "largest RSS %.0f MB\n",
+        cpu, switches, written, static_cast<double>(result.server_rss_bytes) / 1e6);
   }
 }
 

@@ -41,6 +41,15 @@ double ThreadSecondsOf(pid_t pid, std::string_view thread) {
   return 0;
 }
 
+int64_t WrittenBytesOf(pid_t pid) {
+  std::ifstream io("/proc/" + std::to_string(pid) + "/io");
+  std::string name;
+  for (int64_t value = 0; io >> name >> value;) {
+    if (name == "write_bytes:") return value;
+  }
+  return 0;
+}
+
 }  // namespace
 
 ProcessStats ReadProcessStats(const std::vector<pid_t>& pids) {
@@ -61,6 +70,7 @@ ProcessStats ReadProcessStats(const std::vector<pid_t>& pids) {
     stats.cpu_seconds += static_cast<double>(user + system) / tick;
     stats.threads[pid] = {ThreadSecondsOf(pid, "loop"), ThreadSecondsOf(pid, "apply")};
     stats.switches += SwitchesOf(pid);
+    stats.written_bytes += WrittenBytesOf(pid);
     std::ifstream statm("/proc/" + std::to_string(pid) + "/statm");
     int64_t total = 0;
     int64_t resident = 0;

@@ -1,5 +1,5 @@
 // What the kernel has counted for the servers under load, by pid: CPU time, how often a thread has
-// gone to sleep, and resident memory.
+// gone to sleep, bytes written to disk, and resident memory.
 #pragma once
 
 #include <sys/types.h>
@@ -19,8 +19,9 @@ struct ThreadSeconds {
 struct ProcessStats {
   double cpu_seconds = 0;  // user and system, all threads, all pids together
   std::map<pid_t, ThreadSeconds> threads;
-  int64_t switches = 0;   // voluntary, of the threads that are there, all pids together
-  int64_t rss_bytes = 0;  // the largest of them
+  int64_t switches = 0;       // voluntary, of the threads that are there, all pids together
+  int64_t written_bytes = 0;  // without the file system's journal, all pids together
+  int64_t rss_bytes = 0;      // the largest of them
 };
 
 // Pids that are gone count as zero.

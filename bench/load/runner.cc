@@ -136,6 +136,7 @@ absl::StatusOr<Result> Runner::Measure() {
       result.leader = {now.loop - then.loop, now.apply - then.apply};
   }
   result.server_switches = after.switches - before.switches;
+  result.server_written_bytes = after.written_bytes - before.written_bytes;
   result.own_cpu_seconds = own_cpu;
   result.server_rss_bytes = after.rss_bytes;
   if (trouble_ == nullptr) return result;

@@ -32,6 +32,7 @@ struct Result {
   double server_cpu_seconds = 0;  // while measuring, like the next two
   ThreadSeconds leader;           // of the member with the busiest main loop; 0 for etcd
   int64_t server_switches = 0;
+  int64_t server_written_bytes = 0;
   double own_cpu_seconds = 0;
   int64_t server_rss_bytes = 0;
   double trouble_rounds = 0;
