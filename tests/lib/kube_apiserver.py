@@ -70,6 +70,22 @@ def etcd_process(directory: str, client_url: str) -> Process:
         f"--initial-advertise-peer-urls={peer_url}", f"--initial-cluster=default={peer_url}"])
 
 
+def wait_for_api(url: str, processes: Sequence[Process]) -> None:
+    """Waits for /readyz and the namespace default. The server's flags must include the file of write_token_file()."""
+    context = ssl.create_default_context()
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+
+    def ready() -> bool:
+        for process in processes:
+            if process.pid() is None:
+                raise ClusterError(f"{process.name} exited:\n{process.log_tail()}")
+        requests = (urllib.request.Request(url + path, headers={"Authorization": f"Bearer {TOKEN}"})
+                    for path in ("/readyz", "/api/v1/namespaces/default"))
+        return all(http_get(request, tls=context)[0] == 200 for request in requests)
+    wait_for(f"{processes[-1].name} to be ready", ready, START_TIMEOUT_SECONDS)
+
+
 class KubeApiserver:
     """One kube-apiserver, with its files in `directory`. Without `etcd_url`, it gets its own etcd 3.5."""
 
@@ -93,16 +109,4 @@ class KubeApiserver:
             process.start()
 
     def wait_ready(self) -> None:
-        """Waits for /readyz and the namespace default. The flags must include the file of write_token_file()."""
-        context = ssl.create_default_context()
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-
-        def ready() -> bool:
-            for process in self.processes:
-                if process.pid() is None:
-                    raise ClusterError(f"{process.name} exited:\n{process.log_tail()}")
-            requests = (urllib.request.Request(self.url + path, headers={"Authorization": f"Bearer {TOKEN}"})
-                        for path in ("/readyz", "/api/v1/namespaces/default"))
-            return all(http_get(request, tls=context)[0] == 200 for request in requests)
-        wait_for(f"{NAME} to be ready", ready, START_TIMEOUT_SECONDS)
+        wait_for_api(self.url, self.processes)

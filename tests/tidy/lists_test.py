@@ -20,7 +20,7 @@ PATTERNS = {*TABLE["checked_by_ci"], *(pattern for part in TABLE["parts"].values
 FILES = [path for path in run("git", "ls-files", "-co", "--exclude-standard", cwd=ROOT).stdout.splitlines()
          if os.path.exists(f"{ROOT}/{path}")]
 # Commands under tests/ that are not tests.
-TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/upstream/components/fetch-go",
+TOOLS = {"tests/run", "tests/times", "tests/tidy/new_files", "tests/tidy/rules.py", "tests/lib/fetch-go",
          "tests/upstream/nodes/systemctl", "tests/release/upgrade/make_data", "tests/lib/fetch-prometheus",
          "tests/cost/api_cost.py", "tests/cost/cluster_cost.py"}
 
