@@ -57,9 +57,9 @@ def summary(by_row: dict[str, float]) -> list[str]:
     lines = []
     if counted:
         lines.append(f"The geometric mean of {len(counted)} rows is {statistics.geometric_mean(counted.values()):.1f}.")
-    for limit in (1, 2):
-        under = {name: ratio for name, ratio in counted.items() if ratio < limit}
-        lines.append(f"Rows under {limit}: {len(under)}" + (f": {named(under)}." if under else "."))
+    under = {name: ratio for name, ratio in counted.items() if ratio < 2}
+    lines.append(f"Rows under 1: {sum(ratio < 1 for ratio in under.values())}. Rows under 2: {len(under)}"
+                 + (f": {named(under)}." if under else "."))
     if exempt:
         lines.append(f"Exempt, and not counted: {named(exempt)}.")
     return lines

@@ -21,8 +21,8 @@ class Report(unittest.TestCase):
 
     def test_exempt_and_failed_rows_are_not_counted(self):
         self.assertEqual(summary(ratios(self.RESULTS, "upstream")), [
-            "The geometric mean of 3 rows is 3.0.", "Rows under 1: 1: behind (0.5).",
-            "Rows under 2: 2: behind (0.5), close (1.5).", "Exempt, and not counted: etcd-auth-login (1)."])
+            "The geometric mean of 3 rows is 3.0.", "Rows under 1: 1. Rows under 2: 2: behind (0.5), close (1.5).",
+            "Exempt, and not counted: etcd-auth-login (1)."])
 
     def test_a_failed_row_has_no_ratio(self):
         self.assertEqual(cost_table(self.RESULTS).splitlines()[-2:], [
