@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "object/model/apidocs/schema_json.h"
 #include "object/model/custom/json_path.h"
 #include "object/model/document/json_write.h"
 #include "object/model/document/path.h"
@@ -50,15 +51,15 @@ struct CustomColumn {
   std::string type;
 };
 
-std::string DateCell(const Json& value, absl::Time now) {
+Json DateCell(const Json& value) {
   std::string text = value.get<std::string>();
-  return text.empty() || CanonicalTime(text).ok() ? TimeSince(value, now) : "<invalid>";
+  return text.empty() || CanonicalTime(text).ok() ? TimeSince(value) : Json("<invalid>");
 }
 
-Json CustomCell(const CustomColumn& column, const Json& object, absl::Time now) {
+Json CustomCell(const CustomColumn& column, const Json& object) {
   const Json& first = column.path.First(object);
   if (first.is_null()) return nullptr;
-  if (column.type == "date") return first.is_string() ? Json(DateCell(first, now)) : Json();
+  if (column.type == "date") return first.is_string() ? DateCell(first) : Json();
   if (column.type == "integer" && first.is_number_float() && std::abs(first.get<double>()) < 0x1p63)
     return static_cast<int64_t>(first.get<double>());
   if (column.type == "integer" || column.type == "number")
@@ -84,9 +85,9 @@ void AddColumns(const Json& version, Resource& row) {
                            static_cast<int>(IntAt(each, {"priority"}))});
     columns->push_back({*std::move(path), StringAt(each, {"type"})});
   }
-  row.row = [columns](const Json& object, absl::Time now) {
+  row.row = [columns](const Json& object) {
     std::vector<Json> cells = {StringAt(object, {"metadata", "name"})};
-    for (const CustomColumn& column : *columns) cells.push_back(CustomCell(column, object, now));
+    for (const CustomColumn& column : *columns) cells.push_back(CustomCell(column, object));
     return cells;
   };
 }
@@ -174,8 +175,10 @@ std::shared_ptr<const CustomDefinition> ReadDefinition(const Json& object, std::
   std::shared_ptr<const CustomShape> shape;
   for (const Json& version : At(object, {"spec", "versions"})) {
     const Json& schema = At(version, {"schema", "openAPIV3Schema"});
-    if (previous_schema == nullptr || schema != *previous_schema)
+    if (previous_schema == nullptr || schema != *previous_schema) {
       shape = MakeShape(schema, At(object, {"spec", "preserveUnknownFields"}) == true);
+      crd->published[shape.get()] = HashPublishedSchema(*shape);
+    }
     previous_schema = &schema;
     const std::string api_version =
         StrCat(StringAt(object, {"spec", "group"}), "/", StringAt(version, {"name"}));

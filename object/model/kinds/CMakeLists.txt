@@ -1,6 +1,7 @@
 pintle_sources(pintle_model
   SOURCES
     apiserver/lease.cc
+    cells.cc
     core/binding.cc
     core/node.cc
     field_error.cc

@@ -43,9 +43,7 @@ void WrapFunctions(Resource& row, TurnObject from, TurnObject to) {
       stored(Turned(to, object), old == nullptr ? nullptr : &before, warnings);
     };
   }
-  row.row = [to, stored = row.row](const Json& object, absl::Time now) {
-    return stored(Turned(to, object), now);
-  };
+  row.row = [to, stored = row.row](const Json& object) { return stored(Turned(to, object)); };
   for (FieldLabel& label : row.field_labels) {
     label.value = [to, stored = label.value](const Json& object) {
       return stored(Turned(to, object));

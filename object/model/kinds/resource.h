@@ -178,9 +178,9 @@ struct Resource {
   // Kinds whose objects are made for each answer and never stored; their verbs are get and list.
   std::function<std::vector<Json>()> make_all;
 
-  // Server-side printing. `row` gives one cell per column.
+  // Server-side printing. `row` gives one cell per column, and reads no clock (cells.h).
   std::vector<Column> columns;
-  std::function<std::vector<Json>(const Json& object, absl::Time now)> row;
+  std::function<std::vector<Json>(const Json& object)> row;
   // The dotted paths that `row` reads, so that a large table parses no others. Empty: any.
   std::vector<std::string_view> row_reads;
 

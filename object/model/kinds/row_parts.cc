@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "object/durations.h"
 #include "object/model/document/path.h"
+#include "object/model/kinds/cells.h"
 #include "object/times.h"
 
 namespace pintle::model {
@@ -76,7 +76,7 @@ void GiveStatus(Resource& row, Json initial, std::vector<const char*> fixed_meta
 
 void PrintCreationTime(Resource& row) {
   row.columns = {NameColumn(), {"Created At", "date", "", "Creation time of the object.", 0}};
-  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}),
             StringAt(object, {"metadata", "creationTimestamp"})};
   };
@@ -98,8 +98,8 @@ Column WideColumn(std::string name, std::string type, std::string description) {
 
 std::vector<Column> NameAndAgeColumns() { return {NameColumn(), AgeColumn()}; }
 
-std::vector<Json> NameAndAgeCells(const Json& object, absl::Time now) {
-  return {StringAt(object, {"metadata", "name"}), ObjectAge(object, now)};
+std::vector<Json> NameAndAgeCells(const Json& object) {
+  return {StringAt(object, {"metadata", "name"}), ObjectAge(object)};
 }
 
 std::string NameWithDefault(const Json& object, const char* annotation) {
@@ -119,13 +119,13 @@ std::string LoadBalancerAddresses(const Json& object) {
 
 std::string OrNone(std::string text) { return text.empty() ? "<none>" : text; }
 
-std::string TimeSince(const Json& timestamp, absl::Time now) {
+Json TimeSince(const Json& timestamp) {
   const std::optional<absl::Time> time = TimeOf(timestamp);
-  return time ? HumanDuration(now - *time) : "<unknown>";
+  return time ? AgeCell(*time) : Json("<unknown>");
 }
 
-std::string ObjectAge(const Json& object, absl::Time now) {
-  return TimeSince(At(object, {"metadata", "creationTimestamp"}), now);
+Json ObjectAge(const Json& object) {
+  return TimeSince(At(object, {"metadata", "creationTimestamp"}));
 }
 
 }  // namespace pintle::model

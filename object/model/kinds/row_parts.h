@@ -28,7 +28,7 @@ void GiveStatus(Resource& row, Json initial = Json::object(),
 
 // Name and Age: what a kind prints that has nothing else to say.
 std::vector<Column> NameAndAgeColumns();
-std::vector<Json> NameAndAgeCells(const Json& object, absl::Time now);
+std::vector<Json> NameAndAgeCells(const Json& object);
 // Name and Created At: what kubectl knows of kinds that have no columns of their own.
 void PrintCreationTime(Resource& row);
 Column NameColumn();
@@ -36,8 +36,8 @@ Column AgeColumn();
 Column TextColumn(std::string name, std::string description);
 Column WideColumn(std::string name, std::string type, std::string description);
 
-std::string TimeSince(const Json& timestamp, absl::Time now);
-std::string ObjectAge(const Json& object, absl::Time now);
+Json TimeSince(const Json& timestamp);
+Json ObjectAge(const Json& object);
 // The name, with " (default)" behind it when the annotation says so.
 std::string NameWithDefault(const Json& object, const char* annotation);
 // What a cell says that would be empty.

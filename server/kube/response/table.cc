@@ -1,6 +1,7 @@
 #include "server/kube/response/table.h"
 
 #include "object/model/document/path.h"
+#include "object/model/kinds/cells.h"
 #include "object/text.h"
 
 namespace pintle::server::kube {
@@ -20,9 +21,7 @@ Json PartialObject(const ResponseForm& form, const Json& object) {
 
 Json TableRow(const Resource& resource, const ResponseForm& form, const Json& object,
               absl::Time now) {
-  Json cells = Json::array();
-  for (Json& cell : resource.row(object, now)) cells.push_back(std::move(cell));
-  Json row = {{"cells", std::move(cells)}};
+  Json row = {{"cells", CellsAt(resource.row(object), now)}};
   switch (form.include_object) {
     case IncludeObject::kMetadata:
       row["object"] = PartialObject(form, object);
@@ -37,32 +36,37 @@ Json TableRow(const Resource& resource, const ResponseForm& form, const Json& ob
   return row;
 }
 
-Json EmptyTable(const Resource& resource, const ResponseForm& form, bool with_columns) {
+Json ColumnDefinitions(const Resource& resource) {
   Json columns = Json::array();
   for (const Column& column : resource.columns) {
-    if (!with_columns) break;
     columns.push_back({{"name", column.name},
                        {"type", column.type},
                        {"format", column.format},
                        {"description", column.description},
                        {"priority", column.priority}});
   }
+  return columns;
+}
+
+Json EmptyTable(const Resource& resource, const ResponseForm& form, bool with_columns) {
   return {{"kind", "Table"},
           {"apiVersion", MetaVersion(form)},
           {"metadata", Json::object()},
-          {"columnDefinitions", std::move(columns)},
+          {"columnDefinitions", with_columns ? ColumnDefinitions(resource) : Json::array()},
           {"rows", Json::array()}};
+}
+
+StatusError NotAList(const Resource& resource) {
+  return NotAcceptable(
+      StrCat("you requested PartialObjectMetadataList, but the requested object is not a list (*",
+             resource.group.empty() ? "core" : resource.group, ".", resource.kind, ")"));
 }
 
 Result<Json> RenderObject(const Resource& resource, const ResponseForm& form, Json object,
                           absl::Time now) {
   if (form.transform == Transform::kNone) return object;
   if (form.transform == Transform::kPartial) return PartialObject(form, object);
-  if (form.transform == Transform::kPartialList)
-    return NotAcceptable(
-        StrCat("you requested PartialObjectMetadataList, but the requested object is not a "
-               "list (*",
-               resource.group.empty() ? "core" : resource.group, ".", resource.kind, ")"));
+  if (form.transform == Transform::kPartialList) return NotAList(resource);
   return RenderEventObject(resource, form, std::move(object), true, now);
 }
 

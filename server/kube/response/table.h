@@ -15,9 +15,12 @@ Json PartialObject(const ResponseForm& form, const Json& object);
 // One row: cells and, by includeObject, the object.
 Json TableRow(const Resource& resource, const ResponseForm& form, const Json& object,
               absl::Time now);
+Json ColumnDefinitions(const Resource& resource);
 // A Table without rows. `with_columns` false: columnDefinitions is [], as in all but the first
 // event of a watch.
 Json EmptyTable(const Resource& resource, const ResponseForm& form, bool with_columns);
+
+StatusError NotAList(const Resource& resource);  // the 406 for one object as kPartialList
 
 // One object as the form has it (a Table of one row …). 406 for kPartialList.
 Result<Json> RenderObject(const Resource& resource, const ResponseForm& form, Json object,

@@ -64,9 +64,9 @@ void SendScale(const Call& call, const Json& parent) {
                     {"Desired", "integer", "", "The desired number of replicas."},
                     {"Available", "integer", "", "The observed number of replicas."},
                     AgeColumn()};
-  scales.row = [](const Json& scale, absl::Time now) {
+  scales.row = [](const Json& scale) {
     return std::vector<Json>{Name(scale), IntAt(scale, {"spec", "replicas"}),
-                             IntAt(scale, {"status", "replicas"}), ObjectAge(scale, now)};
+                             IntAt(scale, {"status", "replicas"}), ObjectAge(scale)};
   };
   const Result<Json> rendered =
       RenderObject(scales, call.form, ScaleOf(call.resource(), parent), call.now());

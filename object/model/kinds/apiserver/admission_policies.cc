@@ -229,13 +229,13 @@ Resource PolicyRow(const char* kind, const char* plural, const char* rules,
                  {rules_column, "integer", "", "Number of rules.", 0},
                  TextColumn("ParamKind", "Kind of the parameter objects."),
                  AgeColumn()};
-  row.row = [rules](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [rules](const Json& object) -> std::vector<Json> {
     const Json& kind_of_params = At(object, {"spec", "paramKind"});
     return {StringAt(object, {"metadata", "name"}), At(object, {"spec", rules}).size(),
             kind_of_params.is_null() ? "<unset>"
                                      : StringAt(kind_of_params, {"apiVersion"}) + "/" +
                                            StringAt(kind_of_params, {"kind"}),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }
@@ -251,9 +251,9 @@ Resource PolicyBindingRow(const char* kind, const char* plural, bool has_actions
   };
   row.columns = {NameColumn(), TextColumn("PolicyName", "The policy."),
                  TextColumn("ParamRef", "Reference to the parameter objects."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "policyName"}),
-            ParamText(At(object, {"spec", "paramRef"})), ObjectAge(object, now)};
+            ParamText(At(object, {"spec", "paramRef"})), ObjectAge(object)};
   };
   return row;
 }

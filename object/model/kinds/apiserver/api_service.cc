@@ -82,13 +82,13 @@ Resource APIServiceRow() {
   row.validate = ValidateApiService;
   row.columns = {NameColumn(), TextColumn("Service", "Service of the aggregated API server."),
                  TextColumn("Available", "Whether the API server is available."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     const Json& service = At(object, {"spec", "service"});
     return {StringAt(object, {"metadata", "name"}),
             service.is_null()
                 ? "Local"
                 : StringAt(service, {"namespace"}) + "/" + StringAt(service, {"name"}),
-            AvailabilityCell(object), ObjectAge(object, now)};
+            AvailabilityCell(object), ObjectAge(object)};
   };
   return row;
 }

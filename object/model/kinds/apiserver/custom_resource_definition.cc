@@ -205,8 +205,8 @@ Resource CustomResourceDefinitionRow() {
       row.columns.begin() + 1,
       {TextColumn("Group", "API group."), TextColumn("Scope", "Cluster or Namespaced."),
        TextColumn("Versions", "The versions that are served.")});
-  row.row = [cells_of = std::move(row.row)](const Json& crd, absl::Time now) {
-    std::vector<Json> cells = cells_of(crd, now);
+  row.row = [cells_of = std::move(row.row)](const Json& crd) {
+    std::vector<Json> cells = cells_of(crd);
     cells.insert(cells.begin() + 1,
                  {Json(StringAt(crd, {"spec", "group"})), Json(StringAt(crd, {"spec", "scope"})),
                   Json(ServedVersionsCell(crd))});

@@ -228,7 +228,7 @@ void ValidatePriorityLevel(const Json& object, const Json*, FieldErrors& errors)
   }
 }
 
-std::vector<Json> FlowSchemaCells(const Json& object, absl::Time now) {
+std::vector<Json> FlowSchemaCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   std::string dangling = "?";
   for (const Json& condition : At(object, {"status", "conditions"})) {
@@ -238,11 +238,11 @@ std::vector<Json> FlowSchemaCells(const Json& object, absl::Time now) {
           StringAt(spec, {"priorityLevelConfiguration", "name"}),
           IntAt(spec, {"matchingPrecedence"}),
           OrNone(StringAt(spec, {"distinguisherMethod", "type"})),
-          ObjectAge(object, now),
+          ObjectAge(object),
           dangling};
 }
 
-std::vector<Json> PriorityLevelCells(const Json& object, absl::Time now) {
+std::vector<Json> PriorityLevelCells(const Json& object) {
   const auto cell = [](const Json& value) { return value.is_null() ? Json("<none>") : value; };
   const Json& limited = At(object, {"spec", "limited"});
   const Json& queuing = At(limited, {"limitResponse", "queuing"});
@@ -252,7 +252,7 @@ std::vector<Json> PriorityLevelCells(const Json& object, absl::Time now) {
           cell(At(queuing, {"queues"})),
           cell(At(queuing, {"handSize"})),
           cell(At(queuing, {"queueLengthLimit"})),
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 Resource FlowControlRow(const char* kind, const char* plural) {

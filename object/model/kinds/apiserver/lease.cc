@@ -13,9 +13,9 @@ void DropCoordinatedElection(Json& lease, const Json& old) {
   }
 }
 
-std::vector<Json> LeaseCells(const Json& object, absl::Time now) {
+std::vector<Json> LeaseCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}), StringAt(object, {"spec", "holderIdentity"}),
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ void ValidateMigrationStatus(const Json& object, const Json& old, FieldErrors& e
     reject("Failed condition cannot be set to false once it is true");
 }
 
-std::vector<Json> MigrationCells(const Json& object, absl::Time /*now*/) {
+std::vector<Json> MigrationCells(const Json& object) {
   std::string resource = StringAt(object, {"spec", "resource", "resource"});
   if (const std::string group = StringAt(object, {"spec", "resource", "group"}); !group.empty())
     resource += "." + group;

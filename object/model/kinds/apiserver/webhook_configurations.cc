@@ -61,9 +61,9 @@ Resource WebhookRow(const char* kind, const char* plural) {
   row.set_defaults = SetWebhookDefaults;
   row.validate = ValidateWebhooks;
   row.columns = {NameColumn(), {"Webhooks", "integer", "", "Number of webhooks.", 0}, AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), At(object, {"webhooks"}).size(),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }

@@ -28,9 +28,9 @@ std::string Controller(const Json& object) {
   return "<none>";
 }
 
-std::vector<Json> ControllerRevisionCells(const Json& object, absl::Time now) {
+std::vector<Json> ControllerRevisionCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}), Controller(object), IntAt(object, {"revision"}),
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ std::vector<Column> DaemonSetColumns() {
           SelectorColumn()};
 }
 
-std::vector<Json> DaemonSetCells(const Json& object, absl::Time now) {
+std::vector<Json> DaemonSetCells(const Json& object) {
   const Json& status = At(object, {"status"});
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
                              IntAt(status, {"desiredNumberScheduled"}),
@@ -93,7 +93,7 @@ std::vector<Json> DaemonSetCells(const Json& object, absl::Time now) {
                              IntAt(status, {"updatedNumberScheduled"}),
                              IntAt(status, {"numberAvailable"}),
                              FormatLabels(At(object, {"spec", "template", "spec", "nodeSelector"})),
-                             ObjectAge(object, now)};
+                             ObjectAge(object)};
   AppendTemplateCells(object, true, cells);
   return cells;
 }

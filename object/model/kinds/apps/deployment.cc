@@ -79,13 +79,13 @@ std::vector<Column> DeploymentColumns() {
           SelectorColumn()};
 }
 
-std::vector<Json> DeploymentCells(const Json& object, absl::Time now) {
+std::vector<Json> DeploymentCells(const Json& object) {
   const Json& status = At(object, {"status"});
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
                              std::to_string(IntAt(status, {"readyReplicas"})) + "/" +
                                  std::to_string(IntAt(object, {"spec", "replicas"})),
                              IntAt(status, {"updatedReplicas"}),
-                             IntAt(status, {"availableReplicas"}), ObjectAge(object, now)};
+                             IntAt(status, {"availableReplicas"}), ObjectAge(object)};
   AppendTemplateCells(object, true, cells);
   return cells;
 }

@@ -137,11 +137,11 @@ std::vector<Column> StatefulSetColumns() {
           ImagesColumn()};
 }
 
-std::vector<Json> StatefulSetCells(const Json& object, absl::Time now) {
+std::vector<Json> StatefulSetCells(const Json& object) {
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
                              std::to_string(IntAt(object, {"status", "readyReplicas"})) + "/" +
                                  std::to_string(IntAt(object, {"spec", "replicas"})),
-                             ObjectAge(object, now)};
+                             ObjectAge(object)};
   AppendTemplateCells(object, false, cells);
   return cells;
 }

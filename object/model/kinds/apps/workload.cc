@@ -124,11 +124,11 @@ void PrintReplicas(Resource& row, std::string (*selector)(const Json&)) {
                  ContainersColumn(),
                  ImagesColumn(),
                  SelectorColumn()};
-  row.row = [selector](const Json& object, absl::Time now) {
+  row.row = [selector](const Json& object) {
     std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
                                IntAt(object, {"spec", "replicas"}),
                                IntAt(object, {"status", "replicas"}),
-                               IntAt(object, {"status", "readyReplicas"}), ObjectAge(object, now)};
+                               IntAt(object, {"status", "readyReplicas"}), ObjectAge(object)};
     AppendTemplateCells(object, /*with_selector=*/false, cells);
     cells.emplace_back(selector(At(object, {"spec", "selector"})));
     return cells;

@@ -191,11 +191,11 @@ std::string DecisionCell(const Json& request) {
   return text;
 }
 
-std::vector<Json> SigningRequestCells(const Json& object, absl::Time now) {
+std::vector<Json> SigningRequestCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   const Json& seconds = At(spec, {"expirationSeconds"});
   return {StringAt(object, {"metadata", "name"}),
-          ObjectAge(object, now),
+          ObjectAge(object),
           OrNone(StringAt(spec, {"signerName"})),
           StringAt(spec, {"username"}),
           seconds.is_null() ? "<none>" : HumanDuration(absl::Seconds(seconds.get<int64_t>())),

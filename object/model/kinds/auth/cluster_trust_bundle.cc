@@ -68,7 +68,7 @@ Resource ClusterTrustBundleRow() {
                          return StringAt(object, {"spec", "signerName"});
                        }}};
   row.columns = {NameColumn(), TextColumn("SignerName", "The signer that the CAs belong to.")};
-  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}),
             OrNone(StringAt(object, {"spec", "signerName"}))};
   };

@@ -153,7 +153,7 @@ void ValidatePodCertificateStatus(const Json& object, const Json& old, FieldErro
         "PodCertificateRequest");
 }
 
-std::vector<Json> PodCertificateCells(const Json& object, absl::Time /*now*/) {
+std::vector<Json> PodCertificateCells(const Json& object) {
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"})};
   for (const char* name : {"podName", "serviceAccountName", "nodeName", "signerName"})
     cells.emplace_back(StringAt(object, {"spec", name}));

@@ -108,10 +108,10 @@ std::string SubjectNames(const Json& binding, std::string_view kind) {
   return text;
 }
 
-std::vector<Json> BindingCells(const Json& binding, absl::Time now) {
+std::vector<Json> BindingCells(const Json& binding) {
   return {StringAt(binding, {"metadata", "name"}),
           StringAt(binding, {"roleRef", "kind"}) + "/" + StringAt(binding, {"roleRef", "name"}),
-          ObjectAge(binding, now),
+          ObjectAge(binding),
           SubjectNames(binding, "User"),
           SubjectNames(binding, "Group"),
           SubjectNames(binding, "ServiceAccount")};

@@ -72,7 +72,7 @@ void ValidateAutoscaler(const Json& object, const Json*, FieldErrors& errors) {
   }
 }
 
-std::vector<Json> AutoscalerCells(const Json& object, absl::Time now) {
+std::vector<Json> AutoscalerCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   const Json& least = At(spec, {"minReplicas"});
   return {
@@ -82,7 +82,7 @@ std::vector<Json> AutoscalerCells(const Json& object, absl::Time now) {
       least.is_null() ? "<unset>" : Dump(least),
       IntAt(spec, {"maxReplicas"}),
       IntAt(object, {"status", "currentReplicas"}),
-      ObjectAge(object, now)};
+      ObjectAge(object)};
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ void ValidateCronJob(const Json& object, const Json* old, FieldErrors& errors) {
   }
 }
 
-std::vector<Json> CronJobCells(const Json& object, absl::Time now) {
+std::vector<Json> CronJobCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   const Json& last = At(object, {"status", "lastScheduleTime"});
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"}),
@@ -103,8 +103,8 @@ std::vector<Json> CronJobCells(const Json& object, absl::Time now) {
                              OrNone(StringAt(spec, {"timeZone"})),
                              At(spec, {"suspend"}) == true ? "True" : "False",
                              At(object, {"status", "active"}).size(),
-                             last.is_null() ? "<none>" : TimeSince(last, now),
-                             ObjectAge(object, now)};
+                             last.is_null() ? Json("<none>") : TimeSince(last),
+                             ObjectAge(object)};
   AppendTemplateCells(At(spec, {"jobTemplate"}), /*with_selector=*/true, cells);
   return cells;
 }

@@ -7,6 +7,7 @@
 #include "object/model/document/path.h"
 #include "object/model/kinds/apps/workload.h"
 #include "object/model/kinds/batch/job_spec.h"
+#include "object/model/kinds/cells.h"
 #include "object/model/kinds/field_error.h"
 #include "object/model/kinds/kinds.h"
 #include "object/model/kinds/pod/pod_spec.h"
@@ -167,16 +168,16 @@ std::string JobCompletions(const Json& object) {
   return done + "/1" + (parallelism > 1 ? " of " + std::to_string(parallelism) : "");
 }
 
-std::string JobDuration(const Json& object, absl::Time now) {
+Json JobDuration(const Json& object) {
   const std::optional<absl::Time> start = TimeOf(At(object, {"status", "startTime"}));
   if (!start) return "";
-  return HumanDuration(TimeOf(At(object, {"status", "completionTime"})).value_or(now) - *start);
+  const std::optional<absl::Time> end = TimeOf(At(object, {"status", "completionTime"}));
+  return end ? Json(HumanDuration(*end - *start)) : AgeCell(*start);
 }
 
-std::vector<Json> JobCells(const Json& object, absl::Time now) {
+std::vector<Json> JobCells(const Json& object) {
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"}), JobState(object),
-                             JobCompletions(object), JobDuration(object, now),
-                             ObjectAge(object, now)};
+                             JobCompletions(object), JobDuration(object), ObjectAge(object)};
   AppendTemplateCells(object, /*with_selector=*/true, cells);
   return cells;
 }

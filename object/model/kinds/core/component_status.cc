@@ -16,7 +16,7 @@ std::vector<Json> ComponentStatuses() {
             Json::array({{{"type", "Healthy"}, {"status", "True"}, {"message", "ok"}}})}}};
 }
 
-std::vector<Json> ComponentStatusCells(const Json& object, absl::Time) {
+std::vector<Json> ComponentStatusCells(const Json& object) {
   for (const Json& condition : At(object, {"conditions"})) {
     if (StringAt(condition, {"type"}) != "Healthy") continue;
     return {StringAt(object, {"metadata", "name"}),

@@ -41,9 +41,9 @@ void ValidateConfigMap(const Json& object, const Json* old, FieldErrors& errors)
   }
 }
 
-std::vector<Json> ConfigMapCells(const Json& object, absl::Time now) {
+std::vector<Json> ConfigMapCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}),
-          At(object, {"data"}).size() + At(object, {"binaryData"}).size(), ObjectAge(object, now)};
+          At(object, {"data"}).size() + At(object, {"binaryData"}).size(), ObjectAge(object)};
 }
 
 }  // namespace

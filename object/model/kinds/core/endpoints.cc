@@ -53,8 +53,8 @@ std::string EndpointsSummary(const Json& object) {
   return text.empty() ? "<none>" : text;
 }
 
-std::vector<Json> EndpointsCells(const Json& object, absl::Time now) {
-  return {StringAt(object, {"metadata", "name"}), EndpointsSummary(object), ObjectAge(object, now)};
+std::vector<Json> EndpointsCells(const Json& object) {
+  return {StringAt(object, {"metadata", "name"}), EndpointsSummary(object), ObjectAge(object)};
 }
 
 }  // namespace

@@ -98,12 +98,12 @@ std::vector<Column> EventColumns() {
           {"Name", "string", "name", "Name of the event.", 1}};
 }
 
-std::vector<Json> EventCells(const Json& event, absl::Time now) {
-  std::string last = TimeSince(FirstOf(event, "lastTimestamp", "eventTime"), now);
+std::vector<Json> EventCells(const Json& event) {
+  Json last = TimeSince(FirstOf(event, "lastTimestamp", "eventTime"));
   int64_t count = IntAt(event, {"count"});
   const Json& series = At(event, {"series"});
   if (series.is_object()) {
-    last = TimeSince(At(series, {"lastObservedTime"}), now);
+    last = TimeSince(At(series, {"lastObservedTime"}));
     count = IntAt(series, {"count"});
   } else if (count == 0) {
     count = 1;
@@ -117,7 +117,7 @@ std::vector<Json> EventCells(const Json& event, absl::Time now) {
           StringAt(event, {"involvedObject", "fieldPath"}),
           Source(event),
           message,
-          TimeSince(FirstOf(event, "firstTimestamp", "eventTime"), now),
+          TimeSince(FirstOf(event, "firstTimestamp", "eventTime")),
           count,
           StringAt(event, {"metadata", "name"})};
 }

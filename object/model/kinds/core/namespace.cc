@@ -57,8 +57,8 @@ void ValidatePhase(const Json& object, const Json& /*old*/, FieldErrors& errors)
                         : "may only be 'Active' if `deletionTimestamp` is empty");
 }
 
-std::vector<Json> NamespaceCells(const Json& object, absl::Time now) {
-  return {StringAt(object, {"metadata", "name"}), Phase(object), ObjectAge(object, now)};
+std::vector<Json> NamespaceCells(const Json& object) {
+  return {StringAt(object, {"metadata", "name"}), Phase(object), ObjectAge(object)};
 }
 
 }  // namespace

@@ -204,11 +204,11 @@ std::vector<Column> NodeColumns() {
           WideColumn("Container-Runtime", "string", "Container runtime and its version.")};
 }
 
-std::vector<Json> NodeCells(const Json& node, absl::Time now) {
+std::vector<Json> NodeCells(const Json& node) {
   return {StringAt(node, {"metadata", "name"}),
           Status(node),
           Roles(node),
-          ObjectAge(node, now),
+          ObjectAge(node),
           StringAt(node, {"status", "nodeInfo", "kubeletVersion"}),
           Address(node, "InternalIP"),
           Address(node, "ExternalIP"),

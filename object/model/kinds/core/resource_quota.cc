@@ -139,7 +139,7 @@ void WarnOfResourceQuota(const Json& object, const Json* old, Warnings& warnings
   }
 }
 
-std::vector<Json> ResourceQuotaCells(const Json& object, absl::Time now) {
+std::vector<Json> ResourceQuotaCells(const Json& object) {
   std::string requests;
   std::string limits;
   const Json& hard = At(object, {"status", "hard"});
@@ -151,7 +151,7 @@ std::vector<Json> ResourceQuotaCells(const Json& object, absl::Time now) {
       text += name + ": " + (used.empty() ? "0" : used) + "/" + most.get<std::string>();
     }
   }
-  return {StringAt(object, {"metadata", "name"}), requests, limits, ObjectAge(object, now)};
+  return {StringAt(object, {"metadata", "name"}), requests, limits, ObjectAge(object)};
 }
 
 }  // namespace

@@ -93,9 +93,9 @@ void WarnOfSecret(const Json& object, const Json*, Warnings& warnings) {
   if (!problem.empty()) warnings.push_back(std::move(problem));
 }
 
-std::vector<Json> SecretCells(const Json& object, absl::Time now) {
+std::vector<Json> SecretCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}), StringAt(object, {"type"}),
-          At(object, {"data"}).size(), ObjectAge(object, now)};
+          At(object, {"data"}).size(), ObjectAge(object)};
 }
 
 }  // namespace

@@ -70,13 +70,13 @@ std::vector<Column> ServiceColumns() {
           WideColumn("Selector", "string", "Label selector for the backing pods.")};
 }
 
-std::vector<Json> ServiceCells(const Json& service, absl::Time now) {
+std::vector<Json> ServiceCells(const Json& service) {
   return {StringAt(service, {"metadata", "name"}),
           StringAt(service, {"spec", "type"}),
           OrNone(StringAt(service, {"spec", "clusterIP"})),
           ExternalIps(service),
           Ports(service),
-          ObjectAge(service, now),
+          ObjectAge(service),
           FormatLabels(At(service, {"spec", "selector"}))};
 }
 

@@ -12,9 +12,9 @@ void KeepSecretNames(Json& account) {
   });
 }
 
-std::vector<Json> ServiceAccountCells(const Json& object, absl::Time now) {
+std::vector<Json> ServiceAccountCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}), At(object, {"secrets"}).size(),
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ std::string FirstThree(const std::vector<std::string>& parts) {
   return text;
 }
 
-std::vector<Json> EndpointSliceCells(const Json& object, absl::Time now) {
+std::vector<Json> EndpointSliceCells(const Json& object) {
   std::vector<std::string> ports;
   for (const Json& port : At(object, {"ports"})) {
     const Json& number = At(port, {"port"});
@@ -108,7 +108,7 @@ std::vector<Json> EndpointSliceCells(const Json& object, absl::Time now) {
     }
   }
   return {StringAt(object, {"metadata", "name"}), StringAt(object, {"addressType"}),
-          FirstThree(ports), FirstThree(addresses), ObjectAge(object, now)};
+          FirstThree(ports), FirstThree(addresses), ObjectAge(object)};
 }
 
 }  // namespace

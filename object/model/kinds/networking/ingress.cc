@@ -106,14 +106,14 @@ std::string IngressHosts(const Json& rules) {
   return text.empty() ? "*" : text;
 }
 
-std::vector<Json> IngressCells(const Json& object, absl::Time now) {
+std::vector<Json> IngressCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   return {StringAt(object, {"metadata", "name"}),
           OrNone(StringAt(spec, {"ingressClassName"})),
           IngressHosts(At(spec, {"rules"})),
           LoadBalancerAddresses(object),
           At(spec, {"tls"}).empty() ? "80" : "80, 443",
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 void ValidateIngressClass(const Json& object, const Json*, FieldErrors& errors) {
@@ -126,14 +126,14 @@ void ValidateIngressClass(const Json& object, const Json*, FieldErrors& errors) 
     AddForbidden(errors, field, "`parameters.scope` is set to 'Cluster'");
 }
 
-std::vector<Json> IngressClassCells(const Json& object, absl::Time now) {
+std::vector<Json> IngressClassCells(const Json& object) {
   const Json& parameters = At(object, {"spec", "parameters"});
   std::string text = StringAt(parameters, {"kind"});
   const std::string group = StringAt(parameters, {"apiGroup"});
   if (!group.empty()) text += "." + group;
   if (!parameters.is_null()) text += "/" + StringAt(parameters, {"name"});
   return {NameWithDefault(object, "ingressclass.kubernetes.io/is-default-class"),
-          StringAt(object, {"spec", "controller"}), OrNone(text), ObjectAge(object, now)};
+          StringAt(object, {"spec", "controller"}), OrNone(text), ObjectAge(object)};
 }
 
 constexpr const char* kNoTraffic =

@@ -88,9 +88,9 @@ void ValidateNetworkPolicy(const Json& object, const Json*, FieldErrors& errors)
   }
 }
 
-std::vector<Json> NetworkPolicyCells(const Json& object, absl::Time now) {
+std::vector<Json> NetworkPolicyCells(const Json& object) {
   return {StringAt(object, {"metadata", "name"}),
-          FormatLabelSelector(At(object, {"spec", "podSelector"})), ObjectAge(object, now)};
+          FormatLabelSelector(At(object, {"spec", "podSelector"})), ObjectAge(object)};
 }
 
 }  // namespace

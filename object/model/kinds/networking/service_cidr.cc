@@ -70,9 +70,9 @@ Resource IPAddressRow() {
   row.validate = ValidateIpAddressObject;
   row.columns = {NameColumn(), TextColumn("ParentRef", "Object that the address is assigned to."),
                  AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), OwnerText(At(object, {"spec", "parentRef"})),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }
@@ -82,9 +82,9 @@ Resource ServiceCIDRRow() {
   GiveStatus(row, Json::object(), AllClientMetadata());
   row.validate = ValidateServiceCidr;
   row.columns = {NameColumn(), TextColumn("CIDRs", "IP ranges in CIDR notation."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}),
-            Join(StringsOf(At(object, {"spec", "cidrs"})), ","), ObjectAge(object, now)};
+            Join(StringsOf(At(object, {"spec", "cidrs"})), ","), ObjectAge(object)};
   };
   return row;
 }

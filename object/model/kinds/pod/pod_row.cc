@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "object/durations.h"
 #include "object/model/document/path.h"
+#include "object/model/kinds/cells.h"
 #include "object/model/kinds/row_parts.h"
 #include "object/times.h"
 
@@ -187,17 +187,17 @@ std::vector<std::string_view> PodCellPaths() {
           "status.reason"};
 }
 
-std::vector<Json> PodCells(const Json& pod, absl::Time now) {
+std::vector<Json> PodCells(const Json& pod) {
   const PodSummary summary = Summarize(pod);
-  std::string restarts = std::to_string(summary.restarts);
-  if (summary.restarts != 0 && summary.last_restart) {
-    restarts += " (" + HumanDuration(now - *summary.last_restart) + " ago)";
-  }
+  const std::string count = std::to_string(summary.restarts);
+  const Json restarts = summary.restarts != 0 && summary.last_restart
+                            ? AgeCell(*summary.last_restart, count + " (", " ago)")
+                            : Json(count);
   return {StringAt(pod, {"metadata", "name"}),
           std::to_string(summary.ready) + "/" + std::to_string(summary.total),
           summary.reason,
           restarts,
-          ObjectAge(pod, now),
+          ObjectAge(pod),
           OrNone(PodIp(pod)),
           OrNone(StringAt(pod, {"spec", "nodeName"})),
           OrNone(StringAt(pod, {"status", "nominatedNodeName"})),

@@ -9,7 +9,7 @@
 namespace pintle::model {
 
 std::vector<Column> PodColumns();
-std::vector<Json> PodCells(const Json& pod, absl::Time now);
+std::vector<Json> PodCells(const Json& pod);
 std::vector<std::string_view> PodCellPaths();  // all that it reads
 
 }  // namespace pintle::model

@@ -24,7 +24,7 @@ Resource PodTemplateRow() {
   row.columns = {NameColumn(), TextColumn("Containers", "Container names."),
                  TextColumn("Images", "Container images."),
                  TextColumn("Pod Labels", "Labels of the pods.")};
-  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     const Json& spec = At(object, {"template", "spec"});
     return {StringAt(object, {"metadata", "name"}), ContainerNames(spec), ContainerImages(spec),
             FormatLabels(At(object, {"template", "metadata", "labels"}))};

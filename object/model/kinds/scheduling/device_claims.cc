@@ -132,8 +132,8 @@ Resource ResourceClaimRow() {
   row.validate = ValidateResourceClaim;
   row.columns = {NameColumn(), TextColumn("State", "pending, allocated, reserved, deleted."),
                  AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
-    return {StringAt(object, {"metadata", "name"}), ClaimState(object), ObjectAge(object, now)};
+  row.row = [](const Json& object) -> std::vector<Json> {
+    return {StringAt(object, {"metadata", "name"}), ClaimState(object), ObjectAge(object)};
   };
   return row;
 }

@@ -41,14 +41,11 @@ Resource DeviceTaintRuleRow() {
                  TextColumn("Effect", "Effect of the taint."),
                  TextColumn("TimeAdded", "Time since the taint was added."),
                  AgeColumn()};
-  row.row = [](const Json& rule, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& rule) -> std::vector<Json> {
     const Json& taint = At(rule, {"spec", "taint"});
-    return {StringAt(rule, {"metadata", "name"}),
-            StringAt(taint, {"key"}),
-            StringAt(taint, {"value"}),
-            StringAt(taint, {"effect"}),
-            TimeSince(At(taint, {"timeAdded"}), now),
-            ObjectAge(rule, now)};
+    return {StringAt(rule, {"metadata", "name"}), StringAt(taint, {"key"}),
+            StringAt(taint, {"value"}),           StringAt(taint, {"effect"}),
+            TimeSince(At(taint, {"timeAdded"})),  ObjectAge(rule)};
   };
   return row;
 }

@@ -18,7 +18,7 @@ void ValidateDisruptionBudget(const Json& object, const Json*, FieldErrors& erro
   }
 }
 
-std::vector<Json> DisruptionBudgetCells(const Json& object, absl::Time now) {
+std::vector<Json> DisruptionBudgetCells(const Json& object) {
   std::vector<Json> cells = {StringAt(object, {"metadata", "name"})};
   for (const char* name : kBudgetLimits) {
     const Json& limit = At(object, {"spec", name});
@@ -27,7 +27,7 @@ std::vector<Json> DisruptionBudgetCells(const Json& object, absl::Time now) {
                                            : Dump(limit));
   }
   cells.emplace_back(IntAt(object, {"status", "disruptionsAllowed"}));
-  cells.emplace_back(ObjectAge(object, now));
+  cells.emplace_back(ObjectAge(object));
   return cells;
 }
 

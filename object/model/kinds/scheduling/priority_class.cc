@@ -61,9 +61,9 @@ Resource PriorityClassRow() {
                   "Whether this is the default for pods without a priority class.", 0},
                  AgeColumn(),
                  TextColumn("PreemptionPolicy", "Whether pods of this class preempt others.")};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), IntAt(object, {"value"}),
-            At(object, {"globalDefault"}) == true, ObjectAge(object, now),
+            At(object, {"globalDefault"}) == true, ObjectAge(object),
             StringAt(object, {"preemptionPolicy"})};
   };
   return row;

@@ -263,10 +263,10 @@ Resource ResourceSliceRow() {
   row.columns = {NameColumn(), TextColumn("Node", "The node that has the devices."),
                  TextColumn("Driver", "Driver of the devices."),
                  TextColumn("Pool", "Pool of the devices."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     const Json& spec = At(object, {"spec"});
     return {StringAt(object, {"metadata", "name"}), StringAt(spec, {"nodeName"}),
-            StringAt(spec, {"driver"}), StringAt(spec, {"pool", "name"}), ObjectAge(object, now)};
+            StringAt(spec, {"driver"}), StringAt(spec, {"pool", "name"}), ObjectAge(object)};
   };
   for (const char* name : {"nodeName", "driver"}) {
     row.field_labels.push_back({std::string("spec.") + name, [name](const Json& object) {

@@ -46,9 +46,9 @@ Resource RuntimeClassRow() {
   row.validate = ValidateRuntimeClass;
   row.warn = WarnOfRuntimeClass;
   row.columns = {NameColumn(), TextColumn("Handler", "Container runtime handler."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"handler"}),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }

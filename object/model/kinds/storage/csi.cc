@@ -53,7 +53,7 @@ void WarnOfCsiDriver(const Json& object, const Json* old, Warnings& warnings) {
         "to prevent possible logging of tokens in volume attributes");
 }
 
-std::vector<Json> DriverCells(const Json& object, absl::Time now) {
+std::vector<Json> DriverCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   const auto joined = [](const Json& list, const char* member) {
     std::string text;
@@ -71,7 +71,7 @@ std::vector<Json> DriverCells(const Json& object, absl::Time now) {
           tokens.is_null() ? "<unset>" : joined(tokens, "audience"),
           At(spec, {"requiresRepublish"}) == true,
           OrNone(joined(At(spec, {"volumeLifecycleModes"}), nullptr)),
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 void ValidateNodeDriver(const Json& driver, const std::string& field, FieldErrors& errors) {
@@ -150,9 +150,9 @@ Resource CSINodeRow() {
   row.validate = ValidateCsiNode;
   row.columns = {
       NameColumn(), {"Drivers", "integer", "", "Number of CSI drivers.", 0}, AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), At(object, {"spec", "drivers"}).size(),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }
@@ -161,7 +161,7 @@ Resource CSIStorageCapacityRow() {
   Resource row = CsiRow("CSIStorageCapacity", "csistoragecapacities");
   row.columns = {NameColumn(), TextColumn("StorageClassName", "Name of the StorageClass."),
                  TextColumn("Capacity", "Available capacity.")};
-  row.row = [](const Json& object, absl::Time) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     const std::string capacity = StringAt(object, {"capacity"});
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"storageClassName"}),
             capacity.empty() ? "<unset>" : capacity};

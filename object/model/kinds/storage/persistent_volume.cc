@@ -164,7 +164,7 @@ void WarnOfPersistentVolume(const Json& object, const Json*, Warnings& warnings)
     AddWarning(warnings, "spec.storageOS", "deprecated in v1.22, non-functional in v1.25+");
 }
 
-std::vector<Json> PersistentVolumeCells(const Json& object, absl::Time now) {
+std::vector<Json> PersistentVolumeCells(const Json& object) {
   const Json& spec = At(object, {"spec"});
   const Json& claim = At(spec, {"claimRef"});
   return {StringAt(object, {"metadata", "name"}),
@@ -176,7 +176,7 @@ std::vector<Json> PersistentVolumeCells(const Json& object, absl::Time now) {
           StorageClassOf(object),
           OrUnset(StringAt(spec, {"volumeAttributesClassName"})),
           StringAt(object, {"status", "reason"}),
-          ObjectAge(object, now),
+          ObjectAge(object),
           OrUnset(StringAt(spec, {"volumeMode"}))};
 }
 

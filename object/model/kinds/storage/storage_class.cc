@@ -30,13 +30,13 @@ void ValidateStorageClass(const Json& object, const Json*, FieldErrors& errors) 
   ValidateAllowedTopologies(At(object, {"allowedTopologies"}), errors);
 }
 
-std::vector<Json> StorageClassCells(const Json& object, absl::Time now) {
+std::vector<Json> StorageClassCells(const Json& object) {
   return {NameWithDefault(object, "storageclass.kubernetes.io/is-default-class"),
           StringAt(object, {"provisioner"}),
           StringAt(object, {"reclaimPolicy"}),
           StringAt(object, {"volumeBindingMode"}),
           At(object, {"allowVolumeExpansion"}) == true,
-          ObjectAge(object, now)};
+          ObjectAge(object)};
 }
 
 }  // namespace

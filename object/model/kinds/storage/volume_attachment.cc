@@ -80,14 +80,14 @@ Resource VolumeAttachmentRow() {
                  TextColumn("Node", "The node."),
                  {"Attached", "boolean", "", "Whether the volume is attached.", 0},
                  AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     const Json& spec = At(object, {"spec"});
     return {StringAt(object, {"metadata", "name"}),
             StringAt(spec, {"attacher"}),
             StringAt(spec, {"source", "persistentVolumeName"}),
             StringAt(spec, {"nodeName"}),
             At(object, {"status", "attached"}) == true,
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }
@@ -101,9 +101,9 @@ Resource VolumeAttributesClassRow() {
   row.answers_deleted = true;
   row.validate = ValidateAttributesClass;
   row.columns = {NameColumn(), TextColumn("DriverName", "The driver."), AgeColumn()};
-  row.row = [](const Json& object, absl::Time now) -> std::vector<Json> {
+  row.row = [](const Json& object) -> std::vector<Json> {
     return {StringAt(object, {"metadata", "name"}), StringAt(object, {"driverName"}),
-            ObjectAge(object, now)};
+            ObjectAge(object)};
   };
   return row;
 }

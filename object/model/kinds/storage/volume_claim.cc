@@ -152,7 +152,7 @@ void ValidatePersistentVolumeClaim(const Json& object, const Json* old, FieldErr
   if (old != nullptr) ValidateClaimUpdate(object, *old, errors);
 }
 
-std::vector<Json> PersistentVolumeClaimCells(const Json& object, absl::Time now) {
+std::vector<Json> PersistentVolumeClaimCells(const Json& object) {
   const std::string volume = StringAt(object, {"spec", "volumeName"});
   const bool bound = !volume.empty();
   return {StringAt(object, {"metadata", "name"}),
@@ -162,7 +162,7 @@ std::vector<Json> PersistentVolumeClaimCells(const Json& object, absl::Time now)
           bound ? FormatAccessModes(At(object, {"status", "accessModes"})) : "",
           StorageClassOf(object),
           OrUnset(StringAt(object, {"spec", "volumeAttributesClassName"})),
-          ObjectAge(object, now),
+          ObjectAge(object),
           OrUnset(StringAt(object, {"spec", "volumeMode"}))};
 }
 

@@ -196,7 +196,7 @@ TEST(ComponentStatuses, TellOfTheStore) {
   const Resource& row = Row("ComponentStatus");
   const std::vector<Json> all = row.make_all();
   ASSERT_EQ(all.size(), 1U);
-  EXPECT_EQ(row.row(all[0], absl::UnixEpoch()), (std::vector<Json>{"etcd-0", "Healthy", "ok", ""}));
+  EXPECT_EQ(row.row(all[0]), (std::vector<Json>{"etcd-0", "Healthy", "ok", ""}));
   EXPECT_EQ(row.verbs, (std::vector<std::string>{"get", "list"}));
 }
 

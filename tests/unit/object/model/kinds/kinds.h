@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "object/model/codec/decode.h"
+#include "object/model/kinds/cells.h"
 #include "object/model/kinds/resource.h"
 #include "object/model/schema/schema.h"
 
@@ -104,7 +105,7 @@ inline Lines CellsOf(std::string_view kind, const char* text) {
   object["metadata"]["name"] = "n";
   object["metadata"]["creationTimestamp"] = "2023-11-14T22:08:20Z";
   Lines cells;
-  for (const Json& cell : Row(kind).row(object, now)) {
+  for (const Json& cell : CellsAt(Row(kind).row(object), now)) {
     cells.push_back(cell.is_string() ? cell.get<std::string>() : cell.dump());
   }
   return cells;

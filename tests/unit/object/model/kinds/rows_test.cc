@@ -25,7 +25,7 @@ TEST(Table, IsSoundInEveryRow) {
     EXPECT_EQ(FindResource(row.group, row.version, row.plural), &row);
     EXPECT_EQ(FindResourceByKind(row.group, row.version, row.kind), &row);
     Json empty = Json::object();
-    EXPECT_EQ(row.row(empty, kNow).size(), row.columns.size()) << row.plural;
+    EXPECT_EQ(row.row(empty).size(), row.columns.size()) << row.plural;
     const auto name = std::find_if(row.columns.begin(), row.columns.end(),
                                    [](const Column& column) { return column.format == "name"; });
     EXPECT_NE(name, row.columns.end()) << row.plural;
@@ -70,7 +70,7 @@ TEST(Table, KnowsWhichKindsAreAnsweredWhenTheyAreDeleted) {
 
 std::vector<std::string> Cells(std::string_view kind, const char* text) {
   std::vector<std::string> cells;
-  for (const Json& cell : Row(kind).row(Json::parse(text), kNow)) {
+  for (const Json& cell : CellsAt(Row(kind).row(Json::parse(text)), kNow)) {
     cells.push_back(cell.is_string() ? cell.get<std::string>() : cell.dump());
   }
   return cells;
@@ -182,7 +182,7 @@ TEST(Rows, OfOtherKinds) {
 
 // READY, STATUS and RESTARTS of a pod.
 Texts PodCells(const Json& pod) {
-  const std::vector<Json> cells = Row("Pod").row(pod, kNow);
+  const Json cells = CellsAt(Row("Pod").row(pod), kNow);
   return {cells[1].get<std::string>(), cells[2].get<std::string>(), cells[3].get<std::string>()};
 }
 

@@ -139,7 +139,7 @@ TEST(Events, HaveOtherNamesInTheirOwnGroup) {
   const Json read = ReadAs(row, stored);
   EXPECT_EQ(read["regarding"]["name"], "p");
   EXPECT_FALSE(read.contains("involvedObject"));
-  EXPECT_EQ(row.row(read, absl::FromUnixSeconds(1'700'000'000))[3], "pod/p");
+  EXPECT_EQ(row.row(read)[3], "pod/p");
   for (const FieldLabel& label : row.field_labels) {
     EXPECT_FALSE(label.path.starts_with("involvedObject")) << label.path;
     if (label.path != "regarding.name") continue;
