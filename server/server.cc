@@ -442,7 +442,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   kube_options.add_process_metrics = std::bind_front(&Impl::AddApiMetrics, this, config.name);
   kube_options.activity = activity;
   kube_options.flow.limits = memory.api_clients;
-  kube_options.message_cache_bytes = memory.message_cache;
+  kube_options.derived_cache_bytes = memory.derived_cache;
   kube_options.index_bytes = memory.indexes;
   api_workers = std::make_unique<net::IoThreads>(kApiWorkers + 1);
   kube_options.openapi_worker = &api_workers->executor(kApiWorkers);

@@ -51,6 +51,7 @@ class HubImpl final : public Hub {
       audience.index.ForEachItem(
           [&](HubSubscription& subscription) { subscription.Rewind(offered); });
     });
+    ++resets_;
   }
 
   std::unique_ptr<Subscription> Subscribe(SubscribeOptions options, std::function<void()> wake,
@@ -62,6 +63,8 @@ class HubImpl final : public Hub {
     return subscription;
   }
 
+  uint64_t resets() const override { return resets_; }
+
   Stats stats() const override {
     return {.watches = core_->watches.load(std::memory_order_relaxed),
             .behind = core_->behind.load(std::memory_order_relaxed),
@@ -72,6 +75,7 @@ class HubImpl final : public Hub {
 
  private:
   const std::shared_ptr<HubCore> core_;
+  std::atomic<uint64_t> resets_ = 0;
   std::vector<const kv::Event*> appended_;  // within Publish, whose lock keeps them in the window
   std::vector<HubSubscription*> touched_;   // by the revision being published; apply thread only
 };

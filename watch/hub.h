@@ -52,6 +52,7 @@ struct SubscribeOptions {
   bool prev_kv = false;
   bool prev_kv_of_deletes = false;  // the same, for deletions only
   LargeRevisions large_revisions = LargeRevisions::kWhole;
+  bool reads_previous = true;  // false: the subscriber itself never looks at Event::previous
 };
 
 struct Delivered {
@@ -110,6 +111,7 @@ class Hub {
   // history, and it ends as compacted when that does not reach back so far; what it has been given
   // does not come again when it is published again. Apply thread. Wakes everybody.
   virtual void Reset(int64_t revision) = 0;
+  virtual uint64_t resets() const = 0;  // how often that has happened; any thread
 
   // `revision` (out): the store's revision at the moment of subscribing, for the "created" answer;
   // every later event is delivered.

@@ -105,11 +105,8 @@ pintle_sources(pintle_kube
     response/event_frame.cc
     response/gzip_encoder.cc
     response/list_body.cc
-    response/message_sizes.cc
-    response/object_messages.cc
-    response/object_text.cc
+    response/object_items.cc
     response/reply.cc
-    response/shared_events.cc
     response/table.cc
     routes.cc
     selection/change_feed.cc
@@ -123,7 +120,8 @@ pintle_sources(pintle_kube
     selection/selected_page.cc
     selection/selected_watch.cc
     selection/selector_values.cc
-    storage/conforming_values.cc
+    storage/cache/derived_cache.cc
+    storage/cache/item_sizes.cc
     storage/decrypted_subscription.cc
     storage/encryption/encryption.cc
     storage/encryption/plaintext_guard.cc
@@ -131,6 +129,7 @@ pintle_sources(pintle_kube
     storage/encryption/transformations.cc
     storage/encryption/value_keys.cc
     storage/read_range.cc
+    storage/served_objects.cc
     storage/shared_leases.cc
     storage/store.cc
     storage/store_follower.cc
@@ -140,6 +139,8 @@ pintle_sources(pintle_kube
     storage/stored_form.cc
     storage/unknown_fields.cc
     subresources/binding.cc
+    audit/audit.cc
+    audit/audit_body.cc
   COLD
     admission/admission_config.cc
     admission/amounts.cc
@@ -187,13 +188,11 @@ pintle_sources(pintle_kube
     allocator/service_ports.cc
     allocator/service_ranges.cc
     apiextensions/conversions.cc
-    apiextensions/converted_objects.cc
     apiextensions/custom_kinds.cc
     apiextensions/definition_cleanup.cc
     apiextensions/definition_status.cc
     apiextensions/name_retry.cc
-    audit/audit.cc
-    audit/audit_body.cc
+    apiextensions/pending_conversions.cc
     audit/audit_policy.cc
     audit/audit_webhook.cc
     authentication/authentication_config.cc

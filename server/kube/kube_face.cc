@@ -194,7 +194,8 @@ absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(replica::LocalMember&
 absl::StatusOr<std::unique_ptr<KubeFace>> KubeFace::Create(
     replica::LocalMember& member, KubeOptions options,
     std::unique_ptr<Authenticator> authenticator) {
-  auto store = std::make_unique<Store>(member, options.encryption, options.is_implied);
+  auto store = std::make_unique<Store>(member, options.encryption, options.is_implied,
+                                       options.derived_cache_bytes);
   PINTLE_ASSIGN_OR_RETURN(ServiceAddresses addresses, AddressesOf(options));
   if (options.bookmark_interval <= absl::ZeroDuration() ||
       options.default_watch_timeout <= absl::ZeroDuration())

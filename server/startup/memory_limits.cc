@@ -41,7 +41,7 @@ MemoryLimits DivideMemory(uint64_t total, int max_connections, uint64_t max_requ
       .total = total,
       .value_cache = part(16, 4, 88),
       .watch_window = part(32, 4, 64),
-      .message_cache = part(16, 4, 112),
+      .derived_cache = part(16, 4, 112),
       .indexes = part(16, 4, 512),
       .catch_up_log = total / 8,
       .etcd_uploads = etcd_uploads,

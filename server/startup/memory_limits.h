@@ -13,7 +13,7 @@ namespace pintle::server {
 
 struct MemoryLimits {
   uint64_t total = 0;
-  size_t value_cache = 0, watch_window = 0, message_cache = 0, indexes = 0;
+  size_t value_cache = 0, watch_window = 0, derived_cache = 0, indexes = 0;
   size_t catch_up_log = 0;  // the most that a large store keeps of its log for a follower
   size_t etcd_uploads = 0;  // reserved for large requests; part of etcd_clients.requests
   int connections = 0;      // on all ports

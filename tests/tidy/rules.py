@@ -92,7 +92,7 @@ LAYERS = {
     "server/kube/admission/": [".", "quota", "plugins", "webhook", "policy"],
     "object/model/cel/": [".", "library", "program"],
     "server/kube/handlers/": [".", "filters", "proxy", "aggregation", "write"],
-    "server/kube/storage/": ["encryption", "."],
+    "server/kube/storage/": ["cache", "encryption", "."],
     "object/model/kinds/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }

@@ -20,6 +20,7 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
  public:
   PairConversion(CallPtr call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next)
       : call_(std::move(call)),
+        served_(call_->face.store, call_->resource()),
         pairs_(std::move(pairs)),
         duties_(pairs_.size()),
         memory_(call_->ticket->account()),
@@ -41,19 +42,27 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
 
   const Resource& resource() const { return call_->resource(); }
 
+  // Without decoding it, which each of many watchers would do. False: it is not known.
+  bool IsInOtherVersion(const kv::KeyValueView& pair) const {
+    return !resource().stored_api_version.empty() && !MembersOf(resource(), pair.value).empty();
+  }
+
   void Begin(size_t i) {
     kv::KeyValueView pair;
     if (pairs_[i] == nullptr || !kv::ParseKeyValue(*pairs_[i], pair)) return;
-    if (kv::EncodedKeyValue known = call_->face.converted.Find(resource(), pair)) {
-      pairs_[i] = std::move(known);
+    std::optional<ServedPair> known = served_.Find(pair);
+    if (!known && !IsInOtherVersion(pair)) {
+      if (Result<ServedPair> made = served_.Of(pair, ServedObjects::Use::kSent); made.ok())
+        known = *std::move(made);
+    }
+    if (known) {
+      pairs_[i] = kv::ShareKeyValue(*known);
       return;
     }
-    const Result<Json> object = DecodeStored(resource(), pair);
-    if (!object.ok()) return;
-    if (StringAt(*object, {"apiVersion"}) == resource().group_version()) return Replace(i, *object);
+    if (IsSealed(pair.value)) return;
     memory_.Add(pair.value.size());
-    duties_[i] = call_->face.converted.Begin(
-        resource(), pair,
+    duties_[i] = call_->face.conversions.Begin(
+        served_, pair,
         ResumeOn(call_->executor(),
                  [self = shared_from_this(), i](const auto& result) { self->OnTold(i, result); }));
     if (duties_[i] == nullptr) {
@@ -73,20 +82,14 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     if (--awaited_ == 0) std::exchange(on_all_told_, nullptr)(shared_from_this());
   }
 
-  void Replace(size_t i, const Json& object) {
-    kv::KeyValueView pair;
-    kv::ParseKeyValue(*pairs_[i], pair);
-    const std::string value = EncodeConverted(object);
-    pair.value = value;
-    pairs_[i] = kv::ShareKeyValue(pair);
-  }
-
   Result<Done> Convert(size_t i) {
     kv::KeyValueView pair;
     kv::ParseKeyValue(*pairs_[i], pair);
-    KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource(), pair));
-    KUBE_RETURN_IF_ERROR(conversions_.Convert(resource(), object, resource().group_version()));
-    Replace(i, object);
+    if (IsServed(pair)) return Done{};
+    Result<Json> object = DecodeStored(resource(), pair);
+    if (!object.ok()) return Done{};
+    KUBE_RETURN_IF_ERROR(conversions_.Convert(resource(), *object, resource().group_version()));
+    pairs_[i] = kv::ShareKeyValue(served_.AddConverted(pair, *object));
     if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
     return Done{};
   }
@@ -115,8 +118,9 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   void Finish(Result<Pairs> outcome) { std::exchange(next_, nullptr)(std::move(outcome)); }
 
   const CallPtr call_;
+  const ServedObjects served_;
   Pairs pairs_;
-  std::vector<std::unique_ptr<ConvertedObjects::Duty>> duties_;  // by pair
+  std::vector<std::unique_ptr<PendingConversions::Duty>> duties_;  // by pair
   std::vector<size_t> unsent_, sent_;
   size_t awaited_ = 0;
   Conversions conversions_;
@@ -148,7 +152,7 @@ void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
     next(Done{});
   };
   AwaitWebhook(call, "for conversion of " + StringAt(batch[0]->object, {"kind"}),
-               Callee::Of(At(webhook, {"clientConfig"})), kConversionTimeout, std::move(review),
+               Callee::Of(At(webhook, {"clientConfig"})), kConversionTimeout, Dump(review),
                call->face.store.view(), std::move(take));
 }
 

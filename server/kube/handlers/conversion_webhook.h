@@ -14,8 +14,8 @@ namespace pintle::server::kube {
 void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
                            absl::AnyInvocable<void(Result<Done>)> next);
 
-// The same pairs with their objects in the version of the request. Pairs that are null or hold no
-// object stay as they are.
+// The served pairs (storage/served_objects.h) of a resource that has a conversion webhook. Those of
+// other resources, and pairs that are null or hold no object, stay as they are.
 using Pairs = std::vector<kv::EncodedKeyValue>;
 void ConvertPairs(const CallPtr& call, Pairs pairs, absl::AnyInvocable<void(Result<Pairs>)> next);
 

@@ -16,8 +16,8 @@
 #include "server/kube/admission/webhook/webhook_set.h"
 #include "server/kube/allocator/address_repair.h"
 #include "server/kube/allocator/service_addresses.h"
-#include "server/kube/apiextensions/converted_objects.h"
 #include "server/kube/apiextensions/custom_kinds.h"
+#include "server/kube/apiextensions/pending_conversions.h"
 #include "server/kube/authentication/authenticator.h"
 #include "server/kube/authentication/service_account_tokens.h"
 #include "server/kube/authorization/authorizer.h"
@@ -29,8 +29,6 @@
 #include "server/kube/handlers/options.h"
 #include "server/kube/handlers/remote_apis.h"
 #include "server/kube/handlers/unreconciled.h"
-#include "server/kube/response/message_cache.h"
-#include "server/kube/response/shared_events.h"
 #include "server/kube/storage/shared_leases.h"
 #include "server/kube/storage/store.h"
 #include "server/kube/storage/stored_form.h"
@@ -61,9 +59,7 @@ struct FaceContext {
   const std::shared_ptr<ApiMetrics> metrics;
   AddressRepair address_repair{store, addresses, options.now, options.monotonic_now};
   UpstreamControllers upstream_controllers{};
-  SharedEvents events{};
-  MessageCache messages{options.message_cache_bytes};
-  ConvertedObjects converted{messages.items};
+  PendingConversions conversions{};
   LargeRules large_quotas{store, "", "resourcequotas"};
   LargeRules large_limit_ranges{store, "", "limitranges"};
   LargeRules large_budgets{store, "policy", "poddisruptionbudgets"};

@@ -18,7 +18,6 @@
 #include "server/kube/handlers/page_reader.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/response/list_body.h"
-#include "server/kube/storage/encryption/encryption.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -44,8 +43,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
         whole_(TakeRange(call_->info, options_.selection)),
         reader_(call_, options_.selection),
         kept_(call_->ticket->account()),
-        body_(
-            ListBody::Create(call_->resource(), call_->form, call_->now(), call_->face.messages)) {}
+        items_(call_->face.store, call_->resource(), call_->form, call_->now()),
+        body_(ListBody::Create(items_)) {}
 
   void Start() {
     exchange().OnClose([gone = gone_] { *gone = true; });
@@ -77,9 +76,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   }
 
   bool IsLikelyToFail() const {
-    const auto& encryption = call_->face.options.encryption;
     return call_->resource().converter != nullptr || broken() == range_hash() ||
-           (encryption != nullptr && encryption->rules()->For(whole_.key) != nullptr);
+           call_->face.store.IsEncrypted(call_->resource());
   }
 
   bool needs_end() const { return body_->needs_size() || is_likely_to_fail_; }  // before it starts
@@ -94,9 +92,9 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void Step() {
     if (*gone_) return;
     const int64_t wanted = options_.limit > 0 ? options_.limit - taken_ : INT64_MAX;
-    const bool needs_only_sizes = way_ == Way::kCount && !is_likely_to_fail_;
+    const bool needs_only_sizes = way_ == Way::kCount && broken() != range_hash();
     reader_.Read({range_, revision_, slice_, wanted,
-                  needs_only_sizes ? body_->CachedSizes() : body_->CachedItems()},
+                  needs_only_sizes ? items_.SizeFinder() : items_.Finder()},
                  [self = shared_from_this()](Result<SelectedPage> page) {
                    if (!page.ok()) return self->Fail(self->Explained(std::move(page).error()));
                    self->TakePage(*std::move(page));
@@ -105,8 +103,11 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   void TakePage(SelectedPage page) {
     page_ = std::move(page);
-    size_t bytes = 0;
-    for (const kv::EncodedKeyValue& pair : page_.pairs) bytes += pair == nullptr ? 0 : pair->size();
+    size_t bytes = 0;  // that may be parsed
+    for (const PageEntry& entry : page_.entries) {
+      bytes += entry.pair->size();
+      if (call_->form.encoding == Encoding::kYaml) bytes += entry.cached.bytes->size();
+    }
     if (bytes < kSliceBytes || call_->ticket->cpu() == nullptr || !NeedsDocuments(call_->form)) {
       RenderPage();
       return AfterPage();
@@ -123,15 +124,8 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
 
   void RenderPage() {
     size_before_page_ = body_->size();
-    auto cached = page_.cached.begin();
-    for (const kv::EncodedKeyValue& encoded : page_.pairs) {
-      if (encoded == nullptr) {
-        body_->AddCached((cached++)->item);
-        continue;
-      }
-      kv::KeyValueView pair;
-      kv::ParseKeyValue(*encoded, pair);
-      rendered_ = body_->Add(encoded, pair);
+    for (const PageEntry& entry : page_.entries) {
+      rendered_ = body_->Add(entry);
       if (!rendered_.ok()) return;
     }
   }
@@ -139,7 +133,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   void AfterPage() {
     SelectedPage page = std::exchange(page_, {});
     if (!rendered_.ok()) return Fail(rendered_.error());
-    taken_ += std::ssize(page.pairs);
+    taken_ += std::ssize(page.entries);
     const bool more = page.next_key.has_value();
     if (more) range_.key = *std::move(page.next_key);
     if (body_->size() >= kSliceBytes) call_->ticket->Widen();
@@ -277,6 +271,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   const kv::KeyRange whole_;
   PageReader reader_;
   net::Charge kept_;
+  ObjectItems items_;
   const std::unique_ptr<ListBody> body_;
   int64_t revision_ = 0;
   kv::KeyRange range_;  // what is still to be looked at
@@ -285,7 +280,7 @@ class ListJob : public std::enable_shared_from_this<ListJob> {
   SelectedPage page_;  // that is being rendered
   Result<Done> rendered_ = Done{};
   size_t size_before_page_ = 0;
-  bool is_on_worker_ = false;  // which uses those three and body_
+  bool is_on_worker_ = false;  // which uses those three, items_ and body_
   Json metadata_;              // the list's
   Way way_ = Way::kKeep;
   size_t measured_ = 0;

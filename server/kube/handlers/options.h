@@ -18,6 +18,7 @@
 #include "server/kube/authentication/options.h"
 #include "server/kube/authorization/authorization_config.h"
 #include "server/kube/flowcontrol/flow_controller.h"
+#include "server/kube/storage/cache/derived_cache.h"
 #include "server/kube/storage/stored_decoder.h"
 #include "server/kube/webhook/egress_selector.h"
 
@@ -71,7 +72,7 @@ struct KubeOptions {
   std::vector<std::string> runtime_config{};          // runtime_config.h
   absl::Duration request_timeout = absl::Minutes(1);  // 0: none
   FlowController::Options flow{};
-  size_t message_cache_bytes = size_t{112} << 20;
+  size_t derived_cache_bytes = DerivedCache::kDefaultBytes;
   size_t index_bytes = size_t{512} << 20;
   bool compresses_responses = true;
   bool publishes_endpoint = true;            // in the Service default/kubernetes

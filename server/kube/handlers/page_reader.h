@@ -26,7 +26,7 @@ class PageReader {
   };
   using Finished = absl::AnyInvocable<void(Result<SelectedPage>)>;
 
-  PageReader(CallPtr call, Selection selection);
+  PageReader(CallPtr call, const Selection& selection);
 
   const Matcher& matcher() const { return matcher_; }
   // Selected or not. Counted once, in the first range that is given.
@@ -39,10 +39,7 @@ class PageReader {
  private:
   void ReadOnce(Request request, Finished done);
   void Scan(const Request& request, Finished done);
-  void ReadCandidates(const Request& request, Candidates candidates, Finished done);
-  // `next_key`: where to go on if all of `read` is used.
-  void ConvertAndSelect(kv::RangeResult read, int64_t wanted, std::optional<std::string> next_key,
-                        Finished done);
+  void ConvertAndNarrow(Result<SelectedPage> page, int64_t wanted, Finished done);
 
   const CallPtr call_;
   const Matcher matcher_;

@@ -1,5 +1,4 @@
 // Get of one object; views for all that reads.
-#include <functional>
 #include <utility>
 
 #include "server/kube/handlers/call.h"
@@ -7,22 +6,11 @@
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/meta/member_error.h"
+#include "server/kube/response/object_items.h"
 #include "server/kube/response/table.h"
 
 namespace pintle::server::kube {
 namespace {
-
-void SendPair(const Call& call, const kv::KeyValueView& pair) {
-  if (call.form.transform == Transform::kNone) {
-    std::string body;
-    if (const Result<Done> made = AppendObject(call.resource(), pair, body); !made.ok())
-      return call.reply.SendError(made.error());
-    return call.reply.SendText(200, std::move(body));
-  }
-  Result<Json> object = DecodeStored(call.resource(), pair);
-  if (!object.ok()) return call.reply.SendError(object.error());
-  SendObject(call, 200, *std::move(object));
-}
 
 // The pair that the call names, or 404.
 template <typename Next>
@@ -35,20 +23,42 @@ void WithPair(const CallPtr& call, StoreView view, Next next) {
   Settle(call, Wait::kOutside, std::move(read), std::move(next));
 }
 
-void AnswerGet(const CallPtr& asked, const Result<StoredPair>& pair) {
-  const Call& call = *asked;
-  if (!pair.ok()) return call.reply.SendError(pair.error());
-  const StoredPair& parsed = *pair;
-  if (IsSealed(parsed.value)) return call.reply.SendError(SealedError(parsed, false));
-  if (!call.reply.exchange->HasRoom(parsed.value.size()))
-    return AwaitRoom(asked, parsed.value.size(), [asked] {
-      WithPair(asked, asked->face.store.view(), std::bind_front(AnswerGet, asked));
-    });
-  if (call.resource().converter == nullptr) return SendPair(call, parsed);
-  ConvertPairs(asked, {pair->encoded}, [asked](const Result<Pairs>& converted) {
-    if (!converted.ok()) return asked->reply.SendError(converted.error());
-    kv::KeyValueView again;
-    if (kv::ParseKeyValue(*converted->front(), again)) SendPair(*asked, again);
+// An item that is cached needs neither the stored value nor its key.
+PageEntry FindCachedEntry(const ObjectItems& items, const RequestInfo& info,
+                          const StoreView& view) {
+  const FindCached find = items.Finder();
+  if (find == nullptr) return {};
+  const auto found = view.Range(
+      {.range = {StorageKey(*info.resource, {info.name_space, info.name}), ""}, .keys_only = true});
+  kv::KeyValueView pair;
+  if (!found.ok() || found->kvs.empty() || !kv::ParseKeyValue(*found->kvs.front(), pair)) return {};
+  return {.matching_revision = pair.mod_revision, .cached = find(pair.key, pair.mod_revision)};
+}
+
+void AnswerGet(const CallPtr& call, const StoreView& view);
+
+void SendEntry(const CallPtr& call, ObjectItems& items, const PageEntry& entry) {
+  if (!call->reply.exchange->HasRoom(entry.bytes()))
+    return AwaitRoom(call, entry.bytes(), [call] { AnswerGet(call, call->face.store.view()); });
+  const Result<ObjectItems::Item> item = items.Of(entry);
+  if (!item.ok()) return call->reply.SendError(item.error());
+  if (call->form.transform == Transform::kPartialList)
+    return call->reply.SendError(NotAList(call->resource()));
+  call->reply.SendEncoded(200, items.Alone(*item));
+}
+
+void AnswerGet(const CallPtr& call, const StoreView& view) {
+  ObjectItems items(call->face.store, call->resource(), call->form, call->now());
+  if (const PageEntry known = FindCachedEntry(items, call->info, view); known.bytes() > 0)
+    return SendEntry(call, items, known);
+  WithPair(call, view, [call, items = std::move(items)](const Result<StoredPair>& pair) mutable {
+    if (!pair.ok()) return call->reply.SendError(pair.error());
+    if (call->resource().converter == nullptr) return SendEntry(call, items, {pair->encoded});
+    ConvertPairs(call, {pair->encoded},
+                 [call, items = std::move(items)](const Result<Pairs>& served) mutable {
+                   if (!served.ok()) return call->reply.SendError(served.error());
+                   SendEntry(call, items, {served->front()});
+                 });
   });
 }
 
@@ -65,7 +75,7 @@ void HandleGet(CallPtr call) {
              if (!view.ok()) return call->reply.SendError(FromMember(view.status(), false));
              if (at_least > view->revision())
                return call->reply.SendError(TooLargeResourceVersion(at_least, view->revision()));
-             WithPair(call, *view, std::bind_front(AnswerGet, call));
+             AnswerGet(call, *view);
            });
 }
 

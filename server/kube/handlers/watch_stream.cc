@@ -16,7 +16,6 @@
 #include "server/kube/request/websocket.h"
 #include "server/kube/response/event_frame.h"
 #include "server/kube/response/list_body.h"
-#include "server/kube/response/object_text.h"
 #include "server/kube/response/table.h"
 #include "server/kube/selection/selected_watch.h"
 #include "server/kube/storage/stored_form.h"
@@ -24,12 +23,6 @@
 namespace pintle::server::kube {
 
 namespace {
-
-std::string NameOfForm(const Resource& resource, const ResponseForm& form) {
-  return StrCat(resource.group_version(), "/", resource.kind, "/", static_cast<int>(form.encoding),
-                static_cast<int>(form.transform), static_cast<int>(form.include_object),
-                form.meta_version, "/", resource.crd == nullptr ? 0 : resource.crd->revision);
-}
 
 // Of what a WebSocket's client offers: the one that upstream speaks, or else any but its token. A
 // browser hangs up when it offered something and none is taken.
@@ -45,8 +38,8 @@ std::string_view SubprotocolOf(const net::HttpRequest& request) {
 // An empty list in the client's own form, from which it builds the list that it was sent in events.
 std::string ListBlueprint(FaceContext& face, const Resource& resource, ResponseForm form) {
   form.pretty = false;
-  const std::unique_ptr<ListBody> list =
-      ListBody::Create(resource, form, face.options.now(), face.messages);
+  ObjectItems items(face.store, resource, form, face.options.now());
+  const std::unique_ptr<ListBody> list = ListBody::Create(items);
   list->Begin(0);
   list->End(Json::object());
   return absl::Base64Escape(list->TakeAll() + (form.encoding == Encoding::kJson ? "\n" : ""));
@@ -133,17 +126,15 @@ void WatchStream::Begin(const CallPtr& call, WatchOptions options,
                         const std::optional<StoreView>& view) {
   kv::KeyRange range = TakeRange(call->info, options.selection);
   if (!options.selection.empty())
-    matcher_ = std::make_unique<const Matcher>(resource_, options.selection);
+    matcher_ = std::make_unique<const Matcher>(face_.store, resource_, options.selection);
   const int64_t asked = options.resource_version.value_or(0);
   if (!view || !options.initial_state) {
     Subscribe(std::move(range), (view ? view->revision() : asked) + 1);
   } else if (asked > view->revision()) {
     return SendError(TooLargeResourceVersion(asked, view->revision()));
   } else {
-    initial_.reset(new Initial{PageReader(call, std::move(options.selection)), std::move(range),
+    initial_.reset(new Initial{PageReader(call, options.selection), NewItems(), std::move(range),
                                view->revision()});
-    if (form_.encoding == Encoding::kProtobuf)
-      initial_->messages = std::make_unique<ObjectMessages>(resource_, form_, face_.messages);
   }
   Pump();
 }
@@ -250,8 +241,7 @@ void WatchStream::PumpInitial() {
   waiting_ = true;
   Initial& initial = *initial_;
   initial.reader.Read(
-      {initial.rest, initial.revision, initial.slice, INT64_MAX,
-       initial.messages == nullptr ? nullptr : initial.messages->Finder()},
+      {initial.rest, initial.revision, initial.slice, INT64_MAX, initial.items.Finder()},
       [self = shared_from_this(), kept = initial_](const Result<SelectedPage>& page) {
         self->waiting_ = false;
         if (self->finished_) return;
@@ -264,26 +254,18 @@ void WatchStream::PumpInitial() {
 
 void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0, bytes = 0;
-  for (const kv::EncodedKeyValue& each : page.pairs) bytes += each == nullptr ? 0 : each->size();
-  for (const SelectedPage::Cached& each : page.cached) bytes += each.item.size;
-  kv::KeyValueView pair;
-  for (auto cached = page.cached.begin(); sent < page.pairs.size() && !HasEnough(); ++sent) {
-    if (page.pairs[sent] == nullptr) {
-      pair.key = cached->key;
-      SendInitialMessage(*(cached++)->item.bytes);
-    } else {
-      kv::ParseKeyValue(*page.pairs[sent], pair = {});
-      SendInitial(pair);
-    }
+  for (const PageEntry& entry : page.entries) bytes += entry.bytes();
+  for (; sent < page.entries.size() && !HasEnough(); ++sent) {
+    SendItem(initial_->items, "ADDED", initial_->items.Of(page.entries[sent]));
     if (finished_) return;
   }
-  if (sent > 0) initial_->rest.key = kv::KeyAfter(pair.key);
+  if (sent > 0) initial_->rest.key = kv::KeyAfter(page.entries[sent - 1].key());
   face_.metrics->RecordWatchEvents(resource_, sent);
   // What a turn cannot send would be read twice.
   const int64_t fitting =
-      bytes == 0 ? kMostInSlice : kMaxUnsentBytes * 3 / 4 * page.pairs.size() / bytes;
+      bytes == 0 ? kMostInSlice : kMaxUnsentBytes * 3 / 4 * page.entries.size() / bytes;
   initial_->slice = std::clamp<int64_t>(fitting, 1, std::min(initial_->slice * 2, kMostInSlice));
-  if (sent < page.pairs.size()) return;
+  if (sent < page.entries.size()) return;
   if (page.next_key) {
     initial_->rest.key = *page.next_key;
     return;
@@ -291,21 +273,6 @@ void WatchStream::SendPage(const SelectedPage& page) {
   const std::shared_ptr<Initial> sent_state = std::move(initial_);
   if (wants_bookmarks_) SendBookmark(sent_state->revision, /*ends_initial=*/true);
   Subscribe(sent_state->range, sent_state->revision + 1);
-}
-
-void WatchStream::SendInitial(const kv::KeyValueView& pair) {
-  if (initial_->messages == nullptr)
-    return SendUnshared("ADDED", pair, std::exchange(first_frame_, false));
-  const Result<kv::EncodedKeyValue> message = initial_->messages->Of(pair);
-  if (!message.ok()) return SendError(message.error());
-  SendInitialMessage(**message);
-}
-
-void WatchStream::SendInitialMessage(std::string_view message) {
-  std::string own;
-  AppendProtobufEvent("ADDED", initial_->messages->envelope_head(), message,
-                      socket_ ? own : unsent_);
-  Send(std::move(own));
 }
 
 void WatchStream::PumpEvents() {
@@ -348,12 +315,13 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
     face_.metrics->RecordWatchEvents(resource_, batch.events.size());
     face_.watch_batching.RecordEvents(batch.events.size(), connection_,
                                       face_.options.monotonic_now());
-  }
-  for (const watch::Delivered& delivered : batch.events) {
-    mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
-    SendEvent(delivered);
-    if (finished_) return;
-    mid_revision_ = batch.partial;
+    ObjectItems items = NewItems();
+    for (const watch::Delivered& delivered : batch.events) {
+      mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
+      SendEvent(items, delivered);
+      if (finished_) return;
+      mid_revision_ = batch.partial;
+    }
   }
   if (batch.compacted) return SendExpired(batch.compact_revision);
   // A new watch from the same revision would meet the same record, but a list gets past it.
@@ -366,7 +334,7 @@ void WatchStream::SendBatch(const watch::Batch& batch) {
   if (outdated_) Finish();
 }
 
-void WatchStream::SendEvent(const watch::Delivered& delivered) {
+void WatchStream::SendEvent(ObjectItems& items, const watch::Delivered& delivered) {
   const kv::Event& event = *delivered.event;
   const int64_t revision = event.revision.main;
   last_revision_ = std::max(last_revision_, revision);
@@ -374,13 +342,12 @@ void WatchStream::SendEvent(const watch::Delivered& delivered) {
   if (event.type == kv::EventType::kPut) {
     if (!kv::ParseKeyValue(*event.kv, pair)) return;
     if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
-    return SendObject(event, event.create_revision == revision ? "ADDED" : "MODIFIED", pair);
+    return SendItem(items, event.create_revision == revision ? "ADDED" : "MODIFIED",
+                    items.OfWritten(pair, event.previous.main));
   }
   if (delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, pair) &&
-      !IsSealed(pair.value)) {
-    pair.mod_revision = revision;
-    return SendObject(event, "DELETED", pair);
-  }
+      !IsSealed(pair.value))
+    return SendItem(items, "DELETED", items.OfDeleted(pair, revision));
   // The last state is compacted away, so the client has to list again.
   SendExpired(revision);
 }
@@ -436,41 +403,12 @@ void WatchStream::SendExpired(int64_t compact_revision) {
       Expired(StrCat("too old resource version: ", last_revision_, " (", compact_revision, ")")));
 }
 
-std::string WatchStream::MakeFrame(std::string_view type, const kv::KeyValueView& pair,
-                                   bool first) const {
-  std::string object;
-  object.reserve(pair.value.size() + 128);
-  const ObjectText text(resource_, form_, face_.options.now());
-  if (!text.AppendAlone(pair, first, object).ok()) return {};
-  return EventFrame(form_.encoding, type, std::move(object));
-}
-
-void WatchStream::SendUnshared(std::string_view type, const kv::KeyValueView& pair, bool first) {
-  std::string frame = MakeFrame(type, pair, first);
-  if (frame.empty()) return SendError(UndecodableError(pair));
-  Send(std::move(frame));
-}
-
-void WatchStream::SendObject(const kv::Event& event, std::string_view type,
-                             const kv::KeyValueView& pair) {
-  const bool first = std::exchange(first_frame_, false);
-  const bool apart = first && form_.transform == Transform::kTable;
-  if (apart) return SendUnshared(type, pair, first);
-  if (form_name_.empty()) form_name_ = NameOfForm(resource_, form_);
-  const std::shared_ptr<SharedEvent> shared = face_.events.Find(event.revision, pair.value.size());
-  const std::shared_ptr<const std::string> frame =
-      shared->frames.Get(StrCat(form_name_, type), [&] {
-        if (form_.encoding != Encoding::kProtobuf || event.type != kv::EventType::kPut)
-          return MakeFrame(type, pair, false);
-        ObjectMessages messages(resource_, form_, face_.messages);
-        const Result<kv::EncodedKeyValue> message = messages.Of(pair, event.previous.main);
-        std::string made;
-        if (message.ok()) AppendProtobufEvent(type, messages.envelope_head(), **message, made);
-        return made;
-      });
-  if (frame->empty()) return SendError(UndecodableError(pair));
-  if (socket_) return Send(*frame);
-  unsent_ += *frame;
+void WatchStream::SendItem(ObjectItems& items, std::string_view type,
+                           const Result<ObjectItems::Item>& item) {
+  if (!item.ok()) return SendError(item.error());
+  std::string message;
+  items.AppendEvent(type, *item, std::exchange(first_frame_, false), socket_ ? message : unsent_);
+  Send(std::move(message));
 }
 
 void WatchStream::Send(std::string frame) {

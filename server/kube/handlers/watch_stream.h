@@ -5,8 +5,9 @@
 // Owner: the exchange's close callback. Thread: the exchange's; the hub's wake only posts here.
 // Pauses while the exchange holds kMaxUnsentBytes unsent and goes on when it drains: a slow client
 // lags alone, in the store's history, and gets a 410 when that is gone. Events are sent at once,
-// except under sustained load (flowcontrol/watch_batching.h). What an event looks like is
-// made once for all watchers (shared_events.h). Source of order and completeness: watch/hub.h.
+// except under sustained load (flowcontrol/watch_batching.h). An event's object is
+// made once for all watchers (response/object_items.h). Source of order and completeness:
+// watch/hub.h.
 //
 // A member holds a hundred thousand idle watches, so it lets go of its Call as soon as it can, and
 // every field counts (tests/cost/watch_memory.py).
@@ -21,7 +22,7 @@
 #include "server/kube/handlers/conversion_webhook.h"
 #include "server/kube/handlers/list_options.h"
 #include "server/kube/handlers/page_reader.h"
-#include "server/kube/response/object_messages.h"
+#include "server/kube/response/object_items.h"
 #include "watch/hub.h"
 
 namespace pintle::server::kube {
@@ -43,10 +44,10 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   // The state that it begins with, while that is being sent.
   struct Initial {
     PageReader reader;
+    ObjectItems items;
     const kv::KeyRange range;
     const int64_t revision;
     kv::KeyRange rest = range;
-    std::unique_ptr<ObjectMessages> messages{};  // null: it is told in JSON
     int64_t slice = kFirstSlice;
   };
 
@@ -67,18 +68,14 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   void PumpEvents();
   void SendBatch(const watch::Batch& batch);
   void ConvertAndSend(watch::Batch batch);
-  void SendInitial(const kv::KeyValueView& pair);
-  void SendInitialMessage(std::string_view message);
-  void SendEvent(const watch::Delivered& delivered);
+  void SendEvent(ObjectItems& items, const watch::Delivered& delivered);
   void SendBookmark(int64_t revision, bool ends_initial);
   void SendLastRevision();
   void SendProgress();
   void SendError(const StatusError& error);  // and ends
   void SendExpired(int64_t compact_revision);
-  // `pair` as the event's object; its mod_revision is what the client is told.
-  void SendUnshared(std::string_view type, const kv::KeyValueView& pair, bool first);
-  void SendObject(const kv::Event& event, std::string_view type, const kv::KeyValueView& pair);
-  std::string MakeFrame(std::string_view type, const kv::KeyValueView& pair, bool first) const;
+  void SendItem(ObjectItems& items, std::string_view type, const Result<ObjectItems::Item>& item);
+  ObjectItems NewItems() const { return {face_.store, resource_, form_, face_.options.now()}; }
   void Send(std::string frame);
   void Flush();
   void Finish();
@@ -96,9 +93,8 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   net::Executor& executor_;  // the exchange's
   const TicketPtr ticket_;   // charges the watch to its user
   const std::shared_ptr<void> presence_;
-  const CallPtr converting_;  // null: no event waits for a conversion webhook
-  const size_t connection_;   // a hash
-  std::string form_name_;     // from the first event on; whoever has the same is sent the same
+  const CallPtr converting_;                // null: no event waits for a conversion webhook
+  const size_t connection_;                 // a hash
   std::unique_ptr<const Matcher> matcher_;  // null: all objects of its range are selected
   std::shared_ptr<Initial> initial_;        // null: that is out
   // After the fields that their wake uses.

@@ -14,7 +14,6 @@
 #include "server/kube/meta/object_meta.h"
 #include "server/kube/registry/owners.h"
 #include "server/kube/registry/plans.h"
-#include "server/kube/storage/conforming_values.h"
 #include "server/kube/storage/unknown_fields.h"
 
 namespace pintle::server::kube {

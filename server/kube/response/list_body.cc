@@ -12,10 +12,7 @@
 #include "object/model/document/json_limits.h"
 #include "object/model/document/json_scan.h"
 #include "object/text.h"
-#include "server/kube/response/object_messages.h"
-#include "server/kube/response/object_text.h"
 #include "server/kube/response/table.h"
-#include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -53,10 +50,16 @@ std::string_view ItemsName(const ResponseForm& form) {
   return form.transform == Transform::kTable ? "rows" : "items";
 }
 
+std::string TextOfItem(const ObjectItems& items, const ObjectItems::Item& item) {
+  std::string text;
+  const std::string_view rest = items.AppendStart(item, text);
+  text += rest;
+  return text;
+}
+
 class JsonList final : public ListBody {
  public:
-  JsonList(const Resource& resource, const ResponseForm& form, absl::Time now)
-      : resource_(resource), form_(form), object_text_(resource, form, now) {}
+  explicit JsonList(ObjectItems& items) : ListBody(items) {}
 
   void Begin(size_t /*size*/) override {
     count_ = 0;
@@ -68,14 +71,11 @@ class JsonList final : public ListBody {
     StrAppend(&text_, Quoted(ItemsName(form_)), form_.pretty ? ": [" : ":[");
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) override {
+  void AddItem(const ObjectItems::Item& item) override {
     if (count_++ > 0) text_ += ',';
-    if (!form_.pretty) return AddCompact(encoded, pair);
-    std::string item;
-    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, item));
+    if (!form_.pretty) return AppendPart(item.owner, items_.AppendStart(item, text_));
     NewLine(2);
-    AppendPrettyJson(item, 2, text_);
-    return Done{};
+    AppendPrettyJson(TextOfItem(items_, item), 2, text_);
   }
 
   void End(const Json& metadata) override {
@@ -89,13 +89,6 @@ class JsonList final : public ListBody {
   }
 
  private:
-  Result<Done> AddCompact(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) {
-    const std::string_view rest = object_text_.RestOfItem(pair);
-    if (rest.empty()) return object_text_.AppendItem(pair, text_);
-    AppendListItemHead(pair.mod_revision, text_);
-    AppendPart(encoded, rest);
-    return Done{};
-  }
   void NewLine(size_t level) {
     if (!form_.pretty) return;
     text_ += '\n';
@@ -113,30 +106,26 @@ class JsonList final : public ListBody {
     }
   }
 
-  const Resource& resource_;
-  const ResponseForm& form_;
-  const ObjectText object_text_;
+  const Resource& resource_ = items_.resource();
+  const ResponseForm& form_ = items_.form();
   size_t count_ = 0;
 };
 
 class YamlList final : public ListBody {
  public:
-  YamlList(const Resource& resource, const ResponseForm& form, absl::Time now)
-      : resource_(resource), form_(form), object_text_(resource, form, now) {}
+  explicit YamlList(ObjectItems& items) : ListBody(items) {}
 
   void Begin(size_t /*size*/) override {
     empty_ = true;
     text_ = WriteYaml(HeadOf(resource_, form_));
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
+  void AddItem(const ObjectItems::Item& item) override {
     if (std::exchange(empty_, false)) StrAppend(&text_, ItemsName(form_), ":\n");
-    std::string item;
-    KUBE_RETURN_IF_ERROR(object_text_.AppendItem(pair, item));
-    Json parsed = ParseJsonText(item);
-    text_ += parsed.is_discarded() ? StrCat("- ", item, "\n")  // as Reply::Encode
+    const std::string json = TextOfItem(items_, item);
+    Json parsed = ParseJsonText(json);
+    text_ += parsed.is_discarded() ? StrCat("- ", json, "\n")  // as Reply::Encode
                                    : WriteYaml(Json::array({std::move(parsed)}));
-    return Done{};
   }
 
   void End(const Json& metadata) override {
@@ -146,17 +135,15 @@ class YamlList final : public ListBody {
   }
 
  private:
-  const Resource& resource_;
-  const ResponseForm& form_;
-  const ObjectText object_text_;
+  const Resource& resource_ = items_.resource();
+  const ResponseForm& form_ = items_.form();
   bool empty_ = true;
 };
 
 class ProtobufList final : public ListBody {
  public:
-  ProtobufList(const Resource& resource, const ResponseForm& form, MessageCache& messages)
-      : messages_(resource, form, messages) {
-    const Json head = HeadOf(resource, form);
+  explicit ProtobufList(ObjectItems& items) : ListBody(items) {
+    const Json head = HeadOf(items.resource(), items.form());
     const std::string kind = head["kind"], version = head["apiVersion"];
     head_ = ProtobufEnvelopeHead(version, kind);
     list_ = FindProtobufKind(BuiltInSchema(), version, kind);
@@ -168,26 +155,16 @@ class ProtobufList final : public ListBody {
     if (size_ > 0) front_ = Head();
   }
 
-  Result<Done> Add(const kv::EncodedKeyValue& /*encoded*/, const kv::KeyValueView& pair) override {
-    KUBE_ASSIGN_OR_RETURN(const kv::EncodedKeyValue message, messages_.Of(pair));
-    AddCached({message, message->size()});
-    return Done{};
+  void AddItem(const ObjectItems::Item& item) override {
+    AppendItemHead(item.bytes.size());
+    if (size_ > 0) return AppendPart(item.owner, item.bytes);
+    // It is kept for a while, and others have the same messages.
+    bytes_.Append(std::exchange(text_, std::string()), item.owner, item.bytes);
   }
 
-  FindCached CachedItems() const override { return messages_.Finder(); }
-  FindCached CachedSizes() const override { return messages_.SizeFinder(); }
-
-  void AddCached(const CachedItem& item) override {
-    const kv::EncodedKeyValue& message = item.bytes;
-    text_ += kItemTag;
-    base::AppendVarint(text_, item.size);
-    if (message == nullptr) {
-      omitted_ += item.size;
-    } else if (size_ > 0) {
-      AppendPart(message, *message);
-    } else {  // it is kept for a while: others have the same messages
-      bytes_.Append(std::exchange(text_, std::string()), message, *message);
-    }
+  void AddSize(size_t bytes) override {
+    AppendItemHead(bytes);
+    omitted_ += bytes;
   }
 
   // A message in pieces is read as one: here the list's metadata follow its items.
@@ -208,6 +185,11 @@ class ProtobufList final : public ListBody {
   static constexpr char kItemTag = 0x12;     // field 2 of a list
   static constexpr size_t kLengthBytes = 5;
 
+  void AppendItemHead(size_t bytes) {
+    text_ += kItemTag;
+    base::AppendVarint(text_, bytes);
+  }
+
   // The length in as many bytes as are counted for it: a varint may have zeros at its end.
   std::string Head() const {
     std::string head = head_;
@@ -220,13 +202,22 @@ class ProtobufList final : public ListBody {
     return head;
   }
 
-  ObjectMessages messages_;
   std::string head_;
   const Definition* list_ = nullptr;
   size_t size_ = 0;  // of all; 0: not known yet
 };
 
 }  // namespace
+
+Result<Done> ListBody::Add(const PageEntry& entry) {
+  if (entry.pair == nullptr && entry.cached.bytes == nullptr) {
+    AddSize(entry.cached.size);
+    return Done{};
+  }
+  KUBE_ASSIGN_OR_RETURN(const ObjectItems::Item item, items_.Of(entry));
+  AddItem(item);
+  return Done{};
+}
 
 void ListBody::AppendPart(const base::SharedBytes& whole, std::string_view part) {
   if (part.size() < kWorthSharing && text_.size() < kMostText) {
@@ -261,12 +252,11 @@ void ListBody::Drop() {
   omitted_ = 0;
 }
 
-std::unique_ptr<ListBody> ListBody::Create(const Resource& resource, const ResponseForm& form,
-                                           absl::Time now, MessageCache& messages) {
-  if (form.encoding == Encoding::kYaml) return std::make_unique<YamlList>(resource, form, now);
-  if (form.encoding == Encoding::kProtobuf)
-    return std::make_unique<ProtobufList>(resource, form, messages);
-  return std::make_unique<JsonList>(resource, form, now);
+std::unique_ptr<ListBody> ListBody::Create(ObjectItems& items) {
+  const Encoding encoding = items.form().encoding;
+  if (encoding == Encoding::kYaml) return std::make_unique<YamlList>(items);
+  if (encoding == Encoding::kProtobuf) return std::make_unique<ProtobufList>(items);
+  return std::make_unique<JsonList>(items);
 }
 
 }  // namespace pintle::server::kube

@@ -5,7 +5,7 @@
 // minds the order, and nothing is moved or made twice for it. The bytes can be taken while the list
 // grows, so that it need never be whole. Protobuf alone wants its length in front, and keeps what
 // it has until that is known. What is large and stands somewhere already, in a stored pair or a
-// kept message (object_messages.h), is not copied but shared, all the way to the socket. Owner: one
+// cached item (object_items.h), is not copied but shared, all the way to the socket. Owner: one
 // list. Thread: the exchange's.
 #pragma once
 
@@ -14,33 +14,21 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/time/time.h"
-#include "kv/types.h"
 #include "net/io/byte_queue.h"
-#include "object/model/kinds/resource.h"
-#include "object/model/kinds/status_error.h"
-#include "server/kube/request/media.h"
-#include "server/kube/response/message_cache.h"
-#include "server/kube/selection/selected_page.h"
+#include "server/kube/response/object_items.h"
 
 namespace pintle::server::kube {
 
 class ListBody {
  public:
-  // All outlive it.
-  static std::unique_ptr<ListBody> Create(const Resource& resource, const ResponseForm& form,
-                                          absl::Time now, MessageCache& messages);
+  // `items` outlives it.
+  static std::unique_ptr<ListBody> Create(ObjectItems& items);
   virtual ~ListBody() = default;
 
   // The first call. `size`: of all bytes from here to End, where that matters and is known; else 0.
   virtual void Begin(size_t size) = 0;
-  // `pair` lies in `encoded`.
-  virtual Result<Done> Add(const kv::EncodedKeyValue& encoded, const kv::KeyValueView& pair) = 0;
-  // Finds finished items. Null: this encoding caches none.
-  virtual FindCached CachedItems() const { return nullptr; }
-  // The same for a body that is only measured: their sizes, which it counts without any bytes.
-  virtual FindCached CachedSizes() const { return nullptr; }
-  virtual void AddCached(const CachedItem& /*item*/) {}
+  // An entry that has only a size (ObjectItems::SizeFinder) is counted without any bytes.
+  Result<Done> Add(const PageEntry& entry);
   // `metadata`: the list's.
   virtual void End(const Json& metadata) = 0;
 
@@ -59,13 +47,18 @@ class ListBody {
   }
 
  protected:
+  explicit ListBody(ObjectItems& items) : items_(items) {}
+
+  virtual void AddItem(const ObjectItems::Item& item) = 0;
+  virtual void AddSize(size_t bytes) { omitted_ += bytes; }
   // `part` lies in `whole`.
   void AppendPart(const base::SharedBytes& whole, std::string_view part);
 
+  ObjectItems& items_;
   std::string front_;     // before all
   net::ByteQueue bytes_;  // then this
   std::string text_;      // then what is being written
-  size_t omitted_ = 0;    // of CachedSizes
+  size_t omitted_ = 0;    // of AddSize
 };
 
 }  // namespace pintle::server::kube

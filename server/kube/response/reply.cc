@@ -58,6 +58,11 @@ void Reply::SendText(int status, std::string json) const {
   SendBytes(status, encoded.content_type, std::move(encoded.bytes));
 }
 
+void Reply::SendEncoded(int status, std::string object) const {
+  if (encoding != Encoding::kProtobuf) return SendText(status, std::move(object));
+  SendBytes(status, kProtobufType, std::move(object));
+}
+
 void Reply::SendError(const StatusError& error) const {
   Body encoded = Encode(Dump(error.ToJson()));
   net::Headers headers = MakeHeaders(encoded.content_type);

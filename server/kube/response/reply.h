@@ -22,6 +22,8 @@ struct Reply {
   void Send(int status, const Json& body) const;
   // The same, from the text of compact JSON.
   void SendText(int status, std::string json) const;
+  // The same, from a protobuf envelope if that is the encoding, and else from compact JSON.
+  void SendEncoded(int status, std::string object) const;
   void SendBytes(int status, std::string_view content_type, std::string body) const;
   void SendError(const StatusError& error) const;
   net::Headers MakeHeaders(std::string_view content_type) const;

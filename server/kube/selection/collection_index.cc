@@ -8,7 +8,7 @@
 #include "net/io/guarded_executor.h"
 #include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/storage/stored_form.h"
+#include "server/kube/storage/served_objects.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -192,8 +192,15 @@ void CollectionIndex::Apply(const kv::Event& event) {
   feed_.Append(std::move(change));
 }
 
-// So that a whole pod is scanned once, and not for its values and again for its edges.
+// So that a whole pod is decoded and scanned once, and not for its values and again for its edges.
 void CollectionIndex::Narrow(kv::KeyValueView& pair, std::string& buffer) const {
+  if (resource_.shape == nullptr && !IsOwnValue(pair.value)) {
+    const Result<ServedPair> served =
+        ServedObjects(store_, resource_).Of(pair, ServedObjects::Use::kIntermediate);
+    if (!served.ok()) return;
+    pair = *served;
+    pair.value = buffer = served->value;
+  }
   if (!shared_part_) return;
   if (std::optional<std::string> part = ProjectStored(resource_, pair.value, *shared_part_))
     pair.value = buffer = *std::move(part);
@@ -252,6 +259,19 @@ CollectionIndex::Lookup CollectionIndex::Find(Requirements requirements, const k
   Candidates candidates = table_.Find(requirements, range, limit);
   feed_.AddPastCandidates(requirements, range, revision, limit, candidates);
   return {.candidates = std::move(candidates)};
+}
+
+void CollectionIndex::AddConverted(std::span<const kv::EncodedKeyValue> served) {
+  const base::MutexLock lock(mutex_);
+  for (const kv::EncodedKeyValue& encoded : served) {
+    kv::KeyValueView pair;
+    if (encoded == nullptr || !kv::ParseKeyValue(*encoded, pair) || !IsServed(pair) ||
+        !table_.LacksValues(pair.key, pair.mod_revision))
+      continue;
+    ValuesPtr values = ValuesOf(pair);
+    table_.Put(pair.key, pair.mod_revision, values);
+  }
+  Charge();
 }
 
 void CollectionIndex::NotifyAt(int64_t revision, absl::AnyInvocable<void()> post) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -58,6 +59,8 @@ class CollectionIndex : public std::enable_shared_from_this<CollectionIndex> {
     bool worth_waiting = false;            // or the lookup repeated after NotifyAt
   };
   Lookup Find(Requirements requirements, const kv::KeyRange& range, int64_t revision, size_t limit);
+  // Of objects that have been through their conversion webhook, which an index cannot call.
+  void AddConverted(std::span<const kv::EncodedKeyValue> served);
   // Calls `post`, which must only post, once waiting for `revision` is over. Needs RunOn.
   void NotifyAt(int64_t revision, absl::AnyInvocable<void()> post);
   void DropWaiters();

@@ -8,11 +8,24 @@
 #include "object/text.h"
 
 namespace pintle::server::kube {
+namespace {
+
+std::string NameOfIndex(const Resource& resource) {
+  return StrCat(resource.group_version(), "/", resource.plural, "/",
+                resource.crd == nullptr ? "" : resource.crd->identity);
+}
+
+}  // namespace
+
+std::shared_ptr<CollectionIndex> IndexSet::Find(const Resource& resource) {
+  const base::MutexLock lock(mutex_);
+  const auto found = entries_.find(NameOfIndex(resource));
+  return found == entries_.end() ? nullptr : found->second.index;
+}
 
 std::shared_ptr<CollectionIndex> IndexSet::Of(const Resource& resource) {
   constexpr absl::Duration kRetryAfterError = absl::Seconds(1);
-  const std::string name = StrCat(resource.group_version(), "/", resource.plural, "/",
-                                  resource.crd == nullptr ? "" : resource.crd->identity);
+  const std::string name = NameOfIndex(resource);
   Entry known;
   {
     const base::MutexLock lock(mutex_);

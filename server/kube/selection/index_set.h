@@ -27,6 +27,8 @@ class IndexSet {
 
   // Never null.
   std::shared_ptr<CollectionIndex> Of(const Resource& resource);
+  // Null: no selector has needed one lately.
+  std::shared_ptr<CollectionIndex> Find(const Resource& resource);
 
   // An I/O thread, which stops before this is destroyed.
   void SetHome(net::Executor& executor) { home_ = &executor; }

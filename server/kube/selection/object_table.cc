@@ -60,6 +60,12 @@ ValuesPtr ObjectTable::ValuesAt(std::string_view key) const {
   return found == objects_.end() ? nullptr : found->second->values;
 }
 
+bool ObjectTable::LacksValues(std::string_view key, int64_t mod_revision) const {
+  const auto found = objects_.find(key);
+  return found != objects_.end() && found->second->mod_revision == mod_revision &&
+         found->second->values == nullptr;
+}
+
 ObjectState ObjectTable::Remove(std::string_view key) {
   const auto found = objects_.find(key);
   if (found == objects_.end()) return {};

@@ -48,7 +48,8 @@ class ObjectTable {
   ObjectState Put(std::string_view key, int64_t mod_revision, ValuesPtr& values);
   ObjectState Remove(std::string_view key);
 
-  ValuesPtr ValuesAt(std::string_view key) const;  // null: absent or opaque
+  ValuesPtr ValuesAt(std::string_view key) const;                      // null: absent or opaque
+  bool LacksValues(std::string_view key, int64_t mod_revision) const;  // of its current version
 
   // At most `limit`. Builds the postings of the requirements' keys on their first use.
   Candidates Find(Requirements requirements, const kv::KeyRange& range, size_t limit);

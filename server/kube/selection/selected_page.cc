@@ -1,28 +1,21 @@
 #include "server/kube/selection/selected_page.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "kv/errors.h"
-#include "object/text.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/storage/stored_form.h"
 
 namespace pintle::server::kube {
 namespace {
 
-// Returns the pair's key.
-Result<std::string_view> AddIfSelected(const Matcher& matcher, const kv::EncodedKeyValue& encoded,
-                                       int64_t matching_revision, SelectedPage& page) {
+Result<bool> IsSelected(const Matcher& matcher, const PageEntry& entry) {
+  if (entry.pair == nullptr) return true;
   kv::KeyValueView pair;
-  if (!kv::ParseKeyValue(*encoded, pair)) return InternalError("unreadable pair in the store");
+  if (!kv::ParseKeyValue(*entry.pair, pair)) return InternalError("unreadable pair in the store");
   if (IsSealed(pair.value)) return SealedError(pair, /*for_list=*/true);
-  bool matches = pair.mod_revision == matching_revision;
-  if (!matches) {
-    KUBE_ASSIGN_OR_RETURN(matches, matcher.Matches(pair));
-  }
-  if (matches) page.pairs.push_back(encoded);
-  return pair.key;
+  if (matcher.matches_all() || pair.mod_revision == entry.matching_revision) return true;
+  return matcher.Matches(pair);
 }
 
 // The index has reached `revision`, so a version that it holds and that is no newer is the one.
@@ -35,57 +28,77 @@ CachedItem CachedForm(const Candidates::Candidate& candidate, int64_t revision,
 
 }  // namespace
 
-Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
-                                size_t wanted) {
-  constexpr size_t kPrefetchDistance = 8;  // in a large list no object is in the CPU's caches
-  const std::vector<kv::EncodedKeyValue>& pairs = scanned.kvs;
-  SelectedPage page;
-  page.pairs.reserve(pairs.size());
-  std::string_view last_key;
-  size_t seen = 0;
-  for (; seen < pairs.size() && page.pairs.size() < wanted; ++seen) {
-    if (seen + kPrefetchDistance < pairs.size())
-      __builtin_prefetch(pairs[seen + kPrefetchDistance]->data());
-    KUBE_ASSIGN_OR_RETURN(last_key, AddIfSelected(matcher, pairs[seen], 0, page));
-  }
-  if (scanned.more || seen < pairs.size()) page.next_key = kv::KeyAfter(last_key);
-  return page;
+std::string_view PageEntry::key() const {
+  kv::KeyValueView parsed;
+  return pair != nullptr && kv::ParseKeyValue(*pair, parsed) ? parsed.key : cached_key;
 }
 
-Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& view,
-                                      int64_t revision, Candidates candidates, size_t wanted,
-                                      const FindCached& find_cached) {
+Candidates CandidatesOfKeys(const Matcher& matcher, const kv::RangeResult& keys) {
+  Candidates candidates;
+  candidates.sorted.reserve(keys.kvs.size());
+  kv::KeyValueView pair;
+  for (const kv::EncodedKeyValue& encoded : keys.kvs) {
+    kv::ParseKeyValue(*encoded, pair);
+    const std::optional<bool> matches = matcher.MatchesCached(pair.key, pair.mod_revision);
+    if (matches.value_or(true))
+      candidates.sorted.push_back({std::string(pair.key), matches ? pair.mod_revision : 0});
+  }
+  if (keys.more) candidates.next_key = kv::KeyAfter(pair.key);
+  return candidates;
+}
+
+Result<SelectedPage> ReadCandidates(const StoreView& view, int64_t revision, Candidates candidates,
+                                    const FindCached& find_cached) {
   if (revision < view.compact_revision()) return FromMember(kv::ErrCompacted(), false);
-  // Any of them may match, and what lies behind the page must not be read.
-  std::vector<CachedItem> cached(std::min(candidates.sorted.size(), wanted));
+  std::vector<CachedItem> cached(candidates.sorted.size());
   std::vector<std::string_view> keys;
   size_t count = 0;
   for (size_t bytes = 0; count < cached.size() && bytes < kMaxPageBytes; ++count) {
     cached[count] = CachedForm(candidates.sorted[count], revision, find_cached);
-    if (cached[count].size == 0) {
-      keys.emplace_back(candidates.sorted[count].key);
-    } else if (cached[count].bytes != nullptr) {
-      bytes += cached[count].size;
-    }
+    if (cached[count].size == 0) keys.emplace_back(candidates.sorted[count].key);
+    bytes += cached[count].bytes->size();
   }
-  const auto stored = view.At(revision).Find(keys, kMaxPageBytes);
+  auto stored = view.At(revision).Find(keys, kMaxPageBytes);
   if (!stored.ok()) return FromMember(stored.status(), false);
   SelectedPage page{{}, std::move(candidates.next_key)};
+  page.entries.reserve(count);
   size_t seen = 0;
   for (auto next = stored->begin(); seen < count; ++seen) {
+    auto& [key, version] = candidates.sorted[seen];
     if (cached[seen].size > 0) {
-      page.pairs.emplace_back();
-      page.cached.push_back({candidates.sorted[seen].key, std::move(cached[seen])});
+      page.entries.push_back({nullptr, version, std::move(cached[seen]), std::move(key)});
     } else if (next == stored->end()) {
       break;
-    } else if (const kv::EncodedKeyValue& pair = *next++) {  // else created after the revision
-      KUBE_RETURN_IF_ERROR(
-          AddIfSelected(matcher, pair, candidates.sorted[seen].matching_revision, page));
+    } else if (kv::EncodedKeyValue& pair = *next++) {  // else it was created after the revision
+      page.entries.push_back({std::move(pair), version});
     }
   }
-  const bool is_full = page.pairs.size() == wanted;
-  if (seen > 0 && (seen < candidates.sorted.size() || (is_full && page.next_key)))
-    page.next_key = kv::KeyAfter(candidates.sorted[seen - 1].key);
+  if (seen < candidates.sorted.size()) page.next_key = std::move(candidates.sorted[seen].key);
+  return page;
+}
+
+SelectedPage PageOfValues(kv::RangeResult scanned) {
+  SelectedPage page;
+  page.entries.reserve(scanned.kvs.size());
+  for (kv::EncodedKeyValue& pair : scanned.kvs) page.entries.push_back({std::move(pair)});
+  if (scanned.more) page.next_key = kv::KeyAfter(page.entries.back().key());
+  return page;
+}
+
+Result<SelectedPage> NarrowPage(const Matcher& matcher, size_t wanted, SelectedPage page) {
+  constexpr size_t kPrefetchDistance = 8;  // in a large list no object is in the CPU's caches
+  std::vector<PageEntry>& entries = page.entries;
+  size_t seen = 0, kept = 0;
+  for (; seen < entries.size() && kept < wanted; ++seen) {
+    if (seen + kPrefetchDistance < entries.size())
+      __builtin_prefetch(entries[seen + kPrefetchDistance].pair->data());
+    KUBE_ASSIGN_OR_RETURN(const bool is_selected, IsSelected(matcher, entries[seen]));
+    if (is_selected && kept++ != seen) entries[kept - 1] = std::move(entries[seen]);
+  }
+  // A client sees the continue token of a full page, so that names only a key that it has got.
+  if (kept == wanted && kept > 0 && (seen < entries.size() || page.next_key))
+    page.next_key = kv::KeyAfter(entries[kept - 1].key());
+  entries.resize(kept);
   return page;
 }
 

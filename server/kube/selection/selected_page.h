@@ -1,5 +1,5 @@
-// A page of the objects that match a selection, at one revision: from an index's candidates, or
-// from a scan. Both give the same objects, in key order. Pure; any thread.
+// A page of the objects that match a selection, at one revision and in key order. It is read, its
+// objects are converted if they have to be, and then it is narrowed. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -19,28 +19,35 @@ namespace pintle::server::kube {
 
 // What the caller has cached for one version of an object, in any form.
 struct CachedItem {
-  kv::EncodedKeyValue bytes{};  // null: the caller needs only the size
-  size_t size = 0;              // 0: nothing is cached
+  base::SharedBytes bytes{};  // null: the caller needs only the size
+  size_t size = 0;            // 0: nothing is cached
 };
 using FindCached = std::function<CachedItem(std::string_view key, int64_t mod_revision)>;
 
-struct SelectedPage {
-  // Each can be parsed, and is not encrypted. Null stands for the next one of `cached`.
-  std::vector<kv::EncodedKeyValue> pairs;
-  std::optional<std::string> next_key;  // where the next page starts; nullopt: this is the last
-  struct Cached {
-    std::string key;
-    CachedItem item;
-  };
-  std::vector<Cached> cached{};
+struct PageEntry {
+  kv::EncodedKeyValue pair{};     // decrypted; null: it was not read, since it is cached
+  int64_t matching_revision = 0;  // as in Candidates; the version that is cached
+  CachedItem cached{};
+  std::string cached_key{};
+
+  size_t bytes() const { return pair == nullptr ? cached.size : pair->size(); }
+  std::string_view key() const;
 };
 
-// Both stop after `wanted` matches, and fail at an object that cannot be read.
-Result<SelectedPage> PageOfScan(const Matcher& matcher, const kv::RangeResult& scanned,
-                                size_t wanted);
-// An object that `find_cached` returns is not read from the store.
-Result<SelectedPage> PageOfCandidates(const Matcher& matcher, const StoreView& view,
-                                      int64_t revision, Candidates candidates, size_t wanted,
-                                      const FindCached& find_cached);
+struct SelectedPage {
+  std::vector<PageEntry> entries;
+  std::optional<std::string> next_key;  // where the next page starts; nullopt: this is the last
+};
+
+// The keys of a scan, without those whose cached selector values do not match.
+Candidates CandidatesOfKeys(const Matcher& matcher, const kv::RangeResult& keys);
+
+// Reads about kMaxPageBytes of them. An object that `find_cached` returns is not read.
+Result<SelectedPage> ReadCandidates(const StoreView& view, int64_t revision, Candidates candidates,
+                                    const FindCached& find_cached);
+SelectedPage PageOfValues(kv::RangeResult scanned);
+
+// Keeps the first `wanted` matches. Fails at an object before those that cannot be read.
+Result<SelectedPage> NarrowPage(const Matcher& matcher, size_t wanted, SelectedPage page);
 
 }  // namespace pintle::server::kube

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "base/byte_codec.h"
 #include "object/model/document/path.h"
 #include "object/text.h"
 #include "server/kube/storage/stored_form.h"
@@ -17,14 +17,11 @@ constexpr std::string_view kNamePath = "metadata.name";
 constexpr std::string_view kNamespacePath = "metadata.namespace";
 constexpr char kFieldMark = '=';
 
-using PackedLength = uint16_t;
-static_assert(ValuesReader::kMaxBytes <= UINT16_MAX);
-
 std::string_view TakePacked(std::string_view& packed) {
-  PackedLength length = 0;
-  std::memcpy(&length, packed.data(), sizeof length);
-  const std::string_view text = packed.substr(sizeof length, length);
-  packed.remove_prefix(sizeof length + length);
+  base::ByteReader reader(packed);
+  std::string_view text;
+  reader.TakeDelimited(text);
+  packed = reader.rest();
   return text;
 }
 
@@ -42,8 +39,8 @@ bool IsFieldKey(std::string_view key) { return key.starts_with(kFieldMark); }
 
 void SelectorValues::Add(std::string_view key, std::string_view value) {
   for (const std::string_view text : {key, value}) {
-    const auto length = static_cast<PackedLength>(text.size());
-    packed_.append(reinterpret_cast<const char*>(&length), sizeof length).append(text);
+    base::AppendVarint(packed_, text.size());
+    packed_ += text;
   }
 }
 
@@ -71,27 +68,22 @@ void SelectorValues::ForEach(
   }
 }
 
-void ProjectField(const Resource& resource, std::string_view path, JsonProjection& projection) {
-  projection.Add("apiVersion");  // selects the schema that defaults a custom resource
-  const auto field = std::ranges::find(resource.field_labels, path, &FieldLabel::path);
-  if (field == resource.field_labels.end() || field->reads.empty()) return projection.Add(path);
-  for (const std::string& each : field->reads) projection.Add(each);
-}
-
 ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
+  projection_.Add("apiVersion");  // selects the schema that defaults a custom resource
   projection_.Add("metadata.labels");
-  if (resource.converter != nullptr) projection_.Add("apiVersion");
   projection_.Add(kNamePath);
   projection_.Add(kNamespacePath);
   for (const FieldLabel& field : resource.field_labels) {
-    ProjectField(resource, field.path, projection_);
+    if (field.reads.empty()) projection_.Add(field.path);
+    for (const std::string& each : field.reads) projection_.Add(each);
     field_keys_.push_back(FieldKey(resource, field.path));
   }
 }
 
 ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair, const ValuesPtr& before) const {
   const std::optional<std::string> part = ProjectStored(resource_, pair.value, projection_);
-  const uint64_t hash = part ? absl::HashOf(*part) | 1 : 0;
+  // The same text proves nothing about a version that a webhook has yet to convert.
+  const uint64_t hash = part ? absl::HashOf(*part, IsServed(pair)) | 1 : 0;
   if (part && before != nullptr && before->source_hash_ == hash) return before;
   kv::KeyValueView projected = pair;
   if (part) projected.value = *part;
@@ -101,23 +93,33 @@ ValuesPtr ValuesReader::Read(const kv::KeyValueView& pair, const ValuesPtr& befo
   if (resource_.converter != nullptr &&
       StringAt(*object, {"apiVersion"}) != resource_.group_version())
     return nullptr;
-  SelectorValues values;
+  SelectorValues values = Collect(*object, kMaxBytes);
   values.source_hash_ = hash;
+  // A copy has no spare capacity.
+  return std::make_shared<const SelectorValues>(values);
+}
+
+Result<SelectorValues> ValuesReader::ReadAll(const kv::KeyValueView& served) const {
+  KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStoredPart(resource_, served, projection_));
+  return Collect(object, SIZE_MAX);
+}
+
+SelectorValues ValuesReader::Collect(const Json& object, size_t max_bytes) const {
+  SelectorValues values;
   const auto add = [&](std::string_view key, std::string_view value) {
-    values.is_partial_ |= values.bytes() + key.size() + value.size() > kMaxBytes;
+    values.is_partial_ |= values.bytes() + key.size() + value.size() > max_bytes;
     if (!values.is_partial_) values.Add(key, value);
   };
   for (size_t i = 0; i < field_keys_.size(); ++i)
-    add(field_keys_[i], resource_.field_labels[i].value(*object));
-  add(FieldKey(resource_, kNamePath), StringAt(*object, {"metadata", "name"}));
-  add(FieldKey(resource_, kNamespacePath), StringAt(*object, {"metadata", "namespace"}));
-  if (const Json& labels = At(*object, {"metadata", "labels"}); labels.is_object()) {
+    add(field_keys_[i], resource_.field_labels[i].value(object));
+  add(FieldKey(resource_, kNamePath), StringAt(object, {"metadata", "name"}));
+  add(FieldKey(resource_, kNamespacePath), StringAt(object, {"metadata", "namespace"}));
+  if (const Json& labels = At(object, {"metadata", "labels"}); labels.is_object()) {
     for (const auto& [key, value] : labels.get_ref<const Json::object_t&>()) {
       if (value.is_string() && !IsFieldKey(key)) add(key, value.get_ref<const std::string&>());
     }
   }
-  // A copy has no spare capacity.
-  return std::make_shared<const SelectorValues>(values);
+  return values;
 }
 
 }  // namespace pintle::server::kube

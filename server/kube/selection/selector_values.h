@@ -16,6 +16,7 @@
 #include "object/model/document/json_projection.h"
 #include "object/model/document/selectors.h"
 #include "object/model/kinds/resource.h"
+#include "object/model/kinds/status_error.h"
 #include "server/kube/meta/model.h"
 
 namespace pintle::server::kube {
@@ -27,6 +28,9 @@ bool IsFieldKey(std::string_view key);
 
 class SelectorValues {
  public:
+  SelectorValues() = default;
+  explicit SelectorValues(std::string_view packed) : packed_(packed) {}
+
   void Add(std::string_view key, std::string_view value);
 
   std::optional<std::string_view> Find(std::string_view key) const;
@@ -35,6 +39,7 @@ class SelectorValues {
   bool Satisfy(Requirements requirements) const;
   void ForEach(absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const;
   size_t bytes() const { return packed_.size(); }
+  std::string_view packed() const { return packed_; }
 
   bool operator==(const SelectorValues& other) const {
     return packed_ == other.packed_ && is_partial_ == other.is_partial_;
@@ -48,7 +53,7 @@ class SelectorValues {
   uint64_t source_hash_ = 0;  // of the text that they were read from; 0: of a whole object
 };
 
-// Null stands for an opaque object: it cannot be decoded, needs a conversion webhook, or is beyond
+// Null stands for an opaque object: it cannot be decoded, has not been converted yet, or is beyond
 // the budget. Whether it matches is decided from the store each time.
 using ValuesPtr = std::shared_ptr<const SelectorValues>;
 
@@ -63,15 +68,16 @@ class ValuesReader {
   // `before`: of the previous version, or null. It is the result if the text that selectors read
   // has not changed.
   ValuesPtr Read(const kv::KeyValueView& pair, const ValuesPtr& before = nullptr) const;
+  // Never partial.
+  Result<SelectorValues> ReadAll(const kv::KeyValueView& served) const;
   const JsonProjection& projection() const { return projection_; }  // all that it reads
 
  private:
+  SelectorValues Collect(const Json& object, size_t max_bytes) const;
+
   const Resource& resource_;
   JsonProjection projection_;
   std::vector<std::string> field_keys_;  // of resource_.field_labels
 };
-
-// Adds what a selector on that field reads from a stored object.
-void ProjectField(const Resource& resource, std::string_view path, JsonProjection& projection);
 
 }  // namespace pintle::server::kube

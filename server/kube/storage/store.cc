@@ -101,6 +101,15 @@ void Store::RunInBackground(std::function<void()> work) {
   member_.RunInBackground(std::move(work));
 }
 
+uint64_t Store::content_version() const {
+  return member_.hub().resets() + (encryption_ == nullptr ? 0 : encryption_->version());
+}
+
+bool Store::IsEncrypted(const Resource& resource) const {
+  return encryption_ != nullptr &&
+         encryption_->rules()->For(resource.storage_prefix + "/") != nullptr;
+}
+
 bool Store::uses_kms() const {
   return encryption_ != nullptr && !encryption_->rules()->kms_plugins().empty();
 }

@@ -13,6 +13,9 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "net/io/executor.h"
+#include "object/model/kinds/resource.h"
+#include "server/kube/meta/model.h"
+#include "server/kube/storage/cache/derived_cache.h"
 #include "server/kube/storage/decrypted_subscription.h"
 #include "server/kube/storage/encryption/plaintext_guard.h"
 #include "server/kube/storage/store_owner.h"
@@ -42,8 +45,11 @@ class Store {
 
   // `member` outlives this. `encryption` may be null.
   Store(replica::LocalMember& member, std::shared_ptr<const Encryption> encryption,
-        bool is_api_implied = false)
-      : member_(member), encryption_(std::move(encryption)), owner_(is_api_implied) {}
+        bool is_api_implied = false, size_t cache_bytes = DerivedCache::kDefaultBytes)
+      : member_(member),
+        encryption_(std::move(encryption)),
+        owner_(is_api_implied),
+        derived_(cache_bytes) {}
 
   // This member's newest view, which may be behind. StoreView::At reads the past.
   StoreView view() const;
@@ -71,6 +77,12 @@ class Store {
   bool IsUnclaimed() { return !IsForeign() && owner_.may_be_foreign(); }
   bool LeavesUpkeep(const StoreView& seen) { return owner_.LeavesUpkeep(seen); }
 
+  // --- What is derived from the values (served_objects.h)
+  DerivedCache& derived() const { return derived_; }
+  // Rises when a revision may read otherwise: with other keys, or after a repair by snapshot.
+  uint64_t content_version() const;
+  bool IsEncrypted(const Resource& resource) const;
+
   // --- KMS (encryption/kms_plugin.h)
   bool uses_kms() const;
   uint64_t arrived_keys() const;
@@ -96,6 +108,7 @@ class Store {
   const std::shared_ptr<const Encryption> encryption_;
   PlaintextGuard plaintext_guard_;
   StoreOwner owner_;
+  mutable DerivedCache derived_;
 };
 
 // A callback for any thread, which passes its value to `next` on the executor's.

@@ -3,38 +3,25 @@
 #include <utility>
 
 #include "object/model/codec/protobuf_objects.h"
+#include "object/model/kinds/structural/custom_shape.h"
 #include "object/text.h"
 #include "server/kube/meta/member_error.h"
-#include "server/kube/storage/conforming_values.h"
 
 namespace pintle::server::kube {
 namespace {
-
-constexpr std::string_view kMetadataOpen = "\"metadata\":{";
-constexpr char kConvertedMark = ' ';  // before the JSON
 
 std::string StoredApiVersion(const Resource& resource) {
   return resource.stored_api_version.empty() ? resource.group_version()
                                              : resource.stored_api_version;
 }
 
-// What stored bytes of this kind begin with, up to and with metadata's brace.
-std::string StoredPrefix(const Resource& resource) {
-  return StrCat("{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", StoredApiVersion(resource),
-                "\",", kMetadataOpen);
-}
-
-// If its CRD has been edited or reinstalled, a stored value may need pruning and defaults.
-bool NeedsProof(const Resource& resource) {
-  return resource.crd != nullptr && resource.from_stored != nullptr &&
-         resource.converter == nullptr;
-}
-
-void TurnToVersion(const Resource& resource, int64_t create_revision, Json& object) {
-  if (resource.from_stored != nullptr && !HasKnownOneSchema(resource, create_revision))
+void TurnToVersion(const Resource& resource, const kv::KeyValueView& pair, Json& object) {
+  if (!IsServed(pair) && resource.from_stored != nullptr &&
+      !HasKnownOneSchema(resource, pair.create_revision))
     resource.from_stored(object);
   object["kind"] = resource.kind;
-  if (resource.converter == nullptr) object["apiVersion"] = resource.group_version();
+  if (IsServed(pair) || resource.converter == nullptr)
+    object["apiVersion"] = resource.group_version();
 }
 
 void AppendStoredMember(std::string_view name, const Json& value, std::string& out) {
@@ -98,7 +85,42 @@ std::string EncodeStored(const Json& object) {
   return EncodeAs(object, object.at("apiVersion").get_ref<const std::string&>());
 }
 
-std::string EncodeConverted(const Json& object) { return kConvertedMark + EncodeStored(object); }
+std::string EncodeServed(const Resource& resource, const Json& object) {
+  return EncodeAs(object, StoredApiVersion(resource));
+}
+
+std::string StoredHead(const Resource& resource) {
+  return StrCat("{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", StoredApiVersion(resource),
+                "\",", kMetadataOpen);
+}
+
+// It runs for every object of a list, so it does not build the head.
+std::string_view MembersOf(const Resource& resource, std::string_view value) {
+  const auto skip = [&value](std::string_view text) {
+    if (!value.starts_with(text)) return false;
+    value.remove_prefix(text.size());
+    return true;
+  };
+  if (!value.ends_with('}') || !skip("{\"kind\":\"") || !skip(resource.kind) ||
+      !skip("\",\"apiVersion\":\""))
+    return {};
+  const bool has_version = !resource.stored_api_version.empty()
+                               ? skip(resource.stored_api_version)
+                               : (resource.group.empty() || (skip(resource.group) && skip("/"))) &&
+                                     skip(resource.version);
+  return has_version && skip("\",") && skip(kMetadataOpen) ? value : std::string_view();
+}
+
+bool HasKnownOneSchema(const Resource& resource, int64_t create_revision) {
+  const CustomDefinition* crd = resource.crd.get();
+  return crd != nullptr && create_revision > crd->unedited_since && resource.converter == nullptr &&
+         resource.to_stored == nullptr;
+}
+
+bool IsServedAsStored(const Resource& resource, const kv::KeyValueView& pair) {
+  return (resource.from_stored == nullptr || HasKnownOneSchema(resource, pair.create_revision)) &&
+         MembersOf(resource, pair.value).starts_with('"');
+}
 
 void SetResourceVersion(Json& object, int64_t revision) {
   object["metadata"]["resourceVersion"] = StrCat(revision);
@@ -129,8 +151,7 @@ Result<Json> DecodeStored(const Resource& resource, const kv::KeyValueView& pair
   }
   Json& object = value->object;
   if (!object["metadata"].is_object()) object["metadata"] = Json::object();
-  if (resource.converter == nullptr || !pair.value.starts_with(kConvertedMark))
-    TurnToVersion(resource, pair.create_revision, object);
+  TurnToVersion(resource, pair, object);
   SetResourceVersion(object, pair.mod_revision);
   return std::move(object);
 }
@@ -147,62 +168,6 @@ Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& 
   kv::KeyValueView projected = pair;
   if (part) projected.value = *part;
   return DecodeStored(resource, projected);
-}
-
-StoredCut::StoredCut(const Resource& resource) {
-  if (NeedsProof(resource)) proof_for_ = &resource;
-  const bool is_turned = (resource.from_stored != nullptr && proof_for_ == nullptr) ||
-                         (resource.converter != nullptr && !resource.stored_api_version.empty());
-  if (!is_turned) prefix_ = StoredPrefix(resource);
-}
-
-// An empty metadata is not of our shape: a comma would have to be dropped.
-std::string_view StoredCut::Rest(const kv::KeyValueView& pair) const {
-  const std::string_view stored = pair.value;
-  if (prefix_.empty() || !stored.starts_with(prefix_) || !stored.ends_with('}')) return {};
-  if (proof_for_ != nullptr && !HasKnownOneSchema(*proof_for_, pair.create_revision) &&
-      !IsKnownToConform(*proof_for_, stored))
-    return {};
-  const std::string_view rest = stored.substr(prefix_.size());
-  return rest.starts_with('"') ? rest : std::string_view();
-}
-
-Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair,
-                          std::string& out) {
-  const std::string_view rest = StoredCut(resource).Rest(pair);
-  if (rest.empty()) {
-    KUBE_ASSIGN_OR_RETURN(const Json object, DecodeStored(resource, pair));
-    const bool may_conform = NeedsProof(resource) && resource.stored_api_version.empty() &&
-                             pair.value.starts_with(StoredPrefix(resource));
-    if (may_conform && EncodeStored(object) == pair.value) NoteConforming(resource, pair.value);
-    AppendJson(object, out);
-    return Done{};
-  }
-  StrAppend(&out, "{\"kind\":\"", resource.kind, "\",\"apiVersion\":\"", resource.group_version(),
-            "\",", kMetadataOpen, "\"resourceVersion\":\"", pair.mod_revision, "\",", rest);
-  return Done{};
-}
-
-Result<Done> AppendListItem(const Resource& resource, const kv::KeyValueView& pair,
-                            std::string& out) {
-  if (resource.shape != nullptr) return AppendObject(resource, pair, out);
-  const std::string_view rest = StoredCut(resource).Rest(pair);
-  if (rest.empty()) {
-    KUBE_ASSIGN_OR_RETURN(Json object, DecodeStored(resource, pair));
-    object.erase("kind");
-    object.erase("apiVersion");
-    AppendJson(object, out);
-    return Done{};
-  }
-  AppendListItemHead(pair.mod_revision, out);
-  out += rest;
-  return Done{};
-}
-
-void AppendListItemHead(int64_t revision, std::string& out) {
-  constexpr size_t kMostBytes = 64;
-  out.reserve(out.size() + kMostBytes);  // often it stands alone, and need not grow in steps
-  StrAppend(&out, "{", kMetadataOpen, "\"resourceVersion\":\"", revision, "\",");
 }
 
 Result<StoredPair> ReadPair(const StoreView& view, std::string key) {

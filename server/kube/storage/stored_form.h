@@ -1,11 +1,11 @@
-// StoredForm: objects as bytes in the store, and from there to bytes on the wire.
+// StoredForm: objects as bytes in the store.
 //
 // Keys are kube-apiserver's own ("/registry/pods/<namespace>/<name>"). Values are JSON that begins
 //   {"kind":"Pod","apiVersion":"v1","metadata":{
 // and has no resourceVersion, so that a GET, a list item or a watch event is one cut and one insert
-// into the stored bytes (docs/decisions/0014). Any other value goes through stored_decoder.h. A
-// custom resource with a conversion webhook keeps its apiVersion here: the caller converts it
-// (apiextensions/conversions.h). Pure functions; any thread.
+// into the stored bytes (docs/decisions/0014). Any other value goes through stored_decoder.h, and
+// served_objects.h brings it into this form. A custom resource with a conversion webhook keeps its
+// apiVersion here: the caller converts it (apiextensions/conversions.h). Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -39,9 +39,25 @@ kv::KeyRange CollectionRange(const Resource& resource, std::string_view name_spa
 std::string EncodeStored(const Json& object);
 // In the version that is stored.
 std::string EncodeStored(const Resource& resource, const Json& object);
-// What a conversion webhook has made of a value, to stand in for it. DecodeStored adds no defaults
-// to it: only those of the stored version apply to a read.
-std::string EncodeConverted(const Json& object);
+// With the head of the stored version, and all else as it is in `object`.
+std::string EncodeServed(const Resource& resource, const Json& object);
+
+inline constexpr std::string_view kMetadataOpen = "\"metadata\":{";
+// What the values of a kind begin with, up to and with metadata's brace.
+std::string StoredHead(const Resource& resource);
+// What follows that head. Empty: the value has another form.
+std::string_view MembersOf(const Resource& resource, std::string_view value);
+
+// Marks a pair whose members are those that clients see, so that it needs no defaults, pruning or
+// conversion. The store has no such version, whereas anything can be written into a value.
+inline constexpr int64_t kServedVersion = -1;
+inline bool IsServed(const kv::KeyValueView& pair) { return pair.version == kServedVersion; }
+// Whether that is known of a stored pair without decoding it.
+bool IsServedAsStored(const Resource& resource, const kv::KeyValueView& pair);
+// Whether the object has known only this schema, and so needs neither pruning nor defaults. One
+// that is older than its CRD was left behind by another. False for a built-in kind.
+bool HasKnownOneSchema(const Resource& resource, int64_t create_revision);
+
 // `for_list`: a list has to name the object; otherwise it is known.
 StatusError SealedError(const kv::KeyValueView& pair, bool for_list);
 StatusError UndecodableError(const kv::KeyValueView& pair);
@@ -54,28 +70,6 @@ Result<Json> DecodeStoredPart(const Resource& resource, const kv::KeyValueView& 
 // The text that it decodes. Nothing: the whole value.
 std::optional<std::string> ProjectStored(const Resource& resource, std::string_view value,
                                          const JsonProjection& projection);
-
-// Wire forms. The pair's revision becomes metadata.resourceVersion. A value that begins in our own
-// form is not parsed; others fail as in DecodeStored.
-Result<Done> AppendObject(const Resource& resource, const kv::KeyValueView& pair, std::string& out);
-// With kind and apiVersion only if it is custom.
-Result<Done> AppendListItem(const Resource& resource, const kv::KeyValueView& pair,
-                            std::string& out);
-// What such an item begins with. Behind it stands, as it is stored, the rest that StoredCut finds.
-void AppendListItemHead(int64_t revision, std::string& out);
-
-// Where resourceVersion is inserted into stored values of one kind.
-class StoredCut {
- public:
-  // `resource` outlives this.
-  explicit StoredCut(const Resource& resource);
-  // What follows metadata's opening brace; empty: this value has to be written anew.
-  std::string_view Rest(const kv::KeyValueView& pair) const;
-
- private:
-  const Resource* proof_for_ = nullptr;  // only its conforming values are cut
-  std::string prefix_;  // up to and with the brace; empty: all have to be written anew
-};
 
 // A pair with the bytes that its key and value point into. False, and all zero, if there is none.
 struct StoredPair : kv::KeyValueView {

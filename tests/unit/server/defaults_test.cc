@@ -86,7 +86,7 @@ TEST_F(Defaults, OfTheKubernetesApiAreThoseOfItsFlags) {
   EXPECT_DEFAULT(authentication.service_accounts.extends_pod_tokens);
   EXPECT_DEFAULT(authentication.service_accounts.longest);
 #undef EXPECT_DEFAULT
-  EXPECT_EQ(own.message_cache_bytes, memory_.message_cache);
+  EXPECT_EQ(own.derived_cache_bytes, memory_.derived_cache);
   EXPECT_EQ(own.index_bytes, memory_.indexes);
 }
 

@@ -12,7 +12,7 @@ namespace {
 TEST(DivideMemory, ThePartsLeaveRoomForTheStore) {
   for (const uint64_t total : {uint64_t{1} << 29, uint64_t{1} << 30, uint64_t{1} << 36}) {
     const MemoryLimits parts = DivideMemory(total, 10'000, 1 << 20);
-    uint64_t sum = parts.value_cache + parts.watch_window + parts.message_cache + parts.indexes +
+    uint64_t sum = parts.value_cache + parts.watch_window + parts.derived_cache + parts.indexes +
                    parts.api_clients.work + parts.api_clients.requests + parts.etcd_uploads;
     for (const net::Account::Limits& clients : {parts.etcd_clients, parts.api_clients})
       sum += clients.responses + clients.heads;

@@ -68,9 +68,9 @@ class CollectionDeletion : public std::enable_shared_from_this<CollectionDeletio
     names_.clear();
     started_ = 0;
     page_memory_.Set(0);
-    for (const kv::EncodedKeyValue& encoded : page.pairs) {
-      page_memory_.Add(encoded->size() * Ticket::kDocumentFactor);
-      KUBE_RETURN_IF_ERROR(TakeObject(*encoded));
+    for (const PageEntry& entry : page.entries) {
+      page_memory_.Add(entry.bytes() * Ticket::kDocumentFactor);
+      KUBE_RETURN_IF_ERROR(TakeObject(*entry.pair));
       ++found_;
     }
     if (found_ > kDeletesAtOnce) call_->ticket->Widen();

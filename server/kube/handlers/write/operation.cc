@@ -5,10 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "object/model/codec/protobuf_objects.h"
 #include "object/model/document/path.h"
 #include "object/text.h"
-#include "server/kube/response/object_messages.h"
+#include "server/kube/response/object_items.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -54,21 +53,14 @@ void WriteOperation::Respond(const CallPtr& call, WritePlan plan) {
   const auto& put = plan.txn.puts.back();
   kv::KeyValueView pair{.key = put.key, .value = put.value, .mod_revision = plan.revision};
   pair.create_revision = plan.revision;  // as good as new: it needs no pruning (HasKnownOneSchema)
-  if (call->reply.encoding == Encoding::kProtobuf &&
-      FindProtobufKind(BuiltInSchema(), resource.group_version(), resource.kind) != nullptr) {
-    int64_t replaced = 0;
-    for (const auto& guard : plan.txn.guards) {
-      if (guard.key == put.key) replaced = guard.mod_revision;
-    }
-    Result<std::string> envelope =
-        ObjectMessages(resource, call->form, call->face.messages).EnvelopeOf(pair, replaced);
-    if (envelope.ok())
-      return call->reply.SendBytes(plan.http_status, kProtobufType, *std::move(envelope));
+  int64_t previous = 0;
+  for (const auto& guard : plan.txn.guards) {
+    if (guard.key == put.key) previous = guard.mod_revision;
   }
-  std::string text;
-  const Result<Done> made = AppendObject(resource, pair, text);
-  if (!made.ok()) return call->reply.SendError(made.error());
-  call->reply.SendText(plan.http_status, std::move(text));
+  ObjectItems items(call->face.store, resource, call->form, call->now());
+  const Result<ObjectItems::Item> item = items.OfWritten(pair, previous);
+  if (!item.ok()) return call->reply.SendError(item.error());
+  call->reply.SendEncoded(plan.http_status, items.Alone(*item));
 }
 
 void WriteOperation::DropRepeatedOwnerReferences(WriteAttempt& attempt, bool after_admission) {

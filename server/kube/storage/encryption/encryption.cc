@@ -96,20 +96,8 @@ Encryption::RulesPtr Encryption::Counted(EncryptionRules rules) const {
 
 void Encryption::Replace(EncryptionRules rules) {
   RulesPtr next = Counted(std::move(rules));
-  rules_.With([&](RulesPtr& current) {
-    covered_earlier_.With([&](std::set<GroupResource>& covered) {
-      for (const auto& [rule, keys] : current->keys_) covered.insert(rule);
-    });
-    current.swap(next);
-  });
-}
-
-bool Encryption::HasCovered(std::string_view key) const {
-  if (rules()->For(key) != nullptr) return true;
-  return covered_earlier_.With([&](const std::set<GroupResource>& covered) {
-    return std::ranges::any_of(RulesOfKind(ResourceAt(key)),
-                               [&](const GroupResource& rule) { return covered.contains(rule); });
-  });
+  rules_.With([&](RulesPtr& current) { current.swap(next); });
+  ++version_;
 }
 
 }  // namespace pintle::server::kube

@@ -5,9 +5,10 @@
 // one of them. Owner: whoever reads the file, and the façade. Any thread.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,8 +74,8 @@ class Encryption {
   RulesPtr rules() const {
     return rules_.With([](const RulesPtr& rules) { return rules; });
   }
-  // Whether these rules or earlier ones have keys for it, which a Replace may take away.
-  bool HasCovered(std::string_view key) const;
+  // Rises after each Replace, which may have taken a key away.
+  uint64_t version() const { return version_; }
 
  private:
   RulesPtr Counted(EncryptionRules rules) const;
@@ -82,7 +83,7 @@ class Encryption {
   const std::shared_ptr<Transformations> transformations_ = std::make_shared<Transformations>();
   const std::shared_ptr<KmsPlugins> kms_;
   kv::Guarded<RulesPtr> rules_;
-  kv::Guarded<std::set<GroupResource>> covered_earlier_;
+  std::atomic<uint64_t> version_ = 0;
 };
 
 }  // namespace pintle::server::kube

@@ -63,38 +63,6 @@ TEST(PortRange, HasBothSpellings) {
     EXPECT_EQ(PortRange::Parse(bad), std::nullopt) << bad;
 }
 
-TEST(StoredForm, IsSplicedToTheSameObject) {
-  const Resource& pods = *FindResource("", "v1", "pods");
-  const Json pod = Json::parse(
-      R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","resourceVersion":"3"},"a":1})");
-  const std::string stored = EncodeStored(pods, pod);
-  EXPECT_EQ(stored, R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"p"},"a":1})");
-  std::string text;
-  ASSERT_TRUE(AppendObject(pods, {.key = "k", .value = stored, .mod_revision = 7}, text).ok());
-  EXPECT_EQ(
-      text,
-      R"({"kind":"Pod","apiVersion":"v1","metadata":{"resourceVersion":"7","name":"p"},"a":1})");
-  text.clear();
-  ASSERT_TRUE(AppendListItem(pods, {.key = "k", .value = stored, .mod_revision = 7}, text).ok());
-  EXPECT_EQ(text, R"({"metadata":{"resourceVersion":"7","name":"p"},"a":1})");
-}
-
-TEST(StoredForm, RewritesWhatOthersWrote) {
-  const Resource& pods = *FindResource("", "v1", "pods");
-  for (const char* foreign : {R"({"apiVersion":"v1","kind":"Pod","metadata":{"name":"p"}})",
-                              R"({"kind":"Pod","apiVersion":"v1","metadata":{}})", "{}"}) {
-    std::string text;
-    ASSERT_TRUE(AppendObject(pods, {.key = "k", .value = foreign, .mod_revision = 7}, text).ok());
-    const Json json = Json::parse(text, nullptr, false);
-    ASSERT_TRUE(json.is_object()) << text;
-    EXPECT_EQ(json["kind"], "Pod");
-    EXPECT_EQ(json["metadata"]["resourceVersion"], "7");
-    text.clear();
-    ASSERT_TRUE(AppendListItem(pods, {.key = "k", .value = foreign, .mod_revision = 7}, text).ok());
-    EXPECT_EQ(Json::parse(text)["metadata"]["resourceVersion"], "7");
-  }
-}
-
 TEST(StoredForm, KeysAreThoseOfKubernetes) {
   EXPECT_EQ(StorageKey(*FindResource("", "v1", "pods"), {"ns", "p"}), "/registry/pods/ns/p");
   EXPECT_EQ(StorageKey(*FindResource("", "v1", "nodes"), {"", "n"}), "/registry/minions/n");

@@ -7,6 +7,7 @@
 
 #include "net/http/forwarding_exchange.h"
 #include "object/text.h"
+#include "server/kube/openapi_pages.h"
 #include "server/kube/request/media.h"
 #include "server/kube/response/gzip_encoder.h"
 #include "tests/unit/server/kube/harness.h"
@@ -166,6 +167,32 @@ TEST_F(CompressionTest, WatchesAndSmallListsStayPlain) {
   EXPECT_EQ(watch->TakeFrames().size(), 2U);
 }
 
+TEST_F(CompressionTest, OpenApiDocumentsAreCompressedOnce) {
+  for (const char* path : {"/openapi/v2", "/openapi/v3/api/v1", "/openapi/v2"}) {
+    const auto compressed = Do("GET", path, nullptr, kGzip), plain = Do("GET", path);
+    EXPECT_EQ(compressed->headers().Get("content-encoding"), "gzip");
+    EXPECT_EQ(compressed->headers().Get("etag"), plain->headers().Get("etag"));
+    EXPECT_TRUE(Gunzip(compressed->body()) == plain->body());
+  }
+}
+
+TEST(CompressedDocuments, KeepsTheMostRecentlyUsedWithinItsBound) {
+  std::mt19937 random(1);
+  const auto document = [&random](size_t size) {
+    return std::make_shared<const OpenApiDocuments::Body>(
+        OpenApiDocuments::Body{{base::SharedBytes(RandomText(random, size, 256))}, size, ""});
+  };
+  const auto a = document(1000), b = document(1000), c = document(1000), large = document(3000);
+  CompressedDocuments kept(2500);
+  const base::SharedBytes of_a = kept.Of(a), of_b = kept.Of(b), of_large = kept.Of(large);
+  EXPECT_EQ(Gunzip(std::string(*of_large)), large->Join());
+  EXPECT_FALSE(kept.Of(large) == of_large);
+  EXPECT_TRUE(kept.Of(a) == of_a);
+  kept.Of(c);
+  EXPECT_TRUE(kept.Of(a) == of_a);
+  EXPECT_FALSE(kept.Of(b) == of_b);
+}
+
 TEST_F(CompressionTest, CanBeTurnedOff) {
   options_.compresses_responses = false;
   Start(options_);
@@ -211,11 +238,11 @@ TEST_F(CompressionTest, ListsEqualPlainOnesOnSeveralThreads) {
                                protobuf + ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"};
   net::IoThreads loops(4);
   options_.workers = {&loops.executor(2), &loops.executor(3)};
-  options_.message_cache_bytes = size_t{1} << 20;
+  options_.derived_cache_bytes = size_t{1} << 20;
   Start(options_);
   Must(200, "GET", kMaps);
   const std::unique_ptr<KubeFace> tested = std::move(face_);
-  options_.message_cache_bytes = 0;
+  options_.derived_cache_bytes = 0;
   options_.workers.clear();
   Start(options_);
   std::vector<ListQuestion> questions;
@@ -247,7 +274,7 @@ TEST_F(CompressionTest, MeasuredListsEqualKeptOnesOnSeveralThreads) {
   const std::string protobuf(kProtobufType);
   net::IoThreads loops(4);
   options_.workers = {&loops.executor(2), &loops.executor(3)};
-  options_.message_cache_bytes = 0;  // leaves room for the sizes of about 1,000 objects
+  options_.derived_cache_bytes = 0;  // leaves room for the sizes of about 1,000 objects
   Start(options_);
   Must(200, "GET", kMaps);
   const auto put = [this](uint32_t number) {

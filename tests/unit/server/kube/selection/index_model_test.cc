@@ -233,7 +233,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
 
   void CheckOneList(Rng& random) {
     const Query query = Query::Random(random);
-    const Matcher matcher(ModelPods(), query.Parse());
+    const Matcher matcher(store(), ModelPods(), query.Parse());
     const int64_t revision = std::max<int64_t>(
         1, store().view().revision() - int64_t{Below(random, 2)} * Below(random, 30));
     const auto index = indexes_->Of(ModelPods());
@@ -249,13 +249,14 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
       const size_t limit = 1 + Below(random, 20), wanted = 1 + Below(random, 20);
       CollectionIndex::Lookup lookup = index->Find(matcher.requirements(), rest, revision, limit);
       if (!lookup.candidates) return;
-      Result<SelectedPage> page = PageOfCandidates(
-          matcher, store().view(), revision, *std::move(lookup.candidates), wanted, find_cached);
+      Result<SelectedPage> page =
+          ReadCandidates(store().view(), revision, *std::move(lookup.candidates), find_cached);
+      if (page.ok()) page = NarrowPage(matcher, wanted, *std::move(page));
       if (!page.ok()) return;  // compacted, or the store has gone back
-      EXPECT_LE(page->pairs.size(), wanted);
-      auto cached = page->cached.begin();
-      for (const kv::EncodedKeyValue& pair : page->pairs)
-        found.push_back(pair == nullptr ? std::string(*(cached++)->item.bytes) : EntryOf(pair));
+      EXPECT_LE(page->entries.size(), wanted);
+      for (const PageEntry& entry : page->entries)
+        found.push_back(entry.pair == nullptr ? std::string(*entry.cached.bytes)
+                                              : EntryOf(entry.pair));
       if (!page->next_key || rest.single()) break;
       rest.key = *page->next_key;
     }
@@ -268,7 +269,7 @@ class IndexModelTest : public ::testing::TestWithParam<Scenario> {
   void CheckOneWatch(Rng& random) {
     const Query query = Query::Random(random);
     SCOPED_TRACE(query.labels + " " + query.fields);
-    const Matcher matcher(ModelPods(), query.Parse());
+    const Matcher matcher(store(), ModelPods(), query.Parse());
     const int64_t from =
         std::clamp<int64_t>(store().view().revision() + 5 - Below(random, 40), 2, last_revision_);
     const int64_t until = std::min(last_revision_, from + Below(random, 150));

@@ -8,7 +8,7 @@
 #include "object/model/schema/schema.h"
 #include "object/text.h"
 #include "server/kube/admission/quota/quota_usage.h"
-#include "server/kube/response/object_text.h"
+#include "server/kube/response/object_items.h"
 #include "server/kube/response/table.h"
 #include "server/kube/selection/matcher.h"
 #include "server/kube/selection/references.h"
@@ -42,6 +42,8 @@ Json FilledObject(const Resource& resource, int depth = 4) {
 }
 
 TEST(Projection, KeepsWhatEveryFieldSelectorReads) {
+  etcd::testing::FakeMember member;
+  const Store store(member, nullptr);
   int checked = 0;
   for (const Resource& resource : AllResources()) {
     if (resource.field_labels.empty()) continue;
@@ -55,7 +57,7 @@ TEST(Projection, KeepsWhatEveryFieldSelectorReads) {
       EXPECT_NE(expected, "");
       EXPECT_EQ(values->Find(FieldKey(resource, field.path)), expected);
       const Matcher matcher(
-          resource,
+          store, resource,
           {{}, *FieldSelector::Parse(resource.field_labels, field.path + "=" + expected)});
       EXPECT_TRUE(*matcher.Matches(pair));
       ++checked;
@@ -131,13 +133,47 @@ TEST(Projection, KeepsTheEdgesOfTheNodeGraph) {
   }
 }
 
+// The JSON of a list's item. Each call has a new key, so that it finds nothing in the cache.
+std::string ItemOf(const Resource& resource, const ResponseForm& form, kv::KeyValueView pair,
+                   absl::Time now = absl::UnixEpoch()) {
+  static etcd::testing::FakeMember member;
+  static const Store store(member, nullptr);
+  static int calls = 0;
+  const std::string key = StrCat(++calls);
+  pair.key = key;
+  ObjectItems items(store, resource, form, now);
+  const Result<ObjectItems::Item> item = items.OfWritten(pair, 0);
+  if (!item.ok()) return item.error().message;
+  std::string text;
+  const std::string_view rest = items.AppendStart(*item, text);
+  return text.append(rest);
+}
+
+TEST(ObjectItems, CutsOurValuesAndRewritesThoseOfOthers) {
+  const Resource& pods = *FindResource("", "v1", "pods");
+  const std::string stored = EncodeStored(
+      pods,
+      Json::parse(
+          R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","resourceVersion":"3"},"a":1})"));
+  EXPECT_EQ(stored, R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"p"},"a":1})");
+  EXPECT_EQ(ItemOf(pods, {}, {.value = stored, .mod_revision = 7}),
+            R"({"metadata":{"resourceVersion":"7","name":"p"},"a":1})");
+  for (const char* foreign : {R"({"apiVersion":"v1","kind":"Pod","metadata":{"name":"p"}})",
+                              R"({"kind":"Pod","apiVersion":"v1","metadata":{}})", "{}"}) {
+    for (const Transform transform : {Transform::kNone, Transform::kPartialList}) {
+      const std::string text =
+          ItemOf(pods, {.transform = transform}, {.value = foreign, .mod_revision = 7});
+      EXPECT_EQ(Json::parse(text)["metadata"]["resourceVersion"], "7") << foreign;
+    }
+  }
+}
+
 void ExpectRowOfWholeDocument(const Resource& resource, const std::string& value,
                               IncludeObject included) {
   const ResponseForm form{.transform = Transform::kTable, .include_object = included};
   const kv::KeyValueView pair{.key = "k", .value = value, .mod_revision = 7, .lease = {}};
   const absl::Time now = absl::FromUnixSeconds(1'800'000'000);
-  std::string row;
-  ASSERT_TRUE(ObjectText(resource, form, now).AppendItem(pair, row).ok());
+  const std::string row = ItemOf(resource, form, pair, now);
   EXPECT_EQ(Json::parse(row), TableRow(resource, form, *DecodeStored(resource, pair), now));
 }
 
@@ -181,8 +217,7 @@ TEST(Projection, MetadataEndsAnywhereInTheValue) {
       const std::vector<char> exact(text.begin(), text.end());  // ASan sees a read beyond it
       const kv::KeyValueView pair{
           .key = "k", .value = {exact.data(), exact.size()}, .mod_revision = 7, .lease = {}};
-      std::string item;
-      ASSERT_TRUE(ObjectText(resource, form, absl::UnixEpoch()).AppendItem(pair, item).ok());
+      const std::string item = ItemOf(resource, form, pair);
       ASSERT_EQ(Json::parse(item), PartialObject(form, *DecodeStored(resource, pair))) << text;
     }
   }

@@ -1,4 +1,4 @@
-// MessageSizes: the sizes of protobuf messages, for many more objects than the message cache holds.
+// ItemSizes: the sizes of protobuf messages, for many more objects than DerivedCache can hold.
 // A protobuf list starts with its length, and would otherwise read and transcode everything twice.
 //
 // A table of fixed size, which forgets what it has no room for. Any thread.
@@ -13,14 +13,14 @@
 
 namespace pintle::server::kube {
 
-class MessageSizes {
+class ItemSizes {
  public:
-  explicit MessageSizes(size_t budget_bytes);
-  ~MessageSizes();
-  MessageSizes(const MessageSizes&) = delete;
-  MessageSizes& operator=(const MessageSizes&) = delete;
+  explicit ItemSizes(size_t budget_bytes);
+  ~ItemSizes();
+  ItemSizes(const ItemSizes&) = delete;
+  ItemSizes& operator=(const ItemSizes&) = delete;
 
-  // `slot`: cache_slot.h. Replaces the size of another version of the object.
+  // `slot`: as in DerivedCache. Replaces the size of another version of the object.
   void Put(kv::Revision slot, size_t size);
   size_t Get(kv::Revision slot) const;  // 0: unknown
 

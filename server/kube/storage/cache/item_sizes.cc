@@ -1,4 +1,4 @@
-#include "server/kube/response/message_sizes.h"
+#include "server/kube/storage/cache/item_sizes.h"
 
 #include <sys/mman.h>
 
@@ -14,20 +14,20 @@ uint64_t SizeTagOf(kv::Revision slot) { return static_cast<uint64_t>(slot.sub) >
 
 }  // namespace
 
-MessageSizes::MessageSizes(size_t budget_bytes)
+ItemSizes::ItemSizes(size_t budget_bytes)
     : count_(std::max<size_t>(budget_bytes / sizeof(Bucket), 256)),
       buckets_(static_cast<Bucket*>(mmap(nullptr, count_ * sizeof(Bucket), PROT_READ | PROT_WRITE,
                                          MAP_PRIVATE | MAP_ANONYMOUS, -1, 0))) {
   PINTLE_CHECK(buckets_ != MAP_FAILED, "out of memory");
 }
 
-MessageSizes::~MessageSizes() { munmap(buckets_, count_ * sizeof(Bucket)); }
+ItemSizes::~ItemSizes() { munmap(buckets_, count_ * sizeof(Bucket)); }
 
-MessageSizes::Bucket& MessageSizes::BucketOf(kv::Revision slot) const {
+ItemSizes::Bucket& ItemSizes::BucketOf(kv::Revision slot) const {
   return buckets_[static_cast<uint64_t>(slot.sub) % count_];
 }
 
-void MessageSizes::Put(kv::Revision slot, size_t size) {
+void ItemSizes::Put(kv::Revision slot, size_t size) {
   if (size >> kSizeBits != 0) return;
   const Entry entry{slot.main, SizeTagOf(slot), size};
   Bucket& bucket = BucketOf(slot);
@@ -40,7 +40,7 @@ void MessageSizes::Put(kv::Revision slot, size_t size) {
   bucket[++evictions_ % bucket.size()] = entry;
 }
 
-size_t MessageSizes::Get(kv::Revision slot) const {
+size_t ItemSizes::Get(kv::Revision slot) const {
   const Bucket& bucket = BucketOf(slot);
   const std::lock_guard lock(mutex_);
   for (const Entry& each : bucket) {
