@@ -73,12 +73,6 @@ struct HeapBytes {
   size_t free;
 };
 
-#if __GLIBC_MINOR__ >= 33
-inline HeapBytes HeapUse() {
-  const struct mallinfo2 heap = mallinfo2();
-  return {heap.uordblks + heap.hblkhd, heap.fordblks};
-}
-#else
 extern "C" [[gnu::weak]] int MallocExtension_GetNumericProperty(const char* name, size_t* value);
 
 inline HeapBytes HeapUse() {
@@ -88,10 +82,14 @@ inline HeapBytes HeapUse() {
     MallocExtension_GetNumericProperty("generic.heap_size", &all);
     return {used, all - used};
   }
+#if __GLIBC_MINOR__ >= 33
+  const struct mallinfo2 heap = mallinfo2();
+  return {heap.uordblks + heap.hblkhd, heap.fordblks};
+#else
   // Its fields overflow at 2 GiB, which tests do not reach.
   const struct mallinfo heap = mallinfo();
   return {static_cast<size_t>(heap.uordblks) + heap.hblkhd, static_cast<size_t>(heap.fordblks)};
-}
 #endif
+}
 
 }  // namespace pintle::base
