@@ -53,6 +53,14 @@ std::string SerializeHead(const HttpClientRequest& request, const std::string& a
 
 }  // namespace
 
+HttpClient::StreamCallbacks InvokedBy(const std::shared_ptr<Executor>& executor,
+                                      HttpClient::StreamCallbacks callbacks) {
+  return {.on_head = InvokedBy(executor, std::move(callbacks.on_head)),
+          .on_piece = InvokedBy(executor, std::move(callbacks.on_piece)),
+          .on_end = InvokedBy(executor, std::move(callbacks.on_end)),
+          .on_drain = InvokedBy(executor, std::move(callbacks.on_drain))};
+}
+
 void HttpClientCall::End(absl::Status status) {
   if (std::exchange(ended, true)) return;
   timer.reset();
@@ -82,7 +90,7 @@ void Http1ClientSession::Begin(std::shared_ptr<HttpClientCall> call, const std::
   call_ = std::move(call);
   call_->session = this;
   ++call_->attempts;
-  answer_begun_ = false;
+  request_begun_ = answer_begun_ = false;
   interim_bytes_ = 0;
   upload_ = call_->request.streamed_body;
   unsent_.Append(SerializeHead(call_->request, authority));
@@ -194,9 +202,10 @@ absl::Status Http1ClientSession::Decompress(HttpClientCall& call) const {
 
 void Http1ClientSession::Receive(std::string_view bytes) {
   if (over_) return;
-  if (call_ == nullptr) {  // a server that speaks unasked (408 before it closes) is left
-    over_ = true;
-    return;
+  // A server that speaks unasked, as with a 408 before it closes, is left.
+  if (call_ == nullptr || (reused_ && !request_begun_)) {
+    DropUnsent();
+    return host_.Abort();
   }
   answer_begun_ = true;
   absl::Status status;
@@ -272,6 +281,7 @@ void Http1ClientSession::Produce(std::string& out, size_t limit_bytes) {
   has_produced_ = true;
   unsent_.Append(std::exchange(written_, {}));
   const bool took = unsent_.Take(out, limit_bytes) > 0;
+  request_begun_ = request_begun_ || took;
   if (!took || !unsent_.empty() || call_ == nullptr) return;
   if (!switched_ && !call_->request.streamed_body) return;
   const std::shared_ptr<HttpClientCall> call = call_;
@@ -287,7 +297,7 @@ void Http1ClientSession::Closed() {
   over_ = true;
   if (call_ == nullptr) return;
   if (answer_begun_ || owner_ == nullptr) return Fail(absl::UnavailableError("unexpected EOF"));
-  owner_->OnUnanswered(TakeCall(), reused_);
+  owner_->OnUnanswered(TakeCall(), reused_, request_begun_);
 }
 
 }  // namespace pintle::net

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "net/client/http_client.h"
 #include "net/http/http1_parser.h"
@@ -33,10 +34,18 @@ struct HttpClientCall : std::enable_shared_from_this<HttpClientCall> {
   void End(absl::Status status);
 };
 
-// Ends a request whose reused connection closed before the first byte of the response.
-inline absl::Status IdleConnectionClosedError() {
-  return absl::UnavailableError("idle connection closed before the response");
+// A callback continues the request that made the call, and an exception in it fails that request.
+template <typename... Arguments>
+absl::AnyInvocable<void(Arguments...)> InvokedBy(std::shared_ptr<Executor> executor,
+                                                 absl::AnyInvocable<void(Arguments...)> callback) {
+  if (callback == nullptr) return nullptr;
+  return [executor = std::move(executor),
+          callback = std::move(callback)](Arguments... arguments) mutable {
+    executor->Invoke([&] { callback(std::forward<Arguments>(arguments)...); });
+  };
 }
+HttpClient::StreamCallbacks InvokedBy(const std::shared_ptr<Executor>& executor,
+                                      HttpClient::StreamCallbacks callbacks);
 
 class Http1ClientSession final : public Session {
  public:
@@ -46,8 +55,9 @@ class Http1ClientSession final : public Session {
     virtual ~Owner() = default;
     virtual void OnIdle(
         Http1ClientSession& session) = 0;  // answered, and the connection may be used again
-    // The connection ended before the first byte of the answer came.
-    virtual void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) = 0;
+    // The connection ended before the first byte of the answer came. `was_sent`: at least a part
+    // of the request has left.
+    virtual void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused, bool was_sent) = 0;
   };
 
   Http1ClientSession(SessionHost& host, Owner& owner, const HttpClientOptions& options);
@@ -61,6 +71,8 @@ class Http1ClientSession final : public Session {
   void Write(std::string bytes);  // dropped unless a body streams or the protocol has been switched
   void EndBody();
   size_t unsent_bytes() const { return unsent_.size() + written_.size(); }
+  // It takes no further request, though its connection may linger for a while.
+  bool is_over() const { return over_; }
 
   void Receive(std::string_view bytes) override;
   void ReceiveEnd() override;
@@ -92,7 +104,7 @@ class Http1ClientSession final : public Session {
   std::optional<StreamedBody> upload_;  // what is still to be written of the request's body
   size_t interim_bytes_ = 0;            // of the 1xx responses to this request
   bool interim_ = false;
-  bool answer_begun_ = false;
+  bool request_begun_ = false, answer_begun_ = false;
   bool has_produced_ = false;  // TLS asks for no bytes before its handshake ends
   bool reused_ = false;
   bool keep_alive_ = false;

@@ -19,9 +19,11 @@ namespace {
 
 constexpr size_t kMaxWaitingHttpCalls = 100000;
 
-bool IsIdempotent(std::string_view method) {
-  return method == "GET" || method == "HEAD" || method == "OPTIONS" || method == "PUT" ||
-         method == "DELETE";
+bool IsRepeatable(const HttpClientRequest& request) {
+  const std::string& method = request.method;
+  const bool is_idempotent = method == "GET" || method == "HEAD" || method == "OPTIONS" ||
+                             method == "PUT" || method == "DELETE";
+  return !request.streamed_body && request.is_repeatable.value_or(is_idempotent);
 }
 
 // Without the default port, as other clients send it: servers build their own URLs from it.
@@ -59,7 +61,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<HttpClient::Impl>,
   std::unique_ptr<Session> MakeSession(Link* link, SessionHost& session_host);
   std::unique_ptr<Session> MakeOuterSession(Link* link, SessionHost& session_host);
   void OnIdle(Http1ClientSession& session) override;
-  void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) override;
+  void OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused, bool was_sent) override;
   void OnClosed(Link* link);
   void Launch(const std::shared_ptr<HttpClientCall>& call);
   void LetGo(const std::shared_ptr<HttpClientCall>& call);  // closes its connection
@@ -124,6 +126,7 @@ void HttpClient::Impl::Serve() {
       waiting.pop_front();
       continue;
     }
+    while (!idle.empty() && idle.back()->session->is_over()) idle.pop_back();
     const bool may_dial = links.size() < static_cast<size_t>(options.max_connections);
     if (idle.empty() && !may_dial) return;
     std::shared_ptr<HttpClientCall> call = std::move(waiting.front());
@@ -212,16 +215,16 @@ void HttpClient::Impl::OnIdle(Http1ClientSession& session) {
   Serve();
 }
 
-void HttpClient::Impl::OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused) {
-  // The server closed an idle connection just as it was used again. Nothing was begun that a
-  // repetition could double.
-  if (reused && call->attempts == 1 && IsIdempotent(call->request.method) &&
-      !call->request.streamed_body && !closed) {
+void HttpClient::Impl::OnUnanswered(std::shared_ptr<HttpClientCall> call, bool reused,
+                                    bool was_sent) {
+  // The server may have closed an idle connection just as it was used again, or it may have acted
+  // on the request first.
+  if (reused && call->attempts == 1 && (!was_sent || IsRepeatable(call->request)) && !closed) {
     waiting.push_front(std::move(call));
     return;  // OnClosed follows and serves it
   }
-  call->End(reused ? IdleConnectionClosedError()
-                   : absl::UnavailableError("connection closed before the response"));
+  call->End(absl::UnavailableError(reused ? "idle connection closed before the response"
+                                          : "connection closed before the response"));
   call->callbacks = {};
 }
 
@@ -274,18 +277,12 @@ HttpClient::HttpClient(Executor& executor, std::string host, uint16_t port,
 
 HttpClient::~HttpClient() { impl_->Close(); }
 
-namespace {
-
-// A callback continues the request that made the call, and an exception in it fails that request.
-template <typename... Arguments>
-absl::AnyInvocable<void(Arguments...)> InvokedBy(std::shared_ptr<Executor> executor,
-                                                 absl::AnyInvocable<void(Arguments...)> callback) {
-  if (callback == nullptr) return nullptr;
-  return [executor = std::move(executor),
-          callback = std::move(callback)](Arguments... arguments) mutable {
-    executor->Invoke([&] { callback(std::forward<Arguments>(arguments)...); });
-  };
+bool HttpClient::has_idle_connection() const {
+  return std::ranges::any_of(impl_->idle,
+                             [](const Impl::Link* link) { return !link->session->is_over(); });
 }
+
+namespace {
 
 std::shared_ptr<HttpClientCall> MakeCall(HttpClientRequest request) {
   auto call = std::make_shared<HttpClientCall>();
@@ -316,10 +313,7 @@ std::unique_ptr<HttpClient::Handle> HttpClient::Send(HttpClientRequest request, 
 std::unique_ptr<HttpClient::StreamHandle> HttpClient::Stream(HttpClientRequest request,
                                                              StreamCallbacks callbacks) {
   const std::shared_ptr<HttpClientCall> call = MakeCall(std::move(request));
-  call->callbacks = {.on_head = InvokedBy(impl_->executor, std::move(callbacks.on_head)),
-                     .on_piece = InvokedBy(impl_->executor, std::move(callbacks.on_piece)),
-                     .on_end = InvokedBy(impl_->executor, std::move(callbacks.on_end)),
-                     .on_drain = InvokedBy(impl_->executor, std::move(callbacks.on_drain))};
+  call->callbacks = InvokedBy(impl_->executor, std::move(callbacks));
   call->streaming = true;
   impl_->Launch(call);
   return std::make_unique<CallHandle>(*call, [impl = impl_, call] { impl->LetGo(call); });

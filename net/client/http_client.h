@@ -63,6 +63,9 @@ struct HttpClientRequest {
   bool accepts_gzip = false;
   // Stream only, instead of `body`: StreamHandle::Write sends it, from the first on_drain on.
   std::optional<StreamedBody> streamed_body{};
+  // Whether it is sent once more if a reused connection closes before the first byte of the
+  // response. Unset: if its method is idempotent. A streamed body never is.
+  std::optional<bool> is_repeatable{};
 };
 
 struct HttpClientResponse {
@@ -106,6 +109,9 @@ class HttpClient {
   };
   [[nodiscard]] std::unique_ptr<StreamHandle> Stream(HttpClientRequest request,
                                                      StreamCallbacks callbacks);
+
+  // Whether the next request would find a connection open.
+  bool has_idle_connection() const;
 
  private:
   struct Impl;

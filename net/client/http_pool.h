@@ -1,6 +1,9 @@
 // One-off HTTP/1.1 requests to any server, over connections that each event loop keeps for reuse.
 //
-// The loop owns the pool and the requests in flight, so callers share nothing between threads and
+// A connection is kept only after its response was read to the end, and not beyond a change of the
+// certificate, key or CA files of its TLS policies.
+//
+// The loop owns the pool and SendPooled's requests, so callers share nothing between threads and
 // may outlive the loop. When it stops, those requests are dropped without a callback.
 // Limits, per loop: the constants below. A request never waits for another one's connection.
 // RESOURCE_EXHAUSTED always means a limit of this process or machine, never a fault of the server.
@@ -22,6 +25,9 @@ inline constexpr size_t kMaxPooledRequests = 4096;  // in flight
 inline constexpr size_t kMaxIdleConnections = 128;
 inline constexpr size_t kMaxIdleConnectionsPerOrigin = 32;
 inline constexpr absl::Duration kIdleConnectionTimeout = absl::Seconds(90);
+// For a request that cannot be repeated, and so fails if the server closes at that moment. The
+// shortest idle timeout that is common among servers is two seconds.
+inline constexpr absl::Duration kUnrepeatableIdleTimeout = absl::Milliseconds(1500);
 
 // A connection is reused only for an origin that is equal in every field.
 struct HttpOrigin {
@@ -33,6 +39,8 @@ struct HttpOrigin {
   size_t max_head_bytes = kDefaultResponseHeadBytes;
   bool keep_alive = true;  // false: a new connection for each request
   HttpProxy proxy{};
+  absl::Duration connect_timeout = absl::InfiniteDuration();  // the request's timeout also applies
+  std::string partition{};  // keeps apart callers that reach the same server in the same way
 
   bool operator==(const HttpOrigin&) const = default;
 };
@@ -44,6 +52,13 @@ struct HttpOrigin {
 using CancelRequest = std::function<void()>;
 CancelRequest SendPooled(Executor& executor, HttpOrigin origin, HttpClientRequest request,
                          HttpClient::Done done);
+
+// As HttpClient::Stream, on the executor's thread. Only a GET, HEAD or OPTIONS without a body is
+// repeated. An upgrade has a connection of its own. The caller limits how many of these are open;
+// the limit below counts their connections only while they are idle.
+[[nodiscard]] std::unique_ptr<HttpClient::StreamHandle> StreamPooled(
+    Executor& executor, HttpOrigin origin, HttpClientRequest request,
+    HttpClient::StreamCallbacks callbacks);
 
 // For the whole process, like its file descriptors: the pools may open `spare` connections, and
 // then up to half of `shared`. Before this is called, there is no such limit.

@@ -112,12 +112,13 @@ class TlsPolicy : public std::enable_shared_from_this<TlsPolicy> {
   void NoteRefused(std::string_view address, std::string_view why);
 
   const TlsOptions& options() const { return options_; }
+  // What a handshake would use now. It is another object once the files have changed.
+  std::shared_ptr<const TlsMaterial> Current();
 
  private:
   friend class ClientChain;
   TlsPolicy(TlsOptions options, OnEvent on_event);
   std::shared_ptr<const TlsMaterial> Recent(absl::Time now);  // looks once a second at most
-  std::shared_ptr<const TlsMaterial> Current();
   std::unique_ptr<TlsConnection> New(bool dialed, std::string other_side);
 
   const TlsOptions options_;

@@ -55,9 +55,9 @@ class LogPolicy final : public RelayPolicy {
     return true;
   }
 
-  std::string Encode(std::string_view piece) const override {
-    if (protocol_ != kBase64Protocol) return std::string(piece);
-    return absl::Base64Escape(absl::string_view(piece.data(), piece.size()));
+  std::string Encode(std::string piece) const override {
+    if (protocol_ != kBase64Protocol) return piece;
+    return absl::Base64Escape(piece);
   }
 
   // The kubelet's errors are plain text.

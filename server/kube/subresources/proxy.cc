@@ -78,8 +78,7 @@ net::HttpClientRequest ProxiedRequest(const net::HttpRequest& from) {
 
 Result<Done> OpenProxy(const Call& call, const Json& options, const StoreView& view) {
   const net::HttpRequest& from = call.request;
-  KUBE_ASSIGN_OR_RETURN(const net::HttpOrigin backend,
-                        ProxyBackend(call.info, call.face.nodes, view));
+  KUBE_ASSIGN_OR_RETURN(net::HttpOrigin backend, ProxyBackend(call.info, call.face.nodes, view));
   const std::string query = from.query.empty() ? "" : "?" + from.query;
   const std::string prefix = from.path.substr(0, from.path.size() - call.info.proxy_path.size());
   net::HttpClientRequest request = ProxiedRequest(from);
@@ -96,7 +95,9 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const StoreView& v
   ProxyBase base{prefix,
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
-  Relay(call, backend, std::move(request),
+  // Any program may listen there, also one that ties a session to a connection.
+  backend.partition = StrCat(prefix, " ", call.info.user->name);
+  Relay(call, std::move(backend), std::move(request),
         std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD",
                                             IsAwayFromSessions(call)));
   return Done{};

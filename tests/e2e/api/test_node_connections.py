@@ -35,7 +35,8 @@ WEBSOCKET = {
     "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
 }
 SWITCHED = b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n"
-DONE = b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndone"
+# These tests expect each request on a new connection. test_reused_connections.py has the others.
+DONE = b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 4\r\n\r\ndone"
 THINGS = "/apis/example.com/v1/things"
 MIB = 1 << 20
 # A send that takes this long counts as blocked. If it was only slow, less has been sent, which no test minds.
@@ -193,7 +194,7 @@ class NodeConnections(unittest.TestCase):
     def test_lengths_pass_through_a_proxy(self):
         for method, status, body, length in (("GET", 200, b"four", "4"), ("HEAD", 200, b"", "4"), ("GET", 304, b"", None)):
             client = self.ask(method, PODS + "a/proxy/", {"Connection": "close"})
-            self.accept(self.app).send(b"HTTP/1.1 %d X\r\nContent-Length: 4\r\n\r\n%s" % (status, body))
+            self.accept(self.app).send(b"HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: 4\r\n\r\n%s" % (status, body))
             self.assertIn(str(status), client.read_head().line)
             self.assertEqual((client.headers["Content-Length"], client.file.read()), (length, body))
 
@@ -204,7 +205,7 @@ class NodeConnections(unittest.TestCase):
         def headers_of(method, path, headers, status=200, kind=b"text/html"):
             client = self.ask(method, path, headers)
             self.accept(self.kubelet).send(
-                b"HTTP/1.1 %d X\r\nContent-Type: %s\r\nContent-Length: 1\r\nConnection: content-security-policy\r\n"
+                b"HTTP/1.1 %d X\r\nContent-Type: %s\r\nContent-Length: 1\r\nConnection: content-security-policy, close\r\n"
                 b"Content-Security-Policy: sandbox allow-same-origin\r\n\r\nx" % (status, kind)
             )
             return self.response(client)[2]
@@ -239,7 +240,7 @@ class NodeConnections(unittest.TestCase):
             client = self.ask(
                 "GET", PODS + "a/log", {**WEBSOCKET, "Authorization": "", "Sec-WebSocket-Protocol": f"{token}, {protocol}"}
             )
-            self.accept(self.kubelet).send(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n\xff\n")
+            self.accept(self.kubelet).send(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\n\xff\n")
             self.assertEqual(client.read_head().headers["Sec-WebSocket-Protocol"], protocol)
             self.assertEqual(client.file.read(len(frame)), frame)
 
@@ -466,7 +467,8 @@ class NodeConnections(unittest.TestCase):
                 if backend.tls:
                     self.assertEqual(bool(server.socket.getpeercert()), certificate)
                 server.send(
-                    b'HTTP/1.1 302 Found\r\nLocation: /y\r\nContent-Type: text/html\r\nContent-Length: 13\r\n\r\n<a href="/z">'
+                    b"HTTP/1.1 302 Found\r\nConnection: close\r\nLocation: /y\r\n"
+                    b'Content-Type: text/html\r\nContent-Length: 13\r\n\r\n<a href="/z">'
                 )
                 status, body, headers = self.response(client)
                 self.assertEqual((status, headers["Location"], body), (302, prefix + "/proxy/y", f'<a href="{prefix}/proxy/z">'))

@@ -54,14 +54,15 @@ void PassOn(const Call& call) {
   Result<std::string> target = UnambiguousTarget(request);
   if (!target.ok()) return reply.SendError(target.error());
   auto policy = std::make_unique<AggregationPolicy>();
-  const absl::StatusOr<CalleeClient::Destination> to = call.face.callees.Resolve(
+  absl::StatusOr<CalleeClient::Destination> to = call.face.callees.Resolve(
       call.remote->callee, /*shows_certificate=*/true, call.face.store.view());
   if (!to.ok()) return reply.SendError(policy->Unreachable(std::string(to.status().message())));
   net::HttpClientRequest passed = ForwardedRequest(request, Cookies::kDrop);
   passed.target = *std::move(target);
   AddRemoteUser(*call.info.user, passed.headers);
   call.measured->NoteRelayed(call.attributes.group);
-  Relay(call, to->origin, std::move(passed), std::move(policy));
+  to->origin.partition = call.remote->backend;
+  Relay(call, std::move(to->origin), std::move(passed), std::move(policy));
 }
 
 }  // namespace pintle::server::kube

@@ -14,7 +14,8 @@ namespace pintle::server::kube {
 namespace {
 
 constexpr size_t kRelayWindowBytes = size_t{64} << 10;  // unsent, in each direction
-constexpr size_t kRelayBytes = size_t{64} << 10;        // its connection, with TLS and buffers
+constexpr size_t kRelaySmallPieceBytes = size_t{8} << 10;
+constexpr size_t kRelayBytes = size_t{64} << 10;  // its connection, with TLS and buffers
 // Of a streamed body: the window, the piece that overruns it, and what the socket has refused.
 constexpr uint64_t kRelayUploadBytes = 3 * kRelayWindowBytes;
 constexpr absl::Duration kRelayConnectTimeout = absl::Seconds(10);
@@ -47,21 +48,14 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   RelayedRequest(const RelayedRequest&) = delete;
   RelayedRequest& operator=(const RelayedRequest&) = delete;
 
-  void Start(const net::HttpOrigin& backend, net::HttpClientRequest request) {
+  void Start(net::HttpOrigin backend, net::HttpClientRequest request) {
     has_unread_body_ = request.streamed_body.has_value();
-    client_ = std::make_unique<net::HttpClient>(
-        exchange().executor(), backend.host, backend.port,
-        net::HttpClientOptions{.connect_timeout = kRelayConnectTimeout,
-                               .max_head_bytes = backend.max_head_bytes,
-                               .max_connections = 1,
-                               .tls = backend.tls,
-                               .server_name = backend.server_name,
-                               .proxy = backend.proxy});
-    stream_ =
-        client_->Stream(std::move(request), {.on_head = Weak(&RelayedRequest::OnHead),
-                                             .on_piece = Weak(&RelayedRequest::OnPiece),
-                                             .on_end = Weak(&RelayedRequest::OnEnd),
-                                             .on_drain = Weak(&RelayedRequest::OnBackendDrain)});
+    backend.connect_timeout = kRelayConnectTimeout;
+    stream_ = net::StreamPooled(exchange().executor(), std::move(backend), std::move(request),
+                                {.on_head = Weak(&RelayedRequest::OnHead),
+                                 .on_piece = Weak(&RelayedRequest::OnPiece),
+                                 .on_end = Weak(&RelayedRequest::OnEnd),
+                                 .on_drain = Weak(&RelayedRequest::OnBackendDrain)});
     exchange().OnDrain(Weak(&RelayedRequest::OnClientDrain));
     exchange().OnClose([self = shared_from_this()] { self->OnClientClose(); });
   }
@@ -111,7 +105,7 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     state_ = State::kStreaming;
     collected_bytes_.Set(0);
     if (!policy_->Start(reply_, status_, std::move(headers_))) state_ = State::kEnded;
-    if (!collected_.empty()) OnPiece(std::exchange(collected_, {}));
+    if (!collected_.empty()) PassOnPiece(std::exchange(collected_, {}));
   }
 
   void OnPiece(std::string_view piece) {
@@ -120,13 +114,34 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
       if (!collected_bytes_.TryAdd(piece.size()) ||
           collected_.size() > RelayPolicy::kMaxCollectedBytes)
         StartStreaming();
-    } else if (state_ == State::kStreaming && exchange().Write(policy_->Encode(piece)) &&
-               !exchange().WantsMore(kRelayWindowBytes)) {
-      stream_->SetReadingPaused(true);
+    } else if (piece.size() < kRelaySmallPieceBytes && gathered_.size() < kRelayWindowBytes / 2) {
+      // A log comes line by line. What one read has brought goes on as one piece.
+      if (!std::exchange(is_gathering_, true))
+        exchange().executor().Post(Weak(&RelayedRequest::EndGathering));
+      gathered_ += piece;
+    } else {
+      PassOnGathered();
+      PassOnPiece(std::string(piece));
     }
   }
 
+  void EndGathering() {
+    is_gathering_ = false;
+    PassOnGathered();
+  }
+
+  void PassOnGathered() {
+    if (!gathered_.empty()) PassOnPiece(std::exchange(gathered_, {}));
+  }
+
+  void PassOnPiece(std::string piece) {
+    if (state_ == State::kStreaming && exchange().Write(policy_->Encode(std::move(piece))) &&
+        !exchange().WantsMore(kRelayWindowBytes))
+      stream_->SetReadingPaused(true);
+  }
+
   void OnEnd(absl::Status status) {  // NOLINT(*-value-param): the callback's signature
+    PassOnGathered();
     const State state = std::exchange(state_, State::kEnded);
     if (state == State::kEnded) return Release();
     if (state == State::kStreaming) {
@@ -182,7 +197,6 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
     exchange().executor().Post([self = shared_from_this()] {
       self->flush_timer_.reset();
       self->stream_.reset();
-      self->client_.reset();
     });
   }
 
@@ -191,7 +205,6 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   const std::shared_ptr<net::ConnectionBound> bound_;
   const TicketPtr ticket_;
   net::Charge connection_, head_bytes_, collected_bytes_;
-  std::unique_ptr<net::HttpClient> client_;
   std::unique_ptr<net::HttpClient::StreamHandle> stream_;
   std::unique_ptr<net::Executor::Timer> flush_timer_;
   State state_ = State::kWaiting;
@@ -199,6 +212,8 @@ class RelayedRequest : public std::enable_shared_from_this<RelayedRequest> {
   int status_ = 0;
   net::Headers headers_;
   std::string collected_;
+  std::string gathered_;       // small pieces of a stream, until the loop's next turn
+  bool is_gathering_ = false;  // EndGathering is posted
 };
 
 }  // namespace
@@ -221,7 +236,7 @@ void RelayPolicy::Respond(const Reply& reply, int status, net::Headers headers, 
   reply.exchange->Respond(status, std::move(headers), std::move(body));
 }
 
-void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequest request,
+void Relay(const Call& call, net::HttpOrigin backend, net::HttpClientRequest request,
            std::unique_ptr<RelayPolicy> policy) {
   const FaceContext& face = call.face;
   const Reply& reply = call.reply;
@@ -242,7 +257,7 @@ void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequ
       request.headers.Add(name, value);
   }
   std::make_shared<RelayedRequest>(reply, call.ticket, std::move(policy), bound)
-      ->Start(backend, std::move(request));
+      ->Start(std::move(backend), std::move(request));
 }
 
 bool IsRedirect(int status, const net::Headers& headers) {

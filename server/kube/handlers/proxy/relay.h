@@ -1,8 +1,8 @@
 // Relay: sends a request to another server and copies its response to the client. After a 101 it
 // copies bytes both ways without reading them, so SPDY and WebSocket need no code here.
 //
-// Each relay has a connection of its own, closed when the response ends: a client never gets to
-// send a second request with this member's identity. The slower side pauses the faster one, also
+// Connections are reused (net/client/http_pool.h), except that of an upgrade: a client never gets
+// to send a second request with this member's identity. The slower side pauses the faster one, also
 // while a request's body streams. That is read only once the backend has accepted the connection.
 // Thread: the exchange's. Limits: the connection and the buffers are charged to the user.
 #pragma once
@@ -35,12 +35,12 @@ class RelayPolicy {
 
   // kStream. Start returns false if it has sent an error instead.
   virtual bool Start(const Reply& reply, int status, net::Headers headers);
-  virtual std::string Encode(std::string_view piece) const { return std::string(piece); }
+  virtual std::string Encode(std::string piece) const { return piece; }
   // kCollect.
   virtual void Respond(const Reply& reply, int status, net::Headers headers, std::string body);
 };
 
-void Relay(const Call& call, const net::HttpOrigin& backend, net::HttpClientRequest request,
+void Relay(const Call& call, net::HttpOrigin backend, net::HttpClientRequest request,
            std::unique_ptr<RelayPolicy> policy);
 
 bool IsRedirect(int status, const net::Headers& headers);

@@ -47,6 +47,22 @@ class HttpPoolTest : public ::testing::Test {
     return future;
   }
 
+  std::string StreamedClientAddress() {
+    std::promise<std::string> ended;
+    std::string body;
+    std::unique_ptr<HttpClient::StreamHandle> stream;
+    Executor& executor = threads_.executor(0);
+    RunOn(executor, [&] {
+      stream = StreamPooled(executor, origin_, {.target = "/"},
+                            {.on_head = nullptr,
+                             .on_piece = [&](std::string_view piece) { body += piece; },
+                             .on_end = [&](const absl::Status&) { ended.set_value(body); }});
+    });
+    std::string address = ended.get_future().get();
+    RunOn(executor, [&] { stream.reset(); });
+    return address;
+  }
+
   std::string ClientAddress(int thread = 0) { return Post("/", thread).get().value().body; }
 
   std::vector<std::shared_ptr<HttpExchange>> held_;  // on the server's thread
@@ -65,6 +81,23 @@ TEST_F(HttpPoolTest, ReusesAConnectionForTheSameThreadAndOrigin) {
   EXPECT_EQ(ClientAddress(), first);
   origin_.server_name = "other";
   EXPECT_NE(ClientAddress(), first);
+}
+
+TEST_F(HttpPoolTest, StreamsUseTheSamePoolWithinTheirPartition) {
+  const std::string first = StreamedClientAddress();
+  EXPECT_EQ(ClientAddress(), first);
+  EXPECT_EQ(StreamedClientAddress(), first);
+  origin_.partition = "other";
+  EXPECT_NE(StreamedClientAddress(), first);
+}
+
+TEST_F(HttpPoolTest, KeepsABoundedNumberOfConnectionsOverAllOrigins) {
+  for (size_t i = 0; i < kMaxIdleConnections + 8; ++i) {
+    origin_.partition = std::to_string(i);
+    ASSERT_NE(StreamedClientAddress(), "");
+  }
+  EXPECT_TRUE(Eventually(
+      [&] { return server_.server().counters().connections_open == kMaxIdleConnections; }));
 }
 
 TEST_F(HttpPoolTest, ClosesTheConnectionWithoutKeepAlive) {
