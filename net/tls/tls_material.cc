@@ -26,6 +26,9 @@ namespace {
 constexpr size_t kMaxTlsFileBytes = size_t{64} << 20;
 // What Go offers by default, but for what is broken.
 constexpr char kDefaultCiphers[] = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES:!aNULL:!eNULL";
+// In Go's order. OpenSSL's begins with AES-256, which takes 40% more rounds.
+constexpr char kTls13Ciphers[] =
+    "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr std::string_view kAlpnOffer = "\x02h2\x08http/1.1";
 constexpr std::string_view kAlpnOfferOfOld = "\x08http/1.1";
 
@@ -57,6 +60,7 @@ bool IsBrokenInOpenssl(std::string_view name) {
 }
 
 absl::Status SetCiphers(SSL_CTX* context, const std::vector<std::string>& names) {
+  SSL_CTX_set_ciphersuites(context, kTls13Ciphers);
   if (names.empty()) {
     SSL_CTX_set_cipher_list(context, kDefaultCiphers);
     return absl::OkStatus();
