@@ -7,6 +7,9 @@
 #include "object/model/apidocs/operations.h"
 #include "object/text.h"
 #include "server/kube/handlers/await.h"
+#include "server/kube/handlers/filters/compression.h"
+#include "server/kube/request/discovery.h"
+#include "server/kube/response/gzip_encoder.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -14,48 +17,98 @@ namespace {
 constexpr std::string_view kV2Path = "/openapi/v2", kV3Path = "/openapi/v3";
 constexpr std::string_view kV2Protobuf = "application/com.github.proto-openapi.spec.v2";
 
-struct DocumentRequest {
-  RegistryPtr registry;  // owns `body`
-  CallPtr call;
-  std::string path, hash, known_etags;
-  bool as_protobuf = false;
-  const OpenApiDocuments::Body* body = nullptr;
-};
-
 // Empty: `path` is not that of a group version's document.
 std::string_view GroupVersionIn(std::string_view path) {
   return path.starts_with("/openapi/v3/") ? path.substr(kV3Path.size() + 1) : std::string_view();
 }
 
-void SendDocument(const std::shared_ptr<DocumentRequest>& request) {
-  net::HttpExchange& exchange = *request->call->reply.exchange;
-  const OpenApiDocuments::Body& body = *request->body;
-  if (!request->hash.empty() && request->hash != body.hash) {
-    net::Headers headers = request->call->reply.MakeHeaders("text/plain; charset=utf-8");
-    headers.Add("location", StrCat(request->path, "?hash=", body.hash));
-    return exchange.Respond(301, std::move(headers), "");
+base::SharedBytes GzipOfDocument(const OpenApiDocuments::Body& body) {
+  constexpr size_t kBatchBytes = size_t{512} << 10;
+  GzipEncoder encoder;
+  std::string batch, gzip;
+  for (const base::SharedBytes& piece : body.pieces) {
+    batch += *piece;
+    if (batch.size() < kBatchBytes) continue;
+    gzip += encoder.Compress(batch, /*is_last=*/false);
+    batch.clear();
   }
-  const std::string etag = StrCat("\"", body.hash, "\"");
-  const bool is_known = Contains(request->known_etags, etag);
-  if (!is_known && !exchange.HasRoom(body.bytes.size()))
-    return AwaitRoom(request->call, body.bytes.size(), [request] { SendDocument(request); });
-  net::Headers headers = request->call->reply.MakeHeaders(
-      request->as_protobuf ? "application/octet-stream" : kJsonType);
-  headers.Add("etag", etag);
-  headers.Add("vary", "Accept");
-  exchange.Respond(is_known ? 304 : 200, std::move(headers), is_known ? "" : body.bytes);
+  return base::SharedBytes::Join({gzip, encoder.Compress(batch, /*is_last=*/true)});
 }
 
 }  // namespace
 
-const OpenApiDocuments::Body& OpenApiPages::Build(const RegistryPtr& registry,
-                                                  const std::string& path, bool as_protobuf) {
+base::SharedBytes CompressedDocuments::Of(const OpenApiDocuments::BodyPtr& body) {
+  const auto known =
+      std::ranges::find_if(entries_, [&](const Entry& each) { return each.body.lock() == body; });
+  if (known != entries_.end()) {
+    entries_.splice(entries_.begin(), entries_, known);
+    return known->gzip;
+  }
+  base::SharedBytes gzip = GzipOfDocument(*body);
+  entries_.push_front({body, gzip});
+  size_t room = max_bytes_;
+  entries_.remove_if([&room](const Entry& each) {
+    if (each.body.expired() || each.gzip->size() > room) return true;
+    room -= each.gzip->size();
+    return false;
+  });
+  return gzip;
+}
+
+struct OpenApiPages::Request {
+  RegistryPtr registry;
+  CallPtr call;
+  std::string path, hash, known_etags;
+  bool as_protobuf = false, accepts_gzip = false;
+  OpenApiDocuments::BodyPtr body{};
+  base::SharedBytes gzip{};  // null: the body is not sent, or not compressed
+
+  std::string etag() const { return StrCat("\"", body->hash, "\""); }
+  bool is_outdated() const { return !hash.empty() && hash != body->hash; }
+  bool is_known() const { return Contains(known_etags, etag()); }
+};
+
+OpenApiPages::OpenApiPages(FaceContext& face)
+    : face_(face), documents_(BuiltInSchema(), GitVersion()) {}
+
+void OpenApiPages::Build(Request& request) {
   const base::MutexLock lock(mutex_);
-  OpenApiDocuments& documents = registry->documents();
-  if (last_ != nullptr && last_ != registry) documents.Reuse(last_->documents());
-  last_ = registry;
-  if (path == kV2Path) return as_protobuf ? documents.V2Protobuf() : documents.V2Json();
-  return path == kV3Path ? documents.V3Index() : *documents.V3(GroupVersionIn(path));
+  if (registry_ != request.registry) {
+    const RegistryPtr older = std::exchange(registry_, nullptr);  // in case this throws
+    documents_.SetResources(request.registry->resources());
+    registry_ = request.registry;
+  }
+  if (request.path == kV2Path) {
+    request.body = request.as_protobuf ? documents_.V2Protobuf() : documents_.V2Json();
+  } else {
+    request.body = request.path == kV3Path ? documents_.V3Index()
+                                           : documents_.V3(GroupVersionIn(request.path));
+  }
+  if (request.accepts_gzip && request.body->size > CompressingExchange::kThresholdBytes &&
+      !request.is_outdated() && !request.is_known())
+    request.gzip = compressed_.Of(request.body);
+}
+
+void OpenApiPages::Send(const std::shared_ptr<Request>& request) {
+  const Call& call = *request->call;
+  net::HttpExchange& exchange = *call.reply.exchange;
+  const OpenApiDocuments::Body& body = *request->body;
+  if (request->is_outdated()) {
+    net::Headers headers = call.reply.MakeHeaders("text/plain; charset=utf-8");
+    headers.Add("location", StrCat(request->path, "?hash=", body.hash));
+    return exchange.Respond(301, std::move(headers), "");
+  }
+  const size_t bytes = request->gzip ? request->gzip->size() : body.size;
+  if (!request->is_known() && !exchange.HasRoom(bytes))
+    return AwaitRoom(request->call, bytes, [request] { Send(request); });
+  net::Headers headers =
+      call.reply.MakeHeaders(request->as_protobuf ? "application/octet-stream" : kJsonType);
+  headers.Add("etag", request->etag());
+  headers.Add("vary", "Accept");
+  if (request->is_known()) return exchange.Respond(304, std::move(headers), "");
+  if (!request->gzip) return exchange.Respond(200, std::move(headers), body.Join());
+  call.compressing->PayWith(nullptr);  // or it would be compressed again
+  exchange.Respond(200, LabeledAsGzip(std::move(headers)), std::string(*request->gzip));
 }
 
 bool OpenApiPages::Handle(const CallPtr& call) {
@@ -68,20 +121,20 @@ bool OpenApiPages::Handle(const CallPtr& call) {
         return GroupVersionPath(*each) == group_version;
       }))
     return false;
-  auto wanted = std::make_shared<DocumentRequest>(DocumentRequest{
-      .registry = std::move(registry),
-      .call = call,
-      .path = request.path,
-      .hash = group_version.empty()
-                  ? ""
-                  : std::string(QueryParameters::Parse(request.query).Get("hash")),
-      .known_etags = std::string(request.headers.Get("if-none-match")),
-      .as_protobuf =
-          request.path == kV2Path && Contains(request.headers.Get("accept"), kV2Protobuf)});
+  auto wanted = std::make_shared<Request>(
+      Request{.registry = std::move(registry),
+              .call = call,
+              .path = request.path,
+              .hash = group_version.empty()
+                          ? ""
+                          : std::string(QueryParameters::Parse(request.query).Get("hash")),
+              .known_etags = std::string(request.headers.Get("if-none-match")),
+              .as_protobuf =
+                  request.path == kV2Path && Contains(request.headers.Get("accept"), kV2Protobuf),
+              .accepts_gzip = call->compressing != nullptr});
   AwaitWorker(
-      call, face_.options.openapi_worker,
-      [this, &own = *wanted] { own.body = &Build(own.registry, own.path, own.as_protobuf); },
-      [wanted] { SendDocument(wanted); });
+      call, face_.options.openapi_worker, [this, &own = *wanted] { Build(own); },
+      [wanted] { Send(wanted); });
   return true;
 }
 

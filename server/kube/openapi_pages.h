@@ -1,28 +1,55 @@
-// OpenApiPages: /openapi/v2 and /openapi/v3. The documents are built on a worker, and after a CRD
-// has changed only its group's v3 document is built again. Threads: any.
+// OpenApiPages: /openapi/v2 and /openapi/v3. The documents are built and compressed on a worker.
+// Threads: any. Limit: kMaxCompressedBytes are kept, of the documents that were last asked for.
 #pragma once
 
+#include <cstddef>
+#include <list>
+#include <memory>
 #include <string>
 
 #include "base/mutex.h"
+#include "base/shared_bytes.h"
+#include "object/model/apidocs/document.h"
 #include "server/kube/handlers/call.h"
 
 namespace pintle::server::kube {
 
+// The gzip forms of documents. One thread at a time.
+class CompressedDocuments {
+ public:
+  explicit CompressedDocuments(size_t max_bytes) : max_bytes_(max_bytes) {}
+
+  base::SharedBytes Of(const OpenApiDocuments::BodyPtr& body);
+
+ private:
+  struct Entry {
+    std::weak_ptr<const OpenApiDocuments::Body> body;
+    base::SharedBytes gzip;
+  };
+
+  const size_t max_bytes_;
+  std::list<Entry> entries_;  // the most recently used first
+};
+
 class OpenApiPages {
  public:
-  explicit OpenApiPages(FaceContext& face) : face_(face) {}
+  static constexpr size_t kMaxCompressedBytes = size_t{32} << 20;
+
+  explicit OpenApiPages(FaceContext& face);
 
   // True if there is such a document; the exchange then gets it, now or later.
   bool Handle(const CallPtr& call);
 
  private:
-  const OpenApiDocuments::Body& Build(const RegistryPtr& registry, const std::string& path,
-                                      bool as_protobuf);
+  struct Request;
+  void Build(Request& request);
+  static void Send(const std::shared_ptr<Request>& request);
 
   FaceContext& face_;
   base::Mutex mutex_;
-  RegistryPtr last_ ABSL_GUARDED_BY(mutex_);  // whose documents were last asked for
+  RegistryPtr registry_ ABSL_GUARDED_BY(mutex_);  // owns the resources of documents_
+  OpenApiDocuments documents_ ABSL_GUARDED_BY(mutex_);
+  CompressedDocuments compressed_ ABSL_GUARDED_BY(mutex_){kMaxCompressedBytes};
 };
 
 }  // namespace pintle::server::kube

@@ -1,9 +1,13 @@
 // Custom resources in the OpenAPI documents: their own schema, with what every object has.
 #include <algorithm>
+#include <cstring>
+#include <optional>
 #include <utility>
 
+#include "object/model/apidocs/fingerprint.h"
 #include "object/model/apidocs/schema_json.h"
 #include "object/model/document/json_limits.h"
+#include "object/model/document/json_write.h"
 #include "object/model/document/path.h"
 #include "object/model/kinds/structural/custom_shape.h"
 
@@ -68,9 +72,18 @@ void SpellOutIntOrString(Json& schema) {
   schema["allOf"].insert(schema["allOf"].begin(), Json{{"anyOf", either}});
 }
 
+bool MayHaveExtensionToSpellOut(const Json& schema) {
+  const std::optional<FrozenValue> frozen = FrozenOf(schema);
+  const auto has = [&frozen](std::string_view name) {
+    return ::memmem(frozen->text().data(), frozen->text().size(), name.data(), name.size()) !=
+           nullptr;
+  };
+  return !frozen || has("x-kubernetes-int-or-string") || has("x-kubernetes-embedded-resource");
+}
+
 // Says in plain JSON Schema what Kubernetes' extensions imply.
 void SpellOutExtensions(Json& schema, Dialect dialect) {
-  if (!schema.is_object()) return;
+  if (!schema.is_object() || !MayHaveExtensionToSpellOut(schema)) return;
   if (const auto properties = schema.find("properties"); properties != schema.end()) {
     for (Json& property : *properties) SpellOutExtensions(property, dialect);
   }
@@ -90,18 +103,30 @@ void SpellOutExtensions(Json& schema, Dialect dialect) {
   }
 }
 
+// The schema of the objects, without what the resource adds to it.
+Json PublishedObjectSchema(const CustomShape& shape, Dialect dialect) {
+  // Most of a v3 schema is published as it is, and so stays text.
+  std::optional<Json> frozen;
+  if (dialect == Dialect::kOpenApi3) frozen = ParseFrozen(shape.open_api(), kMaxJsonDepth);
+  Json object = frozen ? *std::move(frozen) : ParseJsonText(shape.open_api());
+  if (!object.is_object()) object = {{"type", "object"}};
+  // With any properties, clients would reject all others.
+  if (dialect == Dialect::kSwagger2 && KeepsUnknownFields(object)) return {{"type", "object"}};
+  if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
+  SpellOutExtensions(object, dialect);
+  AddTypeFields(object, kObjectMeta, dialect);
+  return object;
+}
+
 }  // namespace
 
+PublishedSchema HashPublishedSchema(const CustomShape& shape) {
+  return {Fingerprint().Add(shape.open_api()).text(),
+          Fingerprint().Add(Dump(PublishedObjectSchema(shape, Dialect::kOpenApi3))).text()};
+}
+
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas) {
-  Json object = ParseJsonText(resource.shape->open_api());
-  if (!object.is_object()) object = {{"type", "object"}};
-  if (dialect == Dialect::kSwagger2 && KeepsUnknownFields(object)) {
-    object = {{"type", "object"}};  // with any properties, clients would reject all others
-  } else {
-    if (dialect == Dialect::kSwagger2) LimitToSwagger2(object);
-    SpellOutExtensions(object, dialect);
-    AddTypeFields(object, kObjectMeta, dialect);
-  }
+  Json object = PublishedObjectSchema(*resource.shape, dialect);
   const auto kind = [&](const std::string& name) {
     return Json::array(
         {{{"group", resource.group}, {"version", resource.version}, {"kind", name}}});

@@ -5,42 +5,22 @@
 #include <set>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
+#include "object/model/apidocs/fingerprint.h"
 #include "object/model/apidocs/operations.h"
 #include "object/model/apidocs/protobuf_document.h"
 #include "object/model/apidocs/schema_json.h"
 #include "object/model/document/json.h"
 #include "object/model/document/json_write.h"
 #include "object/model/kinds/structural/custom_shape.h"
+#include "object/text.h"
 
 namespace pintle::model {
 namespace {
 
 constexpr char kResourceListType[] = "io.k8s.apimachinery.pkg.apis.meta.v1.APIResourceList";
 
-// Tells one text from another; nothing hangs on its strength.
-std::string HashOf(std::string_view bytes) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string text;
-  for (uint64_t hash : {uint64_t{0xcbf29ce484222325}, uint64_t{0x84222325cbf29ce4}}) {
-    for (const char c : bytes) {
-      hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-      hash ^= hash >> 29;
-    }
-    for (int shift = 60; shift >= 0; shift -= 4) text.push_back(kDigits[(hash >> shift) & 15]);
-  }
-  return text;
-}
-
-OpenApiDocuments::Body MakeBody(std::string bytes) {
-  OpenApiDocuments::Body body;
-  body.hash = HashOf(bytes);
-  body.bytes = std::move(bytes);
-  return body;
-}
-
-Json DocumentInfo(const std::string& version) {
-  return {{"title", "Kubernetes"}, {"version", version}};
-}
+using DocumentEntries = std::map<std::string_view, base::SharedBytes>;
 
 // A generated client sends no token without it.
 Json BearerTokenScheme() {
@@ -53,136 +33,268 @@ Json BearerTokenScheme() {
 // [{group,version}…] of what is served, each once.
 Json ServedGroupVersions(const std::vector<const Resource*>& resources) {
   Json all = Json::array();
+  std::set<std::pair<std::string_view, std::string_view>> seen;
   for (const Resource* resource : resources) {
-    const Json one = {{"group", resource->group}, {"version", resource->version}};
-    if (std::find(all.begin(), all.end(), one) == all.end()) all.push_back(one);
+    if (seen.emplace(resource->group, resource->version).second)
+      all.push_back({{"group", resource->group}, {"version", resource->version}});
   }
   return all;
 }
 
-}  // namespace
-
-OpenApiDocuments::OpenApiDocuments(std::vector<const Resource*> resources, const Schema& schema,
-                                   std::string version)
-    : resources_(std::move(resources)), schema_(schema), version_(std::move(version)) {}
-
-Json OpenApiDocuments::MakeV2() const {
-  Json document = {{"swagger", "2.0"}, {"info", DocumentInfo(version_)}};
-  document["securityDefinitions"]["BearerToken"] = BearerTokenScheme();
-  document["security"] = Json::array({Json{{"BearerToken", Json::array()}}});
-  const Json group_versions = ServedGroupVersions(resources_);
-  Json& definitions = document["definitions"] = ScalarSchemas(Dialect::kSwagger2);
-  for (const Definition* definition : schema_.definitions()) {
-    definitions[definition->name] =
-        DefinitionSchema(*definition, Dialect::kSwagger2, group_versions);
-  }
-  Json& paths = document["paths"] = Json::object();
-  for (const Resource* resource : resources_) {
-    AddResourcePaths(*resource, schema_, Dialect::kSwagger2, paths);
-    if (resource->shape != nullptr) AddCustomSchemas(*resource, Dialect::kSwagger2, definitions);
-  }
-  return document;
+// All that AddResourcePaths and AddCustomSchemas read of a resource and that can differ between
+// two of the same name. What else a built-in one has is in kGeneratorDigest.
+std::string FingerprintOfResource(const Resource& resource, Dialect dialect) {
+  Fingerprint all;
+  all.Add(resource.group).Add(resource.version).Add(resource.plural);
+  all.Add(resource.kind).Add(resource.ListKind()).Add(resource.namespaced ? "namespaced" : "");
+  for (const Subresource& subresource : resource.subresources) all.Add(subresource.name);
+  if (resource.crd == nullptr) return all.text();
+  const PublishedSchema& schema = resource.crd->published.at(resource.shape.get());
+  all.Add(dialect == Dialect::kSwagger2 ? schema.source_hash : schema.v3_hash);
+  for (const FieldLabel& label : resource.field_labels) all.Add(label.path);
+  return all.text();
 }
 
-const OpenApiDocuments::Body& OpenApiDocuments::V2Json() {
-  const std::lock_guard lock(mutex_);
-  if (v2_json_.bytes.empty()) v2_json_ = MakeBody(Dump(MakeV2()));
-  return v2_json_;
-}
-
-const OpenApiDocuments::Body& OpenApiDocuments::V2Protobuf() {
-  const std::lock_guard lock(mutex_);
-  if (v2_protobuf_.bytes.empty()) v2_protobuf_ = MakeBody(EncodeSwagger(MakeV2()));
-  return v2_protobuf_;
-}
-
-Json OpenApiDocuments::MakeV3(const std::string& group_version_path) const {
-  Json document = {{"openapi", "3.0.0"}, {"info", DocumentInfo(version_)}};
-  document["components"]["securitySchemes"]["BearerToken"] = BearerTokenScheme();
-  Json& paths = document["paths"] = Json::object();
+// The built-in definitions that a v3 document of these resources refers to.
+std::set<std::string> ReferencesOfResources(const std::vector<const Resource*>& resources,
+                                            const Schema& schema) {
   std::set<std::string> names = {std::string(kPatchDefinition)};
   const auto collect = [&](const Definition* definition) {
     if (definition != nullptr) CollectReferences(*definition, names);
   };
-  collect(schema_.FindByKind("", "v1", "Status"));
-  collect(schema_.FindByKind("", "v1", "DeleteOptions"));
-  collect(schema_.FindByKind("", "v1", "WatchEvent"));
-  collect(schema_.Find(kResourceListType));
-  Json& schemas = document["components"]["schemas"] = Json::object();
-  for (const Resource* resource : resources_) {
-    if (GroupVersionPath(*resource) != group_version_path) continue;
-    AddResourcePaths(*resource, schema_, Dialect::kOpenApi3, paths);
-    collect(schema_.Find(resource->definition));
-    collect(schema_.Find(ListDefinitionOf(*resource)));
+  for (const char* kind : {"Status", "DeleteOptions", "WatchEvent"})
+    collect(schema.FindByKind("", "v1", kind));
+  collect(schema.Find(kResourceListType));
+  for (const Resource* resource : resources) {
+    collect(schema.Find(resource->definition));
+    collect(schema.Find(ListDefinitionOf(*resource)));
     if (resource->shape != nullptr) {
-      AddCustomSchemas(*resource, Dialect::kOpenApi3, schemas);
-      collect(schema_.Find(kObjectMeta));
-      collect(schema_.Find(kListMeta));
+      collect(schema.Find(kObjectMeta));
+      collect(schema.Find(kListMeta));
     }
-    for (const Subresource& subresource : resource->subresources) {
-      collect(schema_.FindByKind(subresource.group, subresource.version, subresource.kind));
+    for (const Subresource& subresource : resource->subresources)
+      collect(schema.FindByKind(subresource.group, subresource.version, subresource.kind));
+  }
+  return names;
+}
+
+size_t SizeOfEntries(const DocumentEntries& entries) {
+  size_t size = 0;
+  for (const auto& [name, bytes] : entries) size += bytes->size();
+  return size;
+}
+
+void AppendPiece(base::SharedBytes piece, OpenApiDocuments::Body& body) {
+  body.size += piece->size();
+  body.pieces.push_back(std::move(piece));
+}
+
+}  // namespace
+
+const std::string_view OpenApiDocuments::kGeneratorDigest = "00000000000000000000000000000000";
+
+// Entries of a document's two maps, by name. In JSON, each begins with a comma.
+struct OpenApiDocuments::Part {
+  std::vector<std::pair<std::string, base::SharedBytes>> paths, definitions;
+};
+
+// Builds a document from its parts. An entry replaces an earlier one of the same name.
+class OpenApiDocuments::Builder {
+ public:
+  Builder(OpenApiDocuments& owner, Form form, Document& document)
+      : owner_(owner), form_(form), document_(document) {}
+
+  void Add(const std::string& fingerprint,
+           absl::FunctionRef<void(Json& paths, Json& definitions)> make) {
+    std::shared_ptr<const Part>& part = parts_[fingerprint];
+    const auto known = document_.parts.find(fingerprint);
+    part = known != document_.parts.end() ? known->second : Encode(make);
+    for (const auto& [name, bytes] : part->paths) paths_[name] = bytes;
+    for (const auto& [name, bytes] : part->definitions) definitions_[name] = bytes;
+  }
+
+  void AddResources(const std::vector<const Resource*>& resources) {
+    const Dialect dialect = form_ == Form::kV3 ? Dialect::kOpenApi3 : Dialect::kSwagger2;
+    for (const Resource* resource : resources) {
+      Add(FingerprintOfResource(*resource, dialect), [&](Json& paths, Json& definitions) {
+        AddResourcePaths(*resource, owner_.schema_, dialect, paths);
+        if (resource->shape != nullptr) AddCustomSchemas(*resource, dialect, definitions);
+      });
     }
   }
+
+  BodyPtr Finish() {
+    const Json info = {{"title", "Kubernetes"}, {"version", owner_.version_}};
+    if (form_ == Form::kV2Protobuf) {
+      Append(EncodeSwaggerHead(info) + EncodeSwaggerPathsHead(SizeOfEntries(paths_)), paths_);
+      Append(EncodeSwaggerDefinitionsHead(SizeOfEntries(definitions_)), definitions_);
+    } else if (const std::string schemes = Dump(Json{{"BearerToken", BearerTokenScheme()}});
+               form_ == Form::kV2Json) {
+      Append(R"({"definitions":{)", definitions_);
+      Append(StrCat(R"(},"info":)", Dump(info), R"(,"paths":{)"), paths_);
+      Append(StrCat(R"(},"security":[{"BearerToken":[]}],"securityDefinitions":)", schemes,
+                    R"(,"swagger":"2.0"})"));
+    } else {
+      Append(R"({"components":{"schemas":{)", definitions_);
+      Append(StrCat(R"(},"securitySchemes":)", schemes, R"(},"info":)", Dump(info),
+                    R"(,"openapi":"3.0.0","paths":{)"),
+             paths_);
+      Append("}}");
+    }
+    body_.hash = form_ == Form::kV3 ? document_.fingerprint : HashOfPieces();
+    document_.parts = std::move(parts_);
+    return document_.body = std::make_shared<const Body>(std::move(body_));
+  }
+
+ private:
+  std::shared_ptr<const Part> Encode(absl::FunctionRef<void(Json&, Json&)> make) {
+    Json paths = Json::object(), definitions = Json::object();
+    make(paths, definitions);
+    const auto encode = [this](const Json& map, auto as_protobuf, auto& entries) {
+      for (const auto& [name, value] : map.items()) {
+        entries.emplace_back(name,
+                             form_ == Form::kV2Protobuf
+                                 ? base::SharedBytes(as_protobuf(name, value))
+                                 : base::SharedBytes::Join({",", Dump(name), ":", Dump(value)}));
+      }
+    };
+    auto part = std::make_shared<Part>();
+    encode(paths, EncodeSwaggerPath, part->paths);
+    encode(definitions, EncodeSwaggerDefinition, part->definitions);
+    ++owner_.parts_built_;
+    return part;
+  }
+
+  void Append(std::string_view text, const DocumentEntries& entries = {}) {
+    AppendPiece(base::SharedBytes(text), body_);
+    size_t commas = form_ == Form::kV2Protobuf ? 0 : 1;
+    for (const auto& [name, bytes] : entries)
+      AppendPiece(bytes.Slice(bytes->substr(std::exchange(commas, 0))), body_);
+  }
+
+  std::string HashOfPieces() const {
+    Fingerprint all;
+    for (const base::SharedBytes& piece : body_.pieces) all.Add(*piece);
+    return all.text();
+  }
+
+  OpenApiDocuments& owner_;
+  const Form form_;
+  Document& document_;
+  Parts parts_;
+  DocumentEntries paths_, definitions_;
+  Body body_;
+};
+
+std::string OpenApiDocuments::Body::Join() const {
+  std::string bytes;
+  bytes.reserve(size);
+  for (const base::SharedBytes& piece : pieces) bytes += *piece;
+  return bytes;
+}
+
+void OpenApiDocuments::Document::SetFingerprint(std::string today) {
+  if (today != fingerprint) body = nullptr;
+  fingerprint = std::move(today);
+}
+
+OpenApiDocuments::OpenApiDocuments(const Schema& schema, std::string version)
+    : schema_(schema), version_(std::move(version)) {}
+
+void OpenApiDocuments::SetResources(const std::vector<const Resource*>& resources) {
+  resources_ = resources;
+  for (auto& [path, group] : v3_) group.resources.clear();
+  Fingerprint v2, common;
+  common.Add(kGeneratorDigest).Add(version_);
+  for (const Resource* resource : resources) {
+    const std::string path = GroupVersionPath(*resource);
+    std::vector<const Resource*>& siblings = v3_[path].resources;
+    if (resource->crd == nullptr && siblings.empty()) common.Add(path);
+    siblings.push_back(resource);
+    v2.Add(FingerprintOfResource(*resource, Dialect::kSwagger2));
+  }
+  v2_json_.SetFingerprint(v2.text());
+  v2_protobuf_.SetFingerprint(v2.text());
+  std::erase_if(v3_, [](const auto& each) { return each.second.resources.empty(); });
+  for (auto& [path, group] : v3_) {
+    std::set<std::string> parts;  // their order does not show in the document
+    for (const Resource* resource : group.resources)
+      parts.insert(FingerprintOfResource(*resource, Dialect::kOpenApi3));
+    Fingerprint own = common;
+    for (const std::string& part : parts) own.Add(part);
+    group.document.SetFingerprint(own.text());
+  }
+}
+
+OpenApiDocuments::BodyPtr OpenApiDocuments::V2Json() { return V2(Form::kV2Json, v2_json_); }
+
+OpenApiDocuments::BodyPtr OpenApiDocuments::V2Protobuf() {
+  return V2(Form::kV2Protobuf, v2_protobuf_);
+}
+
+OpenApiDocuments::BodyPtr OpenApiDocuments::V2(Form form, Document& document) {
+  if (document.body != nullptr) return document.body;
+  const Json group_versions = ServedGroupVersions(resources_);
+  const auto add_definitions = [&](bool of_all_groups, Json& definitions) {
+    for (const Definition* each : schema_.definitions()) {
+      if (BelongsToAllGroups(*each) == of_all_groups)
+        definitions[each->name] = DefinitionSchema(*each, Dialect::kSwagger2, group_versions);
+    }
+  };
+  Builder builder(*this, form, document);
+  builder.Add("built in", [&](Json& /*paths*/, Json& definitions) {
+    definitions = ScalarSchemas(Dialect::kSwagger2);
+    add_definitions(/*of_all_groups=*/false, definitions);
+  });
+  builder.Add(Fingerprint().Add(Dump(group_versions)).text(),
+              [&](Json& /*paths*/, Json& definitions) {
+                add_definitions(/*of_all_groups=*/true, definitions);
+              });
+  builder.AddResources(resources_);
+  return builder.Finish();
+}
+
+OpenApiDocuments::BodyPtr OpenApiDocuments::V3Index() {
+  std::string paths;
+  for (const auto& [path, group] : v3_) {
+    paths += paths.empty() ? "" : ",";
+    AppendJsonString(path, paths);
+    paths += R"(:{"serverRelativeURL":)";
+    AppendJsonString(StrCat("/openapi/v3/", path, "?hash=", group.document.fingerprint), paths);
+    paths += '}';
+  }
+  Body index{.pieces = {}, .hash = Fingerprint().Add(paths).text()};
+  AppendPiece(base::SharedBytes::Join({R"({"paths":{)", paths, "}}"}), index);
+  return std::make_shared<const Body>(std::move(index));
+}
+
+OpenApiDocuments::BodyPtr OpenApiDocuments::V3(std::string_view path) {
+  const auto found = v3_.find(path);
+  if (found == v3_.end()) return nullptr;
+  GroupVersion& group = found->second;
+  if (group.document.body != nullptr) return group.document.body;
   // Without other groups' CRDs, or every document would change with each of them.
   std::vector<const Resource*> related = resources_;
-  std::erase_if(related, [&](const Resource* each) {
-    return each->crd != nullptr && GroupVersionPath(*each) != group_version_path;
-  });
+  std::erase_if(related, [](const Resource* each) { return each->crd != nullptr; });
+  related.push_back(group.resources.front());
   const Json group_versions = ServedGroupVersions(related);
-  const Json scalars = ScalarSchemas(Dialect::kOpenApi3);
-  for (const std::string& name : names) {
-    const Definition* definition = schema_.Find(name);
-    schemas[name] = definition == nullptr
-                        ? scalars[name]
-                        : DefinitionSchema(*definition, Dialect::kOpenApi3, group_versions);
-  }
-  schemas[kResourceListType]["x-kubernetes-group-version-kind"] =
-      Json::array({{{"group", ""}, {"version", "v1"}, {"kind", "APIResourceList"}}});
-  return document;
-}
-
-void OpenApiDocuments::ListGroupVersions() {
-  if (!v3_.empty()) return;
-  for (const Resource* resource : resources_) {
-    std::string& sources = v3_[GroupVersionPath(*resource)].sources;
-    if (resource->crd != nullptr)
-      sources += resource->crd->identity + (resource->crd->is_terminating ? "-" : "+");
-  }
-}
-
-void OpenApiDocuments::Reuse(OpenApiDocuments& older) {
-  const std::scoped_lock lock(mutex_, older.mutex_);
-  ListGroupVersions();
-  for (auto& [path, group] : v3_) {
-    const auto known = older.v3_.find(path);
-    if (group.body == nullptr && known != older.v3_.end() && known->second.sources == group.sources)
-      group.body = known->second.body;
-  }
-}
-
-const OpenApiDocuments::Body& OpenApiDocuments::V3Of(const std::string& path, GroupVersion& group) {
-  if (group.body == nullptr)
-    group.body = std::make_shared<const Body>(MakeBody(Dump(MakeV3(path))));
-  return *group.body;
-}
-
-const OpenApiDocuments::Body& OpenApiDocuments::V3Index() {
-  const std::lock_guard lock(mutex_);
-  if (!v3_index_.bytes.empty()) return v3_index_;
-  ListGroupVersions();
-  Json index = {{"paths", Json::object()}};
-  for (auto& [path, group] : v3_)
-    index["paths"][path]["serverRelativeURL"] =
-        "/openapi/v3/" + path + "?hash=" + V3Of(path, group).hash;
-  v3_index_ = MakeBody(Dump(index));
-  return v3_index_;
-}
-
-const OpenApiDocuments::Body* OpenApiDocuments::V3(std::string_view path) {
-  const std::lock_guard lock(mutex_);
-  ListGroupVersions();
-  const auto found = v3_.find(path);
-  return found == v3_.end() ? nullptr : &V3Of(found->first, found->second);
+  const std::set<std::string> names = ReferencesOfResources(group.resources, schema_);
+  Fingerprint built_in;
+  for (const std::string& name : names) built_in.Add(name);
+  Builder builder(*this, Form::kV3, group.document);
+  builder.AddResources(group.resources);
+  builder.Add(built_in.Add(Dump(group_versions)).text(), [&](Json& /*paths*/, Json& schemas) {
+    const Json scalars = ScalarSchemas(Dialect::kOpenApi3);
+    for (const std::string& name : names) {
+      const Definition* definition = schema_.Find(name);
+      schemas[name] = definition == nullptr
+                          ? scalars[name]
+                          : DefinitionSchema(*definition, Dialect::kOpenApi3, group_versions);
+    }
+    schemas[kResourceListType]["x-kubernetes-group-version-kind"] =
+        Json::array({{{"group", ""}, {"version", "v1"}, {"kind", "APIResourceList"}}});
+  });
+  return builder.Finish();
 }
 
 }  // namespace pintle::model

@@ -164,26 +164,39 @@ std::string EncodePathItem(const Json& path) {
   return out;
 }
 
+// What precedes a message of `size` bytes in that field.
+std::string HeadOfMessageField(uint32_t field, size_t size) {
+  std::string head;
+  base::AppendVarint(head, field << 3 | 2);
+  base::AppendVarint(head, size);
+  return head;
+}
+
 }  // namespace
 
-std::string EncodeSwagger(const Json& document) {
-  std::string out;
-  AppendText(out, 1, document, "swagger");
-  std::string info;
-  AppendText(info, 1, document["info"], "title");
-  AppendText(info, 2, document["info"], "version");
-  AppendMessageField(out, 2, info);
-  std::string paths;
-  for (const auto& [name, path] : document["paths"].items()) {
-    AppendNamed(paths, 2, name, EncodePathItem(path));
-  }
-  AppendMessageField(out, 8, paths);
-  std::string definitions;
-  for (const auto& [name, schema] : document["definitions"].items()) {
-    AppendNamed(definitions, 1, name, EncodeSchema(schema));
-  }
-  AppendMessageField(out, 9, definitions);
+std::string EncodeSwaggerHead(const Json& info) {
+  std::string out, message;
+  AppendBytesField(out, 1, "2.0");
+  AppendText(message, 1, info, "title");
+  AppendText(message, 2, info, "version");
+  AppendMessageField(out, 2, message);
   return out;
+}
+
+std::string EncodeSwaggerPathsHead(size_t bytes) { return HeadOfMessageField(8, bytes); }
+
+std::string EncodeSwaggerPath(std::string_view name, const Json& path) {
+  std::string entry;
+  AppendNamed(entry, 2, name, EncodePathItem(path));
+  return entry;
+}
+
+std::string EncodeSwaggerDefinitionsHead(size_t bytes) { return HeadOfMessageField(9, bytes); }
+
+std::string EncodeSwaggerDefinition(std::string_view name, const Json& schema) {
+  std::string entry;
+  AppendNamed(entry, 1, name, EncodeSchema(schema));
+  return entry;
 }
 
 }  // namespace pintle::model

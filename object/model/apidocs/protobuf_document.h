@@ -3,12 +3,19 @@
 // Source of the field numbers: gnostic, openapiv2/OpenAPIv2.proto (package openapi.v2).
 #pragma once
 
+#include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "object/model/document/json.h"
 
 namespace pintle::model {
 
-std::string EncodeSwagger(const Json& document);
+// A document is these, in this order. `bytes`: of all the entries that follow.
+std::string EncodeSwaggerHead(const Json& info);
+std::string EncodeSwaggerPathsHead(size_t bytes);
+std::string EncodeSwaggerPath(std::string_view name, const Json& path);
+std::string EncodeSwaggerDefinitionsHead(size_t bytes);
+std::string EncodeSwaggerDefinition(std::string_view name, const Json& schema);
 
 }  // namespace pintle::model

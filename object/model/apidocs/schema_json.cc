@@ -95,10 +95,6 @@ Json FieldSchema(const Field& field, Dialect dialect) {
   return schema;
 }
 
-bool BelongsToAllGroups(const Definition& definition) {
-  return definition.kind == "DeleteOptions" || definition.kind == "WatchEvent";
-}
-
 Json GroupVersionKinds(const Definition& definition, const Json& group_versions) {
   if (!BelongsToAllGroups(definition)) {
     return Json::array({{{"group", definition.group},
@@ -120,6 +116,10 @@ Json SchemaReference(std::string_view definition, Dialect dialect) {
 
 std::string ListDefinitionOf(const Resource& resource) {
   return resource.definition.substr(0, resource.definition.rfind('.') + 1) + resource.ListKind();
+}
+
+bool BelongsToAllGroups(const Definition& definition) {
+  return definition.kind == "DeleteOptions" || definition.kind == "WatchEvent";
 }
 
 Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json& group_versions) {

@@ -22,8 +22,9 @@ Json SchemaReference(std::string_view definition, Dialect dialect);
 // The name of the definition of the resource's lists.
 std::string ListDefinitionOf(const Resource& resource);
 
-// `group_versions` are those served, as [{group,version}…]: DeleteOptions and WatchEvent belong to
-// all of them.
+// DeleteOptions and WatchEvent.
+bool BelongsToAllGroups(const Definition& definition);
+// `group_versions`, which only those two show, are the served ones, as [{group,version}…].
 Json DefinitionSchema(const Definition& definition, Dialect dialect, const Json& group_versions);
 
 inline constexpr std::string_view kObjectMeta = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
@@ -31,6 +32,9 @@ inline constexpr std::string_view kListMeta = "io.k8s.apimachinery.pkg.apis.meta
 
 // Adds the schemas of a custom resource and of its lists, by their names.
 void AddCustomSchemas(const Resource& resource, Dialect dialect, Json& schemas);
+
+struct PublishedSchema;  // kinds/structural/custom_shape.h
+PublishedSchema HashPublishedSchema(const CustomShape& shape);
 
 // Times, quantities and the like, which are scalars with a name of their own: name → schema.
 Json ScalarSchemas(Dialect dialect);

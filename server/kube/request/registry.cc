@@ -1,9 +1,6 @@
 #include "server/kube/request/registry.h"
 
-#include <string>
 #include <utility>
-
-#include "server/kube/request/discovery.h"
 
 namespace pintle::server::kube {
 
@@ -17,7 +14,6 @@ Registry::Registry(std::vector<const Resource*> built_in, Resources custom, Gap 
                          row)
                 .second;
   });
-  documents_ = std::make_unique<OpenApiDocuments>(resources_, BuiltInSchema(), GitVersion());
 }
 
 const Resource* Registry::Find(std::string_view group, std::string_view version,

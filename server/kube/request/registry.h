@@ -10,8 +10,8 @@
 #include <tuple>
 #include <vector>
 
-#include "object/model/apidocs/document.h"
 #include "object/model/kinds/resource.h"
+#include "object/model/schema/schema.h"
 #include "server/kube/meta/needs.h"
 
 namespace pintle::server::kube {
@@ -35,8 +35,6 @@ class Registry {
   const Resource* FindKind(std::string_view group_version, std::string_view kind) const;
   const Gap& gap() const { return gap_; }  // a CRD that cannot be read
   bool is_complete() const { return gap_ == nullptr; }
-  // What /openapi answers; made when the first asks.
-  OpenApiDocuments& documents() const { return *documents_; }
 
  private:
   const Resources custom_;
@@ -44,7 +42,6 @@ class Registry {
   std::vector<const Resource*> resources_;
   std::map<std::tuple<std::string_view, std::string_view, std::string_view>, const Resource*>
       by_name_;
-  std::unique_ptr<OpenApiDocuments> documents_;
 };
 using RegistryPtr = std::shared_ptr<const Registry>;
 

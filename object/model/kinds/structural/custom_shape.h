@@ -34,6 +34,12 @@ class CustomShape {
   mutable std::shared_ptr<const RuleSet> rules_;
 };
 
+// Tells a schema's OpenAPI forms from those of others, without building them again.
+struct PublishedSchema {
+  std::string source_hash;  // changes with any edit
+  std::string v3_hash;      // only with those that OpenAPI v3 shows
+};
+
 // What all versions share.
 struct CustomDefinition {
   std::map<std::string, std::shared_ptr<const CustomShape>, std::less<>>
@@ -45,6 +51,7 @@ struct CustomDefinition {
   bool is_terminating = false;
   // Objects that were created after this revision have known no other storage schema.
   int64_t unedited_since = INT64_MAX;
+  std::map<const CustomShape*, PublishedSchema> published{};  // of each shape
 
   // Null: the CRD has no such version.
   const CustomShape* Find(std::string_view api_version) const;

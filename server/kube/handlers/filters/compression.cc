@@ -8,15 +8,12 @@
 #include "server/kube/handlers/filters/flow_control.h"
 
 namespace pintle::server::kube {
-namespace {
 
 net::Headers LabeledAsGzip(net::Headers headers) {
   headers.Add("content-encoding", "gzip");
   headers.Add("vary", "Accept-Encoding");
   return headers;
 }
-
-}  // namespace
 
 // As upstream, only the bare token counts, and so "gzip;q=0" does not.
 bool AcceptsGzip(const net::HttpRequest& request) {

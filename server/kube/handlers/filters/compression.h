@@ -17,6 +17,7 @@
 namespace pintle::server::kube {
 
 bool AcceptsGzip(const net::HttpRequest& request);
+net::Headers LabeledAsGzip(net::Headers headers);
 
 class CompressingExchange final : public net::ForwardingExchange,
                                   public ResponseCompressor,
