@@ -1,5 +1,7 @@
 // From protobuf to JSON.
 #include <bit>
+#include <bitset>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
@@ -8,6 +10,8 @@
 #include "object/model/codec/decode.h"
 #include "object/model/codec/protobuf_objects.h"
 #include "object/model/document/json.h"
+#include "object/model/document/json_compact.h"
+#include "object/model/document/json_write.h"
 #include "object/times.h"
 
 namespace pintle::model {
@@ -59,8 +63,20 @@ class MessageReader {
     return nullptr;
   }
 
-  absl::StatusOr<Json> ReadEnvelope(const Definition* expected, std::string_view envelope,
-                                    int depth) {
+  struct Envelope {
+    const Definition* definition;
+    std::string_view message;
+    Json type;  // its kind and apiVersion
+  };
+
+  absl::StatusOr<Json> ReadEnvelope(const Definition* expected, std::string_view bytes, int depth) {
+    PINTLE_ASSIGN_OR_RETURN(Envelope envelope, OpenEnvelope(expected, bytes));
+    PINTLE_RETURN_IF_ERROR(Read(*envelope.definition, envelope.message, {}, depth, envelope.type));
+    return std::move(envelope.type);
+  }
+
+  absl::StatusOr<Envelope> OpenEnvelope(const Definition* expected,
+                                        std::string_view envelope) const {
     if (!envelope.starts_with(kProtobufMagic)) {
       return absl::InvalidArgumentError(
           "provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]");
@@ -88,11 +104,12 @@ class MessageReader {
     Json object = Json::object();
     if (!kind.empty()) object["kind"] = kind;
     if (!api_version.empty()) object["apiVersion"] = api_version;
-    PINTLE_RETURN_IF_ERROR(Read(*expected, raw, {}, depth, object));
-    return object;
+    return Envelope{expected, raw, std::move(object)};
   }
 
  private:
+  friend class MessageTextWriter;
+
   absl::Status Take(const Field& field, const WireField& wire, int depth, Json& object) {
     if (field.shape == FieldShape::kMap) return TakeEntry(field, wire, depth, object[field.name]);
     const bool packed = field.shape == FieldShape::kList && wire.wire_type == kBytesType &&
@@ -223,6 +240,8 @@ class MessageReader {
       if (part.number != 1 || part.bytes.empty()) continue;
       if (part.bytes.starts_with(kProtobufMagic)) {
         PINTLE_ASSIGN_OR_RETURN(value, ReadEnvelope(nullptr, part.bytes, depth + 1));
+      } else if (std::optional<Json> frozen = ParseFrozen(part.bytes, kMaxJsonDepth)) {
+        value = *std::move(frozen);  // managedFields mostly come back as they were sent
       } else {
         PINTLE_ASSIGN_OR_RETURN(value, ParseJsonBody(part.bytes, nullptr));
       }
@@ -234,7 +253,137 @@ class MessageReader {
   const OnUnknownNumber& on_unknown_;
 };
 
+// Writes what MessageReader would read, and leaves it the values that are rare or need converting.
+// Its functions return false for a message that is broken or that no usual encoder writes, such as
+// one that returns to a field.
+class MessageTextWriter {
+ public:
+  MessageTextWriter(MessageReader& reader, std::string& out) : reader_(reader), out_(out) {}
+
+  // After an opening brace, or after other members.
+  bool Members(const Definition& definition, std::string_view message, int depth) {
+    Object object{definition};
+    if (!Fields(object, message, {}, depth)) return false;
+    EndField(object);
+    out_ += '}';
+    return true;
+  }
+
+ private:
+  struct Object {
+    const Definition& definition;
+    const Field* open = nullptr;  // the list or map whose entries are being written
+    std::bitset<128> seen{};
+  };
+
+  bool Fields(Object& object, std::string_view message, const FieldNumber& place, int depth) {
+    if (depth > kMaxJsonDepth || place.depth() == place.path.size()) return false;
+    ByteReader reader(message);
+    for (WireField wire; NextField(reader, wire);) {
+      if (wire.number == 0) return false;
+      const FieldNumber here = place.Then(wire.number);
+      const Field* field = object.definition.FindNumber(here);
+      if (field == nullptr) continue;
+      if (field->number == here
+              ? !Member(object, *field, wire, depth)
+              : wire.wire_type != kBytesType || !Fields(object, wire.bytes, here, depth + 1))
+        return false;
+    }
+    return reader.ok();
+  }
+
+  bool Member(Object& object, const Field& field, const WireField& wire, int depth) {
+    const bool is_first = object.open != &field;
+    if (is_first) {
+      EndField(object);
+      const size_t bit = (&field - object.definition.fields.data()) % object.seen.size();
+      if (object.seen[bit]) return false;
+      object.seen[bit] = true;
+    }
+    const size_t before = out_.size();
+    if (out_.back() != '{') out_ += ',';
+    if (is_first) {
+      out_ += '"';
+      out_ += field.name;
+      out_ += field.shape == FieldShape::kSingle ? "\":"
+              : field.shape == FieldShape::kList ? "\":["
+                                                 : "\":{";
+    }
+    if (field.shape != FieldShape::kSingle) object.open = &field;
+    if (field.shape == FieldShape::kMap) return Entry(field, wire, depth);
+    const size_t begin = out_.size();
+    if (!Value(field, wire, depth)) return false;
+    if (field.shape == FieldShape::kSingle && IsAbsent(field, std::string_view(out_).substr(begin)))
+      out_.resize(before);
+    return true;
+  }
+
+  void EndField(Object& object) {
+    if (const Field* field = std::exchange(object.open, nullptr))
+      out_ += field->shape == FieldShape::kList ? ']' : '}';
+  }
+
+  static bool IsAbsent(const Field& field, std::string_view text) {
+    static const Json empty = "", zero = 0;
+    if (text == R"("")") return CountsAsAbsent(field, empty);
+    if (text == "0" || text == "false" || text == "0.0" || text == "-0.0")
+      return CountsAsAbsent(field, zero);
+    return text == "null";
+  }
+
+  bool Entry(const Field& field, const WireField& wire, int depth) {
+    ByteReader reader(wire.bytes);
+    WireField key, value{.wire_type = kBytesType};
+    for (WireField part; NextField(reader, part);) {
+      if (part.number == 1) key = part;
+      if (part.number == 2) value = part;
+    }
+    AppendJsonString(key.bytes, out_);
+    out_ += ':';
+    return wire.wire_type == kBytesType && reader.ok() && Value(field, value, depth);
+  }
+
+  bool Value(const Field& field, const WireField& wire, int depth) {
+    const bool has_bytes = wire.wire_type == kBytesType;
+    if (has_bytes && field.kind == FieldKind::kString) {
+      AppendJsonString(wire.bytes, out_);
+      return true;
+    }
+    if (has_bytes && field.kind == FieldKind::kObject && !field.definition->either) {
+      out_ += '{';
+      return Members(*field.definition, wire.bytes, depth + 1);
+    }
+    if (has_bytes && field.kind == FieldKind::kRaw) {
+      ByteReader reader(wire.bytes);
+      if (WireField text; NextField(reader, text) && text.number == 1 && reader.empty() &&
+                          AppendCompactJson(text.bytes, out_))
+        return true;
+    }
+    Json value;
+    if (!reader_.Value(field, wire, depth, value).ok()) return false;
+    AppendJson(value, out_);
+    return true;
+  }
+
+  MessageReader& reader_;
+  std::string& out_;
+};
+
 }  // namespace
+
+absl::StatusOr<std::string> DecodeProtobufToText(const Schema& schema, std::string_view envelope) {
+  const OnUnknownNumber ignore;
+  MessageReader reader(schema, ignore);
+  PINTLE_ASSIGN_OR_RETURN(const MessageReader::Envelope open,
+                          reader.OpenEnvelope(nullptr, envelope));
+  std::string text;
+  text.reserve(2 * envelope.size());
+  AppendJson(open.type, text);
+  text.pop_back();
+  if (MessageTextWriter(reader, text).Members(*open.definition, open.message, 0)) return text;
+  PINTLE_ASSIGN_OR_RETURN(const Json object, reader.ReadEnvelope(nullptr, envelope, 0));
+  return Dump(object);
+}
 
 absl::StatusOr<Json> DecodeProtobuf(const Schema& schema, const Definition* expected,
                                     std::string_view envelope, const OnUnknownNumber& on_unknown) {

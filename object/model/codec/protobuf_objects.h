@@ -33,6 +33,9 @@ absl::StatusOr<Json> DecodeProtobuf(const Schema& schema, const Definition* expe
                                     std::string_view envelope,
                                     const OnUnknownNumber& on_unknown = nullptr);
 
+// The same as compact text, many times faster. Its members are in the order of the message.
+absl::StatusOr<std::string> DecodeProtobufToText(const Schema& schema, std::string_view envelope);
+
 // Of an object with apiVersion and kind, or the text of one; the text is the same afterwards.
 // NOT_FOUND: it has no such form (FindProtobufKind).
 absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, const Json& object);

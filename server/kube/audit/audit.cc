@@ -71,7 +71,8 @@ std::string AuditedObject(const AuditRule& rule, std::string json) {
 }
 
 void AddStatus(std::string_view response, Json& line) {
-  const Json status = response.size() <= kMaxPartBytes ? ParseBoundedJson(response) : Json();
+  if (response.size() > kMaxPartBytes || !Contains(response, R"(kind":"Status")")) return;
+  const Json status = ParseBoundedJson(response);
   if (At(status, {"kind"}) != "Status") return;
   for (const char* name : {"status", "message", "reason", "details"}) {
     if (status.contains(name)) line["responseStatus"][name] = status[name];
@@ -82,6 +83,7 @@ void AddStatus(std::string_view response, Json& line) {
 void AddBodies(const AuditRecord& record, std::string response, std::string& line)
     ABSL_EXCLUSIVE_LOCKS_REQUIRED(record.mutex) {
   line.pop_back();
+  line.reserve(line.size() + record.request_object.size() + response.size() + 64);
   if (!record.request_object.empty())
     StrAppend(&line, R"(,"requestObject":)", record.request_object);
   const bool is_page = record.wanted.is_path() && record.is_allowed;
@@ -192,7 +194,7 @@ class AuditedExchange final : public net::ForwardingExchange {
     return !is_truncated_;
   }
 
-  // Protobuf and YAML become JSON by way of a document.
+  // YAML, and some protobuf, become JSON by way of a document.
   bool CanLog(std::string_view body) const {
     return body.size() <= kMaxResponseBytes &&
            (body.size() <= kMaxPartBytes || Contains(body_type_, "json") ||

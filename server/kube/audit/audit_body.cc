@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "object/model/codec/protobuf_objects.h"
+#include "object/model/document/json_compact.h"
 #include "object/model/document/json_write.h"
 #include "object/model/kinds/resource.h"
 #include "object/text.h"
@@ -28,16 +28,6 @@ size_t EndOfJsonElement(std::string_view json) {
     at = json[at] == '"' ? EndOfJsonString(json, at) : at + 1;
   }
   return at;
-}
-
-std::string WithoutWhiteSpace(std::string_view json) {
-  std::string compact;
-  compact.reserve(json.size());
-  for (size_t at = 0, end = 0; at < json.size(); at = end) {
-    end = json[at] == '"' ? EndOfJsonString(json, at) : at + 1;
-    for (size_t i = at; i < end && !absl::ascii_isspace(json[at]); ++i) compact += json[i];
-  }
-  return compact;
 }
 
 enum class BodyPart { kTop, kItems, kRows, kRow, kObject, kMetadata, kOther };
@@ -76,16 +66,13 @@ void AppendWithoutManagedFields(std::string_view value, BodyPart part, std::stri
 }  // namespace
 
 std::string JsonOfResponse(std::string_view content_type, std::string_view body) {
-  Json document;
-  if (body.starts_with(kProtobufMagic)) {
-    document = DecodeProtobuf(BuiltInSchema(), nullptr, body).value_or(Json());
-  } else if (Trim(body).starts_with('{') && !Contains(body, std::string_view("\0", 1)) &&
-             Json::accept(body)) {
-    return WithoutWhiteSpace(body);  // another server's is valid too, so it cannot forge a field
-  } else if (Contains(content_type, "yaml")) {
-    if (Result<Json> yaml = ParseYaml(body, nullptr); yaml.ok()) document = *std::move(yaml);
-  }
-  return document.is_object() ? Dump(document) : "";
+  if (body.starts_with(kProtobufMagic))
+    return DecodeProtobufToText(BuiltInSchema(), body).value_or("");
+  // It is checked, so that another server's response cannot forge a field.
+  if (std::string text; Trim(body).starts_with('{') && AppendCompactJson(body, text)) return text;
+  if (!Contains(content_type, "yaml")) return "";
+  const Result<Json> yaml = ParseYaml(body, nullptr);
+  return yaml.ok() && yaml->is_object() ? Dump(*yaml) : "";
 }
 
 std::string WithoutManagedFields(std::string_view json) {

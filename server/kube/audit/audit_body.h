@@ -6,7 +6,7 @@
 
 namespace pintle::server::kube {
 
-// Of a response in any encoding. Empty: it is no object. JSON is not parsed into a document.
+// Of a response in any encoding. Empty: it is no object. Only YAML becomes a document.
 std::string JsonOfResponse(std::string_view content_type, std::string_view body);
 
 // Of an object, of a list's items and of a table's rows. `json`: valid, and without white space.

@@ -4,12 +4,16 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
 #include <string>
 
+#include "base/byte_codec.h"
 #include "object/model/codec/protobuf_objects.h"
 #include "object/model/document/json.h"
 #include "object/model/document/json_scan.h"
+#include "object/model/document/json_write.h"
 #include "object/model/schema/message_table.h"
+#include "tests/unit/base/rounds.h"
 
 namespace pintle::model {
 namespace {
@@ -42,6 +46,87 @@ Json Back(const Definition& definition, std::string json) {
   const auto decoded =
       DecodeProtobuf(BuiltInSchema(), &definition, ProtobufEnvelope("", "", *message));
   return decoded.ok() ? *decoded : Json(std::string(decoded.status().message()));
+}
+
+std::string RandomMessage(const Definition& definition, std::mt19937& random, int depth);
+
+void AppendRandomValue(const Field& field, uint32_t number, std::mt19937& random, int depth,
+                       std::string& out) {
+  const std::string texts[] = {"", "0", "null", "a\"\\\n\t\r\x01\xff", "{ \"a b\": [1] }"};
+  std::string text = texts[random() % std::size(texts)], message;
+  switch (field.kind) {
+    case FieldKind::kInteger:
+    case FieldKind::kBoolean:
+      return base::AppendVarintField(out, number, random() % 2 == 0 ? 1 : -(random() % 4));
+    case FieldKind::kNumber:
+      return;
+    case FieldKind::kString:
+    case FieldKind::kBytes:
+      return base::AppendMessageField(out, number, text);
+    case FieldKind::kObject:
+      message = RandomMessage(*field.definition, random, depth - 1);
+      break;
+    case FieldKind::kTime:
+    case FieldKind::kMicroTime:
+      base::AppendVarintField(message, 1, random() % 2);
+      break;
+    default:
+      if (field.kind == FieldKind::kRaw && text.starts_with('a')) text = "\"a\"";
+      base::AppendBytesField(message, 1, text);
+  }
+  base::AppendMessageField(out, number, message);
+}
+
+// Its fields are in any order, and some come again.
+std::string RandomMessage(const Definition& definition, std::mt19937& random, int depth) {
+  std::vector<const Field*> fields = definition.by_number;
+  std::shuffle(fields.begin(), fields.end(), random);
+  fields.resize(depth == 0 ? 0 : std::min<size_t>(fields.size(), 1 + random() % 6));
+  if (!fields.empty() && random() % 100 == 0) fields.push_back(fields.front());
+  std::string message;
+  for (const Field* field : fields) {
+    const size_t last = field->number.depth() - 1;
+    std::string bytes;
+    for (auto count = field->shape == FieldShape::kSingle ? 1 : random() % 3; count > 0; --count) {
+      const uint32_t number = field->number.path.at(last);
+      if (field->shape != FieldShape::kMap) {
+        AppendRandomValue(*field, number, random, depth, bytes);
+        continue;
+      }
+      std::string entry;
+      base::AppendBytesField(entry, 1, random() % 2 == 0 ? "k\"" : "");
+      AppendRandomValue(*field, 2, random, depth, entry);
+      base::AppendMessageField(bytes, number, entry);
+    }
+    for (size_t level = last; level-- > 0;)
+      base::AppendMessageField(bytes, field->number.path.at(level), std::exchange(bytes, {}));
+    message += bytes;
+  }
+  return message;
+}
+
+TEST(DecodeProtobufToText, SaysTheSameAsTheDocument) {
+  std::mt19937 random(1);
+  int decoded = 0, in_wire_order = 0;
+  for (int round = 0; round < base::Rounds(30); ++round) {
+    for (const Definition* kind : BuiltInSchema().definitions()) {
+      if (kind->kind.empty()) continue;
+      std::string message = RandomMessage(*kind, random, 6);
+      if (!message.empty() && random() % 10 == 0)
+        message[random() % message.size()] ^= 1 << (random() % 7);
+      const std::string envelope =
+          ProtobufEnvelope(kind->group.empty() ? kind->version : kind->group + "/" + kind->version,
+                           kind->kind, message);
+      const absl::StatusOr<Json> document = DecodeProtobuf(BuiltInSchema(), nullptr, envelope);
+      const absl::StatusOr<std::string> text = DecodeProtobufToText(BuiltInSchema(), envelope);
+      ASSERT_EQ(text.status(), document.status());
+      if (!text.ok()) continue;
+      ASSERT_EQ(Json::parse(*text), Json::parse(Dump(*document))) << *text;
+      ++decoded;
+      in_wire_order += *text != Dump(*document) ? 1 : 0;
+    }
+  }
+  EXPECT_GT(in_wire_order, decoded / 4);
 }
 
 TEST(Transcoder, WritesFieldsInTheOrderOfTheText) {
