@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "object/model/document/json_limits.h"
 #include "object/model/kinds/structural/custom_shape.h"
 #include "server/kube/handlers/settle.h"
 #include "server/kube/metrics/measured_exchange.h"
@@ -108,12 +107,12 @@ void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> nex
 }
 
 void AwaitWebhook(const CallPtr& call, std::string name, const Callee& callee,
-                  absl::Duration timeout, Json review, const StoreView& view,
+                  absl::Duration timeout, std::string review, const StoreView& view,
                   CalleeClient::Done next) {
   call->ticket->LetOthersParse();
   const auto response = std::make_shared<ResponseCharge>(*call->ticket);
-  constexpr size_t kReviewCopies = 3;  // as text: to send, to repeat and to redirect
-  response->charge.Add(kReviewCopies * MeasureJson(review).bytes);
+  constexpr size_t kReviewCopies = 3;  // to send, to repeat and to redirect
+  response->charge.Add(kReviewCopies * review.size());
   const auto may_keep = [weak = std::weak_ptr(response)](size_t bytes) {
     const std::shared_ptr<ResponseCharge> alive = weak.lock();
     return alive != nullptr && alive->MayKeep(bytes);
@@ -123,8 +122,8 @@ void AwaitWebhook(const CallPtr& call, std::string name, const Callee& callee,
     if (response->ran_out) received = absl::ResourceExhaustedError("out of memory");
     next(std::move(received));
   };
-  auto ask = [=, review = std::move(review)](auto resume) {
-    call->face.callees.Ask(callee, timeout, review, view, call->executor(), may_keep,
+  auto ask = [=, review = std::move(review)](auto resume) mutable {
+    call->face.callees.Ask(callee, timeout, std::move(review), view, call->executor(), may_keep,
                            std::move(resume));
   };
   AwaitService(

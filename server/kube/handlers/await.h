@@ -109,10 +109,10 @@ void AwaitView(const CallPtr& call, Next next, Wait wait = Wait::kRead) {
 // Until the connection can take a response of `bytes`; 0: that is not known yet (net/io/room.h).
 void AwaitRoom(const CallPtr& call, size_t bytes, absl::AnyInvocable<void()> next);
 
-// Posts a review to a webhook, and charges its response to the user. IsOverload if that does not
-// fit. `name` is for the log. `view`: where a Service is looked up.
+// Posts the text of a review to a webhook, and charges its response to the user. IsOverload if that
+// does not fit. `name` is for the log. `view`: where a Service is looked up.
 void AwaitWebhook(const CallPtr& call, std::string name, const Callee& callee,
-                  absl::Duration timeout, Json review, const StoreView& view,
+                  absl::Duration timeout, std::string review, const StoreView& view,
                   CalleeClient::Done next);
 
 // Runs `work` on `worker`, or with null on one for heavy requests. `next` must keep alive what

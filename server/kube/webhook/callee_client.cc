@@ -359,16 +359,17 @@ void CalleeClient::Send(const Callee& callee, bool shows_certificate,
   net::SendPooled(executor, std::move(to->origin), std::move(request), std::move(done));
 }
 
-void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+void CalleeClient::Ask(const Callee& callee, absl::Duration timeout, std::string question,
                        const StoreView& view, net::Executor& executor,
                        std::function<bool(size_t)> may_keep, Done done) {
   // Upstream's User-Agent, also for conversions.
-  Review::Start(*this,
-                {callee, Dump(question), timeout, "kube-apiserver-admission", std::move(may_keep)},
-                Resolve(callee, /*shows_certificate=*/false, view), executor,
-                [done = std::move(done)](ReviewResponse response) mutable {
-                  done(std::move(response.review));
-                });
+  Review::Start(
+      *this,
+      {callee, std::move(question), timeout, "kube-apiserver-admission", std::move(may_keep)},
+      Resolve(callee, /*shows_certificate=*/false, view), executor,
+      [done = std::move(done)](ReviewResponse response) mutable {
+        done(std::move(response.review));
+      });
 }
 
 net::CancelRequest CalleeClient::Ask(const Callee& callee, absl::Duration timeout,

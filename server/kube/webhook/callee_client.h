@@ -58,7 +58,7 @@ class CalleeClient {
   // upstream's: Post "https://host/path?timeout=10s": context deadline exceeded.
   // `may_keep`: as in net::HttpClientRequest.
   using Done = absl::AnyInvocable<void(absl::StatusOr<Json> answer)>;
-  void Ask(const Callee& callee, absl::Duration timeout, const Json& question,
+  void Ask(const Callee& callee, absl::Duration timeout, std::string question,
            const StoreView& view, net::Executor& executor, std::function<bool(size_t)> may_keep,
            Done done);
   // The same for a callee with a URL, and a caller that may try again.

@@ -84,14 +84,18 @@ Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched) {
   return said;
 }
 
-Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects,
-              const std::string& uid) {
-  request["uid"] = uid;
-  request["object"] = objects.object;
-  request["oldObject"] = objects.old;
-  return {{"kind", "AdmissionReview"},
-          {"apiVersion", "admission.k8s.io/" + hook.review_version},
-          {"request", std::move(request)}};
+std::string ReviewOf(const Webhook& hook, const Json& request, const VersionedObjects& objects,
+                     const std::string& uid) {
+  std::string text = StrCat(R"({"apiVersion":)", Dump("admission.k8s.io/" + hook.review_version),
+                            R"(,"kind":"AdmissionReview","request":)", Dump(request));
+  // The objects join the request's members here, since copying them into it would cost more.
+  text.pop_back();
+  text += R"(,"object":)";
+  AppendJson(objects.object, text);
+  text += R"(,"oldObject":)";
+  AppendJson(objects.old, text);
+  StrAppend(&text, R"(,"uid":)", Dump(uid), "}}");
+  return text;
 }
 
 std::variant<Verdict, StatusError, BrokenAnswer> VerdictOf(const Webhook& hook, bool is_mutating,

@@ -13,9 +13,9 @@ namespace pintle::server::kube {
 
 // What is said of a write beside its objects: user, operation, names.
 Json RequestOf(const AdmissionRequest& request, const MatchedVersion& matched);
-// The same as a question, objects included.
-Json ReviewOf(const Webhook& hook, Json request, const VersionedObjects& objects,
-              const std::string& uid);
+// The same as the text of an AdmissionReview, objects included.
+std::string ReviewOf(const Webhook& hook, const Json& request, const VersionedObjects& objects,
+                     const std::string& uid);
 
 struct Verdict {
   Json patch;  // operations of a JSON patch; null: none

@@ -31,24 +31,33 @@ StatusError FailedToCall(const Webhook& hook, std::string_view why) {
 struct Invocation {
   const Webhook* hook = nullptr;
   MatchedVersion matched;
-  VersionedObjects objects;
+  std::shared_ptr<const VersionedObjects> objects;
   Json attributes;
   size_t index = 0;  // for the audit log
 };
 
+// `previous`: null, or an invocation since which the request has not changed.
 Result<std::optional<Invocation>> InvocationOf(const Call& call, const Webhook& hook,
-                                               AdmissionRequest& request) {
+                                               AdmissionRequest& request,
+                                               const Invocation* previous = nullptr) {
   const std::optional<Invocation> none;
   KUBE_ASSIGN_OR_RETURN(const std::optional<MatchedVersion> matched, hook.matcher.Match(request));
   if (!matched) return none;
-  KUBE_ASSIGN_OR_RETURN(VersionedObjects objects, ObjectsIn(request, *matched));
+  std::shared_ptr<const VersionedObjects> objects;
+  if (previous != nullptr && previous->matched.row == matched->row &&
+      previous->matched.version == matched->version) {
+    objects = previous->objects;
+  } else {
+    KUBE_ASSIGN_OR_RETURN(VersionedObjects own, ObjectsIn(request, *matched));
+    objects = std::make_shared<const VersionedObjects>(std::move(own));
+  }
   Json attributes = RequestOf(request, *matched);
   if (!hook.conditions.empty()) {
     cel::Budget budget(cel::kMatchConditionCostLimit);
     const Json no_params;
     const PolicyVariables no_variables;
     const cel::Value holds =
-        ExpressionInput(request, objects, attributes, no_params, no_variables, budget)
+        ExpressionInput(request, *objects, attributes, no_params, no_variables, budget)
             .AllHold(hook.conditions);
     if (holds.is_error() && hook.is_required)
       return Forbidden(*request.context.info.resource, request.name(), holds.text());
@@ -109,7 +118,7 @@ void Invoke(const CallPtr& call, std::string_view type, const Invocation& invoca
       std::max(call->deadline - call->monotonic_now(), absl::Milliseconds(1));
   AwaitWebhook(
       call, hook.name, WithCredentials(hook.callee, users), std::min(hook.timeout, left),
-      ReviewOf(hook, invocation.attributes, invocation.objects, uid), request.view,
+      ReviewOf(hook, invocation.attributes, *invocation.objects, uid), request.view,
       [&face = call->face, measured = call->measured, &hook, &request, type, uid, left,
        index = invocation.index, start = call->monotonic_now(),
        done = std::move(done)](const absl::StatusOr<Json>& response) mutable {
@@ -205,7 +214,7 @@ class MutatingCalls : public std::enable_shared_from_this<MutatingCalls> {
 
   Result<Done> Mutate() {
     if (patch_.empty()) return Done{};
-    const Json& object = invocation_.objects.object;
+    const Json& object = invocation_.objects->object;
     if (object.is_null())
       return BadRequest(
           "attempted to modify the object, which is not supported for this operation");
@@ -250,7 +259,9 @@ Result<std::vector<Invocation>> InvocationsOf(const Call& call, const WebhookSet
                                               AdmissionRequest& request) {
   std::vector<Invocation> invocations;
   for (const Webhook& hook : hooks) {
-    KUBE_ASSIGN_OR_RETURN(std::optional<Invocation> found, InvocationOf(call, hook, request));
+    const Invocation* previous = invocations.empty() ? nullptr : &invocations.back();
+    KUBE_ASSIGN_OR_RETURN(std::optional<Invocation> found,
+                          InvocationOf(call, hook, request, previous));
     if (!found) continue;
     found->index = invocations.size();  // upstream counts only those that match
     invocations.push_back(*std::move(found));
