@@ -44,7 +44,9 @@ void AnswerText(net::HttpExchange& exchange, int status, std::string text) {
 namespace {
 
 const PageFile* FileFor(const net::HttpRequest& request) {
-  if (request.method != "GET") return nullptr;
+  if (request.method != "GET" || request.path.starts_with("/api/") ||
+      request.path.starts_with("/apis/"))
+    return nullptr;
   const auto files = PageFiles();
   const bool page = request.path == "/" &&
                     request.headers.Get("accept").find("text/html") != std::string_view::npos;

@@ -93,6 +93,20 @@ int WildcardsOf(const MediaClause& clause) {
   return (clause.type.starts_with('*') ? 1 : 0) + (clause.type.ends_with('*') ? 1 : 0);
 }
 
+// Each request asks twice, and mostly with the same header as the one before. The result is valid
+// until the thread's next call.
+const std::vector<MediaClause>& ClausesOfRequest(const net::HttpRequest& request) {
+  constexpr size_t kMaxRememberedBytes = 1024;
+  thread_local std::optional<std::string> parsed;
+  thread_local std::vector<MediaClause> clauses;
+  const std::string_view accept = request.headers.Get("accept");
+  if (parsed == accept) return clauses;
+  parsed.reset();
+  clauses = ParseAccept(accept);
+  if (accept.size() <= kMaxRememberedBytes) parsed = accept;
+  return clauses;
+}
+
 bool WantsPretty(const net::HttpRequest& request, const QueryParameters& query) {
   // Unlike the other flags, this one is read by Go's strconv.ParseBool.
   static constexpr std::string_view kTrue[] = {"1", "t", "T", "true", "True", "TRUE"};
@@ -149,7 +163,7 @@ std::vector<MediaClause> ParseAccept(std::string_view accept) {
 Encoding EncodingOfPages(const net::HttpRequest& request) {
   const std::string_view accept = request.headers.Get("accept");
   if (!Contains(accept, "yaml") && !Contains(accept, "protobuf")) return Encoding::kJson;
-  for (const MediaClause& clause : ParseAccept(accept)) {
+  for (const MediaClause& clause : ClausesOfRequest(request)) {
     if (clause.Parameter("as") == "Table") continue;
     if (const std::optional<Encoding> each = EncodingOf(clause.type)) return *each;
   }
@@ -159,7 +173,7 @@ Encoding EncodingOfPages(const net::HttpRequest& request) {
 Result<ResponseForm> NegotiateForm(const net::HttpRequest& request, const RequestInfo& info) {
   ResponseForm form;
   form.pretty = WantsPretty(request, info.query);
-  const std::vector<MediaClause> clauses = ParseAccept(request.headers.Get("accept"));
+  const std::vector<MediaClause>& clauses = ClausesOfRequest(request);
   if (clauses.empty()) return form;
   const Offer offer(request, info);
   bool found = false;
