@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "kv/index/key_head.h"
 #include "kv/index/reclaimer.h"
 
@@ -99,6 +100,7 @@ class CowTree {
       place.indexes_[place.depth_] = static_cast<uint8_t>(at);
       node = AsInner(node)->children[at].node;
     }
+    base::Prefetch(node, sizeof(Leaf));
     const int at = FindInLeaf(AsLeaf(node), key);
     place.nodes_[place.depth_] = node;
     place.indexes_[place.depth_] = static_cast<uint8_t>(at);
@@ -311,15 +313,18 @@ class CowTree {
   static int FindInLeaf(const Leaf* leaf, std::string_view key) {
     constexpr uint64_t kOnes = 0x0101010101010101;
     const uint64_t wanted = PrintOf(key) * kOnes;
-    for (int base = 0; base < leaf->size; base += 8) {
+    for (int first = 0; first < leaf->size; first += 8) {
       uint64_t word;
-      std::memcpy(&word, leaf->prints + base, sizeof(word));
+      std::memcpy(&word, leaf->prints + first, sizeof(word));
       word ^= wanted;
       // The high bit of every byte that is zero; now and then of one more, which the comparison
       // sorts out.
       for (uint64_t hits = (word - kOnes) & ~word & (kOnes << 7); hits != 0; hits &= hits - 1) {
-        const int at = base + std::countr_zero(hits) / 8;
-        if (at < leaf->size && Load(leaf->entries[at])->key() == key) return at;
+        const int at = first + std::countr_zero(hits) / 8;
+        if (at >= leaf->size) continue;
+        const Entry* const entry = Load(leaf->entries[at]);
+        base::Prefetch(entry, 2 * base::kCacheLineBytes);
+        if (entry->key() == key) return at;
       }
     }
     return -1;

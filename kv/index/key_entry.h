@@ -79,6 +79,14 @@ class KeyEntry {
   bool dirty() const { return tombstone() || past().count > 0; }
   size_t bytes() const { return BytesFor(key_size_, has_more_); }
 
+  // Starts loading the memory that Successor writes to.
+  void PrefetchSuccessor() const {
+    const Past own = past();
+    if (own.versions != nullptr) {
+      __builtin_prefetch(own.versions);
+      __builtin_prefetch(own.versions->items + own.count);
+    }
+  }
   // This version, as the next entry's past.
   OldVersion AsOld() const;
   // The next entry of this key. If it has another array of past versions, this one's is the

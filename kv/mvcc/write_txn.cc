@@ -45,6 +45,8 @@ void WriteTxn::Store(const KeyValueView& pair, const KeyEntry* current) {
   const Revision revision = NextRevision();
   ++changes_;
   const bool tombstone = pair.version == 0;
+  if (current != nullptr) current->PrefetchSuccessor();
+  state_.records.ReleaseEvicted();
   EncodedKeyValue record = ShareKeyValue(pair);
   state_.size_bytes += static_cast<int64_t>(RecordKeyBytes(tombstone) + record->size());
   state_.batch.PutShared(InlineRecordKey(revision, tombstone).view(), record);

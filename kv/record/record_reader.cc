@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/prefetch.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 
@@ -19,8 +20,8 @@ absl::StatusOr<std::vector<EncodedKeyValue>> RecordReader::GetAll(
   constexpr size_t kMaxSlotsPerLoad = 128;  // apply waits for the locks that a load takes
   std::vector<EncodedKeyValue> pairs(revisions.size());
   std::vector<size_t> missing;
+  AllInMemory(revisions, pairs);
   for (size_t i = 0; i < revisions.size(); ++i) {
-    pairs[i] = InMemory(revisions[i]);
     if (pairs[i] == nullptr) missing.push_back(i);
   }
   std::sort(missing.begin(), missing.end(),
@@ -55,8 +56,14 @@ void StoredRecords::Prefetch(Revision revision) const {
     backend_.Prefetch(InlineRecordKey(revision, /*tombstone=*/false).view());
 }
 
+void PendingRecords::ReleaseEvicted() {
+  constexpr size_t kAhead = 3;
+  if (evicted_.size() > kAhead) base::Prefetch(*evicted_[evicted_.size() - 1 - kAhead]);
+  if (!evicted_.empty()) evicted_.pop_back();
+}
+
 void PendingRecords::Written() {
-  cache_.Put(pending_);
+  cache_.Put(pending_, &evicted_);
   pending_.clear();
 }
 

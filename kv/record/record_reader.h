@@ -32,6 +32,11 @@ class RecordReader {
 
  protected:
   virtual EncodedKeyValue InMemory(Revision revision) const = 0;
+  // InMemory for each.
+  virtual void AllInMemory(std::span<const Revision> revisions,
+                           std::span<EncodedKeyValue> pairs) const {
+    for (size_t i = 0; i < revisions.size(); ++i) pairs[i] = InMemory(revisions[i]);
+  }
   // Fills all slots, which ascend and are not in memory. Errors: as Get.
   virtual absl::Status Load(std::span<RecordSlot> slots) const = 0;
 };
@@ -42,6 +47,10 @@ class StoredRecords : public RecordReader {
       : backend_(backend), cache_(cache) {}
 
   EncodedKeyValue InMemory(Revision revision) const override { return cache_.Get(revision); }
+  void AllInMemory(std::span<const Revision> revisions,
+                   std::span<EncodedKeyValue> pairs) const override {
+    cache_.GetAll(revisions, pairs);
+  }
   absl::Status Load(std::span<RecordSlot> slots) const override;
   void Prefetch(Revision revision) const;
 
@@ -56,6 +65,9 @@ class PendingRecords : public RecordReader {
 
   // Revisions only grow within a batch.
   void Add(ValueCache::Written record) { pending_.push_back(std::move(record)); }
+  // Frees one record that the last batch has evicted. The allocator gives its memory to the next
+  // record of a similar size, and by then it has been prefetched.
+  void ReleaseEvicted();
   // The batch is in the backend: its records go to the cache.
   void Written();
   size_t size() const { return pending_.size(); }
@@ -73,6 +85,7 @@ class PendingRecords : public RecordReader {
   const StoredRecords& stored_;
   ValueCache& cache_;
   std::vector<ValueCache::Written> pending_;
+  std::vector<EncodedKeyValue> evicted_;  // bounded by ValueCache::Put
 };
 
 }  // namespace pintle::kv

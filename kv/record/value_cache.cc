@@ -38,6 +38,9 @@ void ValueCache::Shard::Evict(size_t slot) {
   Slot& victim = slots[slot];
   bytes -= victim.cost;
   slot_of.erase(KeyOf(victim.revision));
+  if (evicted != nullptr && evicted->size() < kMaxEvicted &&
+      victim.pair->size() <= kMaxEvictedPairBytes)
+    evicted->push_back(std::move(victim.pair));
   victim = {};
   free.push_back(static_cast<uint32_t>(slot));
 }
@@ -94,14 +97,19 @@ void ValueCache::Shard::Outdate(Revision revision, size_t pair_bytes) {
     Erase(outdated.front().revision);
     outdated.pop_front();
   }
-  if (!outdated.empty()) slot_of.prefetch(KeyOf(outdated.front().revision));
+  // The next two evictions: one step for the hash table, and one for the slot.
+  if (outdated.size() < 2) return;
+  slot_of.prefetch(KeyOf(outdated[1].revision));
+  const auto next = slot_of.find(KeyOf(outdated.front().revision));
+  if (next != slot_of.end()) __builtin_prefetch(&slots[next->second]);
 }
 
-void ValueCache::Put(std::span<Written> batch) {
+void ValueCache::Put(std::span<Written> batch, std::vector<EncodedKeyValue>* evicted) {
   for (size_t first = 0; first < batch.size(); first += kMaxChangesAtOnce) {
     const std::span<Written> part =
         batch.subspan(first, std::min(kMaxChangesAtOnce, batch.size() - first));
     shards_.Write([&](Shards& shards) {
+      for (Shard& shard : shards) shard.evicted = evicted;
       for (const Written& each : part)
         shards[ShardOf(each.revision)].slot_of.prefetch(KeyOf(each.revision));
       for (Written& each : part) {
@@ -109,6 +117,7 @@ void ValueCache::Put(std::span<Written> batch) {
           shards[ShardOf(each.outdated)].Outdate(each.outdated, each.outdated_bytes);
         shards[ShardOf(each.revision)].Insert(each.revision, std::move(each.pair), shard_budget_);
       }
+      for (Shard& shard : shards) shard.evicted = nullptr;
     });
   }
 }
@@ -151,11 +160,49 @@ EncodedKeyValue ValueCache::Get(Revision revision) {
   return pair;
 }
 
+// The table, the slot and the pair's reference count are a miss each, so there are three passes.
+void ValueCache::FindAll(const Shards& shards, std::span<const Revision> revisions,
+                         std::span<const Slot*> found) {
+  for (const Revision each : revisions) shards[ShardOf(each)].slot_of.prefetch(KeyOf(each));
+  for (size_t i = 0; i < revisions.size(); ++i) {
+    const Shard& shard = shards[ShardOf(revisions[i])];
+    const auto place = shard.slot_of.find(KeyOf(revisions[i]));
+    found[i] = place == shard.slot_of.end() ? nullptr : &shard.slots[place->second];
+    __builtin_prefetch(found[i]);
+  }
+  for (size_t i = 0; i < revisions.size(); ++i) {
+    if (found[i] != nullptr && found[i]->revision != revisions[i]) found[i] = nullptr;
+    if (found[i] != nullptr) __builtin_prefetch(found[i]->pair->data() - 1);
+  }
+}
+
+void ValueCache::GetAll(std::span<const Revision> revisions, std::span<EncodedKeyValue> pairs) {
+  std::array<const Slot*, kMaxChangesAtOnce> found;  // NOLINT(*-member-init): FindAll sets them
+  for (size_t first = 0; first < revisions.size(); first += found.size()) {
+    const auto part = revisions.subspan(first, std::min(found.size(), revisions.size() - first));
+    shards_.Read([&](const Shards& shards) {
+      FindAll(shards, part, found);
+      for (size_t i = 0; i < part.size(); ++i) {
+        if (found[i] == nullptr) continue;
+        std::atomic_ref(found[i]->used).store(true, std::memory_order_relaxed);
+        pairs[first + i] = found[i]->pair;
+      }
+    });
+    for (size_t i = 0; i < part.size(); ++i) {
+      if (found[i] == nullptr) pairs[first + i] = Get(part[i]);  // it may have been offered
+    }
+  }
+}
+
 void ValueCache::Erase(std::span<const DeadRecord> records) {
+  std::array<Revision, kMaxChangesAtOnce> revisions;
+  std::array<const Slot*, kMaxChangesAtOnce> found{};
   for (size_t first = 0; first < records.size(); first += kMaxChangesAtOnce) {
+    const auto part = std::span(revisions).first(std::min(found.size(), records.size() - first));
+    for (size_t i = 0; i < part.size(); ++i) part[i] = records[first + i].revision();
     shards_.Write([&](Shards& shards) {
-      for (size_t i = first; i < std::min(first + kMaxChangesAtOnce, records.size()); ++i)
-        shards[ShardOf(records[i].revision())].Erase(records[i].revision());
+      FindAll(shards, part, found);
+      for (const Revision each : part) shards[ShardOf(each)].Erase(each);
     });
   }
 }

@@ -36,10 +36,14 @@ class ValueCache {
     Revision outdated;  // the previous record of its key; {0, 0}: there is none
     size_t outdated_bytes = 0;
   };
-  // Takes the pairs.
-  void Put(std::span<Written> batch);
+  // Takes the pairs. Small ones that it evicts are added to `evicted`, up to kMaxEvicted in all.
+  static constexpr size_t kMaxEvicted = 512;
+  static constexpr size_t kMaxEvictedPairBytes = size_t{8} << 10;
+  void Put(std::span<Written> batch, std::vector<EncodedKeyValue>* evicted = nullptr);
   void Offer(std::span<const RecordSlot> loaded);  // after misses
   EncodedKeyValue Get(Revision revision);          // null: not here
+  // As Get for each, with their misses of the processor's cache overlapping.
+  void GetAll(std::span<const Revision> revisions, std::span<EncodedKeyValue> pairs);
   void Erase(std::span<const DeadRecord> records);
   size_t bytes() const;
 
@@ -73,11 +77,15 @@ class ValueCache {
     size_t outdated_bytes = 0;
     std::array<Slot, 3> offered;  // the last that were not admitted; small, and outside the budget
     size_t offers = 0;
+    std::vector<EncodedKeyValue>* evicted = nullptr;  // during a Put
   };
   static constexpr size_t kShards = 16;
 
   using Shards = std::array<Shard, kShards>;
   static size_t ShardOf(Revision revision);
+  // Sets each of `found` to its revision's slot or to null, and starts to load the pairs.
+  static void FindAll(const Shards& shards, std::span<const Revision> revisions,
+                      std::span<const Slot*> found);
 
   const size_t shard_budget_;
   base::ReadMostly<Shards> shards_;

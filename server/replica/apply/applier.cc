@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "base/fault_point.h"
+#include "base/prefetch.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
 #include "raft/membership.h"
@@ -56,6 +57,8 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   raised_revision_ = false;
   size_t applied = 0;
   for (; applied < entries.size() && ApplyOne(entries[applied], pace); ++applied) {
+    constexpr size_t kAhead = 3;
+    if (applied + kAhead < entries.size()) base::Prefetch(entries[applied + kAhead].bytes());
     EndEntry(entries[applied].id);
   }
   timer_.Flush();

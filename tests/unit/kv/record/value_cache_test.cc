@@ -42,6 +42,30 @@ TEST(ValueCache, StaysWithinItsBudget) {
   EXPECT_EQ(cache.Get({1, 0}), nullptr);
 }
 
+TEST(ValueCache, GetAllFindsWhatGetFinds) {
+  std::mt19937 random(1);
+  ValueCache cache(kBudgetBytes / 32);
+  // The large sub-revision collides with the next main one.
+  const auto any = [&] {
+    return Revision{1 + static_cast<int64_t>(random() % 1000), random() % 4 == 0 ? 1 << 20 : 0};
+  };
+  for (int round = 0; round < 300; ++round) {
+    for (int i = 0; i < 20; ++i) Put(cache, any(), Pair());
+    const RecordSlot offered{any(), Pair()};
+    cache.Offer({&offered, 1});
+    const Revision erased = any();
+    Erase(cache, erased);
+    EXPECT_EQ(cache.Get(erased), nullptr);
+    std::vector<Revision> revisions(random() % 200);
+    for (Revision& revision : revisions) revision = any();
+    // Reading an offered pair admits it, which may evict another.
+    cache.Get(offered.revision);
+    std::vector<EncodedKeyValue> pairs(revisions.size());
+    cache.GetAll(revisions, pairs);
+    for (size_t i = 0; i < revisions.size(); ++i) ASSERT_EQ(pairs[i], cache.Get(revisions[i]));
+  }
+}
+
 TEST(ValueCache, OfOutdatedPairsOnlyTheLastFewStay) {
   ValueCache cache(kBudgetBytes);
   Rewrite(cache, 20'000);
@@ -57,6 +81,21 @@ TEST(ValueCache, OutdatedPairsDoNotPushOutTheOthers) {
   Put(cache, calm, Pair());
   Rewrite(cache, 100'000);
   EXPECT_NE(cache.Get(calm), nullptr);
+}
+
+TEST(ValueCache, HandsOverOnlyAFewSmallPairsThatItEvicts) {
+  for (const size_t bytes : {kPairBytes, ValueCache::kMaxEvictedPairBytes + 1}) {
+    ValueCache cache(size_t{1} << 20);
+    const base::SharedBytes pair(std::string(bytes, 'x'));
+    std::vector<ValueCache::Written> batch;
+    for (int64_t main = 1; main <= 5000; ++main) batch.push_back({{main, 0}, pair, {}});
+    std::vector<EncodedKeyValue> evicted;
+    cache.Put(batch, &evicted);
+    EXPECT_EQ(evicted.size(), bytes == kPairBytes ? ValueCache::kMaxEvicted : 0);
+    evicted.clear();
+    Erase(cache, {5000, 0});
+    EXPECT_TRUE(evicted.empty());
+  }
 }
 
 // Returns the number of hits.
