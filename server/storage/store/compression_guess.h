@@ -18,16 +18,19 @@ namespace pintle::server::storage {
 class CompressionGuess {
  public:
   void Add(std::string_view record) {
-    for (; next_ < record.size(); next_ += Gap()) {
+    // A large record is nearly all of its block, so a few dozen samples are enough.
+    const size_t spread = 1 + record.size() / kDenselySampledBytes;
+    for (; next_ < record.size(); next_ += spread * Gap()) {
       ++samples_;
       if (!LooksRandom(record, next_)) ++ordinary_;
     }
-    next_ -= record.size();
+    next_ = (next_ - record.size()) / spread;
   }
   bool worth_it() const { return 8 * ordinary_ >= samples_; }
   void NextBlock() { samples_ = ordinary_ = 0; }
 
  private:
+  static constexpr size_t kDenselySampledBytes = size_t{64} << 10;
   static constexpr size_t kSampleBytes = 32;
   static constexpr size_t kMinDistinctBytes = 26;  // 99.9% of random samples have as many
   static constexpr size_t kKeyBytes = 128;         // about what precedes the value

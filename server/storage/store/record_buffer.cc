@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/prefetch.h"
+
 namespace pintle::server::storage {
 
 void RecordBuffer::Append(Record record) {
@@ -57,8 +59,12 @@ void RecordBuffer::ForEach(std::string_view first,
                            const std::function<bool(const Record&)>& visit) const {
   const auto is_before = [&](const Record& record) { return record.key().view() < first; };
   const auto visit_chunk = [&](const Chunk& chunk) {
-    return std::all_of(std::ranges::partition_point(chunk, is_before), chunk.end(),
-                       std::cref(visit));
+    constexpr ptrdiff_t kAhead = 2;
+    for (auto at = std::ranges::partition_point(chunk, is_before); at != chunk.end(); ++at) {
+      if (chunk.end() - at > kAhead) base::Prefetch(*at[kAhead].value);
+      if (!visit(*at)) return false;
+    }
+    return true;
   };
   auto full = std::ranges::partition_point(
       full_, [&](const auto& chunk) { return is_before(chunk->back()); });

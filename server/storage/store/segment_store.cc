@@ -84,11 +84,16 @@ absl::Status SegmentStore::Apply(const kv::BackendBatch& batch) {
       std::swap(contents_.buffer, marked->buffer);
       usage_.segments = usage;
     }
-    for (const kv::BackendBatch::Op& op : batch.ops) failure_.Update(Add(op));
+    for (size_t i = 0; i < batch.ops.size(); ++i) {
+      constexpr size_t kAhead = 8;  // sharing a value waits for its reference count
+      if (i + kAhead < batch.ops.size()) __builtin_prefetch(batch.ops[i + kAhead].value->data());
+      failure_.Update(Add(batch.ops[i]));
+    }
   }
   marked.reset();  // it pins segments that the flush may remove
   PINTLE_RETURN_IF_ERROR(failure_);
   if (!unlisted_.empty()) RemoveUnlisted(/*were_ahead=*/true);
+  ++unflushed_batches_;
   if (batch.sequence) applied_ = batch.sequence;
   if (!no_space_.ok()) return no_space_;
   return unflushed_bytes_ >= options_.segment_bytes ? Flush() : absl::OkStatus();

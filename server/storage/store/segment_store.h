@@ -140,6 +140,8 @@ class SegmentStore final : public kv::Backend, public Rewritable, public Repaira
   // Since the last flush: the work that the next one saves or does, and the newly dead records.
   uint64_t unflushed_bytes_ = 0;
   std::map<uint64_t, std::shared_ptr<const DeadSet>> unflushed_dead_;
+  uint64_t unflushed_batches_ = 0;
+  uint64_t mean_batch_bytes_ = 0;              // of the last flush
   std::vector<uint64_t> uncommitted_;          // segment files that no commit names
   std::map<uint64_t, kv::Revision> unlisted_;  // files found at startup, and their last records
   std::vector<Retired> retired_;

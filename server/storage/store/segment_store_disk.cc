@@ -147,6 +147,7 @@ bool SegmentStore::MayHaveSpace() const {
 absl::Status SegmentStore::FlushNow() {
   const StoreContents now = Contents(/*last=*/"\xff");
   ManifestEdit edit{.dead = unflushed_dead_, .state = now.state_changes};
+  mean_batch_bytes_ = now.buffer.bytes() / std::max<uint64_t>(unflushed_batches_, 1);
   PINTLE_ASSIGN_OR_RETURN(edit.added, WriteBuffer(now.buffer));
   auto segments = std::make_shared<Segments>();
   for (const Segment& segment : *now.segments) {
@@ -161,7 +162,7 @@ absl::Status SegmentStore::FlushNow() {
   const Committed next{applied_, std::move(segments),
                        std::make_shared<StateTable>(now.state->With(edit.state))};
   PINTLE_RETURN_IF_ERROR(Commit(edit, next, *now.segments, now.buffer.bytes()));
-  unflushed_bytes_ = 0;
+  unflushed_bytes_ = unflushed_batches_ = 0;
   unflushed_dead_.clear();
   StateChanges committed;  // freed outside the lock, as the buffer is with `now`
   const base::MutexLock lock(mutex_);
@@ -277,7 +278,8 @@ absl::Status SegmentStore::Rewrite(const StoreContents& contents, std::span<cons
 
 absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentStore::NewSegment() {
   uncommitted_.push_back(next_number_);
-  return SegmentWriter::Create(segment_files_, next_number_++);
+  return SegmentWriter::Create(segment_files_, next_number_++,
+                               SegmentWriter::PieceBytesFor(mean_batch_bytes_));
 }
 
 absl::Status SegmentStore::Commit(const ManifestEdit& edit, const Committed& next,

@@ -1,6 +1,7 @@
 #include "server/storage/store/segment_writer.h"
 
-#include <array>
+#include <algorithm>
+#include <bit>
 #include <optional>
 #include <utility>
 
@@ -12,22 +13,23 @@
 #include "server/storage/fatal.h"
 
 namespace pintle::server::storage {
-namespace {
 
-// A table goes to the disk in pieces of this size, one at a time: the WAL's syncs wait for no more.
-constexpr size_t kTablePieceBytes = size_t{64} << 10;
-
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentWriter::Create(const SegmentFiles& files,
-                                                                     uint64_t number) {
-  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> file,
-                          files.file_system().OpenForWrite(files.PathOf(number)));
-  return std::unique_ptr<SegmentWriter>(new SegmentWriter(std::move(file), number));
+size_t SegmentWriter::PieceBytesFor(uint64_t mean_batch_bytes) {
+  return std::bit_ceil(std::clamp<uint64_t>(4 * mean_batch_bytes, kMinPieceBytes, kMaxPieceBytes));
 }
 
-SegmentWriter::SegmentWriter(std::unique_ptr<File> file, uint64_t number)
-    : file_(std::move(file)), info_{.number = number} {}
+absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentWriter::Create(const SegmentFiles& files,
+                                                                     uint64_t number,
+                                                                     size_t piece_bytes) {
+  PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> file,
+                          files.file_system().OpenForWrite(files.PathOf(number)));
+  return std::unique_ptr<SegmentWriter>(new SegmentWriter(std::move(file), number, piece_bytes));
+}
+
+SegmentWriter::SegmentWriter(std::unique_ptr<File> file, uint64_t number, size_t piece_bytes)
+    : file_(std::move(file)), piece_bytes_(piece_bytes), info_{.number = number} {
+  buffer_.reserve(piece_bytes + kMinPieceBytes);
+}
 
 bool SegmentWriter::Add(std::string_view key, std::string_view value) {
   const std::optional<kv::RecordId> id = kv::ParseRecordKey(key);
@@ -42,34 +44,41 @@ bool SegmentWriter::Add(std::string_view key, std::string_view value) {
   if (!table_.is_block_full()) return true;
   table_.EndBlock(guess_.worth_it());
   guess_.NextBlock();
-  if (buffer_.size() >= kTablePieceBytes) status_ = Write(/*last=*/false);
+  if (buffer_.size() >= piece_bytes_) status_ = WriteWholePieces();
   return status_.ok();
 }
 
 absl::StatusOr<SegmentInfo> SegmentWriter::Finish() {
   PINTLE_RETURN_IF_ERROR(status_);
   const std::string footer = table_.Finish();
-  if (buffer_.size() >= kTablePieceBytes) PINTLE_RETURN_IF_ERROR(Write(/*last=*/false));
   // LevelDB ignores what lies between a table's index and its footer.
-  std::string_view rest = key_list_.Finish(info_);
-  for (; rest.size() > kTablePieceBytes; rest.remove_prefix(kTablePieceBytes))
-    PINTLE_RETURN_IF_ERROR(Write(/*last=*/false, rest.substr(0, kTablePieceBytes)));
-  buffer_.append(rest).append(footer);
-  PINTLE_RETURN_IF_ERROR(Write(/*last=*/true));
+  for (std::string_view rest = key_list_.Finish(info_); !rest.empty();) {
+    const std::string_view part = rest.substr(0, kMinPieceBytes);
+    buffer_.append(part);
+    rest.remove_prefix(part.size());
+    PINTLE_RETURN_IF_ERROR(WriteWholePieces());
+  }
+  PINTLE_RETURN_IF_ERROR(Write(buffer_.append(footer), /*last=*/true));
   info_.footer_hash = base::Hash64(footer, 0);
   base::FaultPoint("store.segment_synced");
   return info_;
 }
 
-absl::Status SegmentWriter::Write(bool last, std::string_view more) {
-  const std::array<std::string_view, 2> pieces{buffer_, more};
-  const uint64_t offset = info_.file_bytes, size = buffer_.size() + more.size();
-  PINTLE_RETURN_IF_ERROR(file_->WriteAt(offset, pieces));
+absl::Status SegmentWriter::WriteWholePieces() {
+  std::string_view rest = buffer_;
+  for (; rest.size() >= piece_bytes_; rest.remove_prefix(piece_bytes_))
+    PINTLE_RETURN_IF_ERROR(Write(rest.substr(0, piece_bytes_), /*last=*/false));
+  buffer_.erase(0, buffer_.size() - rest.size());
+  return absl::OkStatus();
+}
+
+absl::Status SegmentWriter::Write(std::string_view piece, bool last) {
+  const uint64_t offset = info_.file_bytes, size = piece.size();
+  PINTLE_RETURN_IF_ERROR(file_->WriteAt(offset, std::span(&piece, 1)));
   base::FaultPoint("store.segment_written");
   PINTLE_RETURN_IF_ERROR(
       DieUnlessOkOrFull(last ? file_->Sync() : file_->WriteOut(offset, size), "writing the store"));
   info_.file_bytes += size;
-  buffer_.clear();
   return absl::OkStatus();
 }
 

@@ -21,8 +21,17 @@ namespace pintle::server::storage {
 
 class SegmentWriter {
  public:
+  // A segment goes to the disk in aligned pieces, one at a time: a sync of the WAL waits for no
+  // more. A large piece takes a quarter of the CPU time per byte, since the page cache keeps it
+  // in one folio and the disk gets one request.
+  static constexpr size_t kMinPieceBytes = size_t{64} << 10;
+  static constexpr size_t kMaxPieceBytes = size_t{1} << 20;
+  // Pieces are large only while the WAL's own writes are.
+  static size_t PieceBytesFor(uint64_t mean_batch_bytes);
+
   static absl::StatusOr<std::unique_ptr<SegmentWriter>> Create(const SegmentFiles& files,
-                                                               uint64_t number);
+                                                               uint64_t number,
+                                                               size_t piece_bytes = kMinPieceBytes);
 
   // In ascending order. False after an error, which Finish returns.
   bool Add(std::string_view key, std::string_view value);
@@ -31,12 +40,14 @@ class SegmentWriter {
   absl::StatusOr<SegmentInfo> Finish();
 
  private:
-  SegmentWriter(std::unique_ptr<File> file, uint64_t number);
+  SegmentWriter(std::unique_ptr<File> file, uint64_t number, size_t piece_bytes);
 
-  // The buffer, and `more` behind it.
-  absl::Status Write(bool last, std::string_view more = {});
+  // Leaves less than a piece in the buffer.
+  absl::Status WriteWholePieces();
+  absl::Status Write(std::string_view piece, bool last);
 
   const std::unique_ptr<File> file_;
+  const size_t piece_bytes_;
   std::string buffer_;
   TableBuilder table_{buffer_};
   SegmentInfo info_;

@@ -29,6 +29,26 @@ TEST_F(DiskWritesTest, ASegmentWithoutLiveRecordsIsUnlinkedWithoutARewrite) {
   EXPECT_EQ(BytesWritten(), written);
 }
 
+TEST_F(DiskWritesTest, ASegmentIsWrittenInLargePiecesOnlyAfterLargeBatches) {
+  std::vector<uint64_t> writes;
+  std::vector<std::string> contents;
+  for (const ptrdiff_t records_per_batch : {2, 500}) {
+    MemoryFileSystem files;
+    const auto store = SegmentStore::Open({.directory = "/store", .files = &files}).value();
+    const kv::BackendBatch all = BatchMaker(1).Records(3000, 1000);
+    for (auto op = all.ops.begin(); all.ops.end() - op > 1; op += records_per_batch)
+      ASSERT_TRUE(store->Apply({.ops = {op, op + records_per_batch}}).ok());
+    const uint64_t before = files.writes();
+    ASSERT_TRUE(store->Flush().ok());
+    writes.push_back(files.writes() - before);
+    contents.push_back(files.ReadWhole("/store/000001.ldb").value());
+    EXPECT_EQ(PairsOf(*store)->size(), 3000U);
+  }
+  EXPECT_GE(writes[0], contents[0].size() >> 16);
+  EXPECT_LE(writes[1], 6U);
+  EXPECT_TRUE(contents[0] == contents[1]);
+}
+
 TEST_F(DiskWritesTest, ARecordThatDiesInMemoryIsNeverWritten) {
   ASSERT_TRUE(Apply(batches_.Records(10, 200)).ok() && Apply(batches_.Compaction(100)).ok());
   ASSERT_TRUE(store_->Flush().ok());
