@@ -100,6 +100,9 @@ class DiskReserve::RetryingFile final : public File {
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {
     return inner_->ReadAt(offset, size, out);
   }
+  absl::StatusOr<size_t> ReadUncached(uint64_t offset, size_t size, char* out) override {
+    return inner_->ReadUncached(offset, size, out);
+  }
   absl::StatusOr<uint64_t> Size() const override { return inner_->Size(); }
   absl::Status Truncate(uint64_t size) override { return inner_->Truncate(size); }
   absl::Status Sync() override { return inner_->Sync(); }

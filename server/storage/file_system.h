@@ -37,7 +37,8 @@ class File {
   // All, or an error after an unknown part. FAILED_PRECONDITION on a file opened for reading.
   virtual absl::Status WriteAt(uint64_t offset, std::span<const std::string_view> pieces) = 0;
   // As WriteAt, for bytes that will be synced but hardly read. If their address, offset and size
-  // are multiples of 4096, they may bypass the page cache, and this call then waits for the disk.
+  // are aligned, they may bypass the page cache, and this call then waits for the disk.
+  static constexpr size_t kUncachedAlignment = 4096;
   virtual absl::Status WriteUncached(uint64_t offset, std::string_view bytes) {
     return WriteAt(offset, std::span(&bytes, 1));
   }
@@ -46,6 +47,10 @@ class File {
   absl::Status WriteZeros(uint64_t offset, size_t size);
   // Reads up to `size` bytes into `out`, and says how many: fewer only at the end of the file.
   virtual absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const = 0;
+  // The same, and aligned like WriteUncached, for bytes that are read once. Not on several threads.
+  virtual absl::StatusOr<size_t> ReadUncached(uint64_t offset, size_t size, char* out) {
+    return ReadAt(offset, size, out);
+  }
   // Has the system start reading these bytes into its cache. A hint.
   virtual void Prefetch(uint64_t /*offset*/, size_t /*size*/) const {}
   // Has the system forget its cached copy, so that the next read tests the disk. A hint.

@@ -27,8 +27,7 @@
 namespace pintle::server::storage {
 namespace {
 
-constexpr size_t kPageBytes = 4096;
-alignas(kPageBytes) std::array<char, File::kMostZeros> kZeros;  // nobody writes to it
+alignas(File::kUncachedAlignment) std::array<char, File::kMostZeros> kZeros;  // nobody writes to it
 
 absl::Status FromError(int error, std::string_view action, const std::string& path) {
   const std::string text = absl::StrCat(std::string(action), " ", path, ": ", strerror(error));
@@ -89,23 +88,18 @@ class PosixFile final : public File {
     return absl::OkStatus();
   }
 
-  // Not through a second descriptor: the file may have been renamed.
   absl::Status WriteUncached(uint64_t offset, std::string_view bytes) override {
-    const auto address = reinterpret_cast<uintptr_t>(bytes.data());
-    if (writable_ && syncs_ == Syncs::kAsAsked &&
-        (address | offset | bytes.size()) % kPageBytes == 0 &&
-        fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0) {
-      const ssize_t written =
-          pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
-      const int error = written < 0 ? errno : 0;
-      if (fcntl(fd_.get(), F_SETFL, 0) != 0) return FromErrno("fcntl", path_);
-      if (written > 0) FileTraffic().Add(static_cast<uint64_t>(written));
-      if (std::cmp_equal(written, bytes.size())) return absl::OkStatus();
-      // After any other error, the file system may only have refused this way of writing.
-      if (error == EIO || error == ENOSPC || error == EDQUOT)
-        return FromError(error, "write", path_);
-    }
-    return File::WriteUncached(offset, bytes);
+    const auto write = [&] {
+      return pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    };
+    PINTLE_ASSIGN_OR_RETURN(const bool done, TryDirect("write", offset, bytes, write));
+    return done ? absl::OkStatus() : File::WriteUncached(offset, bytes);
+  }
+
+  absl::StatusOr<size_t> ReadUncached(uint64_t offset, size_t size, char* out) override {
+    const auto read = [&] { return pread(fd_.get(), out, size, static_cast<off_t>(offset)); };
+    PINTLE_ASSIGN_OR_RETURN(const bool done, TryDirect("read", offset, {out, size}, read));
+    return done ? size : ReadAt(offset, size, out);
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size, char* out) const override {
@@ -161,6 +155,25 @@ class PosixFile final : public File {
   }
 
  private:
+  // Makes the call with O_DIRECT. False: it has to be repeated through the page cache.
+  // Not through a second descriptor: the file may have been renamed.
+  template <typename Call>
+  absl::StatusOr<bool> TryDirect(std::string_view action, uint64_t offset, std::string_view memory,
+                                 const Call& call) {
+    const auto address = reinterpret_cast<uintptr_t>(memory.data());
+    if (!writable_ || syncs_ == Syncs::kNever ||
+        (address | offset | memory.size()) % kUncachedAlignment != 0 ||
+        fcntl(fd_.get(), F_SETFL, O_DIRECT) != 0)
+      return false;
+    const ssize_t count = call();
+    const int error = count < 0 ? errno : 0;
+    if (fcntl(fd_.get(), F_SETFL, 0) != 0) return FromErrno("fcntl", path_);
+    if (count > 0) FileTraffic().Add(static_cast<uint64_t>(count));
+    // After any other error, the file system may only have refused O_DIRECT.
+    if (error == EIO || error == ENOSPC || error == EDQUOT) return FromError(error, action, path_);
+    return std::cmp_equal(count, memory.size());
+  }
+
   absl::Status ReadOnly() const {
     return absl::FailedPreconditionError(path_ + " was opened read-only");
   }

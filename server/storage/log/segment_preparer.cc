@@ -1,40 +1,29 @@
 #include "server/storage/log/segment_preparer.h"
 
 #include <algorithm>
-#include <functional>
-#include <span>
-#include <string_view>
+#include <array>
+#include <memory>
 #include <utility>
 
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/status_macros.h"
 
 namespace pintle::server::storage {
 namespace {
 
-// Written and synced in parts: one large sync would make the log's own wait for all of it.
+// Written out in parts: one large sync would make the log's own wait for all of it.
 constexpr size_t kPartBytes = File::kMostZeros;
 
-absl::Status WriteZeros(FileSystem& files, const std::string& path, size_t bytes,
-                        const std::atomic<bool>& stopping,
-                        const std::function<void(size_t end)>& before_part) {
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.OpenForWrite(path));
-  PINTLE_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  if (size > bytes) PINTLE_RETURN_IF_ERROR(file->Truncate(bytes));
-  for (size_t at = 0; at < bytes; at += kPartBytes) {
-    before_part(std::min(at + kPartBytes, bytes));
-    if (stopping) return absl::CancelledError("the WAL is being closed");
-    PINTLE_RETURN_IF_ERROR(file->WriteZeros(at, std::min(kPartBytes, bytes - at)));
-    if (at + kPartBytes < bytes) PINTLE_RETURN_IF_ERROR(file->Sync());
-  }
-  base::FaultPoint("wal.segment_zeroed");
-  return file->Sync();
-}
+struct alignas(File::kUncachedAlignment) PartBuffer {
+  std::array<char, kPartBytes> bytes;
+};
 
 }  // namespace
 
 SegmentPreparer::SegmentPreparer(FileSystem& files, Options options)
     : files_(files), options_(std::move(options)) {
+  PINTLE_CHECK(kPartBytes % options_.sector_bytes == 0, "a part consists of whole sectors");
   if (!options_.inline_only) thread_ = std::thread([this] { Run(); });
 }
 
@@ -67,12 +56,14 @@ void SegmentPreparer::Allow(size_t bytes) {
   changed_.notify_all();
 }
 
-void SegmentPreparer::WaitUntilAllowed(size_t bytes) {
+absl::Status SegmentPreparer::WaitUntilAllowed(size_t bytes) {
+  if (options_.inline_only) return absl::OkStatus();  // within Take
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [&] { return allowed_ >= bytes || hurries_ || stopping_; });
+  return stopping_ ? absl::CancelledError("the WAL is being closed") : absl::OkStatus();
 }
 
-absl::StatusOr<size_t> SegmentPreparer::Take() {
+absl::StatusOr<SegmentPreparer::Prepared> SegmentPreparer::Take() {
   std::unique_lock lock(mutex_);
   if (options_.inline_only && wanted_) {
     return MakeAhead(*std::exchange(wanted_, std::nullopt));
@@ -86,7 +77,7 @@ absl::StatusOr<size_t> SegmentPreparer::Take() {
   return *std::exchange(done_, std::nullopt);
 }
 
-absl::StatusOr<size_t> SegmentPreparer::MakeAhead(size_t bytes) {
+absl::StatusOr<SegmentPreparer::Prepared> SegmentPreparer::MakeAhead(size_t bytes) {
   if (options_.keep_free_bytes > 0) {
     const std::string folder = options_.path.substr(0, options_.path.rfind('/'));
     PINTLE_ASSIGN_OR_RETURN(uint64_t room, files_.FreeBytes(folder));
@@ -98,22 +89,60 @@ absl::StatusOr<size_t> SegmentPreparer::MakeAhead(size_t bytes) {
       return absl::ResourceExhaustedError("not enough free disk space to preallocate a segment");
     }
   }
-  PINTLE_RETURN_IF_ERROR(Make(bytes, /*in_step=*/!options_.inline_only));
-  return bytes;
+  return Make(bytes, /*ahead=*/true);
 }
 
-absl::Status SegmentPreparer::MakeNow(size_t bytes) { return Make(bytes, /*in_step=*/false); }
+absl::Status SegmentPreparer::MakeNow(size_t bytes) {
+  return Make(bytes, /*ahead=*/false).status();
+}
 
-absl::Status SegmentPreparer::Make(size_t bytes, bool in_step) {
+absl::StatusOr<SegmentPreparer::Prepared> SegmentPreparer::Make(size_t bytes, bool ahead) {
+  // Read before the spare file is taken: the permission does not cover one of an earlier process.
+  const bool keeps = ahead && keeps_leftovers_;
   // Old content may be a whole segment, cut short: a file that is reused is new for the rest.
   if (files_.Exists(options_.path)) PINTLE_RETURN_IF_ERROR(files_.Remove(options_.path));
   if (files_.Exists(options_.spare))
     PINTLE_RETURN_IF_ERROR(files_.Rename(options_.spare, options_.path));
-  absl::Status made = WriteZeros(files_, options_.path, bytes, stopping_, [&](size_t end) {
-    if (in_step) WaitUntilAllowed(end);
-  });
-  if (!made.ok() && files_.Exists(options_.path)) made.Update(files_.Remove(options_.path));
+  absl::StatusOr<Prepared> made = Fill(bytes, ahead, keeps);
+  if (!made.ok() && files_.Exists(options_.path)) files_.Remove(options_.path).IgnoreError();
   return made;
+}
+
+absl::StatusOr<SegmentPreparer::Prepared> SegmentPreparer::Fill(size_t bytes, bool ahead,
+                                                                bool keeps) {
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files_.OpenForWrite(options_.path));
+  PINTLE_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  if (keeps && size == bytes) {
+    // The hashes must be those of what a power failure leaves.
+    PINTLE_RETURN_IF_ERROR(file->Sync());
+    // After a read error, the zeros let the disk replace its bad sectors.
+    if (absl::StatusOr<Leftovers> read = ReadLeftovers(*file, bytes); read.ok())
+      return Prepared{bytes, *std::move(read)};
+  }
+  if (size > bytes) PINTLE_RETURN_IF_ERROR(file->Truncate(bytes));
+  for (size_t at = 0; at < bytes; at += kPartBytes) {
+    const size_t part = std::min(kPartBytes, bytes - at);
+    if (ahead) PINTLE_RETURN_IF_ERROR(WaitUntilAllowed(at + part));
+    PINTLE_RETURN_IF_ERROR(file->WriteZeros(at, part));
+    PINTLE_RETURN_IF_ERROR(file->WriteOut(at, part));
+  }
+  base::FaultPoint("wal.segment_zeroed");
+  PINTLE_RETURN_IF_ERROR(file->Sync());
+  return Prepared{bytes};
+}
+
+absl::StatusOr<Leftovers> SegmentPreparer::ReadLeftovers(File& file, size_t bytes) {
+  Leftovers leftovers{.sector_bytes = static_cast<uint32_t>(options_.sector_bytes)};
+  const auto buffer = std::make_unique_for_overwrite<PartBuffer>();
+  for (size_t at = 0; at < bytes; at += kPartBytes) {
+    const size_t part = std::min(kPartBytes, bytes - at);
+    PINTLE_RETURN_IF_ERROR(WaitUntilAllowed(at + part));
+    PINTLE_ASSIGN_OR_RETURN(const size_t got, file.ReadUncached(at, part, buffer->bytes.data()));
+    if (got != part) return absl::DataLossError(options_.path + " has shrunk");
+    leftovers.Add({buffer->bytes.data(), part});
+  }
+  base::FaultPoint("wal.leftovers_read");
+  return leftovers;
 }
 
 void SegmentPreparer::Run() {
@@ -124,11 +153,11 @@ void SegmentPreparer::Run() {
     const size_t bytes = *std::exchange(wanted_, std::nullopt);
     working_ = true;
     lock.unlock();
-    const absl::StatusOr<size_t> made = MakeAhead(bytes);
+    absl::StatusOr<Prepared> made = MakeAhead(bytes);
     lock.lock();
     working_ = false;
     status_ = made.status();
-    if (made.ok()) done_ = *made;
+    if (made.ok()) done_ = *std::move(made);
     changed_.notify_all();
   }
 }

@@ -162,6 +162,7 @@ absl::Status Wal::Recover(raft::EntryId applied, WalContents& contents) {
       files_, SegmentPreparer::Options{.path = folder_ + "/" + kPreparedName,
                                        .spare = folder_ + "/" + kSpareName,
                                        .smallest_bytes = options_.first_segment_bytes,
+                                       .sector_bytes = options_.sector_bytes,
                                        .keep_free_bytes = options_.keep_free_bytes,
                                        .inline_only = options_.prepare_inline});
   preparer_->Prepare(std::clamp(Grown(segment_bytes_), options_.first_segment_bytes,
@@ -198,23 +199,34 @@ absl::Status Wal::Final(const absl::Status& status) {
   return status;
 }
 
-absl::Status Wal::StartSegment(size_t least_bytes) {
+absl::Status Wal::StartSegment(size_t batch_bytes) {
   // A failure of then (a full disk, say) is not one of now: tried once more, here, where it counts.
-  const absl::StatusOr<size_t> made = preparer_->Take();
-  size_t bytes = made.ok() ? *made : 0;
+  auto [bytes, leftovers] = preparer_->Take().value_or(SegmentPreparer::Prepared());
+  const auto least_bytes = [&](size_t head_bytes) {
+    return std::max(batch_bytes == 0 ? 0 : NextSector(head_bytes) + batch_bytes,
+                    head_bytes + kWalAlign);
+  };
   const std::string prepared = folder_ + "/" + kPreparedName;
-  if (bytes < std::max(least_bytes, 2 * kSegmentHeadBytes)) {
-    bytes = std::max({least_bytes, options_.first_segment_bytes, 2 * kSegmentHeadBytes});
+  if (bytes < least_bytes(kSegmentHeadBytes + leftovers.encoded_bytes())) {
+    bytes = std::max(least_bytes(kSegmentHeadBytes), options_.first_segment_bytes);
+    leftovers = {};
     PINTLE_RETURN_IF_ERROR(Final(preparer_->MakeNow(bytes)));
   }
   const uint64_t number = segments_.empty() ? 1 : segments_.back().number + 1;
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<File> file, files_.OpenForWrite(prepared));
-  const std::string head =
-      EncodeSegmentHead({identity_, number, last_sequence_, base_, last_, hard_state_});
+  std::string head = EncodeSegmentHead(
+      {identity_, number, last_sequence_, base_, last_, hard_state_, !leftovers.empty()});
+  if (!leftovers.empty()) {
+    head += EncodeLeftovers(identity_, number, leftovers);
+    head.resize(NextSector(head.size()), '\0');
+  }
   const std::string_view piece = head;
   PINTLE_RETURN_IF_ERROR(Final(file->WriteAt(0, std::span(&piece, 1))));
   base::FaultPoint("wal.before_segment_sync");
   PINTLE_RETURN_IF_ERROR(Final(file->Sync()));
+  // Torn or corrupt bytes are left as they are.
+  const bool erases = segment_ != nullptr && segments_.back().has_leftovers;
+  const uint64_t old_bytes = segment_bytes_;
   // What was written to the old segment without a sync must be there before a new one is.
   if (!segments_.empty()) {
     if (segment_ == nullptr) {
@@ -228,13 +240,25 @@ absl::Status Wal::StartSegment(size_t least_bytes) {
   PINTLE_RETURN_IF_ERROR(Final(files_.SyncFolder(folder_)));
   PINTLE_RETURN_IF_ERROR(Mark(number, hard_state_.term));
   base::FaultPoint("wal.segment_started");
-  segment_ = std::move(file);
+  const std::unique_ptr<File> old = std::exchange(segment_, std::move(file));
+  const uint64_t old_end = end_.offset;
   segment_bytes_ = bytes;
-  segments_.push_back({number, bytes, last_.index});
-  end_ = durable_end_ = {number, NextSector(kSegmentHeadBytes)};
+  segments_.push_back({number, bytes, last_.index, !leftovers.empty()});
+  end_ = durable_end_ = {number, NextSector(head.size())};
   preparer_->Prepare(
       std::clamp(Grown(bytes), options_.first_segment_bytes, options_.largest_segment_bytes));
-  return absl::OkStatus();
+  return erases ? EraseLeftovers(*old, old_end, old_bytes) : absl::OkStatus();
+}
+
+// Batches hardly ever reach the end of a file, so a deleted secret could otherwise stay there
+// through any number of uses (docs/keys.md). The next segment has said where this one ends, so a
+// torn write costs nothing.
+absl::Status Wal::EraseLeftovers(File& file, uint64_t from, uint64_t to) {
+  absl::Status status;
+  for (; from < to && status.ok(); from += File::kMostZeros)
+    status = file.WriteZeros(from, std::min<uint64_t>(File::kMostZeros, to - from));
+  if (status.ok()) status = file.Sync();
+  return absl::IsResourceExhausted(Final(status)) ? absl::OkStatus() : status;
 }
 
 absl::Status Wal::Append(const std::optional<raft::HardState>& hard_state,
@@ -292,7 +316,7 @@ absl::Status Wal::MakeRoom(size_t bytes) {
   if (segment_ != nullptr && segments_.back().number == end_.segment &&
       end_.offset + bytes <= segment_bytes_)
     return absl::OkStatus();
-  return StartSegment(NextSector(kSegmentHeadBytes) + bytes);
+  return StartSegment(bytes);
 }
 
 absl::Status Wal::Write(const BatchHead& made, std::span<const raft::Entry> entries, bool sync) {
@@ -425,9 +449,11 @@ absl::Status Wal::DropSegments(size_t count) {
   for (size_t i = 0; i < count; ++i) {
     const std::string path = SegmentPath(segments_.front().number);
     base::FaultPoint("wal.before_drop");
-    const absl::Status gone = reuse && segments_.front().bytes == options_.largest_segment_bytes
-                                  ? files_.Rename(path, folder_ + "/" + kSpareName)
-                                  : files_.Remove(path);
+    const bool spares = reuse && segments_.front().bytes == options_.largest_segment_bytes;
+    const absl::Status gone =
+        spares ? files_.Rename(path, folder_ + "/" + kSpareName) : files_.Remove(path);
+    // A spare file from before the start may have a number that comes again, if segments were lost.
+    if (spares && gone.ok() && allows_leftovers_) preparer_->KeepLeftovers();
     if (!absl::IsNotFound(gone)) PINTLE_RETURN_IF_ERROR(Final(gone));
     segments_.pop_front();
   }

@@ -2,8 +2,8 @@
 // acknowledged.
 //
 // Owner and thread: the wal thread of server/replica; Open before it starts. Files: segments
-// <number>.wal in one folder, zero-filled ahead of need, by a thread of the Wal's own or inline (a
-// write into zeros needs no journal commit: half the latency). Layout and rules of recovery:
+// <number>.wal in one folder, zero-filled or reused ahead of need, by a thread of the Wal's own or
+// inline (overwriting needs no journal commit: half the latency). Layout and rules of recovery:
 // docs/formats/wal.md; reading: wal_recovery.h.
 //
 // Append makes one gathered write and one fdatasync for everything that it is given. A conflicting
@@ -112,6 +112,10 @@ class Wal {
   // knows them. A full disk is no error.
   [[nodiscard]] absl::Status RestoreMembers(raft::EntryId applied, std::string members);
 
+  // From now on, a segment that is dropped is reused without filling it with zeros, which halves
+  // the bytes written. It then has format 3.
+  void AllowLeftovers() { allows_leftovers_ = true; }
+
   raft::EntryId base() const { return base_; }
   raft::EntryId last() const { return last_; }
   // Of all segments.
@@ -134,7 +138,8 @@ class Wal {
   absl::Status Recover(raft::EntryId applied, WalContents& contents);
   absl::Status ReadSegments(WalReader& reader);
   absl::Status Resume(const WalReader& reader, bool damaged);
-  absl::Status StartSegment(size_t least_bytes);
+  absl::Status StartSegment(size_t batch_bytes);
+  absl::Status EraseLeftovers(File& file, uint64_t from, uint64_t to);
   absl::Status Mark(uint64_t segment, raft::Term term);
   absl::Status WriteBatch(const std::optional<raft::HardState>& hard_state,
                           std::span<const raft::Entry> entries, bool sync);
@@ -168,6 +173,7 @@ class Wal {
   raft::EntryId last_;
   std::deque<raft::EntryId> terms_;  // where the term changes, in (base_, last_]
   WalMembers members_;
+  bool allows_leftovers_ = false;
   absl::Status failed_;  // the final error
   std::string buffer_;
   Stats stats_;

@@ -1,5 +1,6 @@
 #include "server/storage/log/wal_format.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
@@ -7,6 +8,8 @@
 #include "base/byte_codec.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/hash64.h"
+#include "base/prefetch.h"
 
 namespace pintle::server::storage {
 namespace {
@@ -14,6 +17,8 @@ namespace {
 constexpr std::string_view kSegmentMagic = "PINTLWAL";
 constexpr std::string_view kBatchMagic = "PBAT";
 constexpr std::string_view kCopyMagic = "PEND";
+constexpr std::string_view kLeftoversMagic = "POLD";
+constexpr size_t kLeftoversFieldsBytes = 12;
 constexpr size_t kSegmentFieldsBytes = 128;
 constexpr size_t kBatchFieldsBytes = 136;
 constexpr uint64_t kResetFlag = 1;
@@ -104,6 +109,16 @@ uint32_t StoredChecksum(std::string_view bytes, size_t at) {
   return fields.U32();
 }
 
+// Not a CRC, which would be the same for all sectors whose contents end with their own CRC.
+uint32_t SectorHash(std::string_view sector) {
+  return static_cast<uint32_t>(base::Hash64(sector, 0));
+}
+
+bool IsZero(std::string_view bytes) {
+  return bytes.empty() ||
+         (bytes[0] == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
+}
+
 }  // namespace
 
 std::string Text(WalPosition position) {
@@ -112,7 +127,8 @@ std::string Text(WalPosition position) {
 
 std::string EncodeSegmentHead(const SegmentHead& head) {
   FixedBytes<kSegmentHeadBytes> bytes;
-  bytes.Bytes(kSegmentMagic).U32(kWalFormatVersion);
+  bytes.Bytes(kSegmentMagic);
+  bytes.U32(head.has_leftovers ? kWalFormatVersion : kZeroFilledWalFormatVersion);
   bytes.U32(base::Crc32c(bytes.so_far())).U64(head.segment);
   bytes.U64(head.identity.cluster_id).U64(head.identity.member_id).U64(head.identity.data_dir);
   bytes.U64(head.sequence).Id(head.base).Id(head.last).HardState(head.hard_state);
@@ -131,7 +147,9 @@ HeadCheck DecodeSegmentHead(std::string_view bytes, uint64_t segment, SegmentHea
   // Version 1 had zeros there. A flipped bit must not look like another version.
   const bool version_is_certain = version_checksum == base::Crc32c(bytes.substr(0, 12)) ||
                                   (version == 1 && version_checksum == 0);
-  if (version != kWalFormatVersion && version_is_certain) return HeadCheck::kOtherVersion;
+  head.has_leftovers = version == kWalFormatVersion;
+  const bool is_known = head.has_leftovers || version == kZeroFilledWalFormatVersion;
+  if (!is_known && version_is_certain) return HeadCheck::kOtherVersion;
   head.segment = fields.U64();
   head.identity.cluster_id = fields.U64();
   head.identity.member_id = fields.U64();
@@ -141,9 +159,62 @@ HeadCheck DecodeSegmentHead(std::string_view bytes, uint64_t segment, SegmentHea
   head.last = fields.Id();
   head.hard_state = fields.HardState();
   const uint32_t stored = StoredChecksum(bytes, kSegmentFieldsBytes);
-  const bool good = version == kWalFormatVersion && head.segment == segment &&
+  const bool good = is_known && head.segment == segment &&
                     stored == base::Crc32c(bytes.substr(0, kSegmentFieldsBytes));
   return good ? HeadCheck::kGood : HeadCheck::kDamaged;
+}
+
+void Leftovers::Add(std::string_view sectors) {
+  for (size_t at = 0; at < sectors.size(); at += sector_bytes)
+    hashes.push_back(SectorHash(sectors.substr(at, sector_bytes)));
+}
+
+bool Leftovers::IsUnwritten(std::string_view segment_bytes, size_t from, size_t to) const {
+  to = std::min(to, segment_bytes.size());
+  if (from >= to || IsZero(segment_bytes.substr(from, to - from))) return true;
+  for (size_t i = from / sector_bytes; i * sector_bytes < to; ++i) {
+    const std::string_view sector = segment_bytes.substr(i * sector_bytes, sector_bytes);
+    const size_t begin = std::max(from, i * sector_bytes);
+    const size_t end = std::min(to, i * sector_bytes + sector.size());
+    if (IsZero(segment_bytes.substr(begin, end - begin))) continue;
+    if (i >= hashes.size() || hashes[i] != SectorHash(sector)) return false;
+  }
+  return true;
+}
+
+size_t Leftovers::encoded_bytes() const {
+  if (empty()) return 0;
+  const size_t bytes = kLeftoversFieldsBytes + (hashes.size() + 1) * sizeof(uint32_t);
+  return (bytes + kWalAlign - 1) / kWalAlign * kWalAlign;
+}
+
+std::string EncodeLeftovers(const WalIdentity& identity, uint64_t segment,
+                            const Leftovers& leftovers) {
+  std::string out(kLeftoversMagic);
+  base::AppendFixed32(out, leftovers.sector_bytes);
+  base::AppendFixed32(out, static_cast<uint32_t>(leftovers.hashes.size()));
+  for (const uint32_t hash : leftovers.hashes) base::AppendFixed32(out, hash);
+  base::AppendFixed32(out, Checksum(identity, {segment, kSegmentHeadBytes}, out));
+  out.resize(leftovers.encoded_bytes(), '\0');
+  return out;
+}
+
+Leftovers DecodeLeftovers(const WalIdentity& identity, uint64_t segment,
+                          std::string_view segment_bytes) {
+  if (segment_bytes.size() < kSegmentHeadBytes + kWalAlign) return {};
+  const std::string_view bytes = segment_bytes.substr(kSegmentHeadBytes);
+  if (!bytes.starts_with(kLeftoversMagic)) return {};
+  Fields fields{base::ByteReader(bytes.substr(kLeftoversMagic.size()))};
+  Leftovers leftovers{.sector_bytes = fields.U32()};
+  const uint64_t count = fields.U32();
+  const uint64_t covered = kLeftoversFieldsBytes + count * sizeof(uint32_t);
+  if (leftovers.sector_bytes < kWalAlign || covered + sizeof(uint32_t) > bytes.size() ||
+      StoredChecksum(bytes, covered) !=
+          Checksum(identity, {segment, kSegmentHeadBytes}, bytes.substr(0, covered)))
+    return {};
+  leftovers.hashes.resize(count);
+  for (uint32_t& hash : leftovers.hashes) hash = fields.U32();
+  return leftovers;
 }
 
 size_t BatchBytes(std::span<const raft::Entry> entries, size_t sector_bytes) {
@@ -159,7 +230,10 @@ void EncodeBatch(const WalIdentity& identity, WalPosition start, BatchHead head,
   out.reserve(head.bytes);
   AppendBatchHead(out, identity, start, kBatchMagic, head);
   size_t offset = kBatchHeadBytes + entries.size() * kEntryHeadBytes;
-  for (const raft::Entry& entry : entries) {
+  for (size_t i = 0; i < entries.size(); ++i) {
+    constexpr size_t kAhead = 2;
+    if (i + kAhead < entries.size()) base::Prefetch(entries[i + kAhead].bytes());
+    const raft::Entry& entry = entries[i];
     const auto length = static_cast<uint32_t>(entry.bytes().size());
     FixedBytes<kEntryHeadBytes> bytes;
     bytes.Id(entry.id).U32(static_cast<uint32_t>(offset)).U32(length);

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "raft/entry.h"
 #include "raft/types.h"
@@ -33,7 +34,9 @@ struct WalPosition {
 // "segment 3, byte 512".
 std::string Text(WalPosition position);
 
-inline constexpr uint32_t kWalFormatVersion = 2;
+// Only a segment with leftovers has the newer format.
+inline constexpr uint32_t kWalFormatVersion = 3;
+inline constexpr uint32_t kZeroFilledWalFormatVersion = 2;
 // Batches begin at multiples of it, so that none is written into a disk's sector that holds
 // another.
 inline constexpr size_t kWalAlign = 512;
@@ -49,6 +52,7 @@ struct SegmentHead {
   raft::EntryId base;     // the log begins behind it
   raft::EntryId last;     // the log ends with it
   raft::HardState hard_state;
+  bool has_leftovers = false;
   friend bool operator==(const SegmentHead&, const SegmentHead&) = default;
 };
 
@@ -57,6 +61,28 @@ enum class HeadCheck { kGood, kDamaged, kOtherVersion };
 // `segment`: the number that the file's name says. `version` is set for kOtherVersion.
 HeadCheck DecodeSegmentHead(std::string_view bytes, uint64_t segment, SegmentHead& head,
                             uint32_t& version);
+
+// What a reused file held when it became a segment: a hash of each sector. A sector that still has
+// its hash was never written, so it means to a reader what zeros mean in a new file.
+struct Leftovers {
+  // Whole sectors, except at the end of the file.
+  void Add(std::string_view sectors);
+  // Whether bytes [from, to) of the segment are only zeros and leftovers.
+  bool IsUnwritten(std::string_view segment_bytes, size_t from, size_t to) const;
+  bool empty() const { return hashes.empty(); }
+  // A multiple of kWalAlign; 0 if empty.
+  size_t encoded_bytes() const;
+
+  uint32_t sector_bytes = kWalAlign;
+  std::vector<uint32_t> hashes{};
+};
+
+// They follow the segment's head.
+std::string EncodeLeftovers(const WalIdentity& identity, uint64_t segment,
+                            const Leftovers& leftovers);
+// Empty if there are none, or if they are corrupt.
+Leftovers DecodeLeftovers(const WalIdentity& identity, uint64_t segment,
+                          std::string_view segment_bytes);
 
 // One write. All of it is in front of the batch and again at its end.
 struct BatchHead {

@@ -1,7 +1,6 @@
 #include "server/storage/log/wal_recovery.h"
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <utility>
 
@@ -14,11 +13,6 @@ namespace {
 // More entries than a few lost segments can hold: then all before is given up.
 constexpr uint64_t kMostUnknown = uint64_t{1} << 24;
 constexpr size_t kMostFindings = 200;
-
-bool IsZero(std::string_view bytes) {
-  return bytes.empty() ||
-         (bytes[0] == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
-}
 
 }  // namespace
 
@@ -50,13 +44,15 @@ absl::Status WalReader::Read(uint64_t number, const std::string& path, std::stri
   if (absl::Status status = ReadHead(path, bytes); !status.ok()) return status;
   // A segment is synced before the next one gets its name.
   durable_end_ = std::max(durable_end_, WalPosition{number, kSegmentHeadBytes});
-  WalPosition position{number, kSegmentHeadBytes};
+  // Not by the head's version: they are of use also if that is corrupt.
+  const Leftovers leftovers = DecodeLeftovers(identity_, number, bytes);
+  segments_.back().has_leftovers = !leftovers.empty();
+  WalPosition position{number, kSegmentHeadBytes + leftovers.encoded_bytes()};
   while (const std::optional<Found> found = FindBatch(bytes, position)) {
     // Zeros before a write that follows on: whoever wrote it left the rest of a sector alone.
-    const std::string_view between =
-        bytes.substr(position.offset, found->start.offset - position.offset);
     const bool follows_on = anything_ && !gap_ && found->head.sequence == last_sequence_ + 1;
-    if (!IsZero(between) || (!between.empty() && !follows_on)) {
+    if (found->start != position &&
+        !(follows_on && leftovers.IsUnwritten(bytes, position.offset, found->start.offset))) {
       Damage(position, found->start.offset, "the data written here cannot be read");
       gap_ = true;
       gap_start_ = position;
@@ -65,8 +61,7 @@ absl::Status WalReader::Read(uint64_t number, const std::string& path, std::stri
     position = {number, found->start.offset + found->head.bytes};
   }
   end_ = position;
-  if (IsZero(bytes.substr(std::min<size_t>(position.offset, bytes.size()))))
-    return absl::OkStatus();
+  if (leftovers.IsUnwritten(bytes, position.offset, bytes.size())) return absl::OkStatus();
   Damage(position, bytes.size(), "a partial write follows the last readable write");
   gap_ = true;
   gap_start_ = position;
@@ -80,9 +75,9 @@ absl::Status WalReader::ReadHead(const std::string& path, std::string_view bytes
   const HeadCheck check = DecodeSegmentHead(bytes, number, head, version);
   if (check == HeadCheck::kOtherVersion) {
     return absl::FailedPreconditionError(
-        absl::StrFormat("%s has WAL format %d, but this version supports format %d: start a "
-                        "version that supports it",
-                        path, version, kWalFormatVersion));
+        absl::StrFormat("%s has WAL format %d, but this version supports formats %d and %d: "
+                        "start a version that supports it",
+                        path, version, kZeroFilledWalFormatVersion, kWalFormatVersion));
   }
   const bool good = check == HeadCheck::kGood;
   if (visitor_ != nullptr) {
@@ -123,10 +118,11 @@ absl::Status WalReader::ReadHead(const std::string& path, std::string_view bytes
   return absl::OkStatus();
 }
 
-// The next batch at `from` or behind, by the head in front or by the copy.
+// The next batch at `from` or behind, by the head in front or by the copy. Leftovers are searched
+// too, so that no colliding hash can hide a batch. Their own batches fail the checksum, which
+// covers the segment's number.
 std::optional<WalReader::Found> WalReader::FindBatch(std::string_view bytes,
                                                      WalPosition from) const {
-  if (from.offset >= bytes.size() || IsZero(bytes.substr(from.offset))) return std::nullopt;
   for (WalPosition at = from; at.offset + kWalAlign <= bytes.size(); at.offset += kWalAlign) {
     Found found;
     found.start = at;

@@ -68,6 +68,7 @@ class WalReader {
     uint64_t number = 0;
     uint64_t bytes = 0;
     raft::Index largest_index;  // that any entry in it has, or that it was begun with
+    bool has_leftovers = false;
   };
 
   // Segments in the order of their numbers.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 
 #include "server/replica/codec/downgrade_codec.h"
@@ -58,7 +59,7 @@ class LevelKeeperTest : public testing::Test {
     EXPECT_EQ(level(), kFeatureLevel);
   }
 
-  VirtualCluster cluster_{1};
+  VirtualCluster cluster_{1, {.entries = 2}};
   std::map<uint64_t, uint32_t> running_;
 };
 
@@ -95,6 +96,28 @@ TEST(LevelKeeper, DoesNotFoundAClusterAgainWhileItsLogIsStillToBeApplied) {
 }
 
 TEST_F(LevelKeeperTest, RisesAfterADay) { ExpectRiseAfter(absl::Hours(24)); }
+
+TEST_F(LevelKeeperTest, TheWalKeepsItsFormatUntilTheRise) {
+  const auto newest_format_under_load = [this] {
+    char newest = 0;
+    storage::MemoryFileSystem& disk = cluster_.member(0).disk();
+    const std::string folder = "/disk/data/member/log";
+    for (int i = 0; i < 100; ++i) {
+      cluster_.Put(0);
+      cluster_.Run(2);
+      cluster_.member(0).FlushStore();
+      const auto names = disk.List(folder);
+      for (const std::string& name : names.value()) {
+        if (name.ends_with(".wal"))
+          newest = std::max(newest, disk.ReadWhole(folder + "/" + name)->at(8));
+      }
+    }
+    return newest;
+  };
+  EXPECT_EQ(newest_format_under_load(), 2);
+  ExpectRiseAfter(absl::Hours(24));
+  EXPECT_EQ(newest_format_under_load(), 3);
+}
 
 TEST_F(LevelKeeperTest, CountsAcrossCrashesButNotWhileDown) {
   Pass(absl::Hours(10));

@@ -61,6 +61,10 @@ TEST_P(FileSystemTest, UncachedWritesMixWithOthersAndFollowARename) {
   EXPECT_TRUE(files_->ReadWhole(root_ + "/new").value() ==
               std::string(4096, 'c') + std::string(8192, 'u') + "odd");
   EXPECT_EQ(files_->ReadWhole(root_ + "/old").value(), "another");
+  Write(root_ + "/new", "cached", 4096);
+  ASSERT_EQ(file->ReadUncached(0, pages.size(), pages.data()).value(), pages.size());
+  EXPECT_EQ(std::string_view(pages.data() + 4095, 8), "ccachedu");
+  EXPECT_EQ(file->ReadUncached(2 * 4096, pages.size(), pages.data()).value(), 4096U + 3);
 }
 
 TEST_P(FileSystemTest, WritesReadBackAndHolesAreZeros) {
