@@ -11,7 +11,7 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr size_t kUsualBytes = size_t{64} << 10;
-constexpr size_t kKeptBytes = size_t{1} << 20;
+constexpr size_t kKeptBytes = size_t{2} << 20;  // holds the largest usual request
 
 // Whom one meets by a wrong URL.
 std::string ReasonAgainst(std::string_view bytes, std::string_view otherwise) {

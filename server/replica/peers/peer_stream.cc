@@ -79,6 +79,7 @@ struct PeerStream::Tls {
   std::array<char, size_t{128} << 10> buffer;
   std::string_view received;  // in `buffer`
   std::string unsent;
+  std::string spare;     // empty; its memory is still in the processor's cache
   bool starved = false;  // OpenSSL has used up all input
   asio::error_code failure;
   const std::unique_ptr<net::TlsConnection> connection;
@@ -124,12 +125,17 @@ void PeerStream::ReceiveRecords(OnEnd done) {
 }
 
 void PeerStream::SendRecords(OnEnd done) {
-  auto records = std::make_unique<const std::string>(std::exchange(tls_->unsent, {}));
+  auto records = std::make_unique<std::string>(std::exchange(tls_->unsent, {}));
   const asio::const_buffer all = asio::buffer(*records);
   asio::async_write(
       socket_, all, [](const asio::error_code& error, size_t) { return error ? 0 : SIZE_MAX; },
-      [records = std::move(records), done = std::move(done)](const asio::error_code& error,
-                                                             size_t) mutable { done(error); });
+      [this, records = std::move(records), done = std::move(done)](const asio::error_code& error,
+                                                                   size_t) mutable {
+        constexpr size_t kMaxSpareBytes = size_t{512} << 10;
+        records->clear();
+        if (records->capacity() <= kMaxSpareBytes) tls_->spare.swap(*records);
+        done(error);
+      });
 }
 
 void PeerStream::Read(std::span<char> out, Done done) {
@@ -158,6 +164,7 @@ void PeerStream::WriteTls(std::span<const std::string_view> parts, Done done) {
   constexpr size_t kRecordOverheadBytes = 128;
   size_t total = 0;
   for (const std::string_view part : parts) total += part.size();
+  if (tls_->unsent.empty()) tls_->unsent.swap(tls_->spare);
   tls_->unsent.reserve(total +
                        (parts.size() + total / SSL3_RT_MAX_PLAIN_LENGTH) * kRecordOverheadBytes);
   bool is_whole = true;

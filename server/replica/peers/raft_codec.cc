@@ -58,12 +58,15 @@ void PutBytes(std::string& out, std::string_view bytes) {
   base::AppendFixed32(out, static_cast<uint32_t>(bytes.size()));
   out.append(bytes);
 }
+base::SharedBytes Share(std::string_view bytes) {
+  thread_local base::ByteArena arena;
+  return arena.Join({bytes});
+}
 bool TakePayload(ByteReader& reader, raft::Payload& payload) {
   uint32_t size = 0;
   std::string_view bytes;
   if (!reader.TakeFixed32(size) || !reader.TakeBytes(size, bytes)) return false;
-  thread_local base::ByteArena arena;
-  payload = bytes.empty() ? nullptr : arena.Join({bytes});
+  payload = bytes.empty() ? nullptr : Share(bytes);
   return true;
 }
 
@@ -78,10 +81,15 @@ void PutEntry(std::string& out, const raft::Entry& entry) {
   static_assert(sizeof head == 21 && std::endian::native == std::endian::little);
   out.append(reinterpret_cast<const char*>(&head), sizeof head).append(entry.bytes());
 }
-bool TakeEntry(ByteReader& reader, raft::Entry& entry) {
+// `reader` reads from `all`.
+bool TakeEntry(const base::SharedBytes& all, ByteReader& reader, raft::Entry& entry) {
   uint8_t kind = 0;
-  if (!TakeId(reader, entry.id) || !TakeByte(reader, kind) || !TakePayload(reader, entry.payload))
+  uint32_t size = 0;
+  std::string_view bytes;
+  if (!TakeId(reader, entry.id) || !TakeByte(reader, kind) || !reader.TakeFixed32(size) ||
+      !reader.TakeBytes(size, bytes))
     return false;
+  if (!bytes.empty()) entry.payload = all.Slice(bytes);
   // A kind that we do not know is for those who do; apply is what must stop at it.
   entry.kind = static_cast<raft::EntryKind>(kind);
   return true;
@@ -101,6 +109,18 @@ bool TakeList(ByteReader& reader, std::vector<T>& list, size_t least_bytes, Take
     if (!take_one(reader, element)) return false;
   }
   return true;
+}
+
+// They end their message. One copy of all is much faster than one of each.
+bool TakeEntries(ByteReader& message, std::vector<raft::Entry>& entries) {
+  std::string_view rest;
+  message.TakeBytes(message.rest().size(), rest);
+  const base::SharedBytes all = Share(rest);
+  ByteReader reader(*all);
+  const auto take = [&](ByteReader& from, raft::Entry& entry) {
+    return TakeEntry(all, from, entry);
+  };
+  return TakeList(reader, entries, kLeastEntryBytes, take) && reader.empty();
 }
 
 bool TakeMember(ByteReader& reader, raft::MemberId& member) { return Take(reader, member); }
@@ -201,7 +221,7 @@ struct Decoder {
   }
   bool operator()(raft::AppendEntries& body) const {
     return TakeId(reader, body.previous) && Take(reader, body.commit_index) &&
-           TakeList(reader, body.entries, kLeastEntryBytes, TakeEntry);
+           TakeEntries(reader, body.entries);
   }
   bool operator()(raft::AppendEntriesResponse& body) const {
     return TakeFlag(reader, body.rejected) && Take(reader, body.match_index) &&
