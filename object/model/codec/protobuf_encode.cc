@@ -33,8 +33,11 @@ std::string ProtobufEnvelopeHead(std::string_view api_version, std::string_view 
 std::string ProtobufEnvelope(std::string_view api_version, std::string_view kind,
                              std::string_view message) {
   std::string out = ProtobufEnvelopeHead(api_version, kind);
+  out.reserve(out.size() + 1 + base::VarintSize(message.size()) + message.size() +
+              kProtobufEnvelopeEnd.size());
   base::AppendMessageField(out, 2, message);
-  return out.append(kProtobufEnvelopeEnd);
+  out += kProtobufEnvelopeEnd;
+  return out;
 }
 
 absl::StatusOr<std::string> EncodeProtobuf(const Schema& schema, std::string& json) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "object/model/document/json_escapes.h"
 #include "object/model/document/json_scan.h"
 #include "object/times.h"
 
@@ -125,12 +126,10 @@ constexpr std::array<int8_t, 256> kSixBits = [] {
 }  // namespace
 
 WirePlace CopyEscape(WirePlace at) {
-  constexpr char kEscapes[] = "\"\\/bfnrt";
-  constexpr char kMeant[] = "\"\\/\b\f\n\r\t";
   if (at.in[1] == 'u') return CopyUnicodeEscape(at);
-  const char* const found = at.in[1] == '\0' ? nullptr : std::strchr(kEscapes, at.in[1]);
-  if (found == nullptr) return kUnreadable;
-  *at.out = kMeant[found - kEscapes];
+  const char meant = EscapedBy(at.in[1]);
+  if (meant == '\0') return kUnreadable;
+  *at.out = meant;
   return {at.in + 2, at.out + 1};
 }
 

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "object/model/document/json.h"
+#include "object/model/document/json_escapes.h"
 
 #ifdef __SSE2__
 #include <emmintrin.h>
@@ -17,7 +18,6 @@ namespace {
 constexpr size_t kMaxFrozenBytes = size_t{1} << 22;  // what Node::name_size can hold
 constexpr size_t kZeroPadding = 16;                  // ends every token, and lets words be read
 constexpr size_t kMinBytesPerNode = 6;
-constexpr std::string_view kEscapeLetters = "\"\\nrtbf", kEscapedCharacters = "\"\\\n\r\t\b\f";
 
 // The next quotation mark, backslash or control character.
 const char* FindStringStop(const char* at) {
@@ -39,8 +39,7 @@ const char* FindStringStop(const char* at) {
 // These return the end of what begins at `at`, or null if AppendJson would not have written it.
 inline const char* ScanFrozenString(const char* at, bool& is_escaped) {
   for (at = FindStringStop(at + 1); *at != '"'; at = FindStringStop(at + 2)) {
-    if (*at != '\\' || (at[1] != '"' && kEscapeLetters.find(at[1]) == std::string_view::npos))
-      return nullptr;
+    if (*at != '\\' || EscapedBy(at[1]) == '\0' || at[1] == '/') return nullptr;
     is_escaped = true;
   }
   return at + 1;
@@ -187,10 +186,8 @@ std::optional<FrozenValue> FrozenValue::Find(std::string_view member_name) const
 std::string_view FrozenValue::Unescape(std::string_view written, std::string& buffer) {
   buffer.resize(written.size());
   char* out = buffer.data();
-  for (const char* at = written.begin(); at != written.end(); ++at) {
-    const bool is_itself = *at != '\\' || *++at == '"';
-    *out++ = is_itself ? *at : kEscapedCharacters[kEscapeLetters.find(*at)];
-  }
+  for (const char* at = written.begin(); at != written.end(); ++at)
+    *out++ = *at == '\\' ? EscapedBy(*++at) : *at;
   return {buffer.data(), out};
 }
 

@@ -1,5 +1,8 @@
 #include "object/model/document/json_write.h"
 
+#include <simdjson.h>
+
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <cstring>
@@ -62,22 +65,31 @@ class JsonWriter {
   }
 
   void String(std::string_view text) {
+    // A file in a ConfigMap has many escapes, and would be copied each time that `out_` grows.
+    if (text.size() > sizeof gathered_) out_.reserve(out_.size() + size_ + text.size() * 5 / 4);
     Put('"');
     const char* const end = text.data() + text.size();
     for (const char* at = text.data(); at != end;) {
       const char* const odd = FindOdd(at, end);
       Put({at, static_cast<size_t>(odd - at)});
       if (odd == end) break;
-      if (*odd != '"' && *odd != '\\') return Rest({odd, static_cast<size_t>(end - odd)});
+      at = std::find_if(odd, end, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+      if (const std::string_view run(odd, at); !run.empty() && simdjson::validate_utf8(run)) {
+        Put(run);
+        continue;
+      }
+      const char letter = *odd == '\n' ? 'n' : *odd == '\t' ? 't' : *odd == '\r' ? 'r' : *odd;
+      if (letter == *odd && letter != '"' && letter != '\\')
+        return Rest({odd, static_cast<size_t>(end - odd)});
       Put('\\');
-      Put(*odd);
+      Put(letter);
       at = odd + 1;
     }
     Put('"');
   }
 
  private:
-  // Control characters and what is beyond ASCII, which may be no UTF-8.
+  // From a rare control character on, or from bytes that are no UTF-8.
   void Rest(std::string_view text) {
     const std::string written = Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
     Put(std::string_view(written).substr(1));
@@ -124,6 +136,8 @@ class JsonWriter {
     if (text.size() > sizeof gathered_ - size_) {
       Flush();
       if (text.size() > sizeof gathered_) {
+        // With room for the closing brackets, for which all would be copied again.
+        out_.reserve(out_.size() + text.size() + sizeof gathered_);
         out_ += text;
         return;
       }

@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "object/model/codec/wire_text.h"
 
@@ -25,6 +26,17 @@ TEST(Base64, AgreesWithAbseilAndDropsLineBreaks) {
     for (const char end : {'\r', '\n'}) text.insert(random() % (text.size() + 1), 1, end);
     EXPECT_TRUE(CanonicalBase64(text).ok());
     EXPECT_EQ(text, canonical);
+  }
+}
+
+TEST(Base64, ChecksEveryByteOfALongText) {
+  for (const size_t at : {0, 63, 64, 127, 129}) {
+    for (int byte = 0; byte < 256; ++byte) {
+      std::string text(132, 'A');
+      text[at] = static_cast<char>(byte);
+      const bool is_digit = absl::ascii_isalnum(text[at]) || byte == '+' || byte == '/';
+      ASSERT_EQ(CanonicalBase64(text).ok(), is_digit) << at << " " << byte;
+    }
   }
 }
 

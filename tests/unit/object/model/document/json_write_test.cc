@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <limits>
+#include <random>
 #include <string>
 
 #include "object/model/document/json.h"
@@ -24,6 +25,18 @@ TEST(JsonWriteTest, EveryByteAtEveryPlace) {
         ASSERT_EQ(Dump(text), Expected(text)) << size << " " << at << " " << byte;
       }
     }
+  }
+}
+
+TEST(JsonWriteTest, WholeAndBrokenCharacters) {
+  constexpr const char* kPieces[] = {"a",    "\"",   "\x01",     "ü",        "☃",           "😀",
+                                     "\xc3", "\xbc", "\xe2\x98", "\xc0\x80", "\xed\xa0\x80"};
+  std::mt19937 random(1);
+  for (int round = 0; round < 20000; ++round) {
+    std::string text;
+    for (size_t left = random() % 6; left > 0; --left)
+      text += kPieces[random() % std::size(kPieces)];
+    ASSERT_EQ(Dump(text), Expected(text));
   }
 }
 
