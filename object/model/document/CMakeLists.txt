@@ -3,11 +3,13 @@ pintle_sources(pintle_model
     field_selector.cc
     frozen_text.cc
     json.cc
+    json_compact.cc
     label_selector.cc
     path.cc
     json_limits.cc
     json_projection.cc
     json_scan.cc
+    json_share.cc
     json_write.cc
   COLD
     json_repair.cc)

@@ -14,7 +14,13 @@ namespace pintle::model {
 namespace {
 
 void SetEndpointSliceDefaults(Json& object) {
-  ForEach(object, "endpoints", [](Json& endpoint) { MakeObject(endpoint, "conditions"); });
+  ForEach(object, "endpoints", [](Json& endpoint) {
+    // Most endpoints of an update are unchanged, and should stay frozen.
+    const std::optional<FrozenValue> frozen = FrozenOf(endpoint);
+    const std::optional<FrozenValue> conditions =
+        frozen ? frozen->Find("conditions") : std::nullopt;
+    if (!conditions || !conditions->is_object()) MakeObject(endpoint, "conditions");
+  });
 }
 
 // Only v1beta1 may write the topology. A node that it has named moves to nodeName.

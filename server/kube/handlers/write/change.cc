@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "object/model/codec/decode.h"
+#include "object/model/document/json_share.h"
 #include "object/model/kinds/field_error.h"
 #include "object/text.h"
 #include "server/kube/handlers/request_body.h"
@@ -73,7 +74,7 @@ Result<Change> Change::Decode(Call& call) {
 
 Result<Json> Change::Of(const RequestInfo& info, const Json& old,
                         std::vector<std::string>& warnings) const {
-  if (kind == UpdateKind::kPut) return document;
+  if (kind == UpdateKind::kPut) return CopySharing(document, old);
   const ExpectedType type = BodyTypeOf(info);
   KUBE_ASSIGN_OR_RETURN(Json patched, ApplyPatch(patch_type, old, document, type.definition));
   Result<Json> object =

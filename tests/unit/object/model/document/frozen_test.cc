@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "object/model/document/json_limits.h"
+#include "object/model/document/json_share.h"
 #include "object/model/document/json_write.h"
 #include "object/model/document/path.h"
 #include "tests/unit/object/model/document/random_json.h"
@@ -39,6 +40,32 @@ TEST(FrozenTest, BehavesAsTheParsedDocument) {
               before["value"] < parsed["value"]);
     ASSERT_EQ(copy.dump(), before.dump());
   }
+}
+
+TEST(FrozenTest, ASharingCopyHasTheTextOfAPlainOne) {
+  RandomJson random(3);
+  for (int round = 0; round < 5000; ++round) {
+    const Json before = Padded(random.Value(4));
+    Json after = before;
+    for (size_t changes = random.Below(3); changes > 0; --changes) random.Change(after);
+    const Json stored = Frozen(before);
+    ASSERT_EQ(Dump(CopySharing(after, stored)), Dump(after)) << Dump(before["value"]);
+    ASSERT_EQ(Dump(CopySharing(Frozen(Padded(after)), Frozen(Padded(before)))),
+              Dump(Padded(after)));
+    ASSERT_EQ(Dump(stored), Dump(before));
+  }
+}
+
+TEST(FrozenTest, ASharingCopyReusesWhatIsUnchanged) {
+  const Json stored =
+      Frozen(Padded(Json::parse(R"({"list":[{"a":"x"},{"a":1},{"a":[]}],"map":{"a":"\n"}})")));
+  const Json copy = CopySharing(
+      Padded(Json::parse(R"({"list":[{"a":"x"},{"a":1.0},{"a":{}},{}],"map":{"a":"\n"}})")),
+      stored);
+  const Json &before = stored["value"], &after = copy["value"];
+  EXPECT_TRUE(IsSameFrozen(after["map"], before["map"]));
+  EXPECT_TRUE(IsSameFrozen(after["list"][0], before["list"][0]));
+  EXPECT_EQ(Dump(after["list"]), R"([{"a":"x"},{"a":1.0},{"a":{}},{}])");
 }
 
 TEST(FrozenTest, AcceptsOnlyWhatItWouldWrite) {
