@@ -47,6 +47,13 @@ void ReportUnreadableGuard(FaceContext& face, const StatusError& error) {
   base::LogError("rejecting writes: {}", error.message);
 }
 
+bool GuardsHold(const StoreTxn& txn, const StoreView& view) {
+  return std::ranges::all_of(txn.guards, [&view](const StoreTxn::Guard& guard) {
+    const Result<StoredPair> pair = ReadPair(view, guard.key);
+    return pair.ok() && pair->mod_revision == guard.mod_revision;
+  });
+}
+
 // An attempt computes a transaction from one view of the store, guarded by the revisions of what it
 // has read. When a guard breaks, the next attempt starts from FindDynamicAdmission.
 class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
@@ -118,7 +125,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   // The member's own view costs no round to the leader, and the guards make a write from it safe.
-  // They cannot confirm a rejection or a no-op, so those are repeated on a linearizable view.
+  // They cannot confirm a rejection or a no-op, so those need a linearizable view afterwards.
   // Webhooks are not to be called twice for that, and get a linearizable view at once. So does a
   // member that is behind, because no guard covers the request's authorization.
   void OpenView() {
@@ -196,6 +203,25 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   Result<Done> PlanOperation() {
     EndAdmissionStep(/*rejected=*/false);
     return operation_.Plan(*attempt_);
+  }
+
+  // An update that changes nothing has no transaction. Its guards are checked on a linearizable
+  // view instead, which costs less than another attempt.
+  void ConfirmUnchanged() {
+    const bool is_update = info_.verb == Verb::kUpdate || info_.verb == Verb::kPatch;
+    if (linearizable_ || !is_update || !attempt_->stored ||
+        attempt_->effect != WriteAttempt::Effect::kNone)
+      return Continue(Done{});
+    linearizable_ = true;
+    attempt_->plan.txn.guards.push_back(
+        {StorageKey(*info_.resource, {info_.name_space, info_.name}),
+         attempt_->stored->mod_revision});
+    AwaitView(call_, [self = shared_from_this()](absl::StatusOr<StoreView> view) {
+      if (!view.ok()) return self->Finish(FromMember(view.status(), /*was_write=*/false));
+      if (!GuardsHold(self->attempt_->plan.txn, *view)) return self->Retry();
+      self->view_ = *std::move(view);
+      self->Continue(Done{});
+    });
   }
 
   // Locks come after the webhooks, which may be slow, or write a Service or to the same namespace.
@@ -286,6 +312,7 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
       kDecide<&WritePipeline::ValidateByPolicies>,
       &WritePipeline::ValidateByWebhooks,
       kDecide<&WritePipeline::PlanOperation>,
+      &WritePipeline::ConfirmUnchanged,
       &WritePipeline::LockAddresses,
       &WritePipeline::LockQuotas,
       &WritePipeline::RecheckBeforeWrite,

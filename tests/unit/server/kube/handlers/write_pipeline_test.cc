@@ -110,6 +110,37 @@ class WritePipelineTest : public FaceTest {
   }
 };
 
+TEST_F(WritePipelineTest, AnUnchangedObjectIsConfirmedOnALinearizableView) {
+  const std::string key = "/registry/configmaps/default/m";
+  const auto stored = [](const char* value) { return ConfigMap("m", {{"a", value}}).dump(); };
+  struct Case {
+    std::string key, value;  // what is written before the view arrives; empty: a deletion
+    int status, reads, proposals;
+  };
+  for (const Case& each : {Case{"/other", "x", 200, 1, 0}, Case{key, stored("same"), 200, 2, 0},
+                           Case{key, stored("other"), 200, 2, 1}, Case{key, "", 404, 2, 0}}) {
+    SCOPED_TRACE(each.value);
+    PutValue(key, stored("same"));
+    Must(200, "GET", StrCat(kMaps, "/m"));
+    member_.hold_reads = true;
+    member_.reads = 0;
+    const auto exchange = Begin("PATCH", StrCat(kMaps, "/m"), R"({"data":{"a":"same"}})",
+                                {{"content-type", "application/merge-patch+json"}});
+    executor_.Run();
+    EXPECT_EQ(exchange->status(), 0);
+    PutValue(each.key, each.value);
+    member_.proposals = 0;
+    member_.CatchUp();
+    executor_.Run();
+    EXPECT_EQ(exchange->status(), each.status);
+    EXPECT_EQ(member_.reads, each.reads);
+    EXPECT_EQ(member_.proposals, each.proposals);
+    if (each.status == 200) {
+      EXPECT_EQ(exchange->json(), Must(200, "GET", StrCat(kMaps, "/m")));
+    }
+  }
+}
+
 TEST_F(WritePipelineTest, NoResourceOrSubresourceSkipsWebhooks) {
   Must(201, "POST", StrCat(kAdmission, "mutatingwebhookconfigurations"), UnreachableWebhook());
   ExpectEveryWriteRejected("failed calling webhook");
