@@ -4,11 +4,32 @@
 #include <iterator>
 #include <utility>
 
+#include "base/byte_codec.h"
 #include "proto/etcd/rpc.pb.h"
 #include "proto/pintle/state.pb.h"
 #include "server/replica/author_field.h"
 
 namespace pintle::server::kube {
+namespace {
+
+// One of TxnRequest.success. A message object would copy the value once more.
+void AppendPutOperation(const StoreTxn::Put& put, std::string& out) {
+  using Fields = base::WireFields;
+  using Put = etcdserverpb::PutRequest;
+  Fields key, value, lease, operation, success;
+  key.Length(Put::kKeyFieldNumber, put.key.size());
+  value.Length(Put::kValueFieldNumber, put.value.size());
+  lease.Integer(Put::kLeaseFieldNumber, static_cast<uint64_t>(put.lease.value()));
+  const size_t size = key.bytes().size() + put.key.size() + value.bytes().size() +
+                      put.value.size() + lease.bytes().size();
+  operation.Message(etcdserverpb::RequestOp::kRequestPutFieldNumber, size);
+  success.Message(etcdserverpb::TxnRequest::kSuccessFieldNumber, operation.bytes().size() + size);
+  out.reserve(out.size() + success.bytes().size() + operation.bytes().size() + size);
+  out.append(success.bytes()).append(operation.bytes()).append(key.bytes()).append(put.key);
+  out.append(value.bytes()).append(put.value).append(lease.bytes());
+}
+
+}  // namespace
 
 void StoreTxn::Add(StoreTxn other) {
   std::move(other.guards.begin(), other.guards.end(), std::back_inserter(guards));
@@ -24,19 +45,16 @@ std::string EncodeTxn(const StoreTxn& txn, std::string_view author) {
     compare.set_key(guard.key);
     compare.set_mod_revision(guard.mod_revision);
   }
-  for (const StoreTxn::Put& put : txn.puts) {
-    etcdserverpb::PutRequest& op = *request.add_success()->mutable_request_put();
-    op.set_key(put.key);
-    op.set_value(put.value);
-    op.set_lease(put.lease.value());
-  }
-  for (const std::string& key : txn.deletes)
-    request.add_success()->mutable_request_delete_range()->set_key(key);
   // The author comes first, where apply finds it without parsing the rest.
   pintlepb::RequestNotes notes;
   notes.set_author(std::string(author.substr(0, replica::kMaxAuthorBytes)));
   std::string out = notes.SerializeAsString();
   request.AppendToString(&out);
+  for (const StoreTxn::Put& put : txn.puts) AppendPutOperation(put, out);
+  etcdserverpb::TxnRequest deletions;
+  for (const std::string& key : txn.deletes)
+    deletions.add_success()->mutable_request_delete_range()->set_key(key);
+  deletions.AppendToString(&out);
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "kv/errors.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/stored_form.h"
 #include "tests/unit/server/etcd/fakes.h"
@@ -12,6 +13,26 @@ namespace {
 
 std::string ValueInView(const StoreView& view, const std::string& key) {
   return std::string(ReadPair(view, key)->value);
+}
+
+TEST(KubeStore, EncodesATransactionAsProtobufDoes) {
+  for (const size_t size : {0, 1, 120, 127, 128, 16384}) {
+    StoreTxn txn{.guards = {{"a", 0}}, .puts = {}, .deletes = {"b"}};
+    etcdserverpb::TxnRequest expected;
+    etcdserverpb::Compare& compare = *expected.add_compare();
+    compare.set_target(etcdserverpb::Compare::MOD);
+    compare.set_key("a");
+    compare.set_mod_revision(0);
+    for (const int64_t lease : {0, 7, -1}) {
+      txn.puts.push_back({"a", std::string(size, 'v'), kv::LeaseId(lease)});
+      etcdserverpb::PutRequest& put = *expected.add_success()->mutable_request_put();
+      put.set_key("a");
+      put.set_value(std::string(size, 'v'));
+      put.set_lease(lease);
+    }
+    expected.add_success()->mutable_request_delete_range()->set_key("b");
+    EXPECT_EQ(EncodeTxn(txn), expected.SerializeAsString()) << size;
+  }
 }
 
 TEST(KubeStore, ReadsThePastDecryptedUntilItIsCompacted) {
