@@ -8,9 +8,11 @@
 namespace pintle::crypto {
 
 std::string Sha256(std::string_view bytes) {
+  // With EVP_sha256(), each call would look the method up, which takes longer than hashing a token.
+  static const EVP_MD* const method = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  PINTLE_CHECK(method != nullptr, "OpenSSL has no SHA-256");
   std::string out(32, '\0');
-  const int done =
-      EVP_Digest(bytes.data(), bytes.size(), Bytes(out), nullptr, EVP_sha256(), nullptr);
+  const int done = EVP_Digest(bytes.data(), bytes.size(), Bytes(out), nullptr, method, nullptr);
   PINTLE_CHECK(done == 1, "hashing failed");
   return out;
 }

@@ -137,17 +137,20 @@ class HmacSignatures final : public Signatures {
 class KeySignatures final : public Signatures {
  public:
   KeySignatures(std::string name, Method method, Key key, bool can_sign)
-      : name_(std::move(name)), method_(method), key_(std::move(key)), can_sign_(can_sign) {}
+      : name_(std::move(name)),
+        method_(method),
+        key_(std::move(key)),
+        can_sign_(can_sign),
+        signing_(can_sign ? Prepare(EVP_DigestSignInit, RSA_PSS_SALTLEN_DIGEST) : nullptr),
+        verifying_(Prepare(EVP_DigestVerifyInit, RSA_PSS_SALTLEN_AUTO)) {}
 
   const std::string& name() const override { return name_; }
   bool can_sign() const override { return can_sign_; }
 
   absl::StatusOr<std::string> Sign(std::string_view text) const override {
-    const Context context(EVP_MD_CTX_new());
-    EVP_PKEY_CTX* parameters = nullptr;
+    const Context context = CopyForOneUse(signing_);
     size_t size = 0;
-    if (EVP_DigestSignInit(context.get(), &parameters, method_.digest, nullptr, key_.get()) != 1 ||
-        !SetPadding(parameters, RSA_PSS_SALTLEN_DIGEST) ||
+    if (context == nullptr ||
         EVP_DigestSign(context.get(), nullptr, &size, Bytes(text), text.size()) != 1) {
       return Failed();
     }
@@ -162,17 +165,35 @@ class KeySignatures final : public Signatures {
   bool Fits(std::string_view text, std::string_view signature) const override {
     std::string bytes(signature);
     if (method_.family == Family::kEcdsa && !FromPair(signature, bytes)) return false;
-    const Context context(EVP_MD_CTX_new());
-    EVP_PKEY_CTX* parameters = nullptr;
-    return EVP_DigestVerifyInit(context.get(), &parameters, method_.digest, nullptr, key_.get()) ==
-               1 &&
-           SetPadding(parameters, RSA_PSS_SALTLEN_AUTO) &&
-           EVP_DigestVerify(context.get(), Bytes(bytes), bytes.size(), Bytes(text), text.size()) ==
-               1;
+    const Context context = CopyForOneUse(verifying_);
+    return context != nullptr && EVP_DigestVerify(context.get(), Bytes(bytes), bytes.size(),
+                                                  Bytes(text), text.size()) == 1;
   }
 
  private:
   static absl::Status Failed() { return absl::InternalError("pintle: failed to sign a token"); }
+
+  // Null if it fails. It looks up several methods by name, so it is done once for each key.
+  Context Prepare(decltype(&EVP_DigestSignInit) init, int salt_bytes) const {
+    Context context(EVP_MD_CTX_new());
+    EVP_PKEY_CTX* parameters = nullptr;
+    if (context == nullptr ||
+        init(context.get(), &parameters, method_.digest, nullptr, key_.get()) != 1 ||
+        !SetPadding(parameters, salt_bytes)) {
+      ERR_clear_error();
+      return nullptr;
+    }
+    return context;
+  }
+
+  static Context CopyForOneUse(const Context& prepared) {
+    Context copy(EVP_MD_CTX_new());
+    if (prepared == nullptr || copy == nullptr ||
+        EVP_MD_CTX_copy_ex(copy.get(), prepared.get()) != 1)
+      return nullptr;
+    EVP_MD_CTX_set_flags(copy.get(), EVP_MD_CTX_FLAG_FINALISE);  // or OpenSSL would copy it again
+    return copy;
+  }
 
   bool SetPadding(EVP_PKEY_CTX* parameters, int salt_bytes) const {
     if (method_.family != Family::kRsaPss) return true;
@@ -209,6 +230,7 @@ class KeySignatures final : public Signatures {
   const Method method_;
   const Key key_;
   const bool can_sign_;
+  const Context signing_, verifying_;
 };
 
 }  // namespace
