@@ -17,7 +17,7 @@ add_subdirectory(takeover)
 add_subdirectory(etcd)
 add_subdirectory(admin)
 pintle_library(pintle_etcd
-  DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json prometheus-cpp::core
+  DEPS pintle_member pintle_crypto nlohmann_json::nlohmann_json absl::btree absl::node_hash_map
   PRIVATE_DEPS pintle_commit pintle_leveldb OpenSSL::Crypto PkgConfig::SODIUM ${CRYPT_LIBRARY} absl::symbolize PkgConfig::PROFILER)
 
 # The archive of all writes.

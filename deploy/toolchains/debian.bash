@@ -6,7 +6,7 @@ is_debian() { [[ $suite == @(bookworm|trixie) ]] && command -v apt-get >/dev/nul
 libraries=(  # docs/decisions/0002-dependencies.md
   libasio-dev libprotobuf-dev libleveldb-dev libsnappy-dev libxxhash-dev libcrypt-dev libabsl-dev libnghttp2-dev libssl-dev
   libsodium-dev libcli11-dev libspdlog-dev libyaml-dev nlohmann-json3-dev libre2-dev libsimdjson-dev
-  prometheus-cpp-dev zlib1g-dev libisal-dev libzstd-dev libexpat1-dev libcurl4-openssl-dev libgoogle-perftools-dev libjs-chart.js
+  zlib1g-dev libisal-dev libzstd-dev libexpat1-dev libcurl4-openssl-dev libgoogle-perftools-dev libjs-chart.js
 )
 packages=(g++ cmake ninja-build ccache mold pkg-config protobuf-compiler git python3 "${libraries[@]}")
 [ $build = yes ] || packages=(python3)

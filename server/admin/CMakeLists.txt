@@ -1,4 +1,6 @@
 pintle_sources(pintle_etcd
+  SOURCES
+    page.cc
   COLD
     archive_metrics.cc
     metrics.cc
@@ -6,5 +8,4 @@ pintle_sources(pintle_etcd
     metrics_never.cc
     metrics_snapshots.cc
     metrics_store.cc
-    page.cc
     process.cc)

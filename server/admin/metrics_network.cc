@@ -66,9 +66,10 @@ void AddMethod(Page& page, const std::string& path, const Numbers& numbers, bool
                static_cast<double>(numbers.received), labels);
   page.Counter("grpc_server_msg_sent_total", "Number of gRPC messages sent.",
                static_cast<double>(numbers.sent), labels);
+  Labels with_code = labels;
+  with_code.emplace(with_code.begin(), "grpc_code", "");
   for (size_t code = 0; code < net::kGrpcCodes; ++code) {
-    Labels with_code = labels;
-    with_code.emplace_back("grpc_code", kCodes[code]);
+    with_code.front().second = kCodes[code];
     page.Counter("grpc_server_handled_total", "Number of RPCs completed, by status code.",
                  static_cast<double>(numbers.handled[code]), with_code);
   }

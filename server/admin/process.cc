@@ -38,7 +38,8 @@ void ReadStat(ProcessFacts& facts) {
   for (int field = 3; rest >> word; ++field) {
     if (field == 14 || field == 15) facts.cpu_seconds += std::stod(word) / tick;
     if (field == 22) {
-      facts.start_time_unix_seconds = BootTimeUnixSeconds() + std::stod(word) / tick;
+      static const double boot_time = BootTimeUnixSeconds();  // /proc/stat grows with the CPUs
+      facts.start_time_unix_seconds = boot_time + std::stod(word) / tick;
       return;
     }
   }

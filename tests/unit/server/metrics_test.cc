@@ -4,7 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cmath>
 #include <string>
+#include <vector>
 
 #include "tests/unit/server/etcd/fakes.h"
 
@@ -222,6 +224,41 @@ TEST(HistogramTest, EdgesBelongToTheBucketBelow) {
   for (const double value : {0.5, 1.0, 1.5, 4.0, 4.5}) histogram.Observe(value);
   EXPECT_THAT(histogram.counts(), ::testing::ElementsAre(2, 1, 1, 1));
   EXPECT_DOUBLE_EQ(histogram.sum(), 11.5);
+}
+
+TEST(PageTest, SortsFamiliesAndLabelsAndEscapesThem) {
+  Page page;
+  page.Counter("b", "a \"b\"\\\n", 1, {{"y", "\"\\\n"}, {"x", ""}});
+  page.Gauge("a", "", -2);
+  page.Counter("b", "other", 3);
+  EXPECT_EQ(page.Text(), R"(# TYPE a gauge
+a -2
+# HELP b a "b"\\\n
+# TYPE b counter
+b{x="",y="\"\\\n"} 1
+b 3
+)");
+}
+
+TEST(PageTest, HistogramsHaveTheirOwnBounds) {
+  Page page;
+  page.Histogram("h", "", std::vector{0.0001}, std::vector<uint64_t>{1, 2}, 0.5);
+  page.Histogram("h", "", std::vector{1048576.0}, std::vector<uint64_t>{0, 1}, 1e20, {{"z", "1"}});
+  page.Gauge("i", "", -HUGE_VAL);
+  page.Gauge("i", "", std::nan(""));
+  EXPECT_EQ(page.Text(), R"(# TYPE h histogram
+h_count 3
+h_sum 0.5
+h_bucket{le="0.0001"} 1
+h_bucket{le="+Inf"} 3
+h_count{z="1"} 1
+h_sum{z="1"} 1e+20
+h_bucket{z="1",le="1048576"} 0
+h_bucket{z="1",le="+Inf"} 1
+# TYPE i gauge
+i -Inf
+i NaN
+)");
 }
 
 }  // namespace
