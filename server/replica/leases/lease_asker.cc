@@ -29,6 +29,8 @@ void LeaseAsker::Try(Waiter waiter) {
   if (leader == deps_.self) return deps_.own.Answer(unanswered, std::move(collect));
   pintlepb::PeerRequest request;
   request.mutable_leases()->set_renews(unanswered.kind == LeaseQuestion::Kind::kKeepAlive);
+  request.mutable_leases()->set_follower(deps_.self.value());
+  request.mutable_leases()->set_term(deps_.own.term().value());
   for (const kv::LeaseId id : unanswered.ids) request.mutable_leases()->add_ids(id.value());
   deps_.transport.Ask(
       leader, request, std::min(left, deps_.peer_patience),

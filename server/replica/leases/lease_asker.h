@@ -49,6 +49,7 @@ class LeaseAsker {
    public:
     virtual ~OwnMember() = default;
     virtual raft::MemberId leader() const = 0;
+    virtual raft::Term term() const = 0;  // no message of a later term has been sent
     // Called while this member leads, as far as it knows.
     virtual void Answer(const LeaseQuestion& question, OwnDone done) = 0;
   };

@@ -1,7 +1,9 @@
 #include "server/replica/leases/lease_leader.h"
 
+#include <optional>
 #include <utility>
 
+#include "raft/quorum.h"
 #include "server/replica/leases/lease_expiry.h"
 
 namespace pintle::server::replica {
@@ -18,6 +20,24 @@ raft::MemberId LeaseLeader::leader() const { return deps_.raft_status.Get().soft
 
 void LeaseLeader::Answer(const LeaseQuestion& question, Done done) {
   Confirm(question, question.kind != LeaseQuestion::Kind::kKeepAlive, std::move(done));
+}
+
+// As for a follower's read index (raft/leader.cc): if the two are a quorum, no later leader had
+// been elected when the client asked, and a round of heartbeats would prove no more.
+void LeaseLeader::AnswerFollower(const raft::RawNode& node, raft::MemberId follower,
+                                 raft::Term term, const LeaseQuestion& question, Done done) {
+  const raft::SoftState state = node.soft_state();
+  const auto is_one_of_the_two = [&](raft::MemberId voter) -> std::optional<bool> {
+    return voter == state.leader || voter == follower;
+  };
+  const bool is_confirmed =
+      state.role == raft::Role::kLeader && node.term() == term &&
+      deps_.apply_progress.no_op_term() == term &&
+      raft::Quorum(node.conf_state()).Votes(is_one_of_the_two) == raft::VoteResult::kWon;
+  const bool is_applied = deps_.apply_progress.applied_index() >= node.commit_index();
+  if (!is_confirmed || (!is_applied && question.kind != LeaseQuestion::Kind::kKeepAlive))
+    return Answer(question, std::move(done));
+  OnConfirmed(question, /*waited_for_apply=*/is_applied, std::move(done));
 }
 
 void LeaseLeader::Confirm(LeaseQuestion question, bool wait_for_apply, Done done) {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "raft/raw_node.h"
 #include "server/replica/clock.h"
 #include "server/replica/core/apply_progress.h"
 #include "server/replica/core/log_proposer.h"
@@ -38,7 +39,11 @@ class LeaseLeader final : public LeaseAsker::OwnMember {
 
   using Done = LeaseAsker::OwnDone;
   void Answer(const LeaseQuestion& question, Done done) override;
+  // For a question that `follower` has sent in `term`. On the main loop.
+  void AnswerFollower(const raft::RawNode& node, raft::MemberId follower, raft::Term term,
+                      const LeaseQuestion& question, Done done);
   raft::MemberId leader() const override;
+  raft::Term term() const override { return deps_.raft_status.term(); }
 
  private:
   // A renewal that is acknowledged only once the log has canceled the lease's checkpoint.

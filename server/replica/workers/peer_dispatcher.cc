@@ -49,7 +49,7 @@ void PeerDispatcher::OnLeaseRequest(const pintlepb::PeerRequest& request, Respon
   LeaseQuestion question{request.leases().renews() ? Kind::kKeepAlive : Kind::kTimeToLive, {}};
   for (const int64_t id : request.leases().ids()) question.ids.emplace_back(id);
   if (question.ids.empty()) return;
-  deps_.lease_leader.Answer(question, [respond = std::move(respond)](const auto& answers) mutable {
+  auto done = [respond = std::move(respond)](const LeaseAnswers& answers) mutable {
     pintlepb::PeerResponse response;
     for (const LeaseAnswer& answer : answers) {
       auto& lease = *response.mutable_leases()->add_leases();
@@ -58,6 +58,15 @@ void PeerDispatcher::OnLeaseRequest(const pintlepb::PeerRequest& request, Respon
       lease.set_granted_ttl_seconds(answer.granted_ttl_seconds);
     }
     respond(response);
+  };
+  // While histories differ, Raft's messages are kept apart too.
+  if (request.leases().term() == 0 || deps_.history_guard.in_dispute())
+    return deps_.lease_leader.Answer(question, std::move(done));
+  deps_.loop_mailbox.Post([this, follower = raft::MemberId(request.leases().follower()),
+                           term = raft::Term(request.leases().term()),
+                           question = std::move(question),
+                           done = std::move(done)](Replica& replica) mutable {
+    deps_.lease_leader.AnswerFollower(replica.node(), follower, term, question, std::move(done));
   });
 }
 

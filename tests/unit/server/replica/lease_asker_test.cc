@@ -85,6 +85,7 @@ class LeaseAskerTest : public ::testing::Test, public LeaseAsker::OwnMember {
   }
 
   raft::MemberId leader() const override { return leader_; }
+  raft::Term term() const override { return raft::Term(7); }
   void Answer(const LeaseQuestion&, LeaseAsker::OwnDone done) override {
     done(LeaseAnswers{{.is_leader = lead_, .ttl_seconds = 30}});
   }

@@ -2,11 +2,13 @@
 // renewal waits for (docs/decisions/0011). Virtual time.
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "proto/etcd/rpc.pb.h"
+#include "proto/pintle/peer.pb.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {
@@ -131,6 +133,33 @@ TEST_F(LeasesTest, ARenewalIsNotPromisedWhenTheLeaseIsRevokedMeanwhile) {
 }
 
 // Until its revocation is applied it is told as a lease that has nothing left.
+TEST_F(LeasesTest, OnlyAVotersRequestOfTheLeadersTermNeedsNoHeartbeats) {
+  VirtualMember& leader = cluster_.member(leader_);
+  const uint64_t term = leader.replica().node().term().value();
+  const uint64_t voter = cluster_.member((leader_ + 1) % VirtualCluster::kMembers).id().value();
+  cluster_.CutOff(leader_);
+  const auto is_answered = [&](bool renews, uint64_t follower, uint64_t its_term) {
+    pintlepb::PeerRequest request;
+    request.mutable_leases()->set_renews(renews);
+    request.mutable_leases()->add_ids(kLease.value());
+    request.mutable_leases()->set_follower(follower);
+    request.mutable_leases()->set_term(its_term);
+    const auto answered = std::make_shared<bool>(false);
+    leader.peer_handler().OnRequest(request, [answered](const pintlepb::PeerResponse& response) {
+      *answered = response.leases().leases(0).ttl_seconds() > 0;
+    });
+    leader.ConnectTo(raft::MemberId(voter));  // a turn of its loop, without a tick
+    return *answered;
+  };
+  for (const bool renews : {true, false}) {
+    EXPECT_TRUE(is_answered(renews, voter, term));
+    for (const uint64_t other_term : {uint64_t{0}, term - 1, term + 1})
+      EXPECT_FALSE(is_answered(renews, voter, other_term));
+    for (const uint64_t no_second_voter : {uint64_t{0}, uint64_t{99}, leader.id().value()})
+      EXPECT_FALSE(is_answered(renews, no_second_voter, term));
+  }
+}
+
 TEST_F(LeasesTest, AnExpiredLeaseIsToldUntilItIsRevoked) {
   RunFor(kTtl - absl::Seconds(1));
   HangDisks();
