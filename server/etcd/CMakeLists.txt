@@ -9,6 +9,7 @@ pintle_sources(pintle_etcd
     face_counters.cc
     http/clean_paths.cc
     http/http_access.cc
+    http/json_transcoder.cc
     kv/kv_service.cc
     kv/planned_read.cc
     kv/range_stream.cc
@@ -43,7 +44,6 @@ pintle_sources(pintle_etcd
     http/http_endpoints.cc
     http/http_replies.cc
     http/json_request.cc
-    http/json_transcoder.cc
     http/local_call.cc
     http/pprof.cc
     locks/delete_wait.cc

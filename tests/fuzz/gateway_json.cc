@@ -3,10 +3,12 @@
 #include "server/etcd/http/gateway_json.h"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/json_util.h>
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -14,6 +16,7 @@
 #include "proto/etcd/election.pb.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/http/json_request.h"
+#include "server/etcd/http/json_transcoder.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -33,6 +36,20 @@ const google::protobuf::Descriptor& TypeOf(uint8_t number) {
   return *kTypes.at(number % kTypes.size());
 }
 
+// The gateway writes only responses, which have no packed lists.
+absl::StatusOr<std::string> ProtobufsJson(const google::protobuf::Descriptor& type,
+                                          const std::string& bytes) {
+  const std::unique_ptr<google::protobuf::Message> message(
+      google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type)->New());
+  std::string json;
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  if (!message->ParseFromString(bytes) ||
+      !google::protobuf::util::MessageToJsonString(*message, &json, options).ok())
+    return absl::InternalError("invalid message");
+  return json;
+}
+
 void Read(const google::protobuf::Descriptor& type, std::string_view body) {
   std::string_view value;
   while (true) {
@@ -40,7 +57,8 @@ void Read(const google::protobuf::Descriptor& type, std::string_view body) {
     if (!next.ok() || !*next) return;
     const auto bytes = JsonToBytes(type, value);
     if (!bytes.ok()) continue;
-    const auto json = BytesToJson(type, *bytes);
+    const auto json =
+        type.name().ends_with("Response") ? BytesToJson(type, *bytes) : ProtobufsJson(type, *bytes);
     PINTLE_CHECK(json.ok(), "a message that was taken has no JSON");
     const auto again = JsonToBytes(type, *json);
     PINTLE_CHECK(again.ok() && *again == *bytes, "a message is another one when it is read again");

@@ -1,29 +1,16 @@
 #include "server/etcd/http/gateway_json.h"
 
-#include <google/protobuf/descriptor.h>
-#include <google/protobuf/message.h>
-#include <google/protobuf/util/json_util.h>
-
 #include <algorithm>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/etcd/service.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::etcd {
 namespace {
 
-namespace pb = google::protobuf;
-
 constexpr std::string_view kWhiteSpace = " \t\r\n";
-
-std::unique_ptr<pb::Message> NewMessage(const pb::Descriptor& type) {
-  return std::unique_ptr<pb::Message>(
-      pb::MessageFactory::generated_factory()->GetPrototype(&type)->New());
-}
 
 absl::Status ErrUnexpectedEnd() { return absl::InvalidArgumentError("unexpected EOF"); }
 
@@ -89,18 +76,6 @@ absl::StatusOr<bool> NextJson(std::string_view& body, std::string_view& value) {
   value = body.substr(0, size == 0 ? body.size() : size);
   body.remove_prefix(value.size());
   return true;
-}
-
-absl::StatusOr<std::string> BytesToJson(const pb::Descriptor& type, std::string_view bytes) {
-  const auto message = NewMessage(type);
-  std::string json;
-  pb::util::JsonPrintOptions options;
-  options.preserve_proto_field_names = true;
-  if (!proto::Parse(bytes, *message) ||
-      !pb::util::MessageToJsonString(*message, &json, options).ok()) {
-    return absl::InternalError("the response is not a valid " + std::string(type.full_name()));
-  }
-  return json;
 }
 
 std::string QuoteJson(std::string_view text) {

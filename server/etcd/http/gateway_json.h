@@ -1,6 +1,5 @@
-// The gateway's JSON: where a value ends, and Protobuf's mapping of responses as grpc-gateway uses
-// it. Field names as in the proto files, 64-bit numbers as strings, bytes in base64, enums by name,
-// zero values left out; no white space. json_request.h reads requests.
+// The gateway's JSON: where a value ends. json_request.h reads requests, and json_transcoder.h
+// writes responses.
 //
 // Pure. Limits: depth of nesting kMaxDepth; the size is the HTTP body's (net).
 #pragma once
@@ -10,10 +9,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-
-namespace google::protobuf {
-class Descriptor;
-}
 
 namespace pintle::server::etcd {
 
@@ -60,9 +55,6 @@ class JsonStream {
   JsonExtent extent_;
 };
 
-// Errors: INTERNAL, when the bytes are no message of that type.
-absl::StatusOr<std::string> BytesToJson(const google::protobuf::Descriptor& type,
-                                        std::string_view bytes);
 // `text` as a JSON string, quotes included; what is no UTF-8 is replaced.
 std::string QuoteJson(std::string_view text);
 

@@ -5,12 +5,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
+#include "server/etcd/http/gateway_json.h"
 
 namespace pintle::server::etcd {
 
 bool JsonTranscoder::Add(std::string_view bytes, bool is_last, std::string& json) {
-  const std::string joined = rest_ + std::string(bytes);
-  std::string_view left = joined;
+  const std::string joined = rest_.empty() ? "" : rest_ + std::string(bytes);
+  std::string_view left = rest_.empty() ? bytes : joined;
   while (!failed_) {
     const size_t taken =
         open_.back().type == nullptr ? TakeBytes(left, json) : TakeField(left, json);
@@ -38,10 +39,12 @@ size_t JsonTranscoder::TakeField(std::string_view bytes, std::string& json) {
   uint64_t tag = 0;
   uint64_t number = 0;  // the value, or its length
   if (!reader.TakeVarint(tag) || !reader.TakeVarint(number)) return 0;
-  const size_t taken = bytes.size() - reader.rest().size();
+  size_t taken = bytes.size() - reader.rest().size();
   const Field* field = open_.back().type->FindFieldByNumber(static_cast<int>(tag >> 3));
   failed_ = field == nullptr;
-  if (field == nullptr || (number == 0 && field->message_type() == nullptr)) return taken;
+  if (field == nullptr || (number == 0 && !field->has_presence() && !field->is_repeated()))
+    return taken;
+  if (field->type() == Field::TYPE_STRING && number > reader.rest().size()) return 0;
   AppendName(*field, json);
   switch (field->type()) {
     case Field::TYPE_BYTES:
@@ -50,6 +53,13 @@ size_t JsonTranscoder::TakeField(std::string_view bytes, std::string& json) {
     case Field::TYPE_MESSAGE:
       open_.push_back({.type = field->message_type(), .end = offset_ + taken + number});
       break;
+    case Field::TYPE_STRING:
+      json += QuoteJson(reader.rest().substr(0, number));
+      taken += number;
+      break;
+    case Field::TYPE_UINT32:
+      absl::StrAppend(&json, static_cast<uint32_t>(number));
+      break;
     case Field::TYPE_INT64:
       absl::StrAppend(&json, "\"", static_cast<int64_t>(number), "\"");
       break;
@@ -57,7 +67,7 @@ size_t JsonTranscoder::TakeField(std::string_view bytes, std::string& json) {
       absl::StrAppend(&json, "\"", number, "\"");
       break;
     case Field::TYPE_BOOL:
-      json += "true";
+      json += number != 0 ? "true" : "false";
       break;
     case Field::TYPE_ENUM: {
       const auto* value = field->enum_type()->FindValueByNumber(static_cast<int>(number));
@@ -88,6 +98,14 @@ void JsonTranscoder::CloseValue(std::string& json) {
   } else {
     json += value.last_field->is_repeated() ? "]}" : "}";
   }
+}
+
+absl::StatusOr<std::string> BytesToJson(const google::protobuf::Descriptor& type,
+                                        std::string_view bytes) {
+  std::string json;
+  json.reserve(bytes.size() * 3 / 2 + 256);
+  if (JsonTranscoder(type).Add(bytes, /*is_last=*/true, json)) return json;
+  return absl::InternalError("the response is not a valid " + std::string(type.full_name()));
 }
 
 }  // namespace pintle::server::etcd

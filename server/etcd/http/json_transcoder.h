@@ -1,8 +1,10 @@
 // JsonTranscoder: converts one protobuf message to JSON as its bytes arrive, cut anywhere. It holds
-// a few bytes of it, whatever the size of the message or of a value.
+// a few bytes of it, whatever the size of the message or of a bytes field.
 //
-// The text equals BytesToJson's for what a watch's events consist of: messages, bytes, enums, bools
-// and 64-bit integers, encoded in the order of their field numbers.
+// The mapping is Protobuf's, as grpc-gateway uses it: field names as in the proto files, 64-bit
+// numbers as strings, bytes in base64, enums by name, zero values left out; no white space. It
+// knows the types that etcd's responses have, and expects the elements of a list to be adjacent.
+// Protobuf's own converter takes several times as long, and needs the whole message.
 #pragma once
 
 #include <google/protobuf/descriptor.h>
@@ -11,6 +13,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "absl/status/statusor.h"
 
 namespace pintle::server::etcd {
 
@@ -41,5 +45,9 @@ class JsonTranscoder {
   std::string rest_;
   bool failed_ = false;
 };
+
+// A whole message. Errors: INTERNAL, when the bytes are no message of that type.
+absl::StatusOr<std::string> BytesToJson(const google::protobuf::Descriptor& type,
+                                        std::string_view bytes);
 
 }  // namespace pintle::server::etcd

@@ -4,15 +4,20 @@
 
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <random>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "proto/etcd/election.pb.h"
+#include "proto/etcd/lock.pb.h"
+#include "proto/etcd/rpc.pb.h"
 #include "server/etcd/http/gateway_json.h"
 #include "server/etcd/http/json_transcoder.h"
 #include "tests/unit/server/etcd/harness.h"
@@ -357,6 +362,76 @@ TEST(JsonTranscoderTest, EqualsBytesToJsonWhereverTheMessageIsCut) {
   }
   std::string json;
   EXPECT_FALSE(JsonTranscoder(*type).Add(bytes.substr(0, bytes.size() - 1), true, json));
+}
+
+// Fails the test at a type that it does not know, which the transcoder may not know either.
+void AddRandomValue(google::protobuf::Message& message,
+                    const google::protobuf::FieldDescriptor& field, std::mt19937_64& random,
+                    const std::function<void(google::protobuf::Message&)>& fill) {
+  using Field = google::protobuf::FieldDescriptor;
+  const google::protobuf::Reflection& fields = *message.GetReflection();
+  const uint64_t number = random() % 4 == 0 ? 0 : random() >> random() % 64;
+  const std::vector<std::string> letters = {"a", "\"", "\\", "\n", "<", "é", {'\0'}, "\u2028"};
+  std::string text;
+  while (random() % 4 != 0) text += letters[random() % letters.size()];
+  switch (field.cpp_type()) {
+    case Field::CPPTYPE_MESSAGE:
+      return fill(field.is_repeated() ? *fields.AddMessage(&message, &field)
+                                      : *fields.MutableMessage(&message, &field));
+    case Field::CPPTYPE_STRING:
+      return field.is_repeated() ? fields.AddString(&message, &field, text)
+                                 : fields.SetString(&message, &field, text);
+    case Field::CPPTYPE_INT64:
+      return fields.SetInt64(&message, &field, static_cast<int64_t>(number));
+    case Field::CPPTYPE_UINT64:
+      return fields.SetUInt64(&message, &field, number);
+    case Field::CPPTYPE_UINT32:
+      return fields.SetUInt32(&message, &field, static_cast<uint32_t>(number));
+    case Field::CPPTYPE_BOOL:
+      return fields.SetBool(&message, &field, number % 2 == 1);
+    case Field::CPPTYPE_ENUM:
+      return fields.SetEnumValue(&message, &field, static_cast<int>(number % 4));
+    default:
+      FAIL() << field.full_name();
+  }
+}
+
+void FillAtRandom(google::protobuf::Message& message, std::mt19937_64& random, int depth) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  for (int i = 0; depth < 6 && i < type.field_count(); ++i) {
+    for (uint64_t count = random() % 3; count > 0; --count) {
+      AddRandomValue(message, *type.field(i), random,
+                     [&](auto& nested) { FillAtRandom(nested, random, depth + 1); });
+    }
+  }
+}
+
+TEST(JsonTranscoderTest, EqualsProtobufsConverterForEveryResponse) {
+  std::mt19937_64 random(1);
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::vector<const google::protobuf::Descriptor*> types;
+  for (const auto* file : {etcdserverpb::RangeResponse::descriptor()->file(),
+                           v3lockpb::LockResponse::descriptor()->file(),
+                           v3electionpb::LeaderResponse::descriptor()->file()}) {
+    for (int i = 0; i < file->service_count(); ++i) {
+      for (int j = 0; j < file->service(i)->method_count(); ++j)
+        types.push_back(file->service(i)->method(j)->output_type());
+    }
+  }
+  for (size_t round = 0; round < 30 * types.size(); ++round) {
+    const google::protobuf::Descriptor& type = *types[round % types.size()];
+    const std::unique_ptr<google::protobuf::Message> message(
+        google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type)->New());
+    FillAtRandom(*message, random, 0);
+    std::string expected;
+    ASSERT_TRUE(google::protobuf::util::MessageToJsonString(*message, &expected, options).ok());
+    // The two escape different characters.
+    ASSERT_EQ(
+        nlohmann::ordered_json::parse(BytesToJson(type, message->SerializeAsString()).value()),
+        nlohmann::ordered_json::parse(expected))
+        << type.full_name();
+  }
 }
 
 TEST_F(GatewayTest, SeveralRequestsInOneBody) {
