@@ -1,8 +1,10 @@
 #include "net/io/event_loop.h"
 
+#include <sys/eventfd.h>
+
 #include <algorithm>
+#include <asio/buffer.hpp>
 #include <asio/error_code.hpp>
-#include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
 #include <future>
 #include <utility>
@@ -39,6 +41,8 @@ EventLoop::EventLoop() {
   asio::error_code error;
   poller_ready_.assign(poller_.descriptor(), error);
   PINTLE_CHECK(!error, "cannot watch an epoll instance");
+  wake_.assign(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), error);
+  PINTLE_CHECK(!error, "cannot create an eventfd");
 }
 
 EventLoop::~EventLoop() {
@@ -57,7 +61,35 @@ void EventLoop::Post(absl::AnyInvocable<void()> work) {
     wake = posted_.empty();
     posted_.push_back(std::move(work));
   }
-  if (wake) asio::post(io_, [this] { RunPosted(); });
+  if (wake) Wake(kPosted);
+}
+
+// Asio would wake the loop while it holds its lock, for which the loop then has to wait again.
+void EventLoop::Wake(Signal signal) {
+  if (OnThread()) return asio::post(io_, [this, signal] { RunSignaled(signal); });
+  if (signals_.fetch_or(signal) == kWaiting) (void)eventfd_write(wake_.native_handle(), 1);
+}
+
+void EventLoop::WaitForWake() {
+  wake_.async_read_some(asio::buffer(&wake_count_, sizeof wake_count_),
+                        [this](const asio::error_code& error, size_t /*bytes*/) {
+                          PINTLE_CHECK(!error, "cannot read an eventfd");
+                          RunSignaled(signals_.exchange(0));
+                          WaitForWake();
+                        });
+}
+
+// What has come while the loop was busy takes its turn behind Asio's other handlers.
+void EventLoop::TakeSignals() {
+  if (signals_.load(std::memory_order_relaxed) == 0) return;
+  if (const unsigned signals = signals_.exchange(0) & ~kWaiting; signals != 0)
+    asio::post(io_, [this, signals] { RunSignaled(signals); });
+}
+
+void EventLoop::RunSignaled(unsigned signals) {
+  signals_.fetch_and(~kWaiting);
+  if ((signals & kTasks) != 0) RunTasks();
+  if ((signals & kPosted) != 0) RunPosted();
 }
 
 void EventLoop::RunPosted() {
@@ -83,7 +115,7 @@ void EventLoop::PostTask(std::unique_ptr<Task> task) {
     added->next_ = newest;
   } while (!tasks_.compare_exchange_weak(newest, added, std::memory_order_release,
                                          std::memory_order_relaxed));
-  if (newest == nullptr) asio::post(io_, [this] { RunTasks(); });
+  if (newest == nullptr) Wake(kTasks);
 }
 
 void EventLoop::RunTasks() {
@@ -117,6 +149,7 @@ void EventLoop::PollSoon() {
 }
 
 void EventLoop::Poll() {
+  signals_.fetch_and(~kWaiting);  // no other thread needs to wake it during a long turn
   {
     const Turn turn(*this);
     poller_.Dispatch(kMostTime / 2);
@@ -195,18 +228,21 @@ void EventLoop::OnTimer() {
   }
 }
 
+// Waits for a handler, unless another thread has just posted something.
+void EventLoop::RunOne() {
+  if (unsigned none = 0; signals_.compare_exchange_strong(none, kWaiting)) io_.run_one();
+  TakeSignals();
+}
+
 void EventLoop::Run() {
   thread_id_ = std::this_thread::get_id();
-  const auto guard = asio::make_work_guard(io_);
-  if (before_waiting_ == nullptr) {
-    io_.run();
-    return;
-  }
+  WaitForWake();  // which also keeps Asio from running out of work
+  while (before_waiting_ == nullptr && !stopped_) RunOne();
   for (bool more = false; !stopped_;) {
-    if (!more) io_.run_one();
+    more ? TakeSignals() : RunOne();
     const Clock::time_point until = Clock::now() + kMostTime;
-    for (int i = 0; i < kMostHandlers && io_.poll_one() > 0 && Clock::now() < until; ++i) {
-    }
+    for (int i = 0; i < kMostHandlers && io_.poll_one() > 0 && Clock::now() < until; ++i)
+      TakeSignals();
     // The second call mostly finds nothing, and the loop can wait without asking the kernel first.
     more = RunBeforeWaiting();
     more = more && RunBeforeWaiting();

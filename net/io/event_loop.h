@@ -14,6 +14,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -123,6 +124,14 @@ class EventLoop final : public Executor {
     TimerMap entries;
   };
 
+  // Bits of signals_.
+  enum Signal : unsigned { kPosted = 1, kTasks = 2, kWaiting = 4 };
+
+  void Wake(Signal signal);
+  void WaitForWake();
+  void TakeSignals();
+  void RunSignaled(unsigned signals);
+  void RunOne();
   void Run();
   bool RunBeforeWaiting();
   void RunPosted();
@@ -138,6 +147,8 @@ class EventLoop final : public Executor {
   std::vector<absl::AnyInvocable<void()>> posted_;
   std::vector<absl::AnyInvocable<void()>> spare_;  // empty; the loop reuses its capacity
   std::atomic<Task*> tasks_ = nullptr;             // the newest first
+  std::atomic<unsigned> signals_ = 0;
+  uint64_t wake_count_ = 0;  // is read from wake_, and ignored
   BeforeWaiting before_waiting_;
   std::thread thread_;
   std::atomic<bool> running_ = false;
@@ -160,8 +171,9 @@ class EventLoop final : public Executor {
   std::string write_buffer_;
 
   asio::io_context io_{
-      1};  // destroyed first but for the next two: its handlers may still touch the members above
+      1};  // destroyed first but for the next three: its handlers may still touch the members above
   asio::steady_timer timer_{io_};
+  asio::posix::stream_descriptor wake_{io_};          // an eventfd
   asio::posix::stream_descriptor poller_ready_{io_};  // borrows the poller's descriptor
 };
 

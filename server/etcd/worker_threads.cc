@@ -9,13 +9,14 @@ bool WorkerThreads::Do(net::Executor& request, absl::AnyInvocable<void()> work) 
     work();
     return true;
   }
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (stopped_ || waiting_.size() >= max_waiting_) return false;
   while (static_cast<int>(threads_.size()) < threads_wanted_)
     threads_.emplace_back([this] { Run(); });
   waiting_.emplace_back([request = request.Share(), work = std::move(work)]() mutable {
     request->Invoke([&work] { work(); });
   });
+  lock.unlock();  // or the worker would wake up only to wait for it
   wake_.notify_one();
   return true;
 }

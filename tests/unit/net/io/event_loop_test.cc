@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <random>
 #include <thread>
 
 #include "tests/unit/net/test_support.h"
@@ -35,6 +36,24 @@ TEST(EventLoop, RunsPostedWorkInOrderOfEachPoster) {
   left.Wait();
   EXPECT_TRUE(in_order);
   EXPECT_FALSE(executor.OnThread());
+}
+
+// Nothing else would wake the loop, so a lost wake-up hangs this test.
+TEST(EventLoop, WakesForEachPostAroundTheMomentItWaits) {
+  for (const bool has_own_turn : {false, true}) {
+    EventLoop loop;
+    std::minstd_rand turns(1), pauses(2);
+    if (has_own_turn) loop.SetBeforeWaiting([&] { return turns() % 2 == 0; });
+    loop.Start();
+    std::atomic<int> ran = 0;
+    for (int i = 0; i < 5000; ++i) {
+      loop.Post([&ran, i] { ran = i + 1; });
+      while (ran <= i) std::this_thread::yield();
+      for (auto spins = pauses() % 2000; spins > 0; --spins) (void)ran.load();
+    }
+    loop.Stop();
+    EXPECT_EQ(ran, 5000);
+  }
 }
 
 // More than one epoll_wait returns, and no later event tells of the rest.
