@@ -1,5 +1,9 @@
 #include "server/replica/peers/peer_session.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <asio/write.hpp>
 #include <utility>
@@ -7,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/log.h"
+#include "base/monotonic_clock.h"
 #include "server/replica/peers/peer_codec.h"
 #include "server/replica/peers/peer_greeting.h"
 #include "server/replica/peers/peer_host_check.h"
@@ -110,9 +115,25 @@ void PeerSession::Close() {
   callbacks_.on_closed(*this);
 }
 
+// Responses take another connection, so the kernel would acknowledge each small frame with a packet
+// of its own, inside our read. It returns to that after 40 ms of silence, which suits heartbeats.
+void PeerSession::DelayAcksWhileBusy() {
+  constexpr absl::Duration kPeriod = absl::Milliseconds(20);
+  constexpr int kFramesWhenBusy = 8;
+  const absl::Time now = base::MonotonicNow();
+  if (now - period_began_ > kPeriod) {
+    period_began_ = now;
+    frames_in_period_ = 0;
+  }
+  if (++frames_in_period_ != kFramesWhenBusy) return;
+  const int off = 0;
+  (void)setsockopt(stream_.socket().native_handle(), IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+}
+
 bool PeerSession::OnFrame(const Frame& frame) {
   if (closed_) return false;
   if (peer_ != raft::kNoMember) {
+    DelayAcksWhileBusy();
     if (!callbacks_.on_frame(*this, frame)) {
       base::LogWarning("peer {:x} at {}: malformed frame; connection closed", peer_.value(),
                        remote_);

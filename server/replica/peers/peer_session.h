@@ -57,6 +57,7 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   void RefuseTls(const std::string& why);
   void Complain(const std::string& what);
   bool IsNews(const std::string& what) const;
+  void DelayAcksWhileBusy();
   bool OnFrame(const Frame& frame);
   bool OnFirstFrame(const Frame& frame);
   bool OnHttp(std::string_view bytes);
@@ -75,6 +76,8 @@ class PeerSession : public std::enable_shared_from_this<PeerSession> {
   raft::MemberId peer_;
   ProcessId process_;
   bool closed_ = false;
+  absl::Time period_began_;
+  int frames_in_period_ = 0;
 };
 
 }  // namespace pintle::server::replica
