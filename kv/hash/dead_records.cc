@@ -46,17 +46,29 @@ void DeadRecords::Walk(size_t max_bytes) {
   digests_.reserve(dead_.size());
 }
 
-absl::Status DeadRecords::ReadNext() {
-  const OldVersion& dead = dead_[read_++];
-  const Revision revision{dead.main, dead.sub};
-  const std::string key = RecordKey(revision, dead.tombstone);
-  PINTLE_ASSIGN_OR_RETURN(const std::string record, parts_.content->Get(key));
-  KeyValueView pair;
-  if (!ParseKeyValue(record, pair))
-    return absl::DataLossError(absl::StrCat("invalid record: ", Printable(key)));
-  digests_.push_back(DigestOfRecord(revision, dead.tombstone, pair.key, record));
-  digests_.back().counts_in_own_compaction =
-      dead.main > span_.compact_revision || (!keeps_some_ && !dead.tombstone);
+// Neighbours are read together, so that their block is decompressed once. Adds to `bytes`.
+absl::Status DeadRecords::ReadNext(size_t& bytes) {
+  constexpr size_t kMaxBytesPerRead = size_t{128} << 10;
+  std::vector<RecordSlot> slots;
+  const size_t end = bytes + kMaxBytesPerRead;
+  for (size_t i = read_; i < dead_.size() && bytes < end; ++i) {
+    slots.push_back({.revision = {dead_[i].main, dead_[i].sub}});
+    bytes += static_cast<size_t>(dead_[i].bytes_with_key());
+  }
+  PINTLE_RETURN_IF_ERROR(parts_.content->GetRecords(slots));
+  for (const RecordSlot& slot : slots) {
+    const OldVersion& dead = dead_[read_++];
+    if (slot.value == nullptr || slot.tombstone != (dead.tombstone != 0))
+      return KeyNotFound(RecordKey(slot.revision, dead.tombstone));
+    KeyValueView pair;
+    if (!ParseKeyValue(*slot.value, pair)) {
+      return absl::DataLossError(
+          absl::StrCat("invalid record: ", Printable(RecordKey(slot.revision, dead.tombstone))));
+    }
+    digests_.push_back(DigestOfRecord(slot.revision, dead.tombstone, pair.key, *slot.value));
+    digests_.back().counts_in_own_compaction =
+        dead.main > span_.compact_revision || (!keeps_some_ && !dead.tombstone);
+  }
   return absl::OkStatus();
 }
 
@@ -65,8 +77,7 @@ absl::Status DeadRecords::Step(size_t max_bytes) {
     Walk(max_bytes);
     return absl::OkStatus();
   }
-  for (size_t bytes = 0; bytes < max_bytes && !done(); bytes += digests_.back().bytes)
-    PINTLE_RETURN_IF_ERROR(ReadNext());
+  for (size_t bytes = 0; bytes < max_bytes && !done();) PINTLE_RETURN_IF_ERROR(ReadNext(bytes));
   return absl::OkStatus();
 }
 

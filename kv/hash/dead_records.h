@@ -34,7 +34,7 @@ class DeadRecords {
  private:
   void Walk(size_t max_bytes);
   void AddVersionsOf(const KeyEntry& entry);
-  absl::Status ReadNext();
+  absl::Status ReadNext(size_t& bytes);
 
   KvHash::Parts parts_;
   const KvHashSpan span_;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/byte_codec.h"
 #include "base/crc32c.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
@@ -14,27 +13,24 @@
 namespace pintle::kv {
 namespace {
 
-std::string EtcdKey(Revision revision, bool tombstone) {
-  std::string key;
-  base::AppendBigEndian64(key, static_cast<uint64_t>(revision.main));
-  key.push_back('_');
-  base::AppendBigEndian64(key, static_cast<uint64_t>(revision.sub));
-  if (tombstone) key.push_back('t');
-  return key;
+// Extends `crc` by a record as etcd stores it. Returns the size of that.
+uint32_t ExtendByRecord(uint32_t& crc, Revision revision, bool tombstone, std::string_view key,
+                        std::string_view record) {
+  const auto etcd_key = InlineRecordKey::OfEtcd(revision, tombstone);
+  // etcd keeps only the key of what was deleted.
+  const std::string deleted = tombstone ? EncodeKeyValue(KeyValueView{.key = key}) : "";
+  if (tombstone) record = deleted;
+  crc = base::ExtendCrc32c(base::ExtendCrc32c(crc, etcd_key.view()), record);
+  return static_cast<uint32_t>(etcd_key.view().size() + record.size());
 }
 
 }  // namespace
 
 RecordDigest DigestOfRecord(Revision revision, bool tombstone, std::string_view key,
                             std::string_view record) {
-  const std::string etcd_key = EtcdKey(revision, tombstone);
-  // etcd keeps only the key of what was deleted.
-  const std::string deleted = tombstone ? EncodeKeyValue(KeyValueView{.key = key}) : "";
-  if (tombstone) record = deleted;
-  return {.main = revision.main,
-          .sub = static_cast<uint32_t>(revision.sub),
-          .crc = base::ExtendCrc32c(base::Crc32c(etcd_key), record),
-          .bytes = static_cast<uint32_t>(etcd_key.size() + record.size())};
+  RecordDigest digest{.main = revision.main, .sub = static_cast<uint32_t>(revision.sub)};
+  digest.bytes = ExtendByRecord(digest.crc, revision, tombstone, key, record);
+  return digest;
 }
 
 bool HasLiveKey(KeyTree::Root keys, int64_t revision) {
@@ -91,7 +87,7 @@ absl::Status KvHash::Take(std::string_view record_key, std::string_view record) 
     return absl::DataLossError(absl::StrCat("invalid record: ", Printable(record_key)));
   }
   if (!AddDeletedUpTo(id->revision) && Counts(id->revision, pair.key))
-    Add(DigestOfRecord(id->revision, id->tombstone, pair.key, record));
+    ExtendByRecord(hash_, id->revision, id->tombstone, pair.key, record);
   return absl::OkStatus();
 }
 

@@ -34,6 +34,13 @@ InlineRecordKey::InlineRecordKey(Revision revision, bool tombstone)
   bytes_.back() = kTombstoneMark;
 }
 
+InlineRecordKey InlineRecordKey::OfEtcd(Revision revision, bool tombstone) {
+  InlineRecordKey key(revision, tombstone);
+  std::memmove(key.bytes_.data(), key.bytes_.data() + 1, sizeof(uint64_t));
+  key.bytes_[sizeof(uint64_t)] = '_';
+  return key;
+}
+
 std::string RecordKey(Revision revision, bool tombstone) {
   return std::string(InlineRecordKey(revision, tombstone).view());
 }

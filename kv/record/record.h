@@ -28,6 +28,8 @@ constexpr size_t RecordKeyBytes(bool tombstone) { return tombstone ? 18 : 17; }
 class InlineRecordKey {
  public:
   InlineRecordKey(Revision revision, bool tombstone);
+  // As etcd stores it: big-endian main, '_', big-endian sub, and 't' for a tombstone.
+  static InlineRecordKey OfEtcd(Revision revision, bool tombstone);
   std::string_view view() const { return {bytes_.data(), size_}; }
 
  private:

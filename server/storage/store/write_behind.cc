@@ -48,6 +48,17 @@ absl::StatusOr<std::string> ValueOf(const base::SharedBytes& value, std::string_
   return std::string(*value);
 }
 
+// `newest` maps keys to what `value_of` takes.
+template <typename Map, typename Projection>
+void FillFrom(const Map& newest, std::span<kv::RecordSlot> slots, Projection value_of) {
+  for (kv::RecordSlot& slot : newest.empty() ? slots.first(0) : slots) {
+    for (const bool tombstone : {false, true}) {
+      const auto found = newest.find(kv::InlineRecordKey(slot.revision, tombstone).view());
+      if (found != newest.end()) slot.Fill(found->first, value_of(found->second));
+    }
+  }
+}
+
 // The backend frozen, and over it what waited at that moment.
 class FrozenQueue final : public kv::BackendReader {
  public:
@@ -59,6 +70,12 @@ class FrozenQueue final : public kv::BackendReader {
     if (queued.IsDead(key)) return kv::KeyNotFound(key);
     const auto found = queued.newest.find(key);
     return found == queued.newest.end() ? content_->Get(key) : ValueOf(found->second, key);
+  }
+  absl::Status GetRecords(std::span<kv::RecordSlot> slots) const override {
+    const Index& queued = index();
+    if (!queued.dead.empty()) return BackendReader::GetRecords(slots);
+    FillFrom(queued.newest, slots, [](const base::SharedBytes& value) { return value; });
+    return content_->GetRecords(slots);
   }
   absl::Status Scan(std::string_view first, std::string_view last,
                     const Visit& visit) const override {
@@ -160,12 +177,7 @@ absl::Status WriteBehind::GetRecords(std::span<kv::RecordSlot> slots) const {
   {
     const base::MutexLock lock(mutex_);
     IndexWaiting();
-    for (kv::RecordSlot& slot : newest_.empty() ? slots.first(0) : slots) {
-      for (const bool tombstone : {false, true}) {
-        const auto found = newest_.find(kv::InlineRecordKey(slot.revision, tombstone).view());
-        if (found != newest_.end()) slot.Fill(found->first, found->second->value);
-      }
-    }
+    FillFrom(newest_, slots, [](const BackendBatch::Op* op) { return op->value; });
   }
   return backend_->GetRecords(slots);
 }
