@@ -1,5 +1,6 @@
 #include "server/backup/bolt_writer.h"
 
+#include <array>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -103,35 +104,50 @@ void BoltWriter::Add(Tree& tree, size_t level, const Element& element, std::stri
   page.elements.push_back(element);
   page.elements.back().key_bytes = static_cast<uint32_t>(key.size());
   page.elements.back().value_bytes = static_cast<uint32_t>(value.size());
+  page.body_bytes += key.size() + value.size();
+  if (output_ == Output::kMetaOnly) return;
   page.bodies += key;
   page.bodies += value;
 }
 
 // Writes the level's page and names it one level up.
 void BoltWriter::Flush(Tree& tree, size_t level) {
-  OpenPage page = std::exchange(tree[level], {});
-  tree[level].flushed = page.flushed + 1;
+  OpenPage& page = tree[level];
   const uint64_t id = next_page_;
   const size_t count = (page.bytes() + kBoltPageBytes - 1) / kBoltPageBytes;
   next_page_ += count;
+  if (output_ == Output::kPages) AppendPage(page, /*is_leaf=*/level == 0, id, count);
+  const std::string first_key = std::exchange(page.first_key, {});  // Add may move the page
+  ++page.flushed;
+  page.elements.clear();
+  page.bodies.clear();
+  page.body_bytes = 0;
+  Add(tree, level + 1, {.page = id}, first_key, {});
+}
+
+void BoltWriter::AppendPage(const OpenPage& page, bool is_leaf, uint64_t id, size_t count) {
   const size_t begin = pages_.size();
-  pages_ += PageHead(id, level == 0 ? kLeafPage : kBranchPage,
+  pages_ += PageHead(id, is_leaf ? kLeafPage : kBranchPage,
                      static_cast<uint16_t>(page.elements.size()), static_cast<uint32_t>(count - 1));
-  size_t body = page.elements.size() * kElementBytes;  // from the present element on
+  // From the present element on.
+  auto body = static_cast<uint32_t>(page.elements.size() * kElementBytes);
   for (const Element& element : page.elements) {
-    if (level == 0) base::AppendFixed32(pages_, element.flags);
-    base::AppendFixed32(pages_, static_cast<uint32_t>(body));
-    base::AppendFixed32(pages_, element.key_bytes);
-    if (level == 0) {
-      base::AppendFixed32(pages_, element.value_bytes);
-    } else {
-      base::AppendFixed64(pages_, element.page);
-    }
-    body += element.key_bytes + element.value_bytes - kElementBytes;
+    using Words = std::array<uint32_t, kElementBytes / sizeof(uint32_t)>;  // little-endian
+    const Words words = is_leaf
+                            ? Words{element.flags, body, element.key_bytes, element.value_bytes}
+                            : Words{body, element.key_bytes, static_cast<uint32_t>(element.page),
+                                    static_cast<uint32_t>(element.page >> 32)};
+    pages_.append(reinterpret_cast<const char*>(words.data()), sizeof words);
+    body += element.key_bytes + element.value_bytes - static_cast<uint32_t>(kElementBytes);
   }
   pages_ += page.bodies;
   pages_.resize(begin + count * kBoltPageBytes);
-  Add(tree, level + 1, {.page = id}, page.first_key, {});
+}
+
+std::string BoltWriter::TakePages() {
+  std::string taken = std::exchange(pages_, {});
+  pages_.reserve(taken.size() + taken.size() / 8);  // the next slice is mostly like this one
+  return taken;
 }
 
 // The page of the tree's root: the only page of the topmost level.

@@ -27,6 +27,9 @@ std::string BoltPreface(const BoltMeta& meta);
 
 class BoltWriter {
  public:
+  enum class Output { kPages, kMetaOnly };  // the second makes no pages, and reads no value
+  explicit BoltWriter(Output output = Output::kPages) : output_(output) {}
+
   void BeginBucket(std::string_view name);
   absl::Status Put(std::string_view key, std::string_view value);
   void EndBucket();
@@ -35,7 +38,7 @@ class BoltWriter {
   const BoltMeta& meta() const { return meta_; }
 
   // The pages that are complete, and not taken yet.
-  std::string TakePages() { return std::exchange(pages_, {}); }
+  std::string TakePages();
 
  private:
   struct Element {
@@ -48,12 +51,11 @@ class BoltWriter {
   struct OpenPage {
     std::vector<Element> elements;
     std::string bodies;  // keys and values behind each other
+    size_t body_bytes = 0;
     std::string first_key;
     uint64_t flushed = 0;  // pages of this level before it
 
-    size_t bytes() const {
-      return kPageHeadBytes + elements.size() * kElementBytes + bodies.size();
-    }
+    size_t bytes() const { return kPageHeadBytes + elements.size() * kElementBytes + body_bytes; }
   };
   // Bottom first: leaves, then branches.
   using Tree = std::vector<OpenPage>;
@@ -61,8 +63,10 @@ class BoltWriter {
   void Add(Tree& tree, size_t level, const Element& element, std::string_view key,
            std::string_view value);
   void Flush(Tree& tree, size_t level);
+  void AppendPage(const OpenPage& page, bool is_leaf, uint64_t id, size_t count);
   uint64_t FinishTree(Tree& tree);
 
+  Output output_;
   std::string pages_;
   uint64_t next_page_ = 3;  // behind the preface
   Tree bucket_;

@@ -113,8 +113,9 @@ absl::StatusOr<Pairs> Meta(const kv::BackendReader& content, const kv::StoredSta
 // Once through everything, a slice at a time.
 class EtcdExport::Pass {
  public:
-  Pass(const kv::BackendReader& content, const std::optional<BackupOrigin>& origin)
-      : content_(content), origin_(origin) {}
+  Pass(const kv::BackendReader& content, const std::optional<BackupOrigin>& origin,
+       BoltWriter::Output output)
+      : content_(content), origin_(origin), writer_(output) {}
 
   absl::Status Step() { return done() ? absl::OkStatus() : (this->*stage_)(); }
   bool done() const { return stage_ == nullptr; }
@@ -140,9 +141,11 @@ class EtcdExport::Pass {
     PINTLE_RETURN_IF_ERROR(
         content_.Scan(first, scan_.last, [&](std::string_view key, std::string_view value) {
           at_end = bytes < kSliceBytes;
-          if (!at_end) return false;
+          if (!at_end) {
+            scan_.from = key;
+            return false;
+          }
           bytes += key.size() + value.size();
-          scan_.from = kv::KeyAfter(key);
           status = (this->*scan_.visit)(key, value);
           return status.ok();
         }));
@@ -195,8 +198,9 @@ class EtcdExport::Pass {
     kv::KeyValueView pair;
     if (!id || !kv::ParseKeyValue(value, pair)) return Damaged("records");
     last_main_ = id->revision.main;
-    if (!id->tombstone) return writer_.Put(EtcdRecordKey(*id), value);
-    return writer_.Put(EtcdRecordKey(*id), kv::EncodeKeyValue(kv::KeyValueView{.key = pair.key}));
+    const auto etcd_key = kv::InlineRecordKey::OfEtcd(id->revision, id->tombstone);
+    if (!id->tombstone) return writer_.Put(etcd_key.view(), value);
+    return writer_.Put(etcd_key.view(), kv::EncodeKeyValue(kv::KeyValueView{.key = pair.key}));
   }
 
   // etcd takes the revision of its newest record for the store's. Where ours is beyond it, an empty
@@ -265,17 +269,16 @@ EtcdExport::EtcdExport(std::shared_ptr<const kv::BackendReader> content,
                        std::optional<BackupOrigin> origin)
     : content_(std::move(content)),
       origin_(std::move(origin)),
-      pass_(std::make_unique<Pass>(*content_, origin_)) {}
+      pass_(std::make_unique<Pass>(*content_, origin_, BoltWriter::Output::kMetaOnly)) {}
 
 EtcdExport::~EtcdExport() = default;
 
 absl::StatusOr<bool> EtcdExport::Measure() {
   PINTLE_RETURN_IF_ERROR(pass_->Step());
-  pass_->TakePages();
   if (!pass_->done()) return true;
   pages_ = pass_->meta().pages;
   preface_ = BoltPreface(pass_->meta());
-  pass_ = std::make_unique<Pass>(*content_, origin_);
+  pass_ = std::make_unique<Pass>(*content_, origin_, BoltWriter::Output::kPages);
   return false;
 }
 

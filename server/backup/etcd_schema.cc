@@ -12,12 +12,7 @@ constexpr char kTombstoneMark = 't';
 }  // namespace
 
 std::string EtcdRecordKey(const kv::RecordId& id) {
-  std::string key;
-  base::AppendBigEndian64(key, static_cast<uint64_t>(id.revision.main));
-  key.push_back('_');
-  base::AppendBigEndian64(key, static_cast<uint64_t>(id.revision.sub));
-  if (id.tombstone) key.push_back(kTombstoneMark);
-  return key;
+  return std::string(kv::InlineRecordKey::OfEtcd(id.revision, id.tombstone).view());
 }
 
 std::optional<kv::RecordId> ParseEtcdRecordKey(std::string_view key) {

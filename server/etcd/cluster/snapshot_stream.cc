@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "base/byte_codec.h"
+#include "net/grpc/grpc_framing.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/backup/etcd_export.h"
 #include "server/backup/sha256.h"
@@ -24,7 +26,8 @@ constexpr char kPath[] = "/etcdserverpb.Maintenance/Snapshot";
 // What one turn in the background led to.
 struct SnapshotStream::Slice {
   absl::Status status;
-  std::vector<std::string> messages;
+  std::string messages;  // framed
+  size_t count = 0;
   bool last = false;
 };
 
@@ -42,17 +45,23 @@ struct SnapshotStream::Work {
   backup::Sha256 hash;
   const std::string version;
   bool measured = false;
-  std::string unsent;
+  std::string unsent;  // less than a piece
   uint64_t sent_bytes = 0;
   std::atomic<bool> cancelled{false};
 
  private:
-  std::string Message(std::string piece) const {
-    etcdserverpb::SnapshotResponse response;
-    response.set_remaining_bytes(file.total_bytes() - sent_bytes);
-    response.set_blob(std::move(piece));
-    response.set_version(version);
-    return response.SerializeAsString();
+  // A SnapshotResponse, whose blob is `front` and `back`. Protobuf would copy it twice more.
+  void AddMessage(std::string_view front, std::string_view back, Slice& slice) const {
+    constexpr uint32_t kRemainingBytes = 2, kBlob = 3, kVersion = 4;
+    base::WireFields head, tail;
+    head.Integer(kRemainingBytes, file.total_bytes() - sent_bytes)
+        .Length(kBlob, front.size() + back.size());
+    tail.Length(kVersion, version.size());
+    slice.messages += net::GrpcPrefix(head.bytes().size() + front.size() + back.size() +
+                                      tail.bytes().size() + version.size());
+    slice.messages.append(head.bytes()).append(front).append(back);
+    slice.messages.append(tail.bytes()).append(version);
+    ++slice.count;
   }
 };
 
@@ -69,18 +78,19 @@ bool SnapshotStream::Work::Next(Slice& slice) {
     return true;
   }
   hash.Add(*bytes);
-  unsent += *bytes;
   slice.last = bytes->empty();
-  size_t at = 0;
-  while (unsent.size() - at >= kPieceBytes || (slice.last && at < unsent.size())) {
-    std::string piece = unsent.substr(at, kPieceBytes);
-    at += piece.size();
-    sent_bytes += piece.size();
-    slice.messages.push_back(Message(std::move(piece)));
+  std::string_view rest = *bytes;
+  slice.messages.reserve((unsent.size() + rest.size()) / 64 * 65);
+  while (unsent.size() + rest.size() >= kPieceBytes || (slice.last && !unsent.empty())) {
+    const std::string_view back = rest.substr(0, kPieceBytes - unsent.size());
+    rest.remove_prefix(back.size());
+    sent_bytes += unsent.size() + back.size();
+    AddMessage(unsent, back, slice);
+    unsent.clear();
   }
-  unsent.erase(0, at);
-  if (slice.last) slice.messages.push_back(Message(hash.Finish()));
-  return !slice.messages.empty();
+  unsent += rest;
+  if (slice.last) AddMessage(hash.Finish(), "", slice);
+  return slice.count > 0;
 }
 
 SnapshotStream::SnapshotStream(ServicePtr service, std::shared_ptr<net::GrpcCall> call)
@@ -175,7 +185,7 @@ void SnapshotStream::Deliver(Slice slice) {
   if (!slice.status.ok()) return call->Finish(slice.status);
   if (slice.last && work_->origin.had_leader && !awaits_receipt_)
     service_->options.on_backup(work_->origin.time);
-  for (std::string& message : slice.messages) call->Send(std::move(message));
+  call->SendFramed(std::move(slice.messages), slice.count);
   if (slice.last) return call->Finish(absl::OkStatus());
   GoOn();
 }
