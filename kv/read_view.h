@@ -47,13 +47,15 @@ struct ChangeFilter {
   KeyRange range;
   bool puts = true;
   bool deletes = true;
+  bool previous = true;  // false: Event::previous may be left out, which saves a look-up per event
 
   bool Wants(EventType type) const { return type == EventType::kPut ? puts : deletes; }
   bool Matches(const Event& event) const { return Wants(event.type) && range.Contains(event.key); }
 };
 
 // What it costs to keep, with its place in a window and the copy that watches share.
-inline size_t MemoryOf(const Event& event) { return event.kv->size() + 256; }
+inline constexpr size_t kEventOverheadBytes = 256;
+inline size_t MemoryOf(const Event& event) { return event.kv->size() + kEventOverheadBytes; }
 
 // Where a scan of the history begins and stops.
 struct EventScan {
@@ -128,10 +130,13 @@ class ReadView {
   struct ChangeList {
     std::vector<Revision> revisions;
     int64_t next = 0;
+    size_t max_record_bytes = 0;  // none of their records is larger
   };
   virtual ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const = 0;
-  // A change that Changes has listed. Errors: ErrCompacted, also at the compact revision itself.
-  virtual absl::StatusOr<Event> EventAt(Revision revision) const = 0;
+  // Changes that Changes has listed for `filter`, ascending. Errors: ErrCompacted, also at the
+  // compact revision itself.
+  virtual absl::StatusOr<std::vector<Event>> EventsAt(
+      const ChangeFilter& filter, std::span<const Revision> revisions) const = 0;
 
   // The pair written at exactly this revision; for prev_kv, Event::previous. Null if it is
   // compacted or unreadable: unless a newer view shows the compaction, the caller has to fail.

@@ -15,7 +15,7 @@ namespace {
 
 // Events of the window looked at in one piece: bounds how long the window is held.
 constexpr size_t kWindowPiece = 1024;
-// Events read one by one in a piece: each may wait for the disk.
+// Events read by their revisions in a piece: each may wait for the disk.
 constexpr size_t kListedPiece = 256;
 // Reading one event by its revision costs about as much as scanning a block.
 constexpr size_t kBlockBytes = 4096;
@@ -44,6 +44,7 @@ absl::StatusOr<Missed> ScanHistory(HubCore& core, const kv::ChangeFilter& filter
                 .revision = view->revision(),
                 .skipped_bytes = history.skipped_bytes,
                 .cut = history.cut};
+  missed.events.reserve(history.events.size());
   for (kv::Event& event : history.events)
     missed.events.push_back(std::make_shared<const kv::Event>(std::move(event)));
   return missed;
@@ -83,6 +84,8 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
   Missed missed{.events = {}, .next = listed_.next, .revision = view.revision()};
   size_t bytes = 0;
   size_t revision_bytes = 0;
+  std::vector<EventRef> read;
+  size_t used = 0;  // of `read`
   auto each = std::ranges::lower_bound(listed_.revisions, from, {}, &kv::Revision::main);
   for (; each != listed_.revisions.end(); ++each) {
     const bool full = bytes > max_bytes || missed.events.size() >= kListedPiece;
@@ -94,12 +97,17 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
       missed.next = each->main;
       break;
     }
-    EventRef event =
-        core_.window.With([&](const EventWindow& window) { return window.Find(*each); });
-    if (event == nullptr) {
-      PINTLE_ASSIGN_OR_RETURN(kv::Event stored, view.EventAt(*each));
-      event = std::make_shared<const kv::Event>(std::move(stored));
+    if (used == read.size()) {
+      // As many as are certain to be needed, so that large values are read one at a time.
+      const size_t room =
+          std::min(max_bytes - std::min(bytes, max_bytes), max_revision_bytes_ - revision_bytes);
+      const size_t count = std::min({room / (listed_.max_record_bytes + kv::kEventOverheadBytes),
+                                     kListedPiece - std::min(missed.events.size(), kListedPiece),
+                                     static_cast<size_t>(listed_.revisions.end() - each)});
+      PINTLE_ASSIGN_OR_RETURN(read, EventsAt(view, {each, std::max<size_t>(count, 1)}));
+      used = 0;
     }
+    EventRef event = std::move(read[used++]);
     // The store may have been replaced since the list was made: never return a foreign key.
     if (!filter_.Matches(*event)) return absl::DataLossError("the history has changed");
     bytes += MemoryOf(*event);
@@ -107,6 +115,24 @@ absl::StatusOr<Missed> CatchUp::ReadListed(const kv::ReadView& view, int64_t fro
     missed.events.push_back(std::move(event));
   }
   return missed;
+}
+
+absl::StatusOr<std::vector<EventRef>> CatchUp::EventsAt(
+    const kv::ReadView& view, std::span<const kv::Revision> revisions) const {
+  std::vector<EventRef> events(revisions.size());
+  std::vector<kv::Revision> missing;
+  core_.window.With([&](const EventWindow& window) {
+    for (size_t i = 0; i < revisions.size(); ++i) {
+      if (revisions[i].main >= window.first_revision()) events[i] = window.Find(revisions[i]);
+      if (events[i] == nullptr) missing.push_back(revisions[i]);
+    }
+  });
+  PINTLE_ASSIGN_OR_RETURN(std::vector<kv::Event> stored, view.EventsAt(filter_, missing));
+  auto next = stored.begin();
+  for (EventRef& event : events) {
+    if (event == nullptr) event = std::make_shared<const kv::Event>(std::move(*next++));
+  }
+  return events;
 }
 
 absl::StatusOr<Missed> CatchUp::Scan(int64_t from, size_t max_bytes) {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -19,7 +20,8 @@
 namespace pintle::watch {
 
 inline kv::ChangeFilter FilterOf(const SubscribeOptions& options) {
-  return {options.range, options.want_puts, options.want_deletes};
+  return {options.range, options.want_puts, options.want_deletes,
+          options.reads_previous || options.prev_kv || options.prev_kv_of_deletes};
 }
 
 // From the window if it reaches back so far, and else from the store. `kept`: the scan is of one
@@ -40,6 +42,8 @@ class CatchUp {
   bool CanUseIndex(const kv::ReadView& view, int64_t from) const;
   void List(const kv::ReadView& view, int64_t from);
   absl::StatusOr<Missed> ReadListed(const kv::ReadView& view, int64_t from, size_t max_bytes) const;
+  absl::StatusOr<std::vector<EventRef>> EventsAt(const kv::ReadView& view,
+                                                 std::span<const kv::Revision> revisions) const;
   absl::StatusOr<Missed> Scan(int64_t from, size_t max_bytes);
 
   HubCore& core_;

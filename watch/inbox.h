@@ -8,10 +8,10 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "kv/guarded.h"
 #include "watch/event_window.h"
@@ -24,7 +24,7 @@ class Inbox {
     EventWindow::Position position = 0;
     int64_t revision = 0;
   };
-  using Queue = std::deque<Item>;
+  using Queue = std::vector<Item>;  // an empty deque would take 600 bytes
 
   // Events that may wait; more, and the subscription is behind.
   static constexpr size_t kMaxQueued = 4096;

@@ -35,7 +35,7 @@ class RangeIndex {
       items.push_back(item);
       return;
     }
-    Insert(root_, range, item);
+    Insert(root_, range.key, EndOf(range), item);
   }
 
   void Remove(const kv::KeyRange& range, T* item) {
@@ -49,7 +49,8 @@ class RangeIndex {
       --size_;
       return;
     }
-    if (Delete(root_, range, item)) --size_;
+    bool reach_changed = false;
+    if (Delete(root_, range.key, EndOf(range), item, reach_changed)) --size_;
   }
 
   void ForEach(std::string_view key, absl::FunctionRef<void(T&)> visit) const {
@@ -120,10 +121,14 @@ class RangeIndex {
     return z ^ (z >> 31);
   }
 
-  static void Refresh(Node& node) {
-    node.reach = node.end;
-    if (node.left != nullptr && node.reach < node.left->reach) node.reach = node.left->reach;
-    if (node.right != nullptr && node.reach < node.right->reach) node.reach = node.right->reach;
+  // True: the reach has changed.
+  static bool Refresh(Node& node) {
+    const End* reach = &node.end;
+    if (node.left != nullptr && *reach < node.left->reach) reach = &node.left->reach;
+    if (node.right != nullptr && *reach < node.right->reach) reach = &node.right->reach;
+    if (node.reach == *reach) return false;
+    node.reach = *reach;
+    return true;
   }
 
   static void RotateRight(Link& link) {
@@ -144,45 +149,41 @@ class RangeIndex {
     Refresh(*link);
   }
 
-  void Insert(Link& link, const kv::KeyRange& range, T* item) {
-    const End end = EndOf(range);
+  void Insert(Link& link, std::string_view begin, const End& end, T* item) {
     if (link == nullptr) {
-      link = std::make_unique<Node>(Node{.begin = std::string(range.key),
+      link = std::make_unique<Node>(Node{.begin = std::string(begin),
                                          .end = end,
                                          .reach = end,
                                          .priority = NextPriority(),
                                          .items = {item}});
       return;
     }
-    if (link->begin == range.key && link->end == end) {
+    if (link->begin == begin && link->end == end) {
       link->items.push_back(item);
       return;
     }
-    if (Before(range.key, end, *link)) {
-      Insert(link->left, range, item);
-      Refresh(*link);
+    if (link->reach < end) link->reach = end;
+    if (Before(begin, end, *link)) {
+      Insert(link->left, begin, end, item);
       if (link->left->priority > link->priority) RotateRight(link);
     } else {
-      Insert(link->right, range, item);
-      Refresh(*link);
+      Insert(link->right, begin, end, item);
       if (link->right->priority > link->priority) RotateLeft(link);
     }
   }
 
-  bool Delete(Link& link, const kv::KeyRange& range, T* item) {
+  // Refreshing a node reads its other child too, so it ends below the first whose reach stays.
+  bool Delete(Link& link, std::string_view begin, const End& end, T* item, bool& reach_changed) {
     if (link == nullptr) return false;
-    const End end = EndOf(range);
-    bool found = false;
-    if (link->begin == range.key && link->end == end) {
-      found = Erase(link->items, item);
-      if (link->items.empty()) {
-        Unlink(link);
-        return found;
-      }
-    } else {
-      found = Delete(Before(range.key, end, *link) ? link->left : link->right, range, item);
+    if (link->begin == begin && link->end == end) {
+      const bool found = Erase(link->items, item);
+      reach_changed = link->items.empty() && link->reach == end;
+      if (link->items.empty()) Unlink(link);
+      return found;
     }
-    Refresh(*link);
+    Link& child = Before(begin, end, *link) ? link->left : link->right;
+    const bool found = Delete(child, begin, end, item, reach_changed);
+    reach_changed = reach_changed && Refresh(*link);
     return found;
   }
 

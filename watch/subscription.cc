@@ -121,6 +121,7 @@ Batch HubSubscription::NextLive(size_t max_bytes) {
   const size_t count = Deliver(events, /*cut=*/0, kNothingCompacted, max_bytes, batch);
   if (count == 0) return batch;
   taken_.erase(taken_.begin(), taken_.begin() + static_cast<ptrdiff_t>(count));
+  if (taken_.empty() && taken_.capacity() > kFetch) taken_.shrink_to_fit();
   batch.revision = events[count - 1]->revision.main;
   through_ = batch.revision;
   batch.more = batch.partial || !taken_.empty() || !inbox_.Settle();

@@ -110,7 +110,8 @@ class StoreView : public ReadView,
   absl::StatusOr<History> ScanEvents(const ChangeFilter& filter,
                                      const EventScan& scan) const override;
   ChangeList Changes(const ChangeFilter& filter, int64_t from, size_t limit) const override;
-  absl::StatusOr<Event> EventAt(Revision revision) const override;
+  absl::StatusOr<std::vector<Event>> EventsAt(const ChangeFilter& filter,
+                                              std::span<const Revision> revisions) const override;
   EncodedKeyValue Record(Revision revision) const override;
   void PrefetchRecord(Revision revision) const override;
   absl::StatusOr<std::unique_ptr<KvHash>> StartKvHash(KvHash::Span span) const override;
@@ -157,6 +158,7 @@ class StoreView : public ReadView,
                                       const EventScan& scan, int64_t compacted) const;
   // The first revision at which the gap may hold a matching change.
   std::optional<int64_t> FirstMatchIn(const ChangeFilter& filter, const Gap& gap) const;
+  // `pair` points into `encoded`.
   Event EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded,
                 int64_t compacted) const;
 

@@ -1,4 +1,4 @@
-// History for watches that are behind: StoreView's ScanEvents, Changes and EventAt.
+// History for watches that are behind: StoreView's ScanEvents, Changes and EventsAt.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
 #include "kv/mvcc/store_view.h"
@@ -15,6 +16,10 @@
 namespace pintle::kv {
 namespace {
 
+// A scan has its record at hand, and copying a smaller one is cheaper than finding it in the cache.
+constexpr size_t kMinSharedBytes = 1024;
+constexpr int64_t kNoPrevious = INT64_MAX;  // as a compact revision
+
 // Of changes that come in any order, keeps the oldest whole revisions, up to `limit` changes.
 class OldestChanges {
  public:
@@ -23,8 +28,9 @@ class OldestChanges {
   // Changes from this revision on are not kept.
   int64_t end() const { return list_.next; }
 
-  void Add(Revision revision) {
-    list_.revisions.push_back(revision);
+  void Add(const OldVersion& change) {
+    list_.revisions.push_back({change.main, change.sub});
+    list_.max_record_bytes = std::max<size_t>(list_.max_record_bytes, change.record_bytes);
     if (list_.revisions.size() > 2 * limit_) Trim();
   }
 
@@ -59,8 +65,7 @@ void WalkChanges(const KeyTree::Root& keys, const ChangeFilter& filter, int64_t 
     for (size_t i = entry.OldUpTo(from - 1); i <= old.size(); ++i) {
       const OldVersion version = i < old.size() ? old[i] : entry.AsOld();
       if (version.main >= end()) break;
-      if (filter.Wants(TypeOfRecord(version.tombstone != 0)))
-        add(Revision{version.main, version.sub});
+      if (filter.Wants(TypeOfRecord(version.tombstone != 0))) add(version);
     }
     return end() > from;
   };
@@ -77,10 +82,11 @@ void WalkChanges(const KeyTree::Root& keys, const ChangeFilter& filter, int64_t 
 
 Event StoreView::EventOf(const RecordId& id, const KeyValueView& pair, EncodedKeyValue encoded,
                          int64_t compacted) const {
-  const KeyEntry* entry = KeyTree::Find(content_.keys, pair.key);
+  const KeyEntry* entry =
+      id.revision.main > compacted ? KeyTree::Find(content_.keys, pair.key) : nullptr;
   return {.type = TypeOfRecord(id.tombstone),
           .revision = id.revision,
-          .key = pair.key,
+          .key = base::BytesOrView::View(pair.key),
           .kv = std::move(encoded),
           .create_revision = pair.create_revision,
           .previous = PreviousOf(entry, id.revision.main, compacted)};
@@ -110,8 +116,8 @@ std::optional<int64_t> StoreView::FirstMatchIn(const ChangeFilter& filter, const
   std::optional<int64_t> first;
   WalkChanges(
       content_.keys, filter, from, [&] { return first.value_or(gap.span.last.main + 1); },
-      [&](Revision change) {
-        if (gap.span.Contains(change)) first = change.main;
+      [&](const OldVersion& change) {
+        if (gap.span.Contains({change.main, change.sub})) first = change.main;
       });
   return first;
 }
@@ -120,6 +126,7 @@ absl::StatusOr<ReadView::History> StoreView::ScanRecords(const BackendReader& ba
                                                          const ChangeFilter& filter,
                                                          const EventScan& scan,
                                                          int64_t compacted) const {
+  if (!filter.previous) compacted = kNoPrevious;
   History history{.events = {}, .next = content_.revision + 1};
   size_t bytes = 0;
   size_t revision_bytes = 0;
@@ -148,8 +155,11 @@ absl::StatusOr<ReadView::History> StoreView::ScanRecords(const BackendReader& ba
     }
     history.cut = revision_bytes > scan.max_revision_bytes;
     if (history.cut) return stop_at(current);
-    auto encoded = shared_->cache.Get(id->revision);
-    if (encoded == nullptr) encoded = base::SharedBytes(value);
+    auto encoded = value.size() < kMinSharedBytes ? nullptr : shared_->cache.Get(id->revision);
+    if (encoded == nullptr || encoded->size() != value.size()) encoded = base::SharedBytes(value);
+    if (!pair.key.empty())
+      pair.key =
+          encoded->substr(static_cast<size_t>(pair.key.data() - value.data()), pair.key.size());
     history.events.push_back(EventOf(*id, pair, std::move(encoded), compacted));
     revision_bytes += MemoryOf(history.events.back());
     return true;
@@ -176,25 +186,31 @@ ReadView::ChangeList StoreView::Changes(const ChangeFilter& filter, int64_t from
   OldestChanges oldest(content_.revision + 1, limit);
   WalkChanges(
       content_.keys, filter, from, [&] { return oldest.end(); },
-      [&](Revision change) { oldest.Add(change); });
+      [&](const OldVersion& change) { oldest.Add(change); });
   return oldest.Take();
 }
 
-absl::StatusOr<Event> StoreView::EventAt(Revision revision) const {
-  const auto read = [&]() -> absl::StatusOr<Event> {
-    PINTLE_ASSIGN_OR_RETURN(const EncodedKeyValue encoded, shared_->records.Get(revision));
-    KeyValueView pair;
-    if (!ParseKeyValue(*encoded, pair))
-      return absl::DataLossError("stored record is not a valid key-value pair");
-    return EventOf({revision, /*tombstone=*/pair.version == 0}, pair, encoded, ReadableFrom());
-  };
-  auto event = read();
+absl::StatusOr<std::vector<Event>> StoreView::EventsAt(const ChangeFilter& filter,
+                                                       std::span<const Revision> revisions) const {
+  std::vector<Event> events;
+  if (revisions.empty()) return events;
+  const int64_t compacted = filter.previous ? ReadableFrom() : kNoPrevious;
+  auto records = shared_->records.GetAll(revisions);
   // After the read, as in ScanEvents.
-  if (revision.main <= ReadableFrom()) return ErrCompacted();
-  if (event.ok()) return event;
-  const absl::Status status = Explain(event.status(), revision.main - 1);
-  shared_->Note(status);
-  return status;
+  if (revisions.front().main <= ReadableFrom()) return ErrCompacted();
+  if (!records.ok()) return ReadFailed(records.status(), revisions.front().main - 1);
+  events.reserve(revisions.size());
+  // A cached record is rarely in the processor's cache.
+  for (const EncodedKeyValue& record : *records) base::Prefetch(record->substr(0, kMinSharedBytes));
+  for (size_t i = 0; i < revisions.size(); ++i) {
+    EncodedKeyValue& record = (*records)[i];
+    KeyValueView pair;
+    if (!ParseKeyValue(*record, pair))
+      return ReadFailed(absl::DataLossError("stored record is not a valid key-value pair"), 0);
+    events.push_back(EventOf({revisions[i], /*tombstone=*/pair.version == 0}, pair,
+                             std::move(record), compacted));
+  }
+  return events;
 }
 
 }  // namespace pintle::kv

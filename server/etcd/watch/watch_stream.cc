@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/monotonic_clock.h"
+#include "base/prefetch.h"
 #include "kv/errors.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/call_observer.h"
@@ -43,7 +44,8 @@ watch::SubscribeOptions OptionsOf(const etcdserverpb::WatchCreateRequest& reques
   watch::SubscribeOptions options{.range = RangeOf(request),
                                   .start_revision = request.start_revision(),
                                   .prev_kv = request.prev_kv(),
-                                  .large_revisions = watch::LargeRevisions::kAsReader};
+                                  .large_revisions = watch::LargeRevisions::kAsReader,
+                                  .reads_previous = false};
   for (const int filter : request.filters()) {
     if (filter == etcdserverpb::WatchCreateRequest::NOPUT) options.want_puts = false;
     if (filter == etcdserverpb::WatchCreateRequest::NODELETE) options.want_deletes = false;
@@ -78,6 +80,7 @@ void WatchStream::Close() {
   if (std::exchange(counted_, false)) --service_->counters->watch_streams;
   watches_.clear();
   CountWatches();
+  PrefetchFeeds();
   feeds_.clear();
   shared_.clear();
   ready_.clear();
@@ -239,7 +242,7 @@ void WatchStream::Cancel(int64_t watch_id) {
   if (watches_.empty()) progress_asked_ = false;
 }
 
-void WatchStream::Forget(std::map<int64_t, Feed>::iterator feed) {
+void WatchStream::Forget(Feeds::iterator feed) {
   const auto known = shared_.find(feed->second.wanted);
   if (known != shared_.end() && known->second == feed->first) shared_.erase(known);
   feeds_.erase(feed);
@@ -500,12 +503,24 @@ void WatchStream::End(int64_t feed_id, const watch::Batch& last) {
   Forget(feed);
 }
 
+// Idle feeds are rarely in the processor's cache, and a lock keeps their misses from overlapping.
+void WatchStream::PrefetchFeeds() const {
+  constexpr size_t kMaxPrefetchedFeeds = 1000;  // more would evict the first ones
+  constexpr size_t kSubscriptionBytes = 448;
+  if (feeds_.size() > kMaxPrefetchedFeeds) return;
+  for (const auto& each : feeds_)
+    base::Prefetch({reinterpret_cast<const char*>(&each), sizeof each});
+  for (const auto& [id, feed] : feeds_)
+    base::Prefetch({reinterpret_cast<const char*>(feed.subscription.get()), kSubscriptionBytes});
+}
+
 // One revision goes to all watches, and the feeds are read at different moments: the oldest of them
 // may be below the start of another.
 void WatchStream::AnswerProgress() {
   const absl::Time begun = base::MonotonicNow();
   int64_t revision = INT64_MAX;
   int64_t floor = progress_floor_;
+  PrefetchFeeds();
   for (const auto& [id, feed] : feeds_) {
     revision = std::min(revision, SyncedRevision(feed));
     floor = std::max(floor, feed.started_after);

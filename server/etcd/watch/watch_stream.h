@@ -19,14 +19,16 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/node_hash_map.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/etcd/service.h"
 #include "server/etcd/watch/large_response.h"
@@ -62,7 +64,13 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     bool deletes = true;
     bool prev_kv = false;
     bool fragment = false;
-    auto operator<=>(const Wanted&) const = default;
+
+    bool operator==(const Wanted&) const = default;
+    template <typename Hash>
+    friend Hash AbslHashValue(Hash hash, const Wanted& wanted) {
+      return Hash::combine(std::move(hash), wanted.key, wanted.range_end, wanted.puts,
+                           wanted.deletes, wanted.prev_kv, wanted.fragment);
+    }
   };
   struct Sending {
     EventMessages messages;
@@ -70,12 +78,12 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   };
   // One subscription, and the watches that get what it returns.
   struct Feed {
-    Wanted wanted;
     std::shared_ptr<watch::Subscription> subscription;
-    std::set<int64_t> watches;
     int64_t started_after = 0;       // the client has, or does not want, everything up to here
     std::optional<Sending> sending;  // has not been sent to all of them
-    bool ready = false;              // in ready_
+    absl::btree_set<int64_t> watches;
+    Wanted wanted;
+    bool ready = false;   // in ready_
     bool behind = false;  // in behind_, or being read for: its subscription is not ours to touch
     // Woken since the last pull began. A subscription wakes only once until it is pulled from, so
     // this has to outlast whatever the feed is busy with.
@@ -83,6 +91,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
     int failed_reads = 0;  // in a row
     std::unique_ptr<net::Executor::Timer> retry_timer;
   };
+  // A walk over a tree would wait for one cache miss after the other.
+  using Feeds = absl::node_hash_map<int64_t, Feed>;
   struct Large {
     int64_t feed = 0;
     std::shared_ptr<LargeResponse> response;
@@ -105,7 +115,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void Woken(const std::vector<int64_t>& feeds);
   // The feed may be gone after this: its watch goes on with one that others have.
   void ShareIfSynced(int64_t feed_id);
-  void Forget(std::map<int64_t, Feed>::iterator feed);
+  void Forget(Feeds::iterator feed);
 
   // Pulls and sends as long as there is something and the client takes it; gives way to the
   // thread's other connections now and then.
@@ -128,6 +138,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   void End(int64_t feed_id, const watch::Batch& last);
   void MarkReady(int64_t feed_id, Feed& feed);
 
+  void PrefetchFeeds() const;
   void AnswerProgress();
   void SendProgress(int64_t watch_id, int64_t revision);
   void ArmProgressTimer();
@@ -140,9 +151,9 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   const ServicePtr service_;
   std::shared_ptr<net::GrpcCall> call_;  // null once closed
   std::shared_ptr<WakeBox> wake_box_;
-  std::map<int64_t, Watch> watches_;
-  std::map<int64_t, Feed> feeds_;
-  std::map<Wanted, int64_t> shared_;  // the feed that others who want the same may share
+  absl::btree_map<int64_t, Watch> watches_;
+  Feeds feeds_;
+  absl::flat_hash_map<Wanted, int64_t> shared_;  // the feed that others who want the same may share
   int64_t next_feed_ = 0;
   std::deque<int64_t> ready_;   // feeds to pull from, in turn
   std::deque<int64_t> behind_;  // those that another thread reads for, one after the other

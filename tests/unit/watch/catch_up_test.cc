@@ -84,8 +84,11 @@ std::vector<std::string> ListAndRead(const kv::ReadView& view, const kv::ChangeF
   next = list.next;
   std::vector<std::string> events;
   events.reserve(list.revisions.size());
-  for (const kv::Revision revision : list.revisions)
-    events.push_back(Describe(view.EventAt(revision).value()));
+  const std::vector<kv::Event> read = view.EventsAt(filter, list.revisions).value();
+  for (const kv::Event& event : read) {
+    EXPECT_LE(event.kv->size(), list.max_record_bytes);
+    events.push_back(Describe(event));
+  }
   return events;
 }
 
@@ -146,7 +149,8 @@ SubscribeOptions WithPrevious(const kv::ChangeFilter& filter, LargeRevisions lar
           .want_puts = filter.puts,
           .want_deletes = filter.deletes,
           .prev_kv = true,
-          .large_revisions = large};
+          .large_revisions = large,
+          .reads_previous = large == LargeRevisions::kWhole};
 }
 
 TEST(CatchUpTest, LargeRevisionsInPartsEqualWholeOnesWhileTheyAreWritten) {
@@ -270,7 +274,8 @@ Reading ReadFromThePast(ApplyLoop& loop, RandomHistory& random) {
                                .start_revision = reading.start,
                                .want_puts = reading.filter.puts,
                                .want_deletes = reading.filter.deletes,
-                               .prev_kv = random.Below(2) == 0});
+                               .prev_kv = random.Below(2) == 0,
+                               .reads_previous = random.Below(2) == 0});
   const size_t max_bytes = size_t{1} << random.Below(18);
   for (Batch batch{.more = true}; batch.more;) {
     batch = watcher.subscription().Next(max_bytes);
