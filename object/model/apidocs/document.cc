@@ -91,7 +91,7 @@ void AppendPiece(base::SharedBytes piece, OpenApiDocuments::Body& body) {
 
 }  // namespace
 
-const std::string_view OpenApiDocuments::kGeneratorDigest = "00000000000000000000000000000000";
+const std::string_view OpenApiDocuments::kGeneratorDigest = "41A3F8E540E129F6FC6E451F5A9DDC70";
 
 // Entries of a document's two maps, by name. In JSON, each begins with a comma.
 struct OpenApiDocuments::Part {
