@@ -180,6 +180,10 @@ class HttpPool final : public LoopLocal {
   const std::shared_ptr<HttpPool> self_{this, [](HttpPool*) {}};  // last, so that it expires first
 };
 
+bool HasRequestBody(const HttpClientRequest& request) {
+  return !request.body.empty() || request.streamed_body.has_value();
+}
+
 class PooledStream final : public HttpClient::StreamHandle {
  public:
   PooledStream(HttpPool& pool, PooledConnection connection, HttpClientRequest request,
@@ -187,9 +191,12 @@ class PooledStream final : public HttpClient::StreamHandle {
       : pool_(pool.weak()), connection_(std::move(connection)) {
     // Streams may last for days, and must not use up the descriptors of other requests.
     connection_.descriptor.reset();
-    callbacks.on_head = [this, next = std::move(callbacks.on_head)](
-                            int status, const Headers& headers) mutable {
+    callbacks.on_head = [this, has_body = HasRequestBody(request),
+                         next = std::move(callbacks.on_head)](int status,
+                                                              const Headers& headers) mutable {
       has_head_ = true;
+      // It may not have read the body, and would then take that for the next request.
+      if (has_body && status >= 300) connection_.origin.keep_alive = false;
       if (next) next(status, headers);
     };
     callbacks.on_end = [this, next = std::move(callbacks.on_end)](absl::Status status) mutable {
@@ -232,10 +239,10 @@ std::unique_ptr<HttpClient::StreamHandle> StreamPooled(Executor& executor, HttpO
                                                        HttpClient::StreamCallbacks callbacks) {
   const bool only_reads =
       request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS";
-  const bool has_body = !request.body.empty() || request.streamed_body.has_value();
   // A server that does not expect a body may take it for another request, whose response would go
   // to the connection's next user. So may one that has rejected an upgrade.
-  if (!request.upgrade.empty() || (only_reads && has_body)) origin.keep_alive = false;
+  if (!request.upgrade.empty() || (only_reads && HasRequestBody(request)))
+    origin.keep_alive = false;
   request.is_repeatable = only_reads;
   HttpPool& pool = LoopOf(executor).Local<HttpPool>();
   PooledConnection connection =

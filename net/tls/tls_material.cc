@@ -26,9 +26,6 @@ namespace {
 constexpr size_t kMaxTlsFileBytes = size_t{64} << 20;
 // What Go offers by default, but for what is broken.
 constexpr char kDefaultCiphers[] = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES:!aNULL:!eNULL";
-// In Go's order. OpenSSL's begins with AES-256, which takes 40% more rounds.
-constexpr char kTls13Ciphers[] =
-    "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr std::string_view kAlpnOffer = "\x02h2\x08http/1.1";
 constexpr std::string_view kAlpnOfferOfOld = "\x08http/1.1";
 
@@ -59,8 +56,24 @@ bool IsBrokenInOpenssl(std::string_view name) {
   return name.find("RC4") != std::string_view::npos || name.find("3DES") != std::string_view::npos;
 }
 
+// As Go, in TLS 1.3. OpenSSL begins with AES-256, which has 40% more rounds. A suite that the
+// machine's configuration has turned off stays off.
+void PreferAes128(SSL_CTX* context) {
+  std::string first, others;
+  STACK_OF(SSL_CIPHER)* ciphers = SSL_CTX_get_ciphers(context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); ++i) {
+    const std::string_view name = SSL_CIPHER_get_name(sk_SSL_CIPHER_value(ciphers, i));
+    if (name == "TLS_AES_128_GCM_SHA256") {
+      first = name;
+    } else if (name.starts_with("TLS_")) {
+      others += Concat(":", name);
+    }
+  }
+  if (!first.empty()) SSL_CTX_set_ciphersuites(context, (first + others).c_str());
+}
+
 absl::Status SetCiphers(SSL_CTX* context, const std::vector<std::string>& names) {
-  SSL_CTX_set_ciphersuites(context, kTls13Ciphers);
+  PreferAes128(context);
   if (names.empty()) {
     SSL_CTX_set_cipher_list(context, kDefaultCiphers);
     return absl::OkStatus();

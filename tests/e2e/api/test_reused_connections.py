@@ -48,7 +48,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         subject = dict(each[0] for each in self.connection.getpeercert()["subject"]) if self.connection.getpeercert() else {}
         body = json.dumps({"kind": "APIResourceList", "resources": [], "connection": self.number, "port": self.server.server_port,
                            "certificate": subject.get("commonName"), "user": self.headers["X-Remote-User"]}).encode()
-        self.send_response(403 if self.headers["Upgrade"] else 200)
+        self.send_response(403 if self.headers["Upgrade"] or "forbidden" in self.path else 200)
         self.send_header("Content-Length", str(len(body) + ("unfinished" in self.path)))
         self.end_headers()
         self.wfile.write(body + (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}" if "surplus" in self.path else b""))
@@ -157,6 +157,8 @@ class ReusedConnections(unittest.TestCase):
         first = self.connection(THINGS)
         self.assertNotEqual(self.connection(THINGS, body={}), first)
         self.assertEqual(self.connection(THINGS), first)
+        rejected = self.client.request("POST", THINGS + "?forbidden", {}).json["connection"]
+        self.assertNotEqual(self.connection(THINGS), rejected)
 
     def test_a_response_must_be_read_exactly_to_its_end(self):
         self.assertNotEqual(self.connection(THINGS + "?surplus"), self.connection(THINGS))
