@@ -27,6 +27,7 @@ std::string KeepIdentity(const Json& before, Json& after) {
       return StrCat("must have the same ", name == std::string_view("uid") ? "UID" : name, ": ", is,
                     " != ", was);
   }
+  if (At(after, {"metadata"}) == At(before, {"metadata"})) return {};
   Json metadata = At(before, {"metadata"});
   for (const auto& [name, validate] :
        {std::pair("labels", &ValidateLabels), std::pair("annotations", &ValidateAnnotations)}) {
@@ -47,6 +48,12 @@ std::string KeepIdentity(const Json& before, Json& after) {
 
 }  // namespace
 
+Conversion::Conversion(const Resource& resource, const Json& sent, std::string text,
+                       std::string version)
+    : webhook(resource.converter), api_version(std::move(version)), sent_text(std::move(text)) {
+  for (const char* name : {"kind", "apiVersion", "metadata"}) object[name] = At(sent, {name});
+}
+
 StatusError ConversionFailed(const Json& object, std::string_view why) {
   const std::string version = StringAt(object, {"apiVersion"});
   return InternalError(StrCat("conversion webhook for ", version,
@@ -57,7 +64,8 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
                                   const std::string& api_version) {
   if (resource.converter == nullptr || StringAt(object, {"apiVersion"}) == api_version)
     return Done{};
-  std::string key = StrCat(api_version, " ", Dump(object));
+  std::string text = Dump(object);
+  std::string key = StrCat(api_version, " ", text);
   const auto found = known_.find(key);
   const std::shared_ptr<Conversion> known = found == known_.end() ? nullptr : found->second;
   if (known != nullptr && known->failure != nullptr) return *known->failure;
@@ -72,7 +80,7 @@ Result<Done> Conversions::Convert(const Resource& resource, Json& object,
                                         batch[0]->api_version == api_version);
     if (fits && (known == nullptr || std::ranges::count(batch, known) == 0)) {
       known_[std::move(key)] = batch.emplace_back(
-          std::make_shared<Conversion>(Conversion{resource.converter, api_version, object}));
+          std::make_shared<Conversion>(resource, object, std::move(text), api_version));
     }
   }
   return ConversionFailed(object, "the webhook has not been called yet");
@@ -86,7 +94,7 @@ Result<Done> Conversions::ConvertCustom(const Resource& resource, Json& object,
   return Done{};
 }
 
-Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, const Json& review) {
+Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, Json review) {
   const Json& response = At(review, {"response"});
   const Json& converted = At(response, {"convertedObjects"});
   const Json& first = batch[0]->object;
@@ -104,7 +112,7 @@ Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, c
   if (!converted.is_array() || converted.size() != batch.size())
     return ConversionFailed(
         first, StrCat("returned ", converted.size(), " objects, expected ", batch.size()));
-  Json objects = converted;
+  Json objects = std::move(review["response"]["convertedObjects"]);
   for (size_t i = 0; i < batch.size(); ++i) {
     Json& object = objects[i];
     const std::string problem =

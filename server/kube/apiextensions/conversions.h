@@ -17,9 +17,13 @@
 namespace pintle::server::kube {
 
 struct Conversion {
+  // `text` is that of `sent`.
+  Conversion(const Resource& resource, const Json& sent, std::string text, std::string version);
+
   std::shared_ptr<const Json> webhook;  // the CRD's spec.conversion.webhook
-  std::string api_version;
-  Json object;  // in that version, once it is converted
+  std::string api_version;              // that is asked for
+  std::string sent_text;                // until it is sent
+  Json object;                          // its kind, apiVersion and metadata, until it is converted
   bool is_converted = false;
   std::shared_ptr<const StatusError> failure{};
 };
@@ -40,7 +44,7 @@ class Conversions {
 };
 
 // `question`: the ConversionReview that was sent.
-Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, const Json& review);
+Result<Done> TakeConverted(const ConversionBatch& batch, const Json& question, Json review);
 StatusError ConversionFailed(const Json& object, std::string_view why);
 
 }  // namespace pintle::server::kube

@@ -6,7 +6,9 @@
 
 #include "object/model/document/path.h"
 #include "object/model/kinds/apiserver/webhook_client.h"
-#include "server/kube/handlers/settle.h"
+#include "object/model/kinds/structural/custom_shape.h"
+#include "object/text.h"
+#include "server/kube/handlers/await.h"
 #include "server/kube/meta/random.h"
 
 namespace pintle::server::kube {
@@ -48,8 +50,9 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   }
 
   void Begin(size_t i) {
-    kv::KeyValueView pair;
-    if (pairs_[i] == nullptr || !kv::ParseKeyValue(*pairs_[i], pair)) return;
+    if (pairs_[i] == nullptr) return;
+    const kv::KeyValueView pair = PairAt(i);
+    if (pair.value.empty() || IsSealed(pair.value)) return;
     std::optional<ServedPair> known = served_.Find(pair);
     if (!known && !IsInOtherVersion(pair)) {
       if (Result<ServedPair> made = served_.Of(pair, ServedObjects::Use::kSent); made.ok())
@@ -59,7 +62,6 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
       pairs_[i] = kv::ShareKeyValue(*known);
       return;
     }
-    if (IsSealed(pair.value)) return;
     memory_.Add(pair.value.size());
     duties_[i] = call_->face.conversions.Begin(
         served_, pair,
@@ -82,37 +84,47 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
     if (--awaited_ == 0) std::exchange(on_all_told_, nullptr)(shared_from_this());
   }
 
-  Result<Done> Convert(size_t i) {
-    kv::KeyValueView pair;
-    kv::ParseKeyValue(*pairs_[i], pair);
-    if (IsServed(pair)) return Done{};
-    Result<Json> object = DecodeStored(resource(), pair);
-    if (!object.ok()) return Done{};
-    KUBE_RETURN_IF_ERROR(conversions_.Convert(resource(), *object, resource().group_version()));
-    pairs_[i] = kv::ShareKeyValue(served_.AddConverted(pair, *object));
-    if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
-    return Done{};
-  }
-
   void Advance() {
     if (!sent_.empty() || next_ == nullptr) return;
-    if (unsent_.empty()) {
+    ConversionBatch batch;
+    for (const size_t i : std::exchange(unsent_, {})) {
+      const Result<Json> object = DecodeStored(resource(), PairAt(i));
+      if (!object.ok()) {
+        duties_[i].reset();
+        continue;
+      }
+      memory_.Add(pairs_[i]->size() * Ticket::kDocumentFactor);
+      sent_.push_back(i);
+      batch.push_back(std::make_shared<Conversion>(resource(), *object, Dump(*object),
+                                                   resource().group_version()));
+    }
+    if (batch.empty()) {
       if (awaited_ == 0) Finish(std::move(pairs_));
       return;
     }
-    sent_ = std::exchange(unsent_, {});
-    for (const size_t i : sent_) memory_.Add(pairs_[i]->size() * Ticket::kDocumentFactor);
-    const auto convert_all = [this] {
-      Result<Done> last = Done{};  // all are tried, for one call of the webhook
-      for (const size_t i : sent_) {
-        if (Result<Done> converted = Convert(i); !converted.ok()) last = std::move(converted);
-      }
-      return last;
-    };
-    Settle(call_, Wait::kOutside, convert_all, [self = shared_from_this()](Result<Done> outcome) {
+    CallConversionWebhook(call_, batch, [self = shared_from_this(), batch](Result<Done> called) {
+      if (called.ok()) called = self->Take(batch);
       for (const size_t i : std::exchange(self->sent_, {})) self->duties_[i].reset();
-      outcome.ok() ? self->Advance() : self->Finish(std::move(outcome).error());
+      called.ok() ? self->Advance() : self->Finish(std::move(called).error());
     });
+  }
+
+  Result<Done> Take(const ConversionBatch& batch) {
+    if (batch[0]->failure != nullptr) return *batch[0]->failure;
+    auto conversion = batch.begin();
+    for (const size_t i : sent_) {
+      Json object = std::move((*conversion++)->object);
+      resource().crd->PruneFor(resource().group_version(), object);
+      pairs_[i] = kv::ShareKeyValue(served_.AddConverted(PairAt(i), object));
+      if (duties_[i] != nullptr) duties_[i]->result = pairs_[i];
+    }
+    return Done{};
+  }
+
+  kv::KeyValueView PairAt(size_t i) const {
+    kv::KeyValueView pair;
+    kv::ParseKeyValue(*pairs_[i], pair);
+    return pair;
   }
 
   void Finish(Result<Pairs> outcome) { std::exchange(next_, nullptr)(std::move(outcome)); }
@@ -123,7 +135,6 @@ class PairConversion : public std::enable_shared_from_this<PairConversion> {
   std::vector<std::unique_ptr<PendingConversions::Duty>> duties_;  // by pair
   std::vector<size_t> unsent_, sent_;
   size_t awaited_ = 0;
-  Conversions conversions_;
   net::Charge memory_;
   absl::AnyInvocable<void(Self)> on_all_told_;
   absl::AnyInvocable<void(Result<Pairs>)> next_;
@@ -135,24 +146,28 @@ void CallConversionWebhook(const CallPtr& call, const ConversionBatch& batch,
                            absl::AnyInvocable<void(Result<Done>)> next) {
   const Json& webhook = *batch[0]->webhook;
   const std::string version = PreferredReviewVersion(At(webhook, {"conversionReviewVersions"}));
+  const std::string uid = RandomUid();
   const Json question = {{"apiVersion", "apiextensions.k8s.io/" + version},
-                         {"request", {{"uid", RandomUid()}}}};
-  Json review = question;
-  review["kind"] = "ConversionReview";
-  review["request"]["desiredAPIVersion"] = batch[0]->api_version;
-  for (const auto& each : batch) review["request"]["objects"].push_back(each->object);
-  auto take = [=, next = std::move(next)](const absl::StatusOr<Json>& response) mutable {
+                         {"request", {{"uid", uid}}}};
+  std::string review =
+      StrCat(R"({"kind":"ConversionReview","apiVersion":)", Dump(question["apiVersion"]),
+             R"(,"request":{"uid":")", uid, R"(","desiredAPIVersion":)",
+             Dump(batch[0]->api_version), R"(,"objects":[)");
+  for (const auto& each : batch) StrAppend(&review, std::exchange(each->sent_text, {}), ",");
+  review.back() = ']';
+  review += "}}";
+  auto take = [=, next = std::move(next)](absl::StatusOr<Json> response) mutable {
     if (IsOverload(response.status())) return next(Overloaded());
     const Result<Done> taken =
         response.ok()
-            ? TakeConverted(batch, question, *response)
+            ? TakeConverted(batch, question, *std::move(response))
             : ConversionFailed(batch[0]->object, std::string(response.status().message()));
     const auto failure = taken.ok() ? nullptr : std::make_shared<const StatusError>(taken.error());
     for (const auto& each : batch) each->failure = failure;
     next(Done{});
   };
   AwaitWebhook(call, "for conversion of " + StringAt(batch[0]->object, {"kind"}),
-               Callee::Of(At(webhook, {"clientConfig"})), kConversionTimeout, Dump(review),
+               Callee::Of(At(webhook, {"clientConfig"})), kConversionTimeout, std::move(review),
                call->face.store.view(), std::move(take));
 }
 

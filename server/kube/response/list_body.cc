@@ -26,23 +26,21 @@ bool IsMetadata(Transform transform) {
   return transform == Transform::kPartial || transform == Transform::kPartialList;
 }
 
+std::string KindOfList(const Resource& resource, const ResponseForm& form) {
+  return IsMetadata(form.transform) ? "PartialObjectMetadataList" : resource.ListKind();
+}
+
 // All but metadata and items.
-Json HeadOf(const Resource& resource, const ResponseForm& form) {
-  if (form.transform == Transform::kTable) {
-    Json table = EmptyTable(resource, form, true);
-    table.erase("rows");
-    table.erase("metadata");
-    return table;
-  }
+Json HeadOf(const ObjectItems& items) {
   // Not an initializer list, which builds an array for each member first.
   Json head;
-  if (IsMetadata(form.transform)) {
-    head["kind"] = "PartialObjectMetadataList";
-    head["apiVersion"] = StrCat("meta.k8s.io/", form.meta_version);
-  } else {
-    head["kind"] = resource.ListKind();
-    head["apiVersion"] = resource.group_version();
+  head["apiVersion"] = items.api_version();
+  if (items.form().transform != Transform::kTable) {
+    head["kind"] = KindOfList(items.resource(), items.form());
+    return head;
   }
+  head["kind"] = "Table";
+  head["columnDefinitions"] = ColumnDefinitions(items.resource());
   return head;
 }
 
@@ -64,7 +62,7 @@ class JsonList final : public ListBody {
   void Begin(size_t /*size*/) override {
     count_ = 0;
     Drop();
-    Append(Dump(HeadOf(resource_, form_)), 0);
+    Append(Dump(HeadOf(items_)), 0);
     // The object goes on.
     text_.resize(text_.size() - (form_.pretty ? 2 : 1));
     Next(1);
@@ -106,7 +104,6 @@ class JsonList final : public ListBody {
     }
   }
 
-  const Resource& resource_ = items_.resource();
   const ResponseForm& form_ = items_.form();
   size_t count_ = 0;
 };
@@ -117,7 +114,7 @@ class YamlList final : public ListBody {
 
   void Begin(size_t /*size*/) override {
     empty_ = true;
-    text_ = WriteYaml(HeadOf(resource_, form_));
+    text_ = WriteYaml(HeadOf(items_));
   }
 
   void AddItem(const ObjectItems::Item& item) override {
@@ -135,7 +132,6 @@ class YamlList final : public ListBody {
   }
 
  private:
-  const Resource& resource_ = items_.resource();
   const ResponseForm& form_ = items_.form();
   bool empty_ = true;
 };
@@ -143,8 +139,8 @@ class YamlList final : public ListBody {
 class ProtobufList final : public ListBody {
  public:
   explicit ProtobufList(ObjectItems& items) : ListBody(items) {
-    const Json head = HeadOf(items.resource(), items.form());
-    const std::string kind = head["kind"], version = head["apiVersion"];
+    const std::string kind = KindOfList(items.resource(), items.form());
+    const std::string version = items.api_version();
     head_ = ProtobufEnvelopeHead(version, kind);
     list_ = FindProtobufKind(BuiltInSchema(), version, kind);
   }
@@ -169,8 +165,7 @@ class ProtobufList final : public ListBody {
 
   // A message in pieces is read as one: here the list's metadata follow its items.
   void End(const Json& metadata) override {
-    const Json rest = {{"metadata", metadata}};
-    std::string text = Dump(rest);
+    std::string text = StrCat("{\"metadata\":", Dump(metadata), "}");
     text_ += Transcoder().Message(*list_, text).value_or(std::string_view());
     text_ += kProtobufEnvelopeEnd;
     if (size_ > 0) return;

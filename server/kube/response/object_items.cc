@@ -36,10 +36,7 @@ base::SharedBytes MetadataOfMessage(const base::SharedBytes& message) {
   base::ByteReader reader(*message);
   base::WireField field;
   if (!base::NextField(reader, field) || field.number != 1) return nullptr;
-  const std::string_view metadata = message->substr(0, message->size() - reader.rest().size());
-  // A list is charged for what it sends, so a small part must not keep a large message alive.
-  return metadata.size() < message->size() / 4 ? base::SharedBytes(metadata)
-                                               : message.Slice(metadata);
+  return message.Slice(message->substr(0, message->size() - reader.rest().size()));
 }
 
 // From after its opening brace, up to and with its closing one. Empty: the text is malformed.
@@ -86,10 +83,19 @@ const std::string& ObjectItems::envelope_head() {
 
 base::SharedBytes ObjectItems::Find(std::string_view key, int64_t mod_revision) const {
   DerivedCache& cache = served_.cache();
-  base::SharedBytes item = cache.Find(served_.SlotOf(form_number_, key, mod_revision));
+  const DerivedCache::Slot slot = served_.SlotOf(form_number_, key, mod_revision);
+  base::SharedBytes item = cache.Find(slot);
   if (item != nullptr || !is_protobuf() || is_whole()) return item;
-  return MetadataOfMessage(
-      cache.Find(served_.SlotOf(form_number_ & ~kMetadataBit, key, mod_revision)));
+  const base::SharedBytes message =
+      cache.Find(served_.SlotOf(form_number_ & ~kMetadataBit, key, mod_revision));
+  item = MetadataOfMessage(message);
+  if (item == nullptr ||
+      DerivedCache::AdmissionFor(item->size(), message->size()) != DerivedCache::Admission::kAlways)
+    return item;
+  // A small part must not keep a large message alive, nor be lost when that is evicted.
+  item = base::SharedBytes(*item);
+  cache.Add(slot, item, DerivedCache::Admission::kAlways);
+  return item;
 }
 
 FindCached ObjectItems::Finder() const {

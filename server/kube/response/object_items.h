@@ -36,6 +36,7 @@ class ObjectItems {
 
   const Resource& resource() const { return served_.resource(); }
   const ResponseForm& form() const { return form_; }
+  std::string api_version() const;  // of the items and their list
 
   // Its owner is never null.
   Result<Item> Of(const PageEntry& entry);
@@ -60,7 +61,6 @@ class ObjectItems {
   bool is_protobuf() const { return form_.encoding == Encoding::kProtobuf; }
   bool is_whole() const { return form_.transform == Transform::kNone; }
   bool is_table() const { return form_.transform == Transform::kTable; }
-  std::string api_version() const;
   std::string_view kind() const;
   const std::string& envelope_head();
 

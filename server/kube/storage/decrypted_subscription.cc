@@ -9,16 +9,18 @@
 #include "kv/guarded.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
+#include "server/kube/storage/store.h"
 
 namespace pintle::server::kube {
 namespace {
 
 class DecryptedSubscription final : public watch::Subscription {
  public:
-  DecryptedSubscription(watch::Hub& hub, watch::SubscribeOptions options,
+  DecryptedSubscription(const Store& store, watch::Hub& hub, watch::SubscribeOptions options,
                         std::function<void()> wake, std::shared_ptr<const Encryption> encryption,
                         OnPendingKey on_pending)
-      : range_begin_(options.range.key),
+      : store_(store),
+        range_begin_(options.range.key),
         encryption_(std::move(encryption)),
         on_pending_(on_pending) {
     waker_->With([&wake](Waker& waker) { waker.wake = wake; });
@@ -61,12 +63,11 @@ class DecryptedSubscription final : public watch::Subscription {
 
   // Returns a pending seed that has not been awaited yet.
   std::optional<uint64_t> Decrypt(watch::Batch& batch) const {
-    const Encryption::RulesPtr rules = encryption_->rules();
-    const ValueKeys* const keys = rules->For(range_begin_);
-    if (keys == nullptr) return std::nullopt;
+    if (encryption_->rules()->For(range_begin_) == nullptr) return std::nullopt;
+    const StoreView view = store_.view();
     std::optional<uint64_t> seed;
     const auto decrypt = [&](kv::EncodedKeyValue& encoded) {
-      encoded = DecryptPair(*keys, std::move(encoded));
+      encoded = view.DecryptEvent(std::move(encoded));
       kv::KeyValueView pair;
       if (IsAwaitingKey(encoded) && kv::ParseKeyValue(*encoded, pair) &&
           !awaited_.contains(PendingSeedIn(pair.value)))
@@ -93,6 +94,7 @@ class DecryptedSubscription final : public watch::Subscription {
     encryption_->kms().WhenSettled(std::move(wake), seed);
   }
 
+  const Store& store_;
   const std::string range_begin_;
   const std::shared_ptr<const Encryption> encryption_;
   const OnPendingKey on_pending_;
@@ -105,9 +107,10 @@ class DecryptedSubscription final : public watch::Subscription {
 }  // namespace
 
 std::unique_ptr<watch::Subscription> SubscribeDecrypted(
-    watch::Hub& hub, watch::SubscribeOptions options, std::function<void()> wake,
-    std::shared_ptr<const Encryption> encryption, OnPendingKey on_pending) {
-  return std::make_unique<DecryptedSubscription>(hub, std::move(options), std::move(wake),
+    const Store& store, watch::Hub& hub, watch::SubscribeOptions options,
+    std::function<void()> wake, std::shared_ptr<const Encryption> encryption,
+    OnPendingKey on_pending) {
+  return std::make_unique<DecryptedSubscription>(store, hub, std::move(options), std::move(wake),
                                                  std::move(encryption), on_pending);
 }
 

@@ -9,6 +9,7 @@
 namespace pintle::server::kube {
 
 class Encryption;
+class Store;
 
 // What happens at an event whose key has yet to come from a KMS plugin.
 enum class OnPendingKey {
@@ -16,8 +17,10 @@ enum class OnPendingKey {
   kWait,     // the subscription holds its position until the plugin has responded or failed
 };
 
+// `store` outlives the result.
 std::unique_ptr<watch::Subscription> SubscribeDecrypted(
-    watch::Hub& hub, watch::SubscribeOptions options, std::function<void()> wake,
-    std::shared_ptr<const Encryption> encryption, OnPendingKey on_pending);
+    const Store& store, watch::Hub& hub, watch::SubscribeOptions options,
+    std::function<void()> wake, std::shared_ptr<const Encryption> encryption,
+    OnPendingKey on_pending);
 
 }  // namespace pintle::server::kube

@@ -31,7 +31,9 @@ absl::StatusOr<std::string> EncodeEncrypted(const StoreTxn& txn, std::string_vie
 }  // namespace
 
 StoreView Store::ViewOf(std::shared_ptr<const kv::ReadView> view) const {
-  return {std::move(view), encryption_ == nullptr ? nullptr : encryption_->rules()};
+  if (encryption_ == nullptr) return {std::move(view), nullptr};
+  const uint64_t version = content_version();  // first, so that it is not newer than the rules
+  return {std::move(view), encryption_->rules(), &derived_, version};
 }
 
 StoreView Store::view() const { return ViewOf(member_.view()); }
@@ -49,7 +51,7 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
   int64_t revision = 0;
   if (encryption_ == nullptr)
     return member_.hub().Subscribe(std::move(options), std::move(wake), revision);
-  return SubscribeDecrypted(member_.hub(), std::move(options), std::move(wake), encryption_,
+  return SubscribeDecrypted(*this, member_.hub(), std::move(options), std::move(wake), encryption_,
                             on_pending);
 }
 

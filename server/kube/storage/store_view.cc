@@ -1,8 +1,10 @@
 #include "server/kube/storage/store_view.h"
 
+#include "absl/hash/hash.h"
 #include "base/status_macros.h"
 #include "server/kube/meta/member_error.h"
 #include "server/kube/meta/needs.h"
+#include "server/kube/storage/cache/derived_cache.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
 
@@ -100,7 +102,20 @@ absl::StatusOr<kv::RangeResult> StoreView::RangeAroundDamage(kv::RangeRequest re
 }
 
 kv::EncodedKeyValue StoreView::Record(kv::Revision revision) const {
-  return Decrypted(view_->Record(revision));
+  return DecryptEvent(view_->Record(revision));
+}
+
+kv::EncodedKeyValue StoreView::DecryptEvent(kv::EncodedKeyValue record) const {
+  kv::KeyValueView pair;
+  if (cache_ == nullptr || !kv::ParseKeyValue(*record, pair) || !IsSealed(pair.value))
+    return Decrypted(std::move(record));
+  const DerivedCache::Slot slot =
+      DerivedCache::SlotOf(absl::HashOf(content_version_), pair.key, pair.mod_revision);
+  if (kv::EncodedKeyValue known = cache_->Find(slot)) return known;
+  kv::EncodedKeyValue plain = Decrypted(std::move(record));
+  if (kv::ParseKeyValue(*plain, pair) && !IsSealed(pair.value))
+    cache_->Replace(slot, plain, /*outdated=*/slot);
+  return plain;
 }
 
 kv::EncodedKeyValue StoreView::Decrypted(kv::EncodedKeyValue record) const {

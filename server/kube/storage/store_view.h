@@ -20,6 +20,7 @@
 
 namespace pintle::server::kube {
 
+class DerivedCache;
 class EncryptionRules;
 
 // A page ends once it has about so many bytes, however few objects that is.
@@ -28,9 +29,14 @@ inline constexpr size_t kMaxPageBytes = size_t{1} << 20;
 class StoreView {
  public:
   StoreView() = default;  // only to be assigned to
-  // `rules` may be null: nothing is encrypted.
-  StoreView(std::shared_ptr<const kv::ReadView> view, std::shared_ptr<const EncryptionRules> rules)
-      : view_(std::move(view)), rules_(std::move(rules)) {}
+  // `rules` may be null: nothing is encrypted. So may `cache`, which is the Store's, as is
+  // `content_version`.
+  StoreView(std::shared_ptr<const kv::ReadView> view, std::shared_ptr<const EncryptionRules> rules,
+            DerivedCache* cache = nullptr, uint64_t content_version = 0)
+      : view_(std::move(view)),
+        rules_(std::move(rules)),
+        cache_(cache),
+        content_version_(content_version) {}
 
   int64_t revision() const { return past_revision_ != 0 ? past_revision_ : view_->revision(); }
   int64_t compact_revision() const { return view_->compact_revision(); }
@@ -47,6 +53,8 @@ class StoreView {
                                                         size_t max_bytes) const;
   // The pair that was written at exactly this revision; null if it is compacted or unreadable.
   kv::EncodedKeyValue Record(kv::Revision revision) const;
+  // The pair of an event, which is decrypted once for all its watchers. `record` may be null.
+  kv::EncodedKeyValue DecryptEvent(kv::EncodedKeyValue record) const;
   // Whether the value is stored in plain text, or under another key than a write would use now.
   bool IsStale(const std::string& key) const;
 
@@ -58,6 +66,8 @@ class StoreView {
 
   std::shared_ptr<const kv::ReadView> view_;
   std::shared_ptr<const EncryptionRules> rules_;
+  DerivedCache* cache_ = nullptr;
+  uint64_t content_version_ = 0;
   int64_t past_revision_ = 0;
   bool shows_missing_keys_ = false;
 };

@@ -25,12 +25,13 @@ absl::Status Refusal(const std::vector<std::string>& reasons) {
 }
 
 // AES-CBC takes one in 256 wrong keys for right, by the padding, and gives noise. One in 256 of
-// that begins like JSON, so the end and what is between count, too.
+// that begins like JSON, so the end counts, too, and so many bytes that noise always fails.
 bool MayBeObject(std::string_view value) {
   if (value.starts_with(kProtobufMagic)) return true;
+  constexpr size_t kCheckedBytes = 512;
   const std::string_view text = Trim(value);
   return text.starts_with('{') && text.ends_with('}') &&
-         std::none_of(text.begin(), text.end(), [](char c) {
+         std::ranges::none_of(text.substr(0, kCheckedBytes), [](char c) {
            return static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\n' && c != '\r';
          });
 }
