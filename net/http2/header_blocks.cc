@@ -33,9 +33,9 @@ uint8_t* Bytes(std::string_view text) {
 }  // namespace
 
 void Http2HeaderReader::Known::Add(const Field& field) {
-  too_large_ = too_large_ || fields_.size() == kMaxCachedFields ||
-               text_.size() + field.name.size() + field.value.size() > kMaxCachedHeadBytes;
-  if (too_large_) return;
+  is_discarded_ = is_discarded_ || fields_.size() == kMaxCachedFields ||
+                  text_.size() + field.name.size() + field.value.size() > kMaxCachedHeadBytes;
+  if (is_discarded_) return;
   if (fields_.empty()) {
     fields_.reserve(kMaxCachedFields / 4);
     text_.reserve(256);
@@ -75,7 +75,7 @@ inline bool Http2HeaderReader::Known::Matches(size_t index, const Field& field) 
 }
 
 bool Http2HeaderReader::Known::Finish(std::shared_ptr<const Http2Head> head) {
-  if (too_large_ || head->memory_bytes() > kMaxCachedHeadBytes) return false;
+  if (is_discarded_ || head->memory_bytes() > kMaxCachedHeadBytes) return false;
   head_ = std::move(head);
   const std::string_view varying = head_->varying_field();
   for (size_t i = 0; i < fields_.size() && !varying.empty(); ++i) {
@@ -137,7 +137,7 @@ std::shared_ptr<const Http2Head> Http2HeaderReader::ReadNew(const Known* like, s
   Known known;
   const auto add = [&](const Field& field) {
     head->Add(field.name, field.value);
-    known.Add(field);
+    head->may_recur() ? known.Add(field) : known.Discard();
   };
   for (size_t i = 0; i < count; ++i) add(like->At(i));
   if (next != nullptr) add(*next);
@@ -186,7 +186,29 @@ void Http2HeaderWriter::ReleaseLargeBuffers() {
   if (block_.capacity() > kMaxCachedHeadBytes) std::string().swap(block_);
 }
 
+// The last fields of a response differ from the one before, and would keep its block from being
+// reused. So they bypass the table (RFC 7541 §6.2.2), with their names from the static one.
 std::string_view Http2HeaderWriter::Write(std::span<const Http2Field> fields) {
+  const auto static_index = [](const Http2Field& field) {
+    constexpr size_t kMaxOneByteLength = 126;
+    if (field.second.size() > kMaxOneByteLength) return 0;
+    return field.first == "date" ? 33 : field.first == "content-length" ? 28 : 0;
+  };
+  size_t steady = fields.size();
+  while (steady > 1 && static_index(fields[steady - 1]) != 0) --steady;
+  const std::string_view block = WriteSteady(fields.first(steady));
+  if (steady == fields.size()) return block;
+  if (block.data() != block_.data()) block_ = block;
+  for (const Http2Field& field : fields.subspan(steady)) {
+    constexpr char kPrefixLimit = 15;
+    block_ += {kPrefixLimit, static_cast<char>(static_index(field) - kPrefixLimit),
+               static_cast<char>(field.second.size())};
+    block_ += field.second;
+  }
+  return block_;
+}
+
+std::string_view Http2HeaderWriter::WriteSteady(std::span<const Http2Field> fields) {
   fields_.clear();
   for (const auto& [name, value] : fields) {
     AppendHttp2Number(fields_, static_cast<uint32_t>(name.size()));
@@ -210,7 +232,7 @@ std::string_view Http2HeaderWriter::WriteConstant(std::span<const Http2Field> fi
   for (const Known& known : known_) {
     if (known.constant == fields.data()) return known.block;
   }
-  const std::string_view block = Write(fields);
+  const std::string_view block = WriteSteady(fields);
   for (Known& known : known_) {
     if (known.fields == fields_) known.constant = fields.data();
   }

@@ -37,6 +37,8 @@ class Http2Head {
   // The name of a field that differs from request to request, or empty. The head is then reused
   // whatever that field's value, which its user takes from Http2HeaderReader::varied_value.
   virtual std::string_view varying_field() const { return {}; }
+  // By the fields so far. One that will not come again would only displace those that do.
+  virtual bool may_recur() const { return true; }
 };
 
 class Http2HeaderReader {
@@ -58,11 +60,12 @@ class Http2HeaderReader {
   class Known {
    public:
     void Add(const Field& field);
+    void Discard() { is_discarded_ = true; }
     bool Matches(size_t index, const Field& field);
     bool Has(size_t index, uint64_t id) const {
       return index < fields_.size() && fields_[index].id == id;
     }
-    // False: it is too large to keep.
+    // False: it is not to be kept.
     bool Finish(std::shared_ptr<const Http2Head> head);
     Field At(size_t index) const;
     size_t size() const { return fields_.size(); }
@@ -84,7 +87,7 @@ class Http2HeaderReader {
     std::shared_ptr<const Http2Head> head_;
     std::vector<Place> fields_;
     std::string text_;
-    bool too_large_ = false;
+    bool is_discarded_ = false;
     std::array<char, 9> varied_{};  // as long as a grpc-timeout can be
     size_t varied_bytes_ = 0;
   };
@@ -125,6 +128,7 @@ class Http2HeaderWriter {
     const Http2Field* constant = nullptr;
   };
 
+  std::string_view WriteSteady(std::span<const Http2Field> fields);
   std::string_view Deflate(std::span<const Http2Field> fields);
 
   nghttp2_hd_deflater* deflater_ = nullptr;

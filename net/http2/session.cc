@@ -120,6 +120,7 @@ void Http2Request::Add(std::string_view name, std::string_view value) {
     method = value;
   } else if (name == ":path") {
     path = value;
+    has_query_ = value.find('?') != std::string_view::npos;
   } else if (name == ":authority") {
     headers.Add("host", std::string(value));
   } else if (name == "content-type") {

@@ -97,6 +97,7 @@ class Http2Request final : public Http2Head {
   bool too_large() const { return bytes_ > max_bytes_; }
   size_t memory_bytes() const override;
   std::string_view varying_field() const override { return grpc ? "grpc-timeout" : ""; }
+  bool may_recur() const override { return !has_query_; }
 
   std::string method;
   std::string path;  // with query
@@ -114,6 +115,7 @@ class Http2Request final : public Http2Head {
   bool has_regular_field_ = false;
   bool has_pseudo_field_ = false;
   bool has_scheme_ = false;
+  bool has_query_ = false;
   bool malformed_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Http2HeaderReader, with its decoder and its cache of heads, against nghttp2's decoder.
+// Http2HeaderReader and Http2HeaderWriter, with their caches, against nghttp2's decoder.
 #include "net/http2/header_blocks.h"
 
 #include <gtest/gtest.h>
@@ -159,6 +159,22 @@ TEST_F(HeaderReaderTest, RequestsThatDifferOnlyInTheirTimeoutShareAHead) {
     ASSERT_EQ(ReadWhole(reader, ends.Encode(fields)), fields);
   }
   EXPECT_EQ(heads_made_, 2);
+}
+
+TEST(HeaderWriterTest, Nghttp2ReadsWhatItWrites) {
+  std::mt19937 random(1);
+  Nghttp2Ends ends;
+  Http2HeaderWriter writer;
+  for (int response = 0; response < 20'000; ++response) {
+    if (random() % 200 == 0) writer.LimitTable(static_cast<uint32_t>(random() % 4097));
+    FieldList fields = {{":status", random() % 8 == 0 ? "404" : "200"},
+                        {"content-type", "type/" + std::to_string(random() % (1 + random() % 9))}};
+    if (random() % 8 != 0) fields.emplace_back("date", std::string(random() % 140, 'd'));
+    if (random() % 2 != 0) fields.emplace_back("content-length", std::to_string(random()));
+    if (random() % 10 == 0) std::ranges::shuffle(fields, random);
+    const std::vector<Http2Field> views(fields.begin(), fields.end());
+    ASSERT_EQ(ends.Decode(std::string(writer.Write(views))), fields) << response;
+  }
 }
 
 }  // namespace
