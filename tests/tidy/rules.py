@@ -146,7 +146,8 @@ KUBE_CONFINED = [
     (r"\bkv::ReadView\b", ("storage/store.", "storage/store_view.", "storage/encryption/plaintext_guard."),
      "read through StoreView, which decrypts"),
     (r"\bCheckRewritable\(", ("storage/", "registry/plan_store.cc"), "replace a stored object with AddRewrite"),
-    (r"\bPause\b|\bQueueLast\(", ("flowcontrol/", "handlers/await."), "wait with Await (handlers/await.h)"),
+    (r"\bPause\b|\bQueueLast\(", ("flowcontrol/", "handlers/await.", "handlers/watch_stream.cc"),  # a watch has no Call
+     "wait with Await (handlers/await.h)"),
     (r"\bOnRoom\(", ("handlers/await.cc",), "wait with AwaitRoom (handlers/await.h)"),
     (r"\bReauthorize\(", ("handlers/await.", "filters.cc"), "Await and Recheck decide when"),
 ]
