@@ -13,7 +13,7 @@ import sys
 import tempfile
 
 from cluster import clean_up_on_signals
-from tests.cost import api_cost, cluster_cost
+from tests.cost import api_cost, cluster_cost, watch_memory
 from tests.lib.cluster import EtcdCluster
 from tests.lib.processes import BUILD, ROOT, run
 
@@ -64,6 +64,7 @@ def main(words: list[str]) -> int:
         for operation in ("create", "list-node", "list-label", "status"):
             found[f"pods: {operation}"] = api_request(operation)
         found |= {f"fleet: {name}": {"instructions": counts["instructions"]} for name, counts in api_cost.measure().items()}
+        found["idle watch"] = watch_memory.measure()
     if words != ["--only-api"]:
         found |= {name: cluster_cost.measure(name).counts() for name in cluster_cost.WORKLOADS}
         found["lone put, three members"] = lone_put()

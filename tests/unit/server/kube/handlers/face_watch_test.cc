@@ -1,5 +1,7 @@
 // Watches that begin with a list, as today's informers want them, and watches by WebSocket; lists
 // too large to be held whole.
+#include <random>
+
 #include "absl/strings/escaping.h"
 #include "base/byte_codec.h"
 #include "object/model/codec/protobuf_objects.h"
@@ -236,6 +238,62 @@ TEST_F(FaceWatchTest, BookmarksComeMoreOftenThanCompactions) {
   EXPECT_THAT(Tell(watch->TakeFrames()), ElementsAre("BOOKMARK " + Revision()));
 }
 
+TEST_F(FaceWatchTest, BeginsWithABookmarkForClientGoUnlessThereIsAnEvent) {
+  const HeaderList as_go = {{"user-agent", "operator/v1 (linux/amd64) kubernetes/abcdef0"}};
+  const std::string before = Version(Must(201, "POST", kMaps, ConfigMap("a")));
+  const std::string last = Version(Must(201, "POST", kMaps, ConfigMap("b")));
+  Must(201, "POST", kPods, Pod("unrelated"));
+  const std::string plain = std::string(kMaps) + "?watch=1&resourceVersion=";
+  const std::string from = std::string(kMaps) + "?watch=1&allowWatchBookmarks=1&resourceVersion=";
+  const std::string bookmark = "BOOKMARK " + Revision();
+  EXPECT_THAT(Tell(Watch(from + Revision(), as_go)->TakeFrames()), ElementsAre(bookmark));
+  EXPECT_THAT(Tell(Watch(from + last, as_go)->TakeFrames()), ElementsAre(bookmark));
+  EXPECT_THAT(Tell(Watch(from + before, as_go)->TakeFrames()), ElementsAre("ADDED b"));
+  // It never takes back what the client has seen on another member.
+  EXPECT_THAT(Tell(Watch(from + "99999", as_go)->TakeFrames()), ElementsAre("BOOKMARK 99999"));
+  EXPECT_THAT(Watch(plain + last, as_go)->TakeFrames(), ElementsAre());
+  EXPECT_THAT(Watch(from + last)->TakeFrames(), ElementsAre());
+  EXPECT_THAT(Tell(TakeProtobufFrames(*Watch(from + last, kAsMetadataInformers))),
+              ElementsAre(bookmark));
+  const std::vector<Json> frames = TakeProtobufFrames(*Watch(from + last, kAsInformers));
+  ASSERT_THAT(Tell(frames), ElementsAre(bookmark));
+  EXPECT_EQ(frames[0]["object"]["kind"], "ConfigMap");
+  EXPECT_EQ(frames[0]["object"]["apiVersion"], "v1");
+}
+
+TEST_F(FaceWatchTest, WatchesOfAConnectionShareTimersAndEndEachAtItsTime) {
+  struct Opened {
+    std::shared_ptr<Exchange> exchange;
+    int ends_at;
+  };
+  constexpr int kConnections = 3;
+  std::mt19937 random(1);
+  std::vector<Opened> open;
+  Must(200, "GET", kMaps);
+  const size_t other_timers = executor_.timers();
+  for (int second = 0; second < 400; ++second) {
+    for (int i = second < 300 ? static_cast<int>(random() % 4) : 0; i > 0; --i) {
+      peer_ = "10.0.0.1:" + std::to_string(random() % kConnections);
+      const int timeout = 1 + static_cast<int>(random() % 90);
+      open.push_back(
+          {Watch(std::string(kMaps) + "?watch=1&timeoutSeconds=" + std::to_string(timeout)),
+           second + timeout});
+    }
+    if (!open.empty() && random() % 3 == 0) {
+      const auto leaving = open.begin() + static_cast<ptrdiff_t>(random() % open.size());
+      leaving->exchange->Close();
+      open.erase(leaving);
+    }
+    ASSERT_LE(executor_.timers(), other_timers + 3 * kConnections);
+    now_ += absl::Seconds(1);
+    executor_.Advance(absl::Seconds(1));
+    for (const Opened& each : open)
+      ASSERT_EQ(each.exchange->finished(), each.ends_at <= second + 1) << second;
+    std::erase_if(open, [](const Opened& each) { return each.exchange->finished(); });
+  }
+  EXPECT_EQ(executor_.timers(), other_timers);
+}
+
 TEST_F(FaceWatchTest, ByWebSocket) {
   Must(201, "POST", kMaps, ConfigMap("a"));
   const auto offer = [&](HeaderList more) {
@@ -301,6 +359,7 @@ TEST_F(FaceWatchTest, ListsLargerThanMemoryLikesComeInPieces) {
 
 TEST_F(FaceWatchTest, OutlastsAnElectionButNotALostLeader) {
   const auto watch = Do("GET", std::string(kMaps) + "?watch=true");
+  const auto other = Do("GET", std::string(kPods) + "?watch=true");
   for (const uint64_t leader : {0, 1, 0, 0}) {
     EXPECT_FALSE(watch->finished());
     member_.facts.leader_id = leader;
@@ -308,6 +367,7 @@ TEST_F(FaceWatchTest, OutlastsAnElectionButNotALostLeader) {
   }
   EXPECT_TRUE(watch->finished());
   EXPECT_EQ(watch->TakeFrames().at(0)["object"]["code"], 503);
+  EXPECT_TRUE(other->finished());
 }
 
 TEST_F(FaceWatchTest, OutlastsElectionsThatCoincideWithItsChecks) {
