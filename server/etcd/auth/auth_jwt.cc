@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "base/crypto/signed_token.h"
 #include "base/go_duration.h"
+#include "base/mutex.h"
 #include "base/small_file.h"
 #include "base/status_macros.h"
 
@@ -69,11 +72,29 @@ class SignedTokens final : public Jwt {
 
   std::optional<kv::auth::Caller> Verify(std::string_view token, absl::Time now) const override {
     const auto parsed = crypto::SignedToken::Parse(token);
-    if (!parsed || !parsed->IsSignedBy(*signatures_) || !parsed->IsGoodAt(now)) return std::nullopt;
+    if (!parsed || !IsSigned(token, *parsed) || !parsed->IsGoodAt(now)) return std::nullopt;
     return CallerOf(parsed->claims);
   }
 
  private:
+  // A client sends its token with every request, and an RSA check costs more than a put.
+  bool IsSigned(std::string_view text, const crypto::SignedToken& token) const {
+    constexpr size_t kMaxVerifiedBytes = size_t{2} << 20;
+    {
+      const base::MutexLock lock(mutex_);
+      if (verified_.contains(text)) return true;
+    }
+    if (!token.IsSignedBy(*signatures_)) return false;
+    const base::MutexLock lock(mutex_);
+    verified_bytes_ += text.size();
+    if (verified_bytes_ > kMaxVerifiedBytes) {
+      verified_.clear();
+      verified_bytes_ = text.size();
+    }
+    verified_.emplace(text);
+    return true;
+  }
+
   static std::optional<kv::auth::Caller> CallerOf(const json& claims) {
     const auto user = claims.find("username");
     const auto revision = claims.find("revision");
@@ -86,6 +107,9 @@ class SignedTokens final : public Jwt {
 
   const std::unique_ptr<crypto::Signatures> signatures_;
   const absl::Duration time_to_live_;
+  mutable base::Mutex mutex_;
+  mutable std::set<std::string, std::less<>> verified_ ABSL_GUARDED_BY(mutex_);
+  mutable size_t verified_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace
