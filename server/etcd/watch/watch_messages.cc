@@ -97,33 +97,41 @@ EventMessages::EventMessages(const HeaderFacts& facts, watch::Batch batch, size_
   constexpr size_t kLongestId = 11;
   constexpr size_t kMark = 2;
   constexpr size_t kMaxFramingBytes = 20;
+  constexpr size_t kMinLargeEventBytes = size_t{16} << 10;
   if (batch_.events.empty()) return;
   AppendMessageField(header_, kHeader, EncodeHeader(facts, batch_.revision));
   size_t total = 0;
   for (const watch::Delivered& event : batch_.events)
     total += kMaxFramingBytes + event.event->kv->size() + event.prev_kv->size();
-  events_.reserve(total);
+  // Encoding a large event again for each watch costs nothing beside the copy that this would add.
+  const bool is_kept = total / batch_.events.size() < kMinLargeEventBytes;
+  if (is_kept) events_.reserve(total);
   Part part;
   for (const watch::Delivered& event : batch_.events) {
     const EventFraming framing(event);
     const size_t size = framing.size;
     const size_t with_it = header_.size() + kLongestId + kMark + part.bytes + size;
     if (fragment_bytes > 0 && part.bytes > 0 && with_it >= fragment_bytes)
-      parts_.push_back(std::exchange(part, {.offset = events_.size()}));
-    framing.Append(event, events_);
+      parts_.push_back(std::exchange(part, {.offset = part.offset + part.bytes}));
+    if (is_kept) framing.Append(event, events_);
     part.bytes += size;
   }
   parts_.push_back(part);
 }
 
 void EventMessages::AppendTo(std::string& out, int64_t watch_id) const {
+  if (out.empty()) out.reserve(bytes() + count() * (header_.size() + 32));
   for (const Part& part : parts_) {
     base::WireFields own;  // between header and events
     own.Integer(kWatchId, static_cast<uint64_t>(watch_id))
         .Integer(kFragment, &part == &parts_.back() ? 0 : 1);
     const auto prefix = net::GrpcPrefixBytes(header_.size() + own.bytes().size() + part.bytes);
     out.append(prefix.data(), prefix.size()).append(header_).append(own.bytes());
-    out.append(events_, part.offset, part.bytes);
+    if (events_.empty()) {
+      AppendEvents(batch_, part.offset, part.bytes, out);
+    } else {
+      out.append(events_, part.offset, part.bytes);
+    }
   }
 }
 

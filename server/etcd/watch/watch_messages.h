@@ -41,20 +41,24 @@ class EventMessages {
   EventMessages(const HeaderFacts& facts, watch::Batch batch, size_t fragment_bytes);
 
   const watch::Batch& batch() const { return batch_; }
-  size_t count() const { return parts_.size(); }                         // for each watch
-  size_t bytes() const { return header_.size() + events_.size() + 16; }  // for each, roughly
+  size_t count() const { return parts_.size(); }                        // for each watch
+  size_t bytes() const { return header_.size() + event_bytes() + 16; }  // for each, roughly
   // At the end of `out`, each behind its prefix (net::GrpcCall::SendFramed).
   void AppendTo(std::string& out, int64_t watch_id) const;
 
  private:
   struct Part {
-    size_t offset = 0;  // in events_
+    size_t offset = 0;  // in the encoded events
     size_t bytes = 0;
   };
 
+  size_t event_bytes() const {
+    return parts_.empty() ? 0 : parts_.back().offset + parts_.back().bytes;
+  }
+
   watch::Batch batch_;
   std::string header_;
-  std::string events_;  // each as a field of the response
+  std::string events_;  // each as a field of the response; empty if they are large
   std::vector<Part> parts_;
 };
 
