@@ -25,6 +25,7 @@ API_SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 API_SERVICE = API_SERVICES + "/v1.example.com"
 THINGS = "/apis/example.com/v1/things"
 LOG = CORE + "/pods/p/log"
+SERVICE = {"type": "ExternalName", "externalName": ADDRESS}
 SPDY = {"Connection": "Upgrade", "Upgrade": "SPDY/3.1"}
 
 
@@ -73,7 +74,7 @@ class ReusedConnections(unittest.TestCase):
             flags += [f"--{option}={path}" for option, path in zip(options, self.ca.sign(name, name), strict=True)]
         self.server.start(*flags)
         self.api = self.server.client()
-        self.api.create(CORE + "/services", {"metadata": {"name": "s"}, "spec": {"type": "ExternalName", "externalName": ADDRESS}})
+        self.api.create(CORE + "/services", {"metadata": {"name": "s"}, "spec": SERVICE})
         self.register()
         self.api.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {
             "addresses": [{"type": "InternalIP", "address": ADDRESS}],
@@ -144,7 +145,7 @@ class ReusedConnections(unittest.TestCase):
         self.api.patch("/api/v1/nodes/n/status", {"status": {"daemonEndpoints": {"kubeletEndpoint": {"Port": port}}}})
         self.assertEqual([self.ask(path)["port"] for path in (THINGS, LOG)], [port, port])
         # The same address, under a name that its certificate lacks.
-        self.api.create(CORE + "/services", {"metadata": {"name": "t"}, "spec": {"type": "ExternalName", "externalName": ADDRESS}})
+        self.api.create(CORE + "/services", {"metadata": {"name": "t"}, "spec": SERVICE})
         self.api.patch(API_SERVICE, {"spec": {"service": {"name": "t"}}})
         self.assertEqual(self.client.request("GET", THINGS).status, 503)
 

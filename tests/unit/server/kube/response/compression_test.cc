@@ -167,9 +167,10 @@ TEST_F(CompressionTest, WatchesAndSmallListsStayPlain) {
   EXPECT_EQ(watch->TakeFrames().size(), 2U);
 }
 
-TEST_F(CompressionTest, OpenApiDocumentsAreCompressedOnce) {
+TEST_F(CompressionTest, CompressedOpenApiDocumentsEqualThePlainOnes) {
   for (const char* path : {"/openapi/v2", "/openapi/v3/api/v1", "/openapi/v2"}) {
-    const auto compressed = Do("GET", path, nullptr, kGzip), plain = Do("GET", path);
+    const auto compressed = Begin("GET", path, "", kGzip), plain = Begin("GET", path, "", {});
+    RunBoth();
     EXPECT_EQ(compressed->headers().Get("content-encoding"), "gzip");
     EXPECT_EQ(compressed->headers().Get("etag"), plain->headers().Get("etag"));
     EXPECT_TRUE(Gunzip(compressed->body()) == plain->body());
