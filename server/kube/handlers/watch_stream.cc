@@ -63,8 +63,10 @@ void AppendProtobufBookmark(const Resource& resource, int64_t revision, std::str
   std::string metadata, message;
   base::AppendMessageField(metadata, 6, StrCat(revision));
   base::AppendMessageField(message, 1, metadata);
-  AppendProtobufEvent("BOOKMARK", ProtobufEnvelopeHead(resource.group_version(), resource.kind),
-                      message, out);
+  AppendProtobufEventStart("BOOKMARK",
+                           ProtobufEnvelopeHead(resource.group_version(), resource.kind),
+                           message.size(), out);
+  StrAppend(&out, message, kProtobufEnvelopeEnd);
 }
 
 }  // namespace
@@ -256,7 +258,7 @@ void WatchStream::SendPage(const SelectedPage& page) {
   size_t sent = 0, bytes = 0;
   for (const PageEntry& entry : page.entries) bytes += entry.bytes();
   for (; sent < page.entries.size() && !HasEnough(); ++sent) {
-    SendItem(initial_->items, "ADDED", initial_->items.Of(page.entries[sent]));
+    SendItem(initial_->items, "ADDED", nullptr, initial_->items.Of(page.entries[sent]));
     if (finished_) return;
   }
   if (sent > 0) initial_->rest.key = kv::KeyAfter(page.entries[sent - 1].key());
@@ -342,12 +344,12 @@ void WatchStream::SendEvent(ObjectItems& items, const watch::Delivered& delivere
   if (event.type == kv::EventType::kPut) {
     if (!kv::ParseKeyValue(*event.kv, pair)) return;
     if (IsSealed(pair.value)) return SendError(SealedError(pair, true));
-    return SendItem(items, event.create_revision == revision ? "ADDED" : "MODIFIED",
+    return SendItem(items, event.create_revision == revision ? "ADDED" : "MODIFIED", event.kv,
                     items.OfWritten(pair, event.previous.main));
   }
   if (delivered.prev_kv != nullptr && kv::ParseKeyValue(*delivered.prev_kv, pair) &&
       !IsSealed(pair.value))
-    return SendItem(items, "DELETED", items.OfDeleted(pair, revision));
+    return SendItem(items, "DELETED", delivered.prev_kv, items.OfDeleted(pair, revision));
   // The last state is compacted away, so the client has to list again.
   SendExpired(revision);
 }
@@ -404,11 +406,23 @@ void WatchStream::SendExpired(int64_t compact_revision) {
 }
 
 void WatchStream::SendItem(ObjectItems& items, std::string_view type,
-                           const Result<ObjectItems::Item>& item) {
+                           const kv::EncodedKeyValue& pair, const Result<ObjectItems::Item>& item) {
+  constexpr size_t kSharedBytes = 16 << 10, kFrameBytes = 256;
   if (!item.ok()) return SendError(item.error());
+  const bool is_shared = !socket_ && item->bytes.size() >= kSharedBytes;
   std::string message;
-  items.AppendEvent(type, *item, std::exchange(first_frame_, false), socket_ ? message : unsent_);
-  Send(std::move(message));
+  std::string& out = socket_ ? message : unsent_;
+  out.reserve(out.size() + kFrameBytes + (is_shared ? 0 : item->bytes.size()));
+  const auto [rest, end] =
+      items.AppendEventStart(type, *item, std::exchange(first_frame_, false), out);
+  if (!is_shared) {
+    out.append(rest).append(end);
+    return Send(std::move(message));
+  }
+  net::ByteQueue pieces;
+  pieces.Append(std::exchange(unsent_, {}), item->owner == nullptr ? pair : item->owner, rest);
+  pieces.Append(std::string(end));
+  if (!exchange_->WritePieces(std::move(pieces))) finished_ = true;
 }
 
 void WatchStream::Send(std::string frame) {

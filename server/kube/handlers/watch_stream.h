@@ -74,7 +74,9 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   void SendProgress();
   void SendError(const StatusError& error);  // and ends
   void SendExpired(int64_t compact_revision);
-  void SendItem(ObjectItems& items, std::string_view type, const Result<ObjectItems::Item>& item);
+  // A large item is sent without a copy. It may lie in `pair`.
+  void SendItem(ObjectItems& items, std::string_view type, const kv::EncodedKeyValue& pair,
+                const Result<ObjectItems::Item>& item);
   ObjectItems NewItems() const { return {face_.store, resource_, form_, face_.options.now()}; }
   void Send(std::string frame);
   void Flush();
@@ -82,7 +84,7 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   void FinishWithBookmark();
 
   // For one turn.
-  bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (socket_ && full()); }
+  bool HasEnough() { return unsent_.size() >= kMaxUnsentBytes || (unsent_.empty() && full()); }
   bool full() { return !exchange_->WantsMore(kMaxUnsentBytes); }
 
   FaceContext& face_;

@@ -9,11 +9,10 @@
 namespace pintle::server::kube {
 namespace {
 
-// WatchEvent{1: type, 2: RawExtension{1: raw}} up to the raw bytes, for which it makes room.
+// WatchEvent{1: type, 2: RawExtension{1: raw}} up to the raw bytes.
 void AppendEventHead(std::string_view type, size_t envelope_bytes, std::string& out) {
   const size_t raw_bytes = 1 + base::VarintSize(envelope_bytes) + envelope_bytes;
   const size_t bytes = 2 + type.size() + 1 + base::VarintSize(raw_bytes) + raw_bytes;
-  out.reserve(out.size() + 4 + bytes);
   for (const int shift : {24, 16, 8, 0}) out += static_cast<char>(bytes >> shift);
   base::AppendMessageField(out, 1, type);
   base::AppendVarint(out, 2 << 3 | 2);
@@ -35,13 +34,13 @@ std::string EventFrame(Encoding encoding, std::string_view type, std::string obj
   return frame;
 }
 
-void AppendProtobufEvent(std::string_view type, std::string_view head, std::string_view message,
-                         std::string& out) {
-  const size_t field_bytes = 1 + base::VarintSize(message.size()) + message.size();
+void AppendProtobufEventStart(std::string_view type, std::string_view head, size_t message_bytes,
+                              std::string& out) {
+  const size_t field_bytes = 1 + base::VarintSize(message_bytes) + message_bytes;
   AppendEventHead(type, head.size() + field_bytes + kProtobufEnvelopeEnd.size(), out);
   out += head;
-  base::AppendMessageField(out, 2, message);
-  out += kProtobufEnvelopeEnd;
+  base::AppendVarint(out, 2 << 3 | 2);
+  base::AppendVarint(out, message_bytes);
 }
 
 }  // namespace pintle::server::kube

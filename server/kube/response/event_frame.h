@@ -13,8 +13,9 @@ namespace pintle::server::kube {
 // first, and a WatchEvent with the object in its envelope; empty when it has no such form.
 // `object`: compact JSON with kind and apiVersion.
 std::string EventFrame(Encoding encoding, std::string_view type, std::string object);
-// The second of them, of an object that is a message already. `head`: ProtobufEnvelopeHead.
-void AppendProtobufEvent(std::string_view type, std::string_view head, std::string_view message,
-                         std::string& out);
+// The second of them, up to the object's message. That follows, and then kProtobufEnvelopeEnd.
+// `head`: ProtobufEnvelopeHead.
+void AppendProtobufEventStart(std::string_view type, std::string_view head, size_t message_bytes,
+                              std::string& out);
 
 }  // namespace pintle::server::kube

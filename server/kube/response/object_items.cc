@@ -251,26 +251,24 @@ std::string_view ObjectItems::AppendStart(const Item& item, std::string& out) co
   return reader.rest();
 }
 
-void ObjectItems::AppendAlone(const Item& item, bool has_columns, std::string& out) const {
-  if (!is_table()) {
-    if (is_whole()) AppendObjectStart(item.bytes, item.revision, /*has_kind=*/true, out);
-    out += item.bytes;
-    return;
-  }
+std::string_view ObjectItems::AppendAloneStart(const Item& item, bool has_columns,
+                                               std::string& out) const {
+  if (is_whole()) AppendObjectStart(item.bytes, item.revision, /*has_kind=*/true, out);
+  if (!is_table()) return item.bytes;
   StrAppend(&out, "{\"kind\":\"Table\",\"apiVersion\":\"", api_version(), "\",");
   AppendMetadataStart("}", item.revision, out);
   StrAppend(&out,
             "},\"columnDefinitions\":", has_columns ? Dump(ColumnDefinitions(resource())) : "[]",
             ",\"rows\":[");
-  const std::string_view rest = AppendStart(item, out);
-  StrAppend(&out, rest, "]}");
+  return AppendStart(item, out);
 }
 
 std::string ObjectItems::Alone(const Item& item) {
   std::string out;
   out.reserve(item.bytes.size() + kSpareBytes);
   if (!is_protobuf()) {
-    AppendAlone(item, /*has_columns=*/true, out);
+    const std::string_view rest = AppendAloneStart(item, /*has_columns=*/true, out);
+    StrAppend(&out, rest, is_table() ? "]}" : "");
     return out;
   }
   out += envelope_head();
@@ -279,13 +277,14 @@ std::string ObjectItems::Alone(const Item& item) {
   return out;
 }
 
-void ObjectItems::AppendEvent(std::string_view type, const Item& item, bool is_first,
-                              std::string& out) {
-  if (is_protobuf()) return AppendProtobufEvent(type, envelope_head(), item.bytes, out);
-  out.reserve(out.size() + item.bytes.size() + kSpareBytes);
+ObjectItems::EventRest ObjectItems::AppendEventStart(std::string_view type, const Item& item,
+                                                     bool is_first, std::string& out) {
+  if (is_protobuf()) {
+    AppendProtobufEventStart(type, envelope_head(), item.bytes.size(), out);
+    return {item.bytes, kProtobufEnvelopeEnd};
+  }
   StrAppend(&out, "{\"type\":\"", type, "\",\"object\":");
-  AppendAlone(item, is_first, out);
-  out += "}\n";
+  return {AppendAloneStart(item, is_first, out), is_table() ? "]}}\n" : "}\n"};
 }
 
 }  // namespace pintle::server::kube

@@ -54,8 +54,13 @@ class ObjectItems {
   std::string_view AppendStart(const Item& item, std::string& out) const;
   // As the whole response: JSON with kind and apiVersion, or a protobuf envelope.
   std::string Alone(const Item& item);
-  // `is_first`: of its watch, which tells a table's columns once.
-  void AppendEvent(std::string_view type, const Item& item, bool is_first, std::string& out);
+  // Appends the start of a watch event. `is_first`: of its watch, which tells a table's columns
+  // once.
+  struct EventRest {
+    std::string_view in_item, end;
+  };
+  EventRest AppendEventStart(std::string_view type, const Item& item, bool is_first,
+                             std::string& out);
 
  private:
   bool is_protobuf() const { return form_.encoding == Encoding::kProtobuf; }
@@ -73,7 +78,8 @@ class ObjectItems {
   Result<Done> AppendMetadata(const kv::KeyValueView& served, std::string& out) const;
   void AppendObjectStart(std::string_view members, int64_t revision, bool has_kind,
                          std::string& out) const;
-  void AppendAlone(const Item& item, bool has_columns, std::string& out) const;
+  // Returns the rest, as AppendStart does. A table is then still open.
+  std::string_view AppendAloneStart(const Item& item, bool has_columns, std::string& out) const;
 
   const ServedObjects served_;
   const ResponseForm& form_;

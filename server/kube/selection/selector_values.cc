@@ -74,7 +74,7 @@ ValuesReader::ValuesReader(const Resource& resource) : resource_(resource) {
   projection_.Add(kNamePath);
   projection_.Add(kNamespacePath);
   for (const FieldLabel& field : resource.field_labels) {
-    if (field.reads.empty()) projection_.Add(field.path);
+    projection_.Add(field.path);  // which is where a served object has it
     for (const std::string& each : field.reads) projection_.Add(each);
     field_keys_.push_back(FieldKey(resource, field.path));
   }
