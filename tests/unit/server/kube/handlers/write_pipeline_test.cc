@@ -112,15 +112,17 @@ class WritePipelineTest : public FaceTest {
 
 TEST_F(WritePipelineTest, AnUnchangedObjectIsConfirmedOnALinearizableView) {
   const std::string key = "/registry/configmaps/default/m";
-  const auto stored = [](const char* value) { return ConfigMap("m", {{"a", value}}).dump(); };
+  Must(201, "POST", kMaps, ConfigMap("m", {{"a", "same"}}));
+  const std::string same = ValueAt(key);
+  const std::string other = std::string(same).replace(same.find("same"), 4, "other");
   struct Case {
     std::string key, value;  // what is written before the view arrives; empty: a deletion
     int status, reads, proposals;
   };
-  for (const Case& each : {Case{"/other", "x", 200, 1, 0}, Case{key, stored("same"), 200, 2, 0},
-                           Case{key, stored("other"), 200, 2, 1}, Case{key, "", 404, 2, 0}}) {
+  for (const Case& each : {Case{"/other", "x", 200, 1, 0}, Case{key, same, 200, 2, 0},
+                           Case{key, other, 200, 2, 1}, Case{key, "", 404, 2, 0}}) {
     SCOPED_TRACE(each.value);
-    PutValue(key, stored("same"));
+    PutValue(key, same);
     Must(200, "GET", StrCat(kMaps, "/m"));
     member_.hold_reads = true;
     member_.reads = 0;
