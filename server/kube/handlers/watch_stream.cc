@@ -120,8 +120,9 @@ void WatchStream::Start(const CallPtr& call, WatchOptions options,
   if (const auto& crd = resource_.crd) definition_changes_ = SubscribeTo({.range = {crd->key, ""}});
   Begin(call, std::move(options), view);
   // client-go relists after a watch that ends within a second without an event, as it does if this
-  // member fails. The bookmark leaves in one write with the headers.
-  if (first_frame_ && IsClientGo(*call)) SendLastRevision();
+  // member fails. The bookmark leaves in one write with the headers. In a table, it would take the
+  // column definitions from the first event, and RetryWatcher does not pass bookmarks on.
+  if (first_frame_ && IsClientGo(*call) && form_.transform != Transform::kTable) SendLastRevision();
 }
 
 void WatchStream::Begin(const CallPtr& call, WatchOptions options,
@@ -280,8 +281,10 @@ void WatchStream::SendPage(const SelectedPage& page) {
 void WatchStream::PumpEvents() {
   if (finished_) return;
   watch::Batch batch = subscription_->Next(kBatchBytes);
-  if (converting_ == nullptr || batch.events.empty()) return SendBatch(batch);
-  ConvertAndSend(std::move(batch));
+  if (batch.events.empty()) return EndBatch(batch);
+  if (converting_ != nullptr) return ConvertAndSend(std::move(batch));
+  ObjectItems items = NewItems();
+  SendBatch(items, batch);
 }
 
 // Selectors see the objects as the webhook returns them.
@@ -292,39 +295,43 @@ void WatchStream::ConvertAndSend(watch::Batch batch) {
     pairs.push_back(delivered.prev_kv);
   }
   waiting_ = true;
-  ConvertPairs(
-      converting_, std::move(pairs),
-      [self = shared_from_this(), batch = std::move(batch)](Result<Pairs> converted) mutable {
-        self->waiting_ = false;
-        if (self->finished_) return;
-        if (!converted.ok()) return self->SendError(converted.error());
-        auto pair = converted->begin();
-        for (watch::Delivered& delivered : batch.events) {
-          kv::Event event = *delivered.event;
-          event.kv = *pair++;
-          delivered.event = std::make_shared<const kv::Event>(std::move(event));
-          delivered.prev_kv = *pair++;
-        }
-        if (self->matcher_ != nullptr) NarrowToSelection(*self->matcher_, batch);
-        self->SendBatch(batch);
-        self->Flush();
-        self->PostPump();  // what came meanwhile woke nobody
-      });
+  // The items are made first, since a key may be removed while the webhook is working.
+  ConvertPairs(converting_, std::move(pairs),
+               [self = shared_from_this(), items = NewItems(),
+                batch = std::move(batch)](Result<Pairs> converted) mutable {
+                 self->waiting_ = false;
+                 if (self->finished_) return;
+                 if (!converted.ok()) return self->SendError(converted.error());
+                 auto pair = converted->begin();
+                 for (watch::Delivered& delivered : batch.events) {
+                   kv::Event event = *delivered.event;
+                   event.kv = *pair++;
+                   delivered.event = std::make_shared<const kv::Event>(std::move(event));
+                   delivered.prev_kv = *pair++;
+                 }
+                 if (self->matcher_ != nullptr) NarrowToSelection(*self->matcher_, batch);
+                 self->SendBatch(items, batch);
+                 self->Flush();
+                 self->PostPump();  // what came meanwhile woke nobody
+               });
 }
 
-void WatchStream::SendBatch(const watch::Batch& batch) {
+void WatchStream::SendBatch(ObjectItems& items, const watch::Batch& batch) {
   if (!batch.events.empty()) {
     face_.metrics->RecordWatchEvents(resource_, batch.events.size());
     face_.watch_batching.RecordEvents(batch.events.size(), connection_,
                                       face_.options.monotonic_now());
-    ObjectItems items = NewItems();
-    for (const watch::Delivered& delivered : batch.events) {
-      mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
-      SendEvent(items, delivered);
-      if (finished_) return;
-      mid_revision_ = batch.partial;
-    }
   }
+  for (const watch::Delivered& delivered : batch.events) {
+    mid_revision_ = delivered.event->revision.main == last_revision_;  // in case this one fails
+    SendEvent(items, delivered);
+    if (finished_) return;
+    mid_revision_ = batch.partial;
+  }
+  EndBatch(batch);
+}
+
+void WatchStream::EndBatch(const watch::Batch& batch) {
   if (batch.compacted) return SendExpired(batch.compact_revision);
   // A new watch from the same revision would meet the same record, but a list gets past it.
   if (absl::IsDataLoss(batch.error))

@@ -70,13 +70,18 @@ base::SharedBytes EntryOf(const Resource& resource, const kv::KeyValueView& stor
   return EncodeDifference(ComparedPart(stored.value), MembersOf(resource, served));
 }
 
+// A CRD that is edited back to its first spec prunes objects that it served as they were before.
+uint64_t HashOfDefinition(const CustomDefinition* crd) {
+  return crd == nullptr ? 0 : absl::HashOf(crd->identity, crd->unedited_since);
+}
+
 }  // namespace
 
 ServedObjects::ServedObjects(const Store& store, const Resource& resource)
     : resource_(resource),
       cache_(store.derived()),
       seed_(absl::HashOf(resource.group, resource.version, resource.plural, store.content_version(),
-                         resource.crd == nullptr ? std::string_view() : resource.crd->identity)) {}
+                         HashOfDefinition(resource.crd.get()))) {}
 
 DerivedCache::Slot ServedObjects::SlotOf(uint64_t form, std::string_view key,
                                          int64_t mod_revision) const {

@@ -3,20 +3,23 @@ compactions. read_path_model_test.cc does the same for built-in kinds."""
 
 import base64
 import copy
+import itertools
 import json
 import pathlib
 import random
 import unittest
 
-from tests.lib.api import CORE, CRDS
+from tests.lib.api import BOXES, CORE, CRDS, box_crd
 from tests.lib.api_server import CONFIG, ApiServer
 from tests.lib.https_server import HttpsServer
 from tests.lib.processes import free_ports, main
 
 CRD = CRDS + "/doors.example.com"
 META = ";g=meta.k8s.io;v=v1"
-WHOLE, METADATA, TABLE = "application/json", "application/json;as=PartialObjectMetadataList" + META, "application/json;as=Table" + META
+WHOLE = "application/json"
+METADATA, TABLE = f"{WHOLE};as=PartialObjectMetadataList{META}", f"{WHOLE};as=Table{META}"
 HIDDEN = "only-in-memory"
+SELECTORS = (None, None), ("tier", "1"), ("odd", "0"), ("odd", "1")
 STEPS = 500
 
 
@@ -36,7 +39,7 @@ def converted(door, api_version):
 class ReadPath(unittest.TestCase):
     def setUp(self):
         self.server = self.enterContext(ApiServer())
-        self.keys, self.reloads = "ab", 0
+        self.keys, self.reloads, self.lists_without_key = "ab", 0, 0
         self.server.start(f"--encryption-provider-config={self.write_keys()}", "--encryption-provider-config-automatic-reload")
         self.api = self.server.client()
         self.hooks = HttpsServer(self.server.directory, free_ports(1)[0])
@@ -99,16 +102,21 @@ class ReadPath(unittest.TestCase):
             return converted(door, "example.com/v2")
         return {**door, "apiVersion": f"example.com/{version}"}
 
+    def selected(self, revision, version, label, value):
+        """By name, in order: the served object, and the name of its key."""
+        served = {name: (self.served(door, version), key) for name, (door, key) in sorted(self.history[revision].items())}
+        return {name: each for name, each in served.items() if not label or each[0]["metadata"]["labels"].get(label) == value}
+
     def check_list(self, dice):
         version, accept = dice.choice(("v1", "v2")), dice.choice((WHOLE, METADATA, TABLE))
-        label, value = dice.choice(((None, None), ("tier", "1"), ("odd", "0"), ("odd", "1")))
+        label, value = dice.choice(SELECTORS)
         revision = dice.choice(list(self.history)[-dice.choice((1, 10)):])
         query = f"?resourceVersionMatch=Exact&resourceVersion={revision}" + (f"&labelSelector={label}%3D{value}" if label else "")
         status, listed = self.api.request("GET", doors(version) + query, headers={"Accept": accept})
-        selected = [(door, key) for door, key in ((self.served(door, version), key) for _, (door, key) in sorted(
-            self.history[revision].items())) if not label or door["metadata"]["labels"].get(label) == value]
+        selected = self.selected(revision, version, label, value).values()
         lost = {key for _, key in self.history[revision].values() if key and key not in self.keys}
         if any(key in lost for _, key in selected):
+            self.lists_without_key += 1
             return self.assertEqual(status, 500, query)
         # What is remembered may spare a request the webhook, or an object that it does not select.
         if status == 500 and (lost or (self.webhook_fails and self.has_webhook and version == "v2")):
@@ -132,8 +140,30 @@ class ReadPath(unittest.TestCase):
         elif status != 500 or not (self.webhook_fails and self.has_webhook and version == "v2"):
             self.assertEqual(got, self.served(door, version))
 
+    def check_watch(self, dice):
+        version, accept = dice.choice(("v1", "v2")), dice.choice((WHOLE, METADATA.replace("List", "")))
+        label, value = dice.choice(SELECTORS)
+        revisions = list(self.history)[-6:]
+        lost = {key for revision in revisions for _, key in self.history[revision].values() if key and key not in self.keys}
+        may_fail = lost or (self.webhook_fails and self.has_webhook and version == "v2")
+        states = [(revision, self.selected(revision, version, label, value)) for revision in revisions]
+        query = f"?watch=1&resourceVersion={revisions[0]}" + (f"&labelSelector={label}%3D{value}" if label else "")
+        with self.api.watch(doors(version) + query, {"Accept": accept}) as events:
+            for (_, before), (revision, after) in itertools.pairwise(states):
+                for name in (name for name in before | after if before.get(name) != after.get(name)):
+                    event, (door, key) = next(events), after.get(name) or before[name]
+                    if event["type"] == "ERROR" and may_fail:
+                        return
+                    self.assertNotIn(key, lost, query)
+                    self.assertEqual(event["type"], "DELETED" if name not in after else "MODIFIED" if name in before else "ADDED")
+                    self.assertEqual(event["object"]["metadata"], {**door["metadata"], "resourceVersion": revision}, query)
+                    self.assertEqual(event["object"].get("spec"), door["spec"] if accept == WHOLE else None, query)
+
     def rotate(self, dice):
-        self.keys = dice.choice([keys for keys in ("ab", "ba", "a") if keys != self.keys])
+        self.set_keys(dice.choice([keys for keys in ("ab", "ba", "a") if keys != self.keys]))
+
+    def set_keys(self, keys):
+        self.keys = keys
         self.write_keys()
         self.reloads += 1
         self.server.wait_for_log("reloaded the encryption configuration", self.reloads)
@@ -156,10 +186,10 @@ class ReadPath(unittest.TestCase):
         for i in range(40):  # more than are always scanned
             self.write(f"d{i}", dice)
         steps = {self.check_list: 50, self.check_get: 20, lambda _: self.write(f"d{dice.randrange(60)}", dice): 20,
-                 self.toggle_webhook: 4, self.edit: 3, self.compact: 2, self.rotate: 1.5}
+                 self.check_watch: 15, self.toggle_webhook: 4, self.edit: 3, self.compact: 2, self.rotate: 1.5}
         for step in dice.choices(list(steps), list(steps.values()), k=STEPS):
             step(dice)
-        self.assertGreater(min(self.reloads, self.conversions), 2)
+        self.assertGreater(min(self.reloads, self.conversions, self.lists_without_key), 2)
 
     def test_a_kind_larger_than_the_cache_is_converted_once(self):
         dice = random.Random(1)
@@ -168,6 +198,31 @@ class ReadPath(unittest.TestCase):
         for query in ("?labelSelector=none", "?labelSelector=odd%3D1", "?labelSelector=none", "?limit=5"):
             self.api.get(doors("v2") + query)
         self.assertEqual(self.conversions, 150)
+
+    def test_a_watch_caches_nothing_whose_key_was_removed_during_its_conversion(self):
+        def convert(*request):
+            self.set_keys("b")
+            return self.convert(*request)
+        self.hooks.pages["/convert"] = convert
+        revision = self.api.get(doors("v1"))["metadata"]["resourceVersion"]
+        with self.api.watch(f"{doors('v2')}?watch=1&resourceVersion={revision}") as events:
+            self.api.create(doors("v1"), {"apiVersion": "example.com/v1", "kind": "Door",
+                                          "metadata": {"name": "d", "labels": {"tier": "1"}}, "spec": {"port": 1}})
+            self.assertEqual(next(events)["type"], "ADDED")
+        self.assertEqual(self.api.status(doors("v2") + "/d"), 500)
+
+    def test_a_crd_that_is_edited_and_restored_prunes_cached_rows(self):
+        """Until its first edit, a CRD's objects are taken to conform."""
+        self.api.create(CRDS, box_crd("a"))
+        self.api.wait_for(BOXES)
+        self.server.gateway.put("/registry/t.example/boxes/default/b", json.dumps(
+            {"kind": "Box", "apiVersion": "t.example/v1", "metadata": {"name": "b", "namespace": "default"},
+             "spec": {"a": "1", "b": "2"}}, separators=(",", ":")))
+        self.api.must("GET", BOXES + "?includeObject=Object", headers={"Accept": TABLE})
+        for fields in ("ab", "a"):
+            self.api.patch(CRDS + "/boxes.t.example", {"spec": box_crd(*fields)["spec"]})
+        table = self.api.must("GET", BOXES + "?includeObject=Object", headers={"Accept": TABLE})
+        self.assertEqual(table["rows"][0]["object"]["spec"], {"a": "1"})
 
     def test_what_is_decrypted_reaches_no_file(self):
         self.api.create(CORE + "/secrets", {"metadata": {"name": "s", "labels": {"a": HIDDEN}}, "stringData": {"a": HIDDEN}})
