@@ -48,17 +48,26 @@ absl::Status WalReader::Read(uint64_t number, const std::string& path, std::stri
   const Leftovers leftovers = DecodeLeftovers(identity_, number, bytes);
   segments_.back().has_leftovers = !leftovers.empty();
   WalPosition position{number, kSegmentHeadBytes + leftovers.encoded_bytes()};
-  while (const std::optional<Found> found = FindBatch(bytes, position)) {
+  WalPosition from = position;
+  while (const std::optional<Found> found = FindBatch(bytes, from)) {
+    const uint64_t start = found->start.offset, end = start + found->head.bytes;
     // Zeros before a write that follows on: whoever wrote it left the rest of a sector alone.
     const bool follows_on = anything_ && !gap_ && found->head.sequence == last_sequence_ + 1;
+    // Leftovers are clients' values, and give thousands of tries at a checksum. Only where the next
+    // write belongs is a colliding hash the likelier explanation.
+    const bool is_next = follows_on && start < position.offset + leftovers.sector_bytes;
+    if (!is_next && leftovers.IsUnwritten(bytes, start, end)) {
+      from.offset = start + kWalAlign;
+      continue;
+    }
     if (found->start != position &&
-        !(follows_on && leftovers.IsUnwritten(bytes, position.offset, found->start.offset))) {
-      Damage(position, found->start.offset, "the data written here cannot be read");
+        !(follows_on && leftovers.IsUnwritten(bytes, position.offset, start))) {
+      Damage(position, start, "the data written here cannot be read");
       gap_ = true;
       gap_start_ = position;
     }
     ReadBatch(bytes, *found);
-    position = {number, found->start.offset + found->head.bytes};
+    from = position = {number, end};
   }
   end_ = position;
   if (leftovers.IsUnwritten(bytes, position.offset, bytes.size())) return absl::OkStatus();
@@ -119,7 +128,7 @@ absl::Status WalReader::ReadHead(const std::string& path, std::string_view bytes
 }
 
 // The next batch at `from` or behind, by the head in front or by the copy. Leftovers are searched
-// too, so that no colliding hash can hide a batch. Their own batches fail the checksum, which
+// too, so that a colliding hash does not hide a batch. Their own batches fail the checksum, which
 // covers the segment's number.
 std::optional<WalReader::Found> WalReader::FindBatch(std::string_view bytes,
                                                      WalPosition from) const {

@@ -153,6 +153,46 @@ TEST(WalLeftovers, AFlippedBitInTheHeadOrTheTableCostsNoEntry) {
   }
 }
 
+// Old values are searched at every start, so a client has many tries at a checksum.
+TEST(WalLeftovers, ABatchInsideAnOldValueIsNotBelieved) {
+  for (size_t at = 0; at < kReusedSegmentBytes; at += kWalAlign) {
+    CyclingLog log(true);
+    for (int i = 0; i < 3; ++i) log.FillSegment(kFiller);
+    log.Truncate();
+    std::string batch;
+    EncodeBatch(kIdentity, {.segment = 5, .offset = at},
+                {.sequence = 1000, .hard_state = MakeState(9, 9, 0), .bytes = kWalAlign}, {},
+                batch);
+    std::string spare = log.files.ReadWhole(kFolder + "/spare.tmp").value();
+    log.files.Plant(kFolder + "/spare.tmp", spare.replace(at, batch.size(), batch));
+    log.FillSegment(kFiller);
+    ASSERT_EQ(log.NewestPath(), SegmentPath(5));
+    ASSERT_EQ(log.NewestFormat(), 3);
+    const WalContents found = log.Open();
+    ASSERT_THAT(found.findings, ::testing::IsEmpty()) << at;
+    ASSERT_EQ(found.hard_state, MakeState(1, 7, 0)) << at;
+  }
+}
+
+// The old contents are the very batches that will be written, so every hash collides.
+TEST(WalLeftovers, ACollidingHashHidesNoBatch) {
+  for (const size_t sector_bytes : {512, 4096}) {
+    CyclingLog first(true, sector_bytes), second(true, sector_bytes);
+    for (CyclingLog* log : {&first, &second}) {
+      for (int i = 0; i < 3; ++i) log->FillSegment(kFiller);
+      log->Truncate();
+      if (log == &second) log->files.Plant(kFolder + "/spare.tmp", first.Newest());
+      log->FillSegment(kFiller);
+      log->Append("last");
+    }
+    ASSERT_EQ(second.NewestFormat(), 3);
+    const WalContents found = second.Open();
+    EXPECT_THAT(found.findings, ::testing::IsEmpty());
+    EXPECT_EQ(found.entries, first.Open().entries);
+    EXPECT_EQ(found.entries.back().bytes(), "last");
+  }
+}
+
 // Writes some batches into a segment, and then loses or garbles some of their sectors, or of those
 // behind them. Returns what recovery makes of it, with indexes relative to the first of them.
 auto RecoverFromFaults(bool allows_leftovers, uint64_t seed) {
