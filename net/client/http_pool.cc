@@ -9,6 +9,7 @@
 #include "base/monotonic_clock.h"
 #include "base/mutex.h"
 #include "net/client/http1_client_session.h"
+#include "net/http/http_text.h"
 #include "net/io_threads.h"
 
 namespace pintle::net {
@@ -184,6 +185,14 @@ bool HasRequestBody(const HttpClientRequest& request) {
   return !request.body.empty() || request.streamed_body.has_value();
 }
 
+// A response that must have no body, from a server that may be about to send one all the same.
+bool MayHaveStrayBody(bool is_head, int status, const Headers& headers) {
+  const std::string_view length = headers.Get("content-length");
+  if (is_head) return length != "0";
+  return StatusForbidsBody(status) &&
+         (headers.Has("transfer-encoding") || (!length.empty() && length != "0"));
+}
+
 class PooledStream final : public HttpClient::StreamHandle {
  public:
   PooledStream(HttpPool& pool, PooledConnection connection, HttpClientRequest request,
@@ -192,11 +201,13 @@ class PooledStream final : public HttpClient::StreamHandle {
     // Streams may last for days, and must not use up the descriptors of other requests.
     connection_.descriptor.reset();
     callbacks.on_head = [this, has_body = HasRequestBody(request),
-                         next = std::move(callbacks.on_head)](int status,
-                                                              const Headers& headers) mutable {
+                         is_head = request.method == "HEAD", next = std::move(callbacks.on_head)](
+                            int status, const Headers& headers) mutable {
       has_head_ = true;
       // It may not have read the body, and would then take that for the next request.
       if (has_body && status >= 300) connection_.origin.keep_alive = false;
+      // The connection's next user would get that body as its response.
+      if (MayHaveStrayBody(is_head, status, headers)) connection_.origin.keep_alive = false;
       if (next) next(status, headers);
     };
     callbacks.on_end = [this, next = std::move(callbacks.on_end)](absl::Status status) mutable {

@@ -95,8 +95,10 @@ Result<Done> OpenProxy(const Call& call, const Json& options, const StoreView& v
   ProxyBase base{prefix,
                  {backend.host, StrCat(backend.host, ":", backend.port),
                   std::string(from.headers.Get("host"))}};
-  // Any program may listen there, also one that ties a session to a connection.
-  backend.partition = StrCat(prefix, " ", call.info.user->name);
+  // Any program may listen there, also one that ties a session to a connection. The pool keeps this
+  // text at nobody's expense, so it is not `prefix`, which a client can pad to a megabyte.
+  backend.partition = StrCat(call.resource().plural, "/", call.info.name_space, "/",
+                             ProxyName::Parse(call.info.name)->name, " ", call.info.user->name);
   Relay(call, std::move(backend), std::move(request),
         std::make_unique<ApplicationPolicy>(std::move(base), from.method == "HEAD",
                                             IsAwayFromSessions(call)));

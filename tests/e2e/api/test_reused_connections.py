@@ -26,6 +26,7 @@ API_SERVICE = API_SERVICES + "/v1.example.com"
 THINGS = "/apis/example.com/v1/things"
 LOG = CORE + "/pods/p/log"
 SERVICE = {"type": "ExternalName", "externalName": ADDRESS}
+STRAY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"
 SPDY = {"Connection": "Upgrade", "Upgrade": "SPDY/3.1"}
 
 
@@ -49,15 +50,23 @@ class Handler(http.server.BaseHTTPRequestHandler):
         subject = dict(each[0] for each in self.connection.getpeercert()["subject"]) if self.connection.getpeercert() else {}
         body = json.dumps({"kind": "APIResourceList", "resources": [], "connection": self.number, "port": self.server.server_port,
                            "certificate": subject.get("commonName"), "user": self.headers["X-Remote-User"]}).encode()
+        if "stray=" in self.path:
+            # The body that it must not send arrives only after the connection's next request.
+            self.send_response(int(self.path[-3:]))
+            self.send_header("Content-Length", str(len(STRAY)))
+            self.end_headers()
+            self.rfile.peek(1)
+            self.wfile.write(STRAY)
+            return
         self.send_response(403 if self.headers["Upgrade"] or "forbidden" in self.path else 200)
         self.send_header("Content-Length", str(len(body) + ("unfinished" in self.path)))
         self.end_headers()
-        self.wfile.write(body + (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}" if "surplus" in self.path else b""))
+        self.wfile.write(body + (STRAY if "surplus" in self.path else b""))
         if "then-close" in self.path:
             self.connection.shutdown(socket.SHUT_WR)
             self.server.closed.put(self.number)
 
-    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = respond  # noqa: N815
+    do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = respond  # noqa: N815
 
     def log_message(self, *_):
         pass
@@ -168,6 +177,11 @@ class ReusedConnections(unittest.TestCase):
         for _ in range(8):  # on each I/O thread
             self.assertEqual(self.api.get(THINGS)["user"], "admin")
 
+    def test_a_body_that_a_response_must_not_have_reaches_no_other_request(self):
+        for method, status in (("HEAD", 200), ("GET", 204), ("GET", 304)):
+            self.assertEqual(self.client.request(method, f"{THINGS}?stray={status}").status, status)
+            self.assertEqual(self.ask(THINGS).get("user"), "admin", status)
+
     def test_a_connection_that_its_server_has_closed_fails_no_write(self):
         for _ in range(20):
             self.assertEqual(self.connection(THINGS + "?then-close", "POST", {}), self.backend.closed.get(timeout=DEADLINE))
@@ -196,6 +210,7 @@ class ReusedConnections(unittest.TestCase):
                 self.assertEqual((first["certificate"], self.ask(path, headers=headers)), (certificate, first))
                 seen.add(first["connection"])
         self.assertEqual(len(seen), 5)
+        self.assertIn(self.connection(f"{CORE}/pods/https:p:000{self.backend.server_port}/proxy/"), seen)
 
 
 if __name__ == "__main__":
