@@ -253,6 +253,10 @@ TEST_F(FaceWatchTest, BeginsWithABookmarkForClientGoUnlessThereIsAnEvent) {
   EXPECT_THAT(Tell(Watch(from + "99999", as_go)->TakeFrames()), ElementsAre("BOOKMARK 99999"));
   EXPECT_THAT(Watch(plain + last, as_go)->TakeFrames(), ElementsAre());
   EXPECT_THAT(Watch(from + last)->TakeFrames(), ElementsAre());
+  // Only a table's first frame has the column definitions.
+  const HeaderList as_table = {as_go[0],
+                               {"accept", "application/json;as=Table;v=v1;g=meta.k8s.io"}};
+  EXPECT_THAT(Watch(from + last, as_table)->TakeFrames(), ElementsAre());
   EXPECT_THAT(Tell(TakeProtobufFrames(*Watch(from + last, kAsMetadataInformers))),
               ElementsAre(bookmark));
   const std::vector<Json> frames = TakeProtobufFrames(*Watch(from + last, kAsInformers));
