@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -12,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/crypto/digest.h"
 #include "base/crypto/signed_token.h"
 #include "base/go_duration.h"
 #include "base/mutex.h"
@@ -77,21 +77,19 @@ class SignedTokens final : public Jwt {
   }
 
  private:
-  // A client sends its token with every request, and an RSA check costs more than a put.
+  // A client sends its token with every request, and an RSA check costs more than a put. Digests
+  // are compared, since the time of comparing texts would tell how much of a guess is right.
   bool IsSigned(std::string_view text, const crypto::SignedToken& token) const {
-    constexpr size_t kMaxVerifiedBytes = size_t{2} << 20;
+    constexpr size_t kMaxVerified = 16384;
+    std::string digest = crypto::Sha256(text);
     {
       const base::MutexLock lock(mutex_);
-      if (verified_.contains(text)) return true;
+      if (verified_.contains(digest)) return true;
     }
     if (!token.IsSignedBy(*signatures_)) return false;
     const base::MutexLock lock(mutex_);
-    verified_bytes_ += text.size();
-    if (verified_bytes_ > kMaxVerifiedBytes) {
-      verified_.clear();
-      verified_bytes_ = text.size();
-    }
-    verified_.emplace(text);
+    if (verified_.size() == kMaxVerified) verified_.clear();
+    verified_.insert(std::move(digest));
     return true;
   }
 
@@ -108,8 +106,7 @@ class SignedTokens final : public Jwt {
   const std::unique_ptr<crypto::Signatures> signatures_;
   const absl::Duration time_to_live_;
   mutable base::Mutex mutex_;
-  mutable std::set<std::string, std::less<>> verified_ ABSL_GUARDED_BY(mutex_);
-  mutable size_t verified_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  mutable std::set<std::string> verified_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
