@@ -132,7 +132,6 @@ TEST_F(LeasesTest, ARenewalIsNotPromisedWhenTheLeaseIsRevokedMeanwhile) {
   EXPECT_EQ(renewed_, 0);
 }
 
-// Until its revocation is applied it is told as a lease that has nothing left.
 TEST_F(LeasesTest, OnlyAVotersRequestOfTheLeadersTermNeedsNoHeartbeats) {
   VirtualMember& leader = cluster_.member(leader_);
   const uint64_t term = leader.replica().node().term().value();
@@ -160,6 +159,7 @@ TEST_F(LeasesTest, OnlyAVotersRequestOfTheLeadersTermNeedsNoHeartbeats) {
   }
 }
 
+// Until its revocation is applied it is told as a lease that has nothing left.
 TEST_F(LeasesTest, AnExpiredLeaseIsToldUntilItIsRevoked) {
   RunFor(kTtl - absl::Seconds(1));
   HangDisks();
