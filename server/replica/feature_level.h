@@ -6,7 +6,7 @@
 //
 //   0 to 4  are found in old data, and for a moment after a restore or a migration
 //   5       is the highest that release 1.2.0 supports, although it leaves its own clusters at 4
-//   6       has protobuf for the member list and its changes
+//   6       has protobuf for the member list and its changes, and WAL format 3 (reused files)
 //
 // Plain values; any thread.
 #pragma once

@@ -20,12 +20,17 @@ void JsonProjection::Add(std::string_view path) {
     whole_ = true;
     return;
   }
+  if (path == "*") {
+    keeps_names_ = true;
+    return;
+  }
   const std::string_view name = path.substr(0, path.find('.'));
   Member(name).Add(path.substr(std::min(path.size(), name.size() + 1)));
 }
 
 void JsonProjection::AddPathsOf(const JsonProjection& other) {
   whole_ |= other.whole_;
+  keeps_names_ |= other.keeps_names_;
   for (const JsonProjection& member : other.members_) Member(member.name_).AddPathsOf(member);
 }
 
@@ -82,6 +87,7 @@ const char* JsonProjection::CopyMembers(const char* at, const char* end, std::st
       at = member == members_.end() ? CopyVerbatim(at, end, out) : member->CopyValue(at, end, out);
       if (member != members_.end()) member->DropIfEmpty(start, value, out);
     } else {
+      if (keeps_names_) out.append(out.back() == '{' ? "\"" : ",\"").append(name).append("\":null");
       at = SkipJsonValue(at, end);
     }
     if (at == nullptr) return nullptr;

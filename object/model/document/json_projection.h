@@ -18,7 +18,7 @@ class JsonProjection {
   explicit JsonProjection(Empty empty = Empty::kKeep) : empty_(empty) {}
 
   // Keeps the value at a dotted path. A path continues into every item of an array; "" is the whole
-  // document.
+  // document. "data.*" keeps only the names of the members of `data`, with null for their values.
   void Add(std::string_view path);
   void AddPathsOf(const JsonProjection& other);
 
@@ -39,6 +39,7 @@ class JsonProjection {
   Empty empty_;
   std::string name_;
   bool whole_ = false;
+  bool keeps_names_ = false;
   std::vector<JsonProjection> members_;
 };
 

@@ -89,6 +89,19 @@ const char* SkipNested(const char* at, const char* end) {
   return nullptr;
 }
 
+// From a backslash in a string. Text with many escapes, such as an embedded file, would otherwise
+// cost a mispredicted branch for each of them.
+const char* SkipEscapedString(const char* at, const char* end) {
+  for (bool escaped = false; at < end; at += 64) {
+    Marks marks = ReadMarks(at);
+    DropEscapedQuotes(marks, escaped);
+    if (marks.quotes == 0) continue;
+    at += std::countr_zero(marks.quotes) + 1;
+    return at <= end ? at : nullptr;
+  }
+  return nullptr;
+}
+
 bool EndsScalar(char c) { return c == ',' || c == '}' || c == ']' || c == '"' || c <= ' '; }
 
 }  // namespace
@@ -97,8 +110,9 @@ const char* SkipJsonValue(const char* at, const char* end) {
   if (at >= end) return nullptr;
   if (*at == '{' || *at == '[') return SkipNested(at, end);
   if (*at == '"') {
-    at = FindJsonStringEnd(at + 1) + 1;
-    return at <= end ? at : nullptr;
+    at = FindJsonQuote(at + 1);
+    if (*at == '\\') return SkipEscapedString(at, end);
+    return at < end ? at + 1 : nullptr;
   }
   const char* const begin = at;
   while (!EndsScalar(*at)) ++at;

@@ -35,7 +35,7 @@ PageEntry FindCachedEntry(const ObjectItems& items, const RequestInfo& info,
   return {.matching_revision = pair.mod_revision, .cached = find(pair.key, pair.mod_revision)};
 }
 
-void AnswerGet(const CallPtr& call, const StoreView& view);
+void AnswerGet(const CallPtr& call, const StoreView& confirmed);
 
 void SendEntry(const CallPtr& call, ObjectItems& items, const PageEntry& entry) {
   if (!call->reply.exchange->HasRoom(entry.bytes()))
@@ -47,8 +47,11 @@ void SendEntry(const CallPtr& call, ObjectItems& items, const PageEntry& entry) 
   call->reply.SendEncoded(200, items.Alone(*item));
 }
 
-void AnswerGet(const CallPtr& call, const StoreView& view) {
+void AnswerGet(const CallPtr& call, const StoreView& confirmed) {
   ObjectItems items(call->face.store, call->resource(), call->form, call->now());
+  // Its keys are no older than those of the items. Only a repair takes the store back.
+  StoreView view = call->face.store.view();
+  if (view.revision() < confirmed.revision()) view = confirmed;
   if (const PageEntry known = FindCachedEntry(items, call->info, view); known.bytes() > 0)
     return SendEntry(call, items, known);
   WithPair(call, view, [call, items = std::move(items)](const Result<StoredPair>& pair) mutable {

@@ -280,24 +280,22 @@ void WatchStream::SendPage(const SelectedPage& page) {
 
 void WatchStream::PumpEvents() {
   if (finished_) return;
+  ObjectItems items = NewItems();  // before the events are decrypted
   watch::Batch batch = subscription_->Next(kBatchBytes);
-  if (batch.events.empty()) return EndBatch(batch);
-  if (converting_ != nullptr) return ConvertAndSend(std::move(batch));
-  ObjectItems items = NewItems();
-  SendBatch(items, batch);
+  if (converting_ == nullptr || batch.events.empty()) return SendBatch(items, batch);
+  ConvertAndSend(std::move(items), std::move(batch));
 }
 
 // Selectors see the objects as the webhook returns them.
-void WatchStream::ConvertAndSend(watch::Batch batch) {
+void WatchStream::ConvertAndSend(ObjectItems items, watch::Batch batch) {
   Pairs pairs;
   for (const watch::Delivered& delivered : batch.events) {
     pairs.push_back(delivered.event->kv);
     pairs.push_back(delivered.prev_kv);
   }
   waiting_ = true;
-  // The items are made first, since a key may be removed while the webhook is working.
   ConvertPairs(converting_, std::move(pairs),
-               [self = shared_from_this(), items = NewItems(),
+               [self = shared_from_this(), items = std::move(items),
                 batch = std::move(batch)](Result<Pairs> converted) mutable {
                  self->waiting_ = false;
                  if (self->finished_) return;
@@ -328,10 +326,6 @@ void WatchStream::SendBatch(ObjectItems& items, const watch::Batch& batch) {
     if (finished_) return;
     mid_revision_ = batch.partial;
   }
-  EndBatch(batch);
-}
-
-void WatchStream::EndBatch(const watch::Batch& batch) {
   if (batch.compacted) return SendExpired(batch.compact_revision);
   // A new watch from the same revision would meet the same record, but a list gets past it.
   if (absl::IsDataLoss(batch.error))

@@ -67,8 +67,7 @@ class WatchStream final : public std::enable_shared_from_this<WatchStream>,
   void SendPage(const SelectedPage& page);
   void PumpEvents();
   void SendBatch(ObjectItems& items, const watch::Batch& batch);
-  void EndBatch(const watch::Batch& batch);
-  void ConvertAndSend(watch::Batch batch);
+  void ConvertAndSend(ObjectItems items, watch::Batch batch);
   void SendEvent(ObjectItems& items, const watch::Delivered& delivered);
   void SendBookmark(int64_t revision, bool ends_initial);
   void SendLastRevision();

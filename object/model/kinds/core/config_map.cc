@@ -54,6 +54,7 @@ Resource ConfigMapRow() {
   row.validate = ValidateConfigMap;
   row.columns = {NameColumn(), {"Data", "string", "", "Number of keys.", 0}, AgeColumn()};
   row.row = ConfigMapCells;
+  row.row_reads = {"metadata.name", "metadata.creationTimestamp", "data.*", "binaryData.*"};
   return row;
 }
 

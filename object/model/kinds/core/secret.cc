@@ -110,6 +110,7 @@ Resource SecretRow() {
                  {"Data", "string", "", "Number of keys.", 0},
                  AgeColumn()};
   row.row = SecretCells;
+  row.row_reads = {"metadata.name", "metadata.creationTimestamp", "data.*", "type"};
   row.field_labels = {{"type", [](const Json& object) { return StringAt(object, {"type"}); }}};
   return row;
 }

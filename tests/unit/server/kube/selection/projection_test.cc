@@ -231,6 +231,19 @@ TEST(Projection, DropsWhatIsEmptyOnTheWayToAPath) {
   EXPECT_EQ(projection.Apply(R"({"a":[{"b":{"x":1}}]})"), "{}");
 }
 
+TEST(Projection, KeepsNamesAndSkipsAnyEscapes) {
+  JsonProjection projection;
+  projection.Add("data.*");
+  std::mt19937 random(1);
+  for (int round = 0; round < 500; ++round) {
+    std::string text(random() % 200, ' ');
+    for (char& each : text) each = "\"\\\n}x"[random() % 5];
+    const std::string json = Dump({{"data", {{"a", text}, {"b", {{"c", 1}}}}}, {"z", text}});
+    ASSERT_EQ(projection.Apply(json), R"({"data":{"a":null,"b":null}})") << json;
+    ASSERT_EQ(projection.Apply(json.substr(0, json.size() - 2)), std::nullopt) << json;
+  }
+}
+
 TEST(Projection, ReadsAnySpellingOfJson) {
   JsonProjection projection;
   projection.Add("a.b");
