@@ -66,6 +66,12 @@ class ReloadableStore final : public Store {
   void PutMeta(std::string_view name, std::string bytes) override {
     content_->PutMeta(name, std::move(bytes));
   }
+  void PutUnhashedMeta(std::string_view name, std::string bytes) override {
+    content_->PutUnhashedMeta(name, std::move(bytes));
+  }
+  std::span<const BackendBatch::Op> entry_changes() const override {
+    return content_->entry_changes();
+  }
   std::optional<std::string> GetMeta(std::string_view name) const override {
     return content_->GetMeta(name);
   }

@@ -108,6 +108,11 @@ class Store {
   // State of the server that is replicated like the keys are: opaque bytes by name, part of the
   // entry under way, of the hash chain and of snapshots. Empty bytes: removed.
   virtual void PutMeta(std::string_view name, std::string bytes) = 0;
+  // The same outside the hash chain, so that it may be put once a batch. Members must still have
+  // the same bytes wherever a batch ends.
+  virtual void PutUnhashedMeta(std::string_view name, std::string bytes) = 0;
+  // What the entry under way has changed so far.
+  virtual std::span<const BackendBatch::Op> entry_changes() const = 0;
   // What the last PutMeta gave, written or not.
   virtual std::optional<std::string> GetMeta(std::string_view name) const = 0;
 

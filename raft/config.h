@@ -9,6 +9,8 @@
 
 namespace pintle::raft {
 
+class Stamper;
+
 struct Config {
   MemberId id;  // this member; must be one of the voters to campaign
 
@@ -46,6 +48,8 @@ struct Config {
   size_t max_pending_reads = 65536;
   // Confirmation rounds under way at once; later reads wait and share the next.
   size_t max_read_rounds = 4;
+
+  Stamper* stamper = nullptr;  // outlives the node; null: no-op entries are empty
 };
 
 // InvalidArgument with a sentence for the operator.

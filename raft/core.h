@@ -69,6 +69,7 @@ struct Core {
   // Set at the start of a member whose store does not reach up to its log: up to here the log holds
   // no conf change, and what was compacted away is not known.
   std::optional<Index> lost_conf_index;
+  bool has_asked_stamper = false;  // since the last Ready
 
   MemberId id() const { return config.id; }
   Term term() const { return hard_state.term; }

@@ -20,7 +20,7 @@ namespace pintle::raft {
 // not know travels through raft unharmed; apply must stop at it.
 enum class EntryKind : uint8_t {
   kNormal = 0,
-  kNoOp = 1,        // a new leader's first entry; carries no payload, apply only moves on
+  kNoOp = 1,        // a new leader's first entry, or a later stamp (stamper.h)
   kConfChange = 2,  // the whole new ConfState and the owner's context (membership.h)
 };
 

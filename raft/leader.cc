@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "raft/stamper.h"
 
 namespace pintle::raft {
 namespace {
@@ -17,7 +18,8 @@ constexpr size_t kMostHeldAppends = 16;
 
 Leader::Leader(Core& core) : uncommitted_(core.log.last().index), reads_(core.config) {
   SyncPeers(core, /*added=*/false);
-  Append(core, EntryKind::kNoOp, nullptr);
+  Stamper* const stamper = core.config.stamper;
+  Append(core, EntryKind::kNoOp, stamper == nullptr ? nullptr : stamper->FirstStamp());
 }
 
 Progress* Leader::Find(MemberId peer) {
@@ -67,7 +69,16 @@ ProposeResult Leader::Propose(Core& core, Payload payload) {
   if (waiting > 0 && waiting + bytes > core.config.max_uncommitted_bytes) {
     return {ProposeOutcome::kTooMany, {}};
   }
+  if (core.config.stamper != nullptr && !std::exchange(core.has_asked_stamper, true)) {
+    if (Payload stamp = core.config.stamper->NextStamp(); stamp != nullptr)
+      Append(core, EntryKind::kNoOp, std::move(stamp));
+  }
   return {ProposeOutcome::kAppended, Append(core, EntryKind::kNormal, std::move(payload))};
+}
+
+void Leader::AppendNoOp(Core& core, Payload payload) {
+  if (!transfer_ && core.quorum.Contains(core.id()))
+    Append(core, EntryKind::kNoOp, std::move(payload));
 }
 
 EntryId Leader::Append(Core& core, EntryKind kind, Payload payload) {

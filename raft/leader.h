@@ -35,6 +35,7 @@ class Leader {
 
   Transition Tick(Core& core);
   ProposeResult Propose(Core& core, Payload payload);
+  void AppendNoOp(Core& core, Payload payload);
   void ReadIndex(Core& core, ReadId id);
   // Our own disk has more: it counts like a follower's acknowledgement (thesis §10.2.1).
   Transition OwnLogDurable(Core& core) { return CommitByQuorum(core); }

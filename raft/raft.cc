@@ -116,6 +116,10 @@ ProposeResult Raft::Propose(Payload payload) {
   return std::visit([&](auto& role) { return role.Propose(core_, std::move(payload)); }, role_);
 }
 
+void Raft::AppendNoOp(Payload payload) {
+  if (auto* leader = std::get_if<Leader>(&role_)) leader->AppendNoOp(core_, std::move(payload));
+}
+
 void Raft::ReadIndex(ReadId id) {
   std::visit([&](auto& role) { role.ReadIndex(core_, id); }, role_);
 }

@@ -31,6 +31,7 @@ class Raft {
   void Tick();
   void Step(const Message& message);
   ProposeResult Propose(Payload payload);
+  void AppendNoOp(Payload payload);
   void ReadIndex(ReadId id);
   void ReportUnreachable(MemberId peer);
   void ReportReachable(MemberId peer);

@@ -26,6 +26,7 @@ ProposeResult RawNode::Propose(Payload payload) { return raft_->Propose(std::mov
 void RawNode::ReadIndex(ReadId id) { raft_->ReadIndex(id); }
 void RawNode::ReportUnreachable(MemberId peer) { raft_->ReportUnreachable(peer); }
 void RawNode::ReportReachable(MemberId peer) { raft_->ReportReachable(peer); }
+void RawNode::AppendNoOp(Payload payload) { raft_->AppendNoOp(std::move(payload)); }
 void RawNode::Campaign() { raft_->Campaign(); }
 void RawNode::LeaderGone(MemberId peer) { raft_->LeaderGone(peer); }
 bool RawNode::leader_gone() const { return raft_->leader_gone(); }
@@ -106,6 +107,7 @@ bool RawNode::HasReady() const {
 Ready RawNode::TakeReady() {
   raft_->Flush();
   Core& core = raft_->core();
+  core.has_asked_stamper = false;
   Ready ready;
   ready.number = ++last_number_;
   ready.log_base = std::exchange(core.outbox.log_base, std::nullopt);

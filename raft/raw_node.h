@@ -60,6 +60,8 @@ class RawNode {
   // Wishes `payload` to be replicated and applied. A leader appends it; a follower forwards it to
   // its leader, once.
   ProposeResult Propose(Payload payload);
+  // Does nothing unless this member leads and would take a proposal.
+  void AppendNoOp(Payload payload);
 
   // Asks for an index that makes a read linearizable. Each id (chosen by the caller, never twice)
   // comes back exactly once, in read_states or dropped_reads of some Ready; on a follower, by way

@@ -153,15 +153,15 @@ absl::StatusOr<CommandResult> StoreImpl::Execute(const auth::Request& request, W
   return AuthResult{.revision = state_.revision, .auth_revision = state_.auth.now().revision()};
 }
 
-void StoreImpl::PutMeta(std::string_view name, std::string bytes) {
+void StoreImpl::PutMetaInto(BackendBatch& batch, std::string_view name, std::string bytes) {
   PINTLE_CHECK(name.size() <= Store::kMaxMetaNameBytes && bytes.size() <= Store::kMaxMetaBytes,
                "the server's state is small");
   if (bytes.empty()) {
-    state_.batch.Delete(ServerKey(name));
+    batch.Delete(ServerKey(name));
     state_.server.erase(std::string(name));
     return;
   }
-  state_.batch.Put(ServerKey(name), bytes);
+  batch.Put(ServerKey(name), bytes);
   state_.server.insert_or_assign(std::string(name), std::move(bytes));
 }
 
@@ -174,10 +174,7 @@ std::optional<std::string> StoreImpl::GetMeta(std::string_view name) const {
 uint64_t StoreImpl::EndEntry(Sequence sequence, uint64_t term) {
   PINTLE_CHECK(sequence > ended_.sequence, "entries are applied once and in order");
   const bool chain_known = ended_.hash != 0 || !ended_.sequence;
-  if (chain_known) {
-    const auto changes = std::span(state_.batch.ops).subspan(hashed_ops_);
-    ended_.hash = NextHash(ended_.hash, changes, sequence, term);
-  }
+  if (chain_known) ended_.hash = NextHash(ended_.hash, entry_changes(), sequence, term);
   hashed_ops_ = state_.batch.ops.size();
   ended_.sequence = sequence;
   ended_.term = term;
@@ -188,6 +185,8 @@ absl::Status StoreImpl::Write(Sequence sequence, uint64_t term) {
   PINTLE_RETURN_IF_ERROR(state_.failure);
   if (ended_.sequence != sequence) EndEntry(sequence, term);
   PINTLE_CHECK(hashed_ops_ == state_.batch.ops.size(), "changes belong to an entry");
+  for (BackendBatch::Op& op : unhashed_.ops) state_.batch.ops.push_back(std::move(op));
+  unhashed_.ops.clear();
   ended_.revision = state_.revision;
   state_.batch.Put(StateKey(), EncodeState(ended_));
   state_.batch.sequence = sequence;

@@ -42,7 +42,15 @@ class StoreImpl {
   bool IsQuick(const Command& command) const { return kv::IsQuick(state_, command); }
   void RaiseRevision(int64_t revision);
   int64_t applied_revision() const { return state_.revision; }
-  void PutMeta(std::string_view name, std::string bytes);
+  void PutMeta(std::string_view name, std::string bytes) {
+    PutMetaInto(state_.batch, name, std::move(bytes));
+  }
+  void PutUnhashedMeta(std::string_view name, std::string bytes) {
+    PutMetaInto(unhashed_, name, std::move(bytes));
+  }
+  std::span<const BackendBatch::Op> entry_changes() const {
+    return std::span(state_.batch.ops).subspan(hashed_ops_);
+  }
   std::optional<std::string> GetMeta(std::string_view name) const;
   uint64_t EndEntry(Sequence sequence, uint64_t term);
   void BeginHashChain() { ended_.hash = 1; }
@@ -80,6 +88,7 @@ class StoreImpl {
   absl::StatusOr<CommandResult> Execute(const LeaseCheckpointRequest& request, WriteTxn& txn);
   absl::StatusOr<CommandResult> Execute(const AlarmRequest& request, WriteTxn& txn);
   absl::StatusOr<CommandResult> Execute(const auth::Request& request, WriteTxn& txn);
+  void PutMetaInto(BackendBatch& batch, std::string_view name, std::string bytes);
   void PutLease(const StoredLease& lease);
 
   const std::shared_ptr<Backend> backend_;
@@ -88,6 +97,7 @@ class StoreImpl {
   WorkingState state_;
   StoredState written_;    // what the backend has
   StoredState ended_;      // as of the last EndEntry
+  BackendBatch unhashed_;  // joins the batch when that is written
   size_t hashed_ops_ = 0;  // of the batch: part of ended_.hash
   Compaction compaction_;
   std::deque<WaitingSnapshot> waiting_snapshots_;  // the oldest first

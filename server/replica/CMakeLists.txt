@@ -30,6 +30,7 @@ pintle_sources(pintle_member
     leases/lease_expiry.cc
     leases/lease_leader.cc
     leases/lessor.cc
+    lineage/stamp.cc
     member/member.cc
     member/member_wiring.cc
     member/replica_loop.cc
@@ -55,6 +56,7 @@ pintle_sources(pintle_member
     peers/peer_session.cc
     peers/peer_stream.cc
     peers/raft_codec.cc
+    previous_release/local_marks.cc
     recovery/force_new_cluster.cc
     recovery/recovery.cc
     requests/member_change_router.cc
@@ -78,8 +80,10 @@ pintle_sources(pintle_member
     store/active_store.cc
     store/index_keeper.cc
     store/store_repair.cc
-    timelines/history.cc
+    time/cluster_clock.cc
+    time/journal.cc
     timelines/history_guard.cc
+    timelines/log_epochs.cc
     timelines/meeting.cc
     timelines/refounding.cc
     timelines/standing.cc
@@ -105,11 +109,15 @@ pintle_sources(pintle_member
     damage/record_source.cc
     damage/scrubber.cc
     integrity/abstention.cc
+    lineage/epoch_chain.cc
     membership/member_codec.cc
     membership/timeline.cc
     previous_release/fixed_layouts.cc
+    previous_release/history.cc
     peers/asio_peer_processes.cc
     peers/peer_codec.cc
     peers/peer_processes.cc
     previous_release/peer_protocol.cc
+    previous_release/timeline_writes.cc
+    time/median_clock.cc
     workers/level_keeper.cc)

@@ -6,7 +6,8 @@
 //
 //   0 to 4  are found in old data, and for a moment after a restore or a migration
 //   5       is the highest that release 1.2.0 supports, although it leaves its own clusters at 4
-//   6       has protobuf for the member list and its changes, and WAL format 3 (reused files)
+//   6       has protobuf for the member list and its changes, WAL format 3 (reused files), epochs,
+//           the journal, and archive format 2
 //
 // Plain values; any thread.
 #pragma once
@@ -23,6 +24,7 @@ inline constexpr uint32_t kFeatureLevel = 6;
 // An upgraded cluster moves to this level at once, and stays there while the previous release may
 // return. At level 4, a hold would make release 1.2.0 hide the kinds of Kubernetes 1.37.
 inline constexpr uint32_t kRollbackFeatureLevel = 5;
+inline constexpr uint32_t kEpochsLevel = 6;
 
 // The part of the replicated state that backups and archives carry over into a restored cluster.
 struct ClusterLevel {

@@ -13,7 +13,9 @@
 #include "base/prefetch.h"
 #include "base/status_macros.h"
 #include "kv/errors.h"
+#include "kv/record/record.h"
 #include "raft/membership.h"
+#include "server/replica/author_field.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/thread_role.h"
@@ -66,7 +68,9 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
   if (observer_) observer_(entries.first(applied));
   const raft::EntryId last_id = entries[applied - 1].id;
   const raft::Index last = last_id.index;
+  deps_.journal.Flush();
   PINTLE_RETURN_IF_ERROR(deps_.store.Write(kv::Sequence(last.value()), last_id.term.value()));
+  deps_.cluster.EndBatch();
   base::FaultPoint("apply.written");
   if (!events_.empty()) {
     deps_.counters.CountPuts(events_);
@@ -86,10 +90,10 @@ absl::StatusOr<size_t> Applier::Apply(std::span<const raft::Entry> entries, Pace
 }
 
 void Applier::NoteTimeOfBatch() {
-  deps_.archive_feed->NoteTime(events_.front().revision.main - 1,
-                               {.revision = events_.back().revision.main,
-                                .time = deps_.clock.WallTime(),
-                                .is_late = !deps_.lifecycle.InStep()});
+  deps_.archive_feed->local_marks().NoteTime(events_.front().revision.main - 1,
+                                             {.revision = events_.back().revision.main,
+                                              .time = deps_.clock.WallTime(),
+                                              .is_late = !deps_.lifecycle.InStep()});
 }
 
 void Applier::EndEntry(raft::EntryId id) {
@@ -102,9 +106,7 @@ void Applier::EndEntry(raft::EntryId id) {
 // False: it is not quick or must wait, and nothing has been done.
 bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   if (entry.kind == raft::EntryKind::kNoOp) {
-    if (entry.id.term > deps_.apply_progress.no_op_term())
-      deps_.lessor.TermApplied(deps_.clock.Now());
-    no_op_term_ = entry.id.term;
+    ApplyNoOp(entry);
     return true;
   }
   if (entry.kind == raft::EntryKind::kNormal) {
@@ -123,6 +125,33 @@ bool Applier::ApplyOne(const raft::Entry& entry, Pace pace) {
   deps_.store.PutMeta(kConfStateMeta, raft::EncodeConfChange(change.conf_state, {}));
   if (change.context.empty() && !change.conf_state.joint()) FinishMemberChange(entry.id);
   return ApplyProposal(change.context, change.conf_state.joint(), entry.id, pace);
+}
+
+void Applier::ApplyNoOp(const raft::Entry& entry) {
+  const raft::Term known = std::max(no_op_term_, deps_.apply_progress.no_op_term());
+  if (entry.id.term > known) deps_.lessor.TermApplied(deps_.clock.Now());
+  // A store that is rebuilt from the log goes back to earlier terms.
+  if (entry.id.term != deps_.apply_progress.no_op_term() || no_op_term_ > raft::Term())
+    no_op_term_ = entry.id.term;
+  Stamp stamp;
+  if (!DecodeStamp(entry.bytes(), stamp)) return;
+  if (const uint64_t epoch = deps_.cluster.ApplyStamp(stamp, entry.id); epoch != 0) {
+    deps_.journal.AddStamp({.revision = deps_.store.applied_revision(),
+                            .time = stamp.time,
+                            .epoch_number = epoch,
+                            .elapsed = stamp.elapsed,
+                            .error = stamp.error});
+  }
+}
+
+// Of the entry under way. `revision`: the store's before it.
+void Applier::JournalChanges(int64_t revision, raft::Index index) {
+  // Members of etcd 3.4 have each hashed the passwords for themselves.
+  if (deps_.cluster.taking_over()) return deps_.journal.AddLostChange(revision);
+  for (const kv::BackendBatch::Op& op : deps_.store.entry_changes()) {
+    if (std::string_view(op.key) >= kv::kFirstStateKey)
+      deps_.journal.AddChange(revision, index.value(), op.key, *op.value);
+  }
 }
 
 bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace) {
@@ -147,7 +176,7 @@ bool Applier::ApplyProposal(std::string_view payload, bool joint, raft::EntryId 
     return true;
   }
   timer_.Flush();
-  ApplyToCluster(request, id.index);
+  ApplyToCluster(request, id);
   AddAnswer(proposal, id, kv::CommandResult());
   return true;
 }
@@ -180,10 +209,16 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   } else {
     timer_.Failed();
   }
-  if (deps_.archive_feed != nullptr && events_.size() > earlier_events) {
-    if (const std::string_view author = AuthorOf(proposal); !author.empty())
-      deps_.archive_feed->NoteAuthor(events_.back().revision.main, author);
+  const bool has_written = events_.size() > earlier_events;
+  if (has_written) {
+    const std::string_view author = AuthorOf(proposal).substr(0, kMaxAuthorBytes);
+    deps_.journal.AddAuthor(events_.back().revision.main - 1, author);
+    if (deps_.archive_feed != nullptr && !author.empty())
+      deps_.archive_feed->local_marks().NoteAuthor(events_.back().revision.main, author);
   }
+  if (proposal.kind == RequestKind::kLeaseGrant || proposal.kind == RequestKind::kLeaseRevoke ||
+      std::holds_alternative<kv::auth::Request>(*command))
+    JournalChanges(deps_.store.applied_revision() - (has_written ? 1 : 0), id.index);
   if (proposal.kind != RequestKind::kPut && proposal.kind != RequestKind::kTxn)
     Follow(proposal.kind, *command, result, id.index);
   if (responds) AddAnswer(proposal, id, std::move(result), std::move(unread));
@@ -218,9 +253,9 @@ void Applier::FinishMemberChange(const raft::EntryId& id) {
   }
 }
 
-void Applier::ApplyToCluster(const ClusterRequest& request, raft::Index index) {
+void Applier::ApplyToCluster(const ClusterRequest& request, raft::EntryId id) {
   const auto& [kind, body] = request;
-  if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body, index);
+  if (kind == RequestKind::kMemberAttributes) return deps_.cluster.Publish(body, id.index);
   if (kind == RequestKind::kInitialMembers || kind == RequestKind::kFirstMembers)
     return deps_.cluster.Begin(request);
   if (kind == RequestKind::kFeatureLevelRise || kind == RequestKind::kFeatureLevel)
@@ -228,7 +263,7 @@ void Applier::ApplyToCluster(const ClusterRequest& request, raft::Index index) {
   if (kind == RequestKind::kDowngrade) return deps_.cluster.SetDowngrade(body);
   if (kind == RequestKind::kMigrationEnd || kind == RequestKind::kTakenOver)
     return deps_.cluster.FinishTakeOver(request);
-  if (kind == RequestKind::kTimeline && deps_.cluster.BeginTimeline(body, index)) {
+  if (kind == RequestKind::kTimeline && deps_.cluster.BeginTimeline(body, id)) {
     raised_revision_ = true;
     compacting_since_ = deps_.clock.Now();
   }
@@ -245,6 +280,8 @@ void Applier::Follow(RequestKind kind, const kv::Command& command,
   }
   FollowLeases(kind, *result, command);
   if (const auto* compaction = std::get_if<kv::CompactResult>(&*result)) {
+    // The archive freezes the store after this entry, for the records that it will remove.
+    deps_.journal.DropThrough(compaction->compacted_before);
     compacted_.push_back(
         {.compact_revision = compaction->compacted_before, .revision = compaction->compacted});
     const absl::Duration took = timer_.Flush();

@@ -41,6 +41,7 @@
 #include "server/replica/leases/lessor.h"
 #include "server/replica/snapshots/store_freezer.h"
 #include "server/replica/store/chain_history.h"
+#include "server/replica/time/journal.h"
 #include "watch/hub.h"
 
 namespace pintle::server::replica {
@@ -52,6 +53,7 @@ class Applier {
     ChainHistory& chain;
     watch::Hub& hub;
     Cluster& cluster;
+    JournalWriter& journal;
     Lessor& lessor;
     SimpleTokens& tokens;
     Proposals& proposals;
@@ -101,7 +103,9 @@ class Applier {
   bool ApplyProposal(std::string_view payload, bool joint, raft::EntryId id, Pace pace);
   void FinishMemberChange(const raft::EntryId& id);
   bool ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pace pace);
-  void ApplyToCluster(const ClusterRequest& request, raft::Index index);
+  void ApplyToCluster(const ClusterRequest& request, raft::EntryId id);
+  void ApplyNoOp(const raft::Entry& entry);
+  void JournalChanges(int64_t revision, raft::Index index);
   void EndEntry(raft::EntryId id);
   void NoteTimeOfBatch();
   void Follow(RequestKind kind, const kv::Command& command,

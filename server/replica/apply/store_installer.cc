@@ -78,6 +78,7 @@ void StoreInstaller::ResetDerivedState() {
   deps_.tokens.DropAll();  // a skipped entry may have changed any password
   deps_.lessor.Reset(view->Leases(), deps_.clock.Now());
   deps_.cluster.Reload();
+  deps_.journal.Reload();
   deps_.content_check.Drop();
   deps_.kv_hashes.DropAll(ErrStoreUnderRepair());
   deps_.frozen_readers.StoreReplaced();

@@ -29,6 +29,7 @@
 #include "server/replica/space/frozen_readers.h"
 #include "server/replica/store/active_store.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/time/journal.h"
 #include "server/storage/data_dir.h"
 #include "watch/hub.h"
 
@@ -45,6 +46,7 @@ class StoreInstaller {
     SimpleTokens& tokens;
     Lessor& lessor;
     Cluster& cluster;
+    JournalWriter& journal;
     PeerDirectory& peers;
     Proposals& proposals;
     ReadGate& reads;

@@ -7,9 +7,12 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/log.h"
+#include "base/status_macros.h"
+#include "kv/record/record.h"
 #include "raft/membership.h"
 #include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/core/cluster_requests.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/membership/member_rules.h"
 #include "server/storage/fatal.h"
 
@@ -67,6 +70,9 @@ void Cluster::Load() {
   if (const auto stored = store_.GetMeta(kTimelineMeta);
       stored && !DecodeTimeline(*stored, timeline))
     return storage::Fatal("cannot read the timeline in the store");
+  if (!DecodeEpochChain(store_.GetMeta(kEpochsMeta).value_or(""), applied_epochs_))
+    return storage::Fatal("cannot read the epochs in the store");
+  epoch_id_ = applied_epochs_.empty() ? 0 : applied_epochs_.epochs.back().id;
   {
     const std::lock_guard lock(mutex_);
     list_ = std::make_shared<const MemberList>(list.value_or(initial_));
@@ -74,7 +80,64 @@ void Cluster::Load() {
     recorded_ = list.ok();
     taking_over_ = store_.GetMeta(kTakenOverMeta).has_value();
     downgrade_target_ = store_.GetMeta(kDowngradeMeta).value_or("");
+    epochs_ = applied_epochs_;
   }
+  UpdateTakesStamps();
+  EndBatch();
+}
+
+// A restored store has its backup's chain before it has a feature level.
+bool Cluster::HasEpochs() const {
+  return list()->feature_level >= kEpochsLevel || !applied_epochs_.empty();
+}
+
+void Cluster::UpdateTakesStamps() { takes_stamps_ = HasEpochs() && !timeline()->is_pending(); }
+
+uint64_t Cluster::ApplyStamp(const Stamp& stamp, raft::EntryId entry) {
+  if (!takes_stamps_) return 0;
+  if (stamp.epoch != epoch_id_) {
+    const Position start{entry.index.value(), store_.applied_revision()};
+    BeginEpoch({.id = stamp.epoch, .term = entry.term.value(), .start = start, .began = stamp.time},
+               {start.index - 1, start.revision});
+  }
+  return applied_epochs_.epochs.back().number;
+}
+
+void Cluster::BeginEpoch(const Epoch& epoch, Position parent_end) {
+  applied_epochs_.end = parent_end;
+  applied_epochs_.Begin(epoch);
+  store_.PutMeta(kEpochsMeta, EncodeEpochChain(applied_epochs_));
+  epoch_id_ = epoch.id;
+}
+
+void Cluster::EndBatch() {
+  // Until its timeline begins, a restored store stays at the end of its backup.
+  if (applied_epochs_.empty() || !takes_stamps_) return;
+  const std::lock_guard lock(mutex_);
+  if (epochs_.empty() || epochs_.epochs.back().id != epoch_id_) epochs_ = applied_epochs_;
+  epochs_.end = {store_.sequence().value(), store_.applied_revision()};
+}
+
+EpochChain Cluster::epochs() const {
+  const std::lock_guard lock(mutex_);
+  return epochs_;
+}
+
+absl::StatusOr<EpochChain> ReadEpochChain(const kv::BackendReader& store) {
+  const auto read = [&](const std::string& key) -> absl::StatusOr<std::string> {
+    absl::StatusOr<std::string> value = store.Get(key);
+    return absl::IsNotFound(value.status()) ? std::string() : std::move(value);
+  };
+  PINTLE_ASSIGN_OR_RETURN(const std::string epochs, read(kv::ServerKey(kEpochsMeta)));
+  PINTLE_ASSIGN_OR_RETURN(const std::string stored_timeline, read(kv::ServerKey(kTimelineMeta)));
+  PINTLE_ASSIGN_OR_RETURN(const std::string state, read(kv::StateKey()));
+  EpochChain chain;
+  Timeline timeline;
+  if (!DecodeEpochChain(epochs, chain) || !DecodeTimeline(stored_timeline, timeline))
+    return absl::DataLossError("cannot read the epochs in the store");
+  if (const auto at = kv::ParseState(state); at && !chain.empty() && !timeline.is_pending())
+    chain.end = {at->sequence.value(), at->revision};
+  return chain;
 }
 
 void Cluster::Store(MemberList list) {
@@ -87,6 +150,7 @@ void Cluster::Store(MemberList list) {
     list_ = std::make_shared<const MemberList>(std::move(list));
     recorded_ = true;
   }
+  UpdateTakesStamps();
   Notify();
 }
 
@@ -142,7 +206,7 @@ void Cluster::FinishTakeOver(const ClusterRequest& request) {
   taking_over_ = false;
 }
 
-bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
+bool Cluster::BeginTimeline(std::string_view body, raft::EntryId entry) {
   const std::shared_ptr<const Timeline> before = timeline();
   TimelineStart start;
   if (!DecodeTimelineStart(body, start) || (start.survivor == 0 && !before->is_pending()))
@@ -153,7 +217,7 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
       .id = start.id,
       .kind = start.survivor == 0 ? Timeline::Kind::kRestored : Timeline::Kind::kRecovered,
       .began = start.now,
-      .index = index.value(),
+      .index = entry.index.value(),
       .first_revision = raises ? RaisedRevision(revision, start.now) : revision,
       .ancestors = before->LineageAt(revision),
       .former_cluster = before->is_pending() ? before->former_cluster : 0,
@@ -171,6 +235,19 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
   }
   std::ranges::sort(next.dropped, {}, &ClusterMember::id);
   if (raises) store_.RaiseRevision(next.first_revision);
+  if (HasEpochs()) {
+    // A backup can be made by hand, and its chain may not fit its records.
+    if (applied_epochs_.end.revision > revision) applied_epochs_ = {};
+    // A recovery has appended one entry before this one (force_new_cluster.cc).
+    const Position before_entry{next.index - (start.survivor == 0 ? 1 : 2), revision};
+    const bool is_backup = before->is_pending() && !applied_epochs_.empty();
+    BeginEpoch({.id = start.id,
+                .reason = before->is_pending() ? Epoch::Reason::kRestore : Epoch::Reason::kRecovery,
+                .term = entry.term.value(),
+                .start = {next.index, next.first_revision},
+                .began = start.now},
+               is_backup ? applied_epochs_.end : before_entry);
+  }
   store_.PutMeta(kTimelineMeta, TimelineRecord(next, list()->feature_level));
   base::LogInfo("{} begins at revision {}{}", Describe(next), next.first_revision,
                 raises ? "; earlier revisions are compacted" : "");
@@ -178,6 +255,7 @@ bool Cluster::BeginTimeline(std::string_view body, raft::Index index) {
     const std::lock_guard lock(mutex_);
     timeline_ = std::make_shared<const Timeline>(std::move(next));
   }
+  UpdateTakesStamps();
   // Release 1.2.0 can be asked to recover a member whose list is only in a log that it cannot
   // apply. It then appends this entry, but not the removals that follow it otherwise.
   if (start.survivor != 0 && list()->feature_level >= kTypedStateLevel)

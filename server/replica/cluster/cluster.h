@@ -18,6 +18,8 @@
 #include <vector>
 
 #include "kv/store.h"
+#include "server/replica/lineage/epoch_chain.h"
+#include "server/replica/lineage/stamp.h"
 #include "server/replica/local_member.h"
 #include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
@@ -52,7 +54,12 @@ class Cluster {
   // each of etcd 3.4's had hashed the passwords for itself.
   void FinishTakeOver(const ClusterRequest& request);
   // True: it has raised the store's revision.
-  bool BeginTimeline(std::string_view body, raft::Index index);
+  bool BeginTimeline(std::string_view body, raft::EntryId entry);
+  // Begins the stamp's epoch, unless it is the current one. Returns that epoch's number; 0: the
+  // feature level is too low, or a restored timeline has yet to begin.
+  uint64_t ApplyStamp(const Stamp& stamp, raft::EntryId entry);
+  // After each Write of the store.
+  void EndBatch();
   // Goes with a conf change. True: done. False: it counts when the joint configuration is left.
   bool Change(uint64_t request_id, const ClusterRequest& request, bool joint);
   // A joint configuration was left: does what was begun with it, and gives the id that waits.
@@ -66,6 +73,12 @@ class Cluster {
   std::vector<ClusterMember> members() const { return list()->members; }  // sorted by id
   std::vector<raft::MemberId> voters() const;
   std::shared_ptr<const Timeline> timeline() const;
+  // As of the last batch.
+  EpochChain epochs() const;
+  // Of the newest epoch that is applied; 0: there is none.
+  uint64_t epoch_id() const { return epoch_id_; }
+  // A stamp with this ID would begin an epoch.
+  bool AwaitsEpoch(uint64_t id) const { return takes_stamps_ && id != epoch_id_; }
   // The members were etcd's, and what they hold is not to be compared yet.
   bool taking_over() const;
   // The version to go back to; empty: none.
@@ -79,19 +92,29 @@ class Cluster {
   void Load();
   void Notify();
   void Store(MemberList list);
+  bool HasEpochs() const;
+  void BeginEpoch(const Epoch& epoch, Position parent_end);
+  void UpdateTakesStamps();
 
   kv::Store& store_;
   const MemberList initial_;
   const std::shared_ptr<const Timeline> first_timeline_;
   Observer* observer_ = nullptr;
+  EpochChain applied_epochs_;  // of the apply thread
   mutable std::mutex mutex_;
   std::shared_ptr<const MemberList> list_;
   std::shared_ptr<const Timeline> timeline_;
+  EpochChain epochs_;
   bool recorded_ = false;
   bool taking_over_ = false;
   std::string downgrade_target_;
   std::atomic<uint64_t> release_change_index_ = 0;
+  std::atomic<uint64_t> epoch_id_ = 0;
+  std::atomic<bool> takes_stamps_ = false;
 };
+
+// Of a frozen store. DATA_LOSS: a record is malformed.
+absl::StatusOr<EpochChain> ReadEpochChain(const kv::BackendReader& store);
 
 // Members publish themselves only once the timeline has begun, unless they run release 1.0.0, which
 // serves a restored store without one.

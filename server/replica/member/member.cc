@@ -94,6 +94,10 @@ void Member::AskActivity(uint64_t peer, absl::Duration timeout, ActivityDone don
       });
 }
 
+void Member::ProposeStamp() {
+  loop_mailbox_.Post([this](Replica& replica) { cluster_clock_.StampNow(replica.node()); });
+}
+
 bool Member::has_waiting_requests() const {
   const size_t own_reads = lifecycle_.round_under_way() ? 1 : 0;
   return proposals_.size() > 0 || reads_.size() > own_reads;

@@ -163,6 +163,10 @@ class Member final : public LocalMember {
   // The same as of about a second ago, without I/O.
   uint64_t recent_store_disk_bytes() const { return disk_space_.store_file_bytes(); }
   bool disk_is_full() const { return disk_space_.full(); }
+  EpochChain epochs() const { return cluster_.epochs(); }
+  std::optional<Stamp> cluster_time() const { return cluster_clock_.Now(); }
+  // A leader makes its log advance by one entry, which changes no revision. Any thread.
+  void ProposeStamp();
   const TimelineKeeper& timelines() const { return timelines_; }
   // For checkers and tests.
   const kv::Store& store() const { return store_; }
@@ -203,6 +207,9 @@ class Member final : public LocalMember {
   Cluster cluster_;
   PeerDirectory peers_;
 
+  // time/
+  ClusterClock cluster_clock_;
+  JournalWriter journal_;
   // timelines/
   TimelineKeeper timelines_;
   HistoryGuard history_guard_;

@@ -153,6 +153,7 @@ void Driver::TakeGone(raft::MemberId peer) {
 
 void Driver::TakeLink(raft::MemberId peer) {
   linked_.insert(peer);
+  deps_.cluster_clock.Ask(peer.value());
   replica_->node().ReportReachable(peer);
   if (campaign_at_ || replica_->node().soft_state().leader != raft::kNoMember) return;
   const auto is_linked = [this](raft::MemberId voter) -> std::optional<bool> {
@@ -327,7 +328,10 @@ void Driver::NoteHeartbeats(std::span<const raft::Message> sent) {
 void Driver::Tick() {
   const ThreadRole::Scope role(kLoopThread);
   CountLateTick();
-  if (!standby_) replica_->node().Tick();
+  if (!standby_) {
+    replica_->node().Tick();
+    deps_.cluster_clock.Tick(replica_->node());
+  }
   AnswerExpired();
   RetryUnsent();
   StartBatch();

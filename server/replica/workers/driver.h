@@ -39,6 +39,7 @@
 #include "server/replica/space/peer_space.h"
 #include "server/replica/space/space_control.h"
 #include "server/replica/store/store_repair.h"
+#include "server/replica/time/cluster_clock.h"
 #include "server/replica/timelines/history_guard.h"
 #include "server/replica/workers/apply_worker.h"
 #include "server/replica/workers/housekeeping.h"
@@ -58,6 +59,7 @@ class Driver final : public RaftControl {
     MemberCounters& counters;
     const kv::Store& store;
     const Cluster& cluster;
+    ClusterClock& cluster_clock;
     Proposals& proposals;
     ReadGate& reads;
     Lessor& lessor;

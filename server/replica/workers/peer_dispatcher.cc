@@ -32,12 +32,19 @@ void PeerDispatcher::OnRequest(const pintlepb::PeerRequest& request, Respond res
     case pintlepb::PeerRequest::kCheckNotice:
       if (!deps_.history_guard.in_dispute()) deps_.integrity.Heard(request.check_notice());
       return respond(response);
-    case pintlepb::PeerRequest::kStanding:
-      if (!deps_.history_guard.Compare(request.standing())) return;
+    case pintlepb::PeerRequest::kStanding: {
+      Standing other;
+      if (!FromProto(request.standing(), other)) return;
+      deps_.history_guard.Compare(other);
       *response.mutable_standing() = OwnStanding();
       return respond(response);
+    }
     case pintlepb::PeerRequest::kActivity:
       response.set_activity_json(deps_.host.ActivityReport());
+      return respond(response);
+    case pintlepb::PeerRequest::kClock:
+      deps_.cluster_clock.Read(*response.mutable_clock());
+      deps_.loop_mailbox.Post([this](Replica&) { deps_.cluster_clock.AskUnmeasured(); });
       return respond(response);
     case pintlepb::PeerRequest::BODY_NOT_SET:
       return;

@@ -15,6 +15,7 @@
 #include "server/replica/integrity/integrity.h"
 #include "server/replica/leases/lease_leader.h"
 #include "server/replica/peers/peer_transport.h"
+#include "server/replica/time/cluster_clock.h"
 #include "server/replica/timelines/history_guard.h"
 #include "server/replica/timelines/timeline_keeper.h"
 
@@ -28,6 +29,7 @@ class PeerDispatcher final : public PeerHandler {
     const LocalMember& member;
     const Lifecycle& lifecycle;
     const Cluster& cluster;
+    ClusterClock& cluster_clock;
     const ApplyProgress& apply_progress;
     LoopMailbox& loop_mailbox;
     LogProposer& proposer;

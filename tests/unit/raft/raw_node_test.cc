@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "raft/memory_log.h"
+#include "raft/stamper.h"
 #include "tests/unit/raft/cluster.h"
 
 namespace pintle::raft {
@@ -62,6 +63,28 @@ class RawNodeTest : public testing::Test {
   ScriptRandom random_{kSelf, 10};
   std::unique_ptr<RawNode> node_;
 };
+
+TEST_F(RawNodeTest, StampsBeginATermAndPrecedeTheFirstProposalOfAReady) {
+  struct : Stamper {
+    Payload FirstStamp() override { return Bytes(1); }
+    Payload NextStamp() override { return ++asked == 2 ? nullptr : Bytes(2); }
+    int asked = 0;
+  } stamper;
+  Start(3, {.stamper = &stamper});
+  BecomeLeader();
+  for (int ready = 0; ready < 3; ++ready) {
+    (void)node_->Propose(Bytes(3));
+    (void)node_->Propose(Bytes(4));
+    Drain();
+  }
+  node_->AppendNoOp(Bytes(5));
+  std::vector<Entry> entries;
+  node_->ReadLog({Index{1}, node_->last_entry().index}, entries);
+  std::string log;
+  for (const Entry& entry : entries)
+    log += (entry.kind == EntryKind::kNoOp ? "n" : "") + std::to_string(entry.bytes().size()) + " ";
+  EXPECT_EQ(log, "n1 n2 3 4 3 4 n2 3 4 n5 ");
+}
 
 TEST_F(RawNodeTest, NothingToDoAtTheStart) {
   Start(3);
