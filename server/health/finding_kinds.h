@@ -51,6 +51,7 @@ inline constexpr FindingKind kClusterSplit{"ClusterSplit", "timeline"};
 inline constexpr FindingKind kRestorePending{"RestorePending", "timeline"};
 inline constexpr FindingKind kRestoresDiffer{"RestoresDiffer", "timeline"};
 inline constexpr FindingKind kTimelinesMet{"TimelinesMet", "timeline"};
+inline constexpr FindingKind kDataSetAside{"DataSetAside", "set-aside"};
 inline constexpr FindingKind kSettingIgnored{"SettingIgnored", "settings"};
 inline constexpr FindingKind kForcedNewCluster{"ForcedNewCluster", "settings"};
 inline constexpr FindingKind kSettingDiffers{"SettingDiffers", "settings"};

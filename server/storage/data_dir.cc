@@ -100,6 +100,8 @@ absl::Status UndoFailedSwitch(FileSystem& files, const std::string& member, uint
 }
 
 constexpr char kUsedMark[] = "/used";
+constexpr char kUnmatchedPrefix[] = "set-aside-unmatched-";
+constexpr size_t kMaxUnmatched = 4;
 
 // Tells a store that an outdated pointer precedes from an unfinished one. None precedes the first.
 // After a failure, the next start tries again.
@@ -181,6 +183,14 @@ absl::StatusOr<Stores> StoresIn(FileSystem& files, const std::string& data_dir) 
     if (number < active || !files.Exists(folder + kUsedMark)) stores.obsolete.push_back(folder);
   }
   return stores;
+}
+
+std::vector<std::string> UnmatchedDataIn(FileSystem& files, const std::string& data_dir) {
+  std::vector<std::string> found;
+  for (const std::string& name : files.List(data_dir).value_or(std::vector<std::string>())) {
+    if (name.starts_with(kUnmatchedPrefix)) found.push_back(absl::StrCat(data_dir, "/", name));
+  }
+  return found;
 }
 
 std::string DataDir::StoreFolder(uint64_t number) const {
@@ -373,6 +383,36 @@ absl::Status DataDir::RemoveOldStores() {
   return RemoveStores(/*newer=*/false);
 }
 
+std::string DataDir::UnmatchedFolder(uint64_t store) const {
+  return absl::StrFormat("%s/%s%08x-%d", path_, kUnmatchedPrefix, id_.low >> 32, store);
+}
+
+// An attempt that was interrupted is repeated in the same directory.
+absl::StatusOr<std::string> DataDir::SetAsideUnmatched() {
+  std::unique_lock lock(mutex_);
+  const uint64_t store = pointer_;
+  lock.unlock();
+  const std::string target = UnmatchedFolder(store);
+  if (!files_.Exists(target) && UnmatchedDataIn(files_, path_).size() >= kMaxUnmatched) {
+    return absl::ResourceExhaustedError(absl::StrCat("delete or move one of the ", kMaxUnmatched,
+                                                     " directories ", path_, "/", kUnmatchedPrefix,
+                                                     "*"));
+  }
+  const std::string member = target + "/member";
+  PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(member + "/log"));
+  PINTLE_RETURN_IF_ERROR(MakeFolders(files_, member + "/log"));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(log_folder()));
+  for (const std::string& name : names) {
+    if (!name.ends_with(".wal")) continue;
+    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, files_.ReadWhole(log_folder() + "/" + name));
+    PINTLE_RETURN_IF_ERROR(WriteDurably(files_, absl::StrCat(member, "/log/", name), bytes));
+  }
+  PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member + "/store", PointerText(store)));
+  PINTLE_RETURN_IF_ERROR(
+      WriteDurably(files_, member + "/identity", IdentityText(format_, identity_, id_)));
+  return target;
+}
+
 absl::Status DataDir::RemoveStores(bool newer) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
   for (const auto& name : names) {
@@ -380,6 +420,13 @@ absl::Status DataDir::RemoveStores(bool newer) {
     if (number == 0 || number == store_ || number == pointer_) continue;
     if (number > store_ && !newer) continue;
     base::FaultPoint("data_dir.before_remove_store");
+    if (const std::string kept = UnmatchedFolder(number) + "/member";
+        files_.Exists(kept) && !files_.Exists(absl::StrCat(kept, "/", name))) {
+      PINTLE_RETURN_IF_ERROR(files_.Rename(StoreFolder(number), absl::StrCat(kept, "/", name)));
+      PINTLE_RETURN_IF_ERROR(files_.SyncFolder(kept));
+      PINTLE_RETURN_IF_ERROR(files_.SyncFolder(member_));
+      continue;
+    }
     const bool is_successor = number > store_ && files_.Exists(StoreFolder(number) + kUsedMark);
     if (!is_successor && number != diverged_ &&
         !files_.Exists(StoreFolder(number) + kDivergedMark)) {

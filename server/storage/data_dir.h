@@ -95,6 +95,10 @@ class DataDir {
   // Those that were in use earlier, when nobody reads them any more, but never the one that counts.
   // Claim leaves only that one. A diverged store is set aside instead.
   absl::Status RemoveOldStores();
+  // Before a snapshot replaces data that may be of another history. Copies the WAL into a new data
+  // directory, to which the store moves once it is replaced. Returns that directory.
+  // RESOURCE_EXHAUSTED: the disk is full, or there are too many such directories.
+  absl::StatusOr<std::string> SetAsideUnmatched();
 
  private:
   static constexpr char kDivergedMark[] = "/diverged";
@@ -103,6 +107,7 @@ class DataDir {
       : files_(files), path_(path), member_(path + "/member"), log_(files, member_, wal_dir) {}
 
   std::string StoreFolder(uint64_t number) const;
+  std::string UnmatchedFolder(uint64_t store) const;
   absl::Status Lock();
   absl::Status ReadIdentity();
   absl::Status WriteIdentity(DataDirFormat format);
@@ -144,6 +149,9 @@ absl::StatusOr<DataDirIdentity> ParseIdentity(const std::string& text);
 absl::StatusOr<DataDirIdentity> IdentityIn(FileSystem& files, const std::string& data_dir);
 // The number in the pointer file; DATA_LOSS when it is not what was written.
 absl::StatusOr<uint64_t> ParsePointer(const std::string& text);
+
+// The directories of DataDir::SetAsideUnmatched.
+std::vector<std::string> UnmatchedDataIn(FileSystem& files, const std::string& data_dir);
 
 // The directories of a member's stores.
 struct Stores {

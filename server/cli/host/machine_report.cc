@@ -17,6 +17,7 @@ MachineReport ExamineMachine(const Installation& installation) {
       .identity = IdentityOf(config),
       .forces_new_cluster = config.force_new_cluster,
       .yielded = YieldedIn(config),
+      .unmatched = storage::UnmatchedDataIn(*storage::MakePosixFileSystem(), OwnDataDir(config)),
       .backup_has_failed =
           HasSystemd() && UnitProperty("pintle-backup.service", "ActiveState") == "failed"};
   for (const auto& [name, path] :

@@ -25,6 +25,7 @@ struct MachineReport {
   std::optional<storage::DataDirIdentity> identity;
   bool forces_new_cluster = false;
   std::optional<replica::Meeting> yielded;
+  std::vector<std::string> unmatched{};  // as in health::OwnData
   bool backup_has_failed = false;
   // What cannot be read is left out.
   std::vector<DiskReport> disks;

@@ -6,8 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/procedures.h"
+#include "server/health/own_data.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -26,20 +28,23 @@ absl::Status RecordChoice(const Config& config, const replica::Meeting& meeting)
 
 }  // namespace
 
-absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& /*connector*/) {
+absl::StatusOr<Plan> PlanResume(const Installation& installation, const Connector& connector) {
   const Config& config = installation.config;
   PINTLE_RETURN_IF_ERROR(CheckWritable(OwnDataDir(config) + storage::kMemberPath));
   PINTLE_ASSIGN_OR_RETURN(
-      const std::optional<replica::Meeting> meeting,
+      std::optional<replica::Meeting> meeting,
       replica::ReadMeeting(*storage::MakePosixFileSystem(), OwnDataDir(config)));
   if (!meeting || meeting->outcome == replica::Meeting::Outcome::kKeptServing) {
     return Obstacle(
         absl::StrCat("the member in ", config.data_dir, " has not yielded to another timeline"),
         "Run this command on the members that have stopped; `pintle status` names them.");
   }
+  // Members may have joined the other timeline since. If none responds, the file has to do.
+  if (const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector); survey.ok())
+    *meeting = health::WithRunningMembers(*meeting, *survey);
   if (!meeting->CanResume()) {
     return Obstacle(
-        meeting->is_fork()
+        meeting->is_fork() && !meeting->is_refounding()
             ? "the other history has the quorum, so this one can have none"
             : "the other timeline has taken so many members that this one can have no quorum",
         meeting->Advice());

@@ -55,7 +55,8 @@ struct Hello {
   ProcessId process{};
   bool is_check = false;  // it only asks which process responds, and opens no session
 };
-inline constexpr size_t kLargestHelloBytes = 4096;
+// Also the limit of a response to it. Either may hold a full epoch chain.
+inline constexpr size_t kLargestHelloBytes = 16384;
 
 struct HelloOk {
   uint32_t version = 0;

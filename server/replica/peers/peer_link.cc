@@ -19,7 +19,6 @@
 namespace pintle::server::replica {
 namespace {
 
-constexpr size_t kLargestAnswerBytes = 4096;
 // A peer that vanished without a word: sent bytes that nobody acknowledges end the connection.
 constexpr unsigned kUnacknowledgedMilliseconds = 5000;
 // A dying process may still accept for a moment after its connections were closed.
@@ -144,7 +143,7 @@ void PeerLink::Greet(const ConnectionPtr& connection) {
   // Weak: the reader is part of the connection, and must not keep itself.
   const std::weak_ptr<Connection> weak = connection;
   connection->reader.Start(
-      connection, kLargestAnswerBytes,
+      connection, kLargestHelloBytes,
       {.on_frame =
            [self = weak_from_this(), weak](const Frame& frame) {
              const auto link = self.lock();

@@ -93,8 +93,12 @@ void PutHello(std::string& out, const pintlepb::Hello& hello) {
     out += url;
   }
   PutFixed64s(out, hello.restored_revision(), hello.restored_hash());
-  PutVarints(out, hello.standing().ByteSizeLong());
-  out += hello.standing().SerializeAsString();
+  // Release 1.2.0 takes 4 KiB. A recovered member sends it hellos even after the level has risen.
+  constexpr size_t kMaxStandingBytes = 3500;
+  pintlepb::Standing standing = hello.standing();
+  if (standing.ByteSizeLong() > kMaxStandingBytes) standing.clear_epochs();
+  PutVarints(out, standing.ByteSizeLong());
+  out += standing.SerializeAsString();
   PutFixed64s(out, hello.process());
   PutByte(out, hello.is_check() ? 1 : 0);
 }

@@ -16,6 +16,7 @@ namespace {
 
 constexpr absl::Duration kExchangeInterval = absl::Seconds(1);
 constexpr absl::Duration kForeignFor = absl::Seconds(5);
+constexpr absl::Duration kSetAsideInterval = absl::Seconds(10);
 
 // Members whose disks were rolled back can elect one. Raft would abort.
 bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node) {
@@ -28,44 +29,63 @@ bool IsFromSecondLeader(const raft::Message& message, const raft::RawNode& node)
   return leader != raft::kNoMember && leader != message.from;
 }
 
-// A snapshot leaves a gap in the history, which could hide a conflict. Two members that have
-// committed entries of one term agree on all earlier entries. False: nothing was added.
-bool FillGaps(History& own, const History& peer) {
-  const raft::EntryId last = own.last();
-  if (!peer.committed.contains(last.term) || own.ConflictsWith(peer)) return false;
-  const std::string before = EncodeHistory(own);
-  for (const auto& [term, range] : peer.committed)
-    own.Add(term, {range.first, std::min(range.last, last.index)});
-  return EncodeHistory(own) != before;
+// Two entries with the same ID. Those of etcd's log and of release 1.2.0 may differ harmlessly.
+bool HaveOtherContent(const raft::Entry& a, const raft::Entry& b) {
+  const auto is_stamp = [](const raft::Entry& entry) {
+    return entry.kind == raft::EntryKind::kNoOp && !entry.bytes().empty();
+  };
+  return (RequestIdOf(a) != 0 || RequestIdOf(b) != 0 || (is_stamp(a) && is_stamp(b))) && a != b;
 }
 
 }  // namespace
 
 void HistoryGuard::Start(const raft::RawNode& node, const raft::HardState& logged) {
-  history_ = deps_.timelines.standing().history;
-  history_.LimitTo(node);
-  history_.Extend(node);
+  const Standing saved = deps_.timelines.standing();
+  log_ = {.epochs = saved.epochs, .history = saved.history};
+  // The file is written independently of the WAL, which may have lost the entry since.
+  if (const raft::EntryId last = log_.epochs.last();
+      last.index > node.commit_index() && node.TermAt(last.index) != last.term)
+    log_.epochs = {};
+  log_.history.LimitTo(node);
   // After a torn write, Raft distrusts the WAL's commit index. But no leader can have replaced an
   // entry of the current term.
   const raft::Index commit = logged.commit_index;
-  if (commit > history_.last().index && node.TermAt(commit) == logged.term)
-    history_.Add(logged.term, {commit, commit});
-  min_read_index_ = history_.last().index;
-  deps_.timelines.SetHistory(history_);
+  if (commit > log_.history.last().index && node.TermAt(commit) == logged.term)
+    log_.history.Add(logged.term, {commit, commit});
+  committed_ = std::max(log_.epochs.last(), log_.history.last());
+  Summarize(node);
+  min_read_index_ = committed_.index;
+}
+
+void HistoryGuard::NoteCommit(const raft::RawNode& node) {
+  const raft::Index commit = node.commit_index();
+  if (const auto term = node.TermAt(commit); term && commit > committed_.index)
+    committed_ = {*term, commit};
+}
+
+void HistoryGuard::Summarize(const raft::RawNode& node) {
+  NoteCommit(node);
+  // Until its timeline begins, a restored store has the chain of another log.
+  if (!deps_.cluster.timeline()->is_pending())
+    log_.epochs.Update(deps_.cluster.epochs(), node, committed_.index);
+  log_.history.Extend(node);
+  deps_.timelines.SetLog(log_);
 }
 
 void HistoryGuard::Tick(const raft::RawNode& node) {
-  const raft::Index known = history_.last().index;
-  history_.Extend(node);
-  const bool has_new_gap = known < std::min(node.first_index() - 1, history_.last().index);
-  deps_.timelines.SetHistory(history_);
+  const raft::Index saved =
+      std::max(node.persisted_index(), raft::Index(deps_.store.durable_sequence().value()));
+  log_.has_unsaved_commits = saved < std::exchange(commit_at_last_tick_, node.commit_index());
+  const raft::Index known = log_.history.last().index;
+  Summarize(node);
+  const bool has_new_gap = known < std::min(node.first_index() - 1, committed_.index);
   const absl::Time now = deps_.clock.Now();
   const raft::MemberId leader = node.soft_state().leader;
-  if (leader == raft::kNoMember) min_read_index_ = history_.last().index;
+  if (leader == raft::kNoMember) min_read_index_ = committed_.index;
   if (rival_ && node.term() > rival_->term) rival_.reset();
   std::erase_if(foreign_, [now](const auto& peer) { return now - peer.second > kForeignFor; });
-  in_dispute_ =
-      rival_ || (leader == raft::kNoMember ? !foreign_.empty() : foreign_.contains(leader));
+  in_dispute_ = rival_ || now - asked_for_snapshot_at_ <= kForeignFor ||
+                (leader == raft::kNoMember ? !foreign_.empty() : foreign_.contains(leader));
   if (now < next_exchange_ && !has_new_gap) return;
   next_exchange_ = now + kExchangeInterval;
   const std::shared_ptr<const MemberList> list = deps_.cluster.list();
@@ -94,10 +114,35 @@ bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& nod
   // A lower index is late, or comes from a leader with a shorter log that uses a term again.
   if (const auto* read = std::get_if<raft::ReadIndexResponse>(&message.body))
     return read->read_index >= min_read_index_;
+  if (std::holds_alternative<raft::AppendEntries>(message.body) ||
+      std::holds_alternative<raft::Heartbeat>(message.body))
+    return message.term == followed_term_ || MayFollow(message, node);
   const auto* chunk = std::get_if<raft::InstallSnapshot>(&message.body);
-  if (chunk == nullptr || chunk->transfer_id == checked_transfer_ || history_.committed.empty())
+  if (chunk == nullptr || chunk->transfer_id == checked_transfer_ || committed_ == raft::EntryId{})
     return true;
+  Summarize(node);
   Exchange(message.from, message);
+  return false;
+}
+
+// The leader's log may reach further back than its chain. Raft would then append to this log after
+// matching one term and index, which a second history can have too.
+bool HistoryGuard::MayFollow(const raft::Message& message, const raft::RawNode& node) {
+  const uint64_t oldest = deps_.timelines.OldestEpochOf(message.from);
+  if (oldest != 0) Summarize(node);
+  const EpochChain& own = log_.epochs.chain;
+  if (own.empty() || own.epochs.back().number >= oldest) {
+    if (std::holds_alternative<raft::AppendEntries>(message.body)) followed_term_ = message.term;
+    return true;
+  }
+  asked_for_snapshot_at_ = deps_.clock.Now();
+  in_dispute_ = true;
+  if (std::holds_alternative<raft::Heartbeat>(message.body)) {
+    deps_.transport.Send({{.from = message.to,
+                           .to = message.from,
+                           .term = message.term,
+                           .body = raft::HeartbeatResponse{.needs_snapshot = true}}});
+  }
   return false;
 }
 
@@ -106,49 +151,95 @@ bool HistoryGuard::Contradicts(const raft::Message& message, const raft::RawNode
     return append->previous != node.last_entry() && Contradicts(*append, node);
   // A read index is that of an entry of the leader's own term.
   if (const auto* read = std::get_if<raft::ReadIndexResponse>(&message.body))
-    return history_.Excludes({message.term, read->read_index});
+    return Excludes({message.term, read->read_index}, node);
   const auto* chunk = std::get_if<raft::InstallSnapshot>(&message.body);
-  return chunk != nullptr && history_.Excludes(chunk->meta.last_entry);
+  return chunk != nullptr && Excludes(chunk->meta.last_entry, node);
 }
 
 bool HistoryGuard::Contradicts(const raft::AppendEntries& append, const raft::RawNode& node) {
-  history_.Extend(node);
-  if (history_.Excludes(append.previous)) return true;
+  if (Excludes(append.previous, node)) return true;
   std::vector<raft::Entry> own;
   return std::ranges::any_of(append.entries, [&](const raft::Entry& entry) {
-    if (history_.Excludes(entry.id)) return true;
+    if (Excludes(entry.id, node)) return true;
     const raft::Index index = entry.id.index;
     if (index < node.first_index() || node.TermAt(index) != entry.id.term) return false;
     own.clear();
     node.ReadLog({index, index}, own);
-    return (RequestIdOf(entry) != 0 || RequestIdOf(own.front()) != 0) && entry != own.front();
+    return HaveOtherContent(entry, own.front());
   });
+}
+
+// Terms never fall along a log, which decides where the log is compacted.
+bool HistoryGuard::Excludes(raft::EntryId entry, const raft::RawNode& node) {
+  NoteCommit(node);
+  if (entry.term == raft::Term{}) return false;
+  if (entry.index > committed_.index) return entry.term < committed_.term;
+  const raft::Term own = node.TermAt(entry.index).value_or(raft::Term{});
+  return own == raft::Term{} ? entry.term > committed_.term : entry.term != own;
 }
 
 void HistoryGuard::Exchange(raft::MemberId peer, std::optional<raft::Message> chunk) {
   pintlepb::PeerRequest request;
   *request.mutable_standing() = ToProto(deps_.timelines.standing());
-  deps_.transport.Ask(peer, request, deps_.options.request_timeout(),
-                      [this, chunk = std::move(chunk)](const pintlepb::PeerResponse* response) {
-                        if (response == nullptr || !Compare(response->standing()) || !chunk) return;
-                        const auto id = std::get<raft::InstallSnapshot>(chunk->body).transfer_id;
-                        deps_.loop_mailbox.Post([this, id](Replica&) { checked_transfer_ = id; });
-                        deps_.loop_mailbox.Receive(*chunk);
-                      });
+  deps_.transport.Ask(
+      peer, request, deps_.options.request_timeout(),
+      [this, chunk = std::move(chunk)](const pintlepb::PeerResponse* response) {
+        Standing other;
+        if (response == nullptr || !FromProto(response->standing(), other) || !Compare(other) ||
+            !chunk)
+          return;
+        const bool is_incomparable = AreIncomparable(deps_.timelines.standing(), other);
+        deps_.loop_mailbox.Post([this, is_incomparable, chunk = *chunk](Replica& replica) {
+          // Entries that it has taken from this leader show that it has this history.
+          if (is_incomparable && chunk.term != followed_term_ &&
+              set_aside_through_ != replica.node().last_entry())
+            return SetAside(chunk, replica.node());
+          Accept(chunk);
+        });
+      });
 }
 
-bool HistoryGuard::Compare(const pintlepb::Standing& message) {
-  Standing other;
-  if (!FromProto(message, other)) return false;
-  if (deps_.timelines.SharesHistory(other)) {
-    Standing own = deps_.timelines.standing();
-    if (own.timeline.id == other.timeline.id && FillGaps(own.history, other.history))
-      deps_.loop_mailbox.Post([this, peer = other.history](Replica&) { FillGaps(history_, peer); });
-    return true;
-  }
-  deps_.loop_mailbox.Post([this, peer = raft::MemberId(other.member.id)](Replica&) {
-    foreign_[peer] = deps_.clock.Now();
+void HistoryGuard::Accept(const raft::Message& chunk) {
+  checked_transfer_ = std::get<raft::InstallSnapshot>(chunk.body).transfer_id;
+  deps_.loop_mailbox.Receive(chunk);
+}
+
+// If this has to wait, or fails, the leader offers its snapshot again.
+void HistoryGuard::SetAside(const raft::Message& chunk, const raft::RawNode& node) {
+  const raft::EntryId last = node.last_entry();
+  if (deps_.clock.Now() < next_set_aside_ || node.persisted_index() < last.index) return;
+  next_set_aside_ = absl::InfiniteFuture();
+  deps_.snapshot_mailbox.Post([this, chunk, last] {
+    const absl::StatusOr<std::string> path = deps_.data_dir.SetAsideUnmatched();
+    constexpr char kCause[] =
+        "this member is too far behind to compare its history with the leader's";
+    if (path.ok()) {
+      base::LogWarning("{}, so it sets its data aside in {} before it takes a snapshot", kCause,
+                       *path);
+    } else {
+      base::LogError("{}, and takes no snapshot until it can set its data aside: {}", kCause,
+                     path.status().ToString());
+    }
+    deps_.loop_mailbox.Post([this, chunk, last, is_done = path.ok()](Replica&) {
+      next_set_aside_ = deps_.clock.Now() + kSetAsideInterval;
+      if (!is_done) return;
+      set_aside_through_ = last;
+      Accept(chunk);
+    });
   });
+}
+
+bool HistoryGuard::Compare(const Standing& other) {
+  if (!deps_.timelines.SharesHistory(other)) {
+    deps_.loop_mailbox.Post([this, peer = raft::MemberId(other.member.id)](Replica&) {
+      foreign_[peer] = deps_.clock.Now();
+    });
+    return false;
+  }
+  if (Standing own = deps_.timelines.standing();
+      own.timeline.id == other.timeline.id && own.history.FillGaps(other.history))
+    deps_.loop_mailbox.Post(
+        [this, peer = other.history](Replica&) { log_.history.FillGaps(peer); });
   return true;
 }
 

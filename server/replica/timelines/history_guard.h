@@ -3,7 +3,8 @@
 //
 // A handshake compares histories, but they can also part while a connection lasts. So the guard
 // checks what a leader sends, and exchanges standings with each peer once a second and before a
-// snapshot. It only drops messages; the TimelineKeeper decides which member stops.
+// snapshot. It only drops messages; the TimelineKeeper decides which member stops. A member that is
+// too far behind for a comparison sets its data aside, and then takes a snapshot.
 //
 // Thread: the main loop; exceptions are marked.
 #pragma once
@@ -16,6 +17,7 @@
 #include "absl/time/time.h"
 #include "raft/raw_node.h"
 #include "server/replica/core/loop_mailbox.h"
+#include "server/replica/core/snapshot_mailbox.h"
 #include "server/replica/timelines/timeline_keeper.h"
 
 namespace pintle::server::replica {
@@ -26,8 +28,11 @@ class HistoryGuard {
     const MemberOptions& options;
     const Clock& clock;
     PeerTransport& transport;
+    storage::DataDir& data_dir;
+    const kv::Store& store;
     const Cluster& cluster;
     LoopMailbox& loop_mailbox;
+    SnapshotMailbox& snapshot_mailbox;
     TimelineKeeper& timelines;
   };
   explicit HistoryGuard(const Dependencies& dependencies) : deps_(dependencies) {}
@@ -38,8 +43,8 @@ class HistoryGuard {
   void Tick(const raft::RawNode& node);
   bool Admits(const raft::Message& message, const raft::RawNode& node);
 
-  // Any thread. Takes a peer's standing; false: it is invalid.
-  bool Compare(const pintlepb::Standing& message);
+  // Any thread. Takes a peer's standing; false: it has another history.
+  bool Compare(const Standing& other);
   // Any thread. This member may be outside the serving history. Its peers' hashes would then start
   // a repair, which destroys its writes.
   bool in_dispute() const { return in_dispute_; }
@@ -52,13 +57,27 @@ class HistoryGuard {
     absl::Time since;
   };
 
+  void NoteCommit(const raft::RawNode& node);
+  void Summarize(const raft::RawNode& node);
+  // False: the leader is asked for a snapshot instead.
+  bool MayFollow(const raft::Message& message, const raft::RawNode& node);
+  // No log can hold both that entry and what this member has committed.
+  bool Excludes(raft::EntryId entry, const raft::RawNode& node);
   bool Contradicts(const raft::Message& message, const raft::RawNode& node);
   bool Contradicts(const raft::AppendEntries& append, const raft::RawNode& node);
   // `chunk`: of a snapshot; it is received again after the response.
   void Exchange(raft::MemberId peer, std::optional<raft::Message> chunk);
+  void Accept(const raft::Message& chunk);
+  void SetAside(const raft::Message& chunk, const raft::RawNode& node);
 
   const Dependencies deps_;
-  History history_;
+  TimelineKeeper::LogSummary log_;
+  raft::EntryId committed_;  // after a restart, this is ahead of Raft's commit index
+  raft::Index commit_at_last_tick_;
+  raft::Term followed_term_;  // its leader's entries have been admitted
+  absl::Time asked_for_snapshot_at_ = absl::InfinitePast();
+  raft::EntryId set_aside_through_;
+  absl::Time next_set_aside_ = absl::InfinitePast();
   raft::Index min_read_index_;  // committed before this member found its leader
   std::optional<Rival> rival_;
   std::map<raft::MemberId, absl::Time> foreign_;  // peers, and when their history last differed

@@ -15,6 +15,8 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr char kMeetingHeader[] = "pintle timelines met";
+constexpr char kRestoreInstead[] =
+    "do the same, and then run `pintle snapshot restore` with that backup on every member";
 
 std::string SideText(const Standing& side) {
   return absl::StrCat(Describe(side.timeline), " of ", side.member.name);
@@ -40,21 +42,24 @@ std::string RefoundingText(const Standing& stopped, const Standing& serving) {
       stopped.member.name, serving.member.name, stopped.revision, serving.revision);
 }
 
-std::string RefoundingAdvice(const Standing& stopped, const Standing& serving) {
+std::string RefoundingAdvice(const Standing& stopped, const Standing& serving, bool can_resume) {
   return absl::StrFormat(
       "If the previous disks of the stopped members exist, start them with those. Otherwise, to "
       "keep the data of %1$s, run `pintle member recover` on %1$s unless it has a quorum, and then "
       "`pintle member add` on each stopped member; it saves that member's writes as a backup "
-      "first. To keep the data of %2$s instead, stop %1$s, run `pintle member resume` on each "
-      "stopped member, and then `pintle member add` on %1$s.",
-      serving.member.name, stopped.member.name);
+      "first. To keep the data of %2$s instead, %3$s.",
+      serving.member.name, stopped.member.name,
+      can_resume ? absl::StrFormat("stop %1$s, run `pintle member resume` on each stopped member, "
+                                   "and then `pintle member add` on %1$s",
+                                   serving.member.name)
+                 : kRestoreInstead);
 }
 
 }  // namespace
 
 std::string Meeting::Text() const {
-  const Standing& stopped = outcome == Outcome::kYielded ? own : other;
-  const Standing& serving = outcome == Outcome::kYielded ? other : own;
+  const Standing& stopped = this->stopped();
+  const Standing& serving = this->serving();
   if (is_refounding()) return RefoundingText(stopped, serving);
   if (is_fork()) {
     return absl::StrFormat(
@@ -72,15 +77,12 @@ std::string Meeting::Text() const {
   return absl::StrFormat(
       "two timelines met at %s: %s has stopped, with %s that only it has; %s keeps serving, with "
       "%s that only it has",
-      UtcText(time), SideText(stopped), WritesOnlyIn(stopped.lineage(), serving.lineage()).Text(),
-      SideText(serving), WritesOnlyIn(serving.lineage(), stopped.lineage()).Text());
+      UtcText(time), SideText(stopped), WritesOnlyIn(stopped, serving).Text(), SideText(serving),
+      WritesOnlyIn(serving, stopped).Text());
 }
 
 std::string Meeting::Advice() const {
-  if (is_refounding()) {
-    return outcome == Outcome::kYielded ? RefoundingAdvice(own, other)
-                                        : RefoundingAdvice(other, own);
-  }
+  if (is_refounding()) return RefoundingAdvice(stopped(), serving(), CanResume());
   if (is_fork()) {
     return "Run `pintle member add` on each stopped member; it saves that member's writes as a "
            "backup first. To continue with those writes instead, then run `pintle snapshot "
@@ -92,9 +94,9 @@ std::string Meeting::Advice() const {
            "later. To return to one cluster, stop all members of the other, and run `pintle member "
            "add` on each; it saves that member's writes as a backup first.";
   }
-  const Timeline& stopped = (outcome == Outcome::kYielded ? own : other).timeline;
-  const Timeline& serving = (outcome == Outcome::kYielded ? other : own).timeline;
-  const bool newer_stopped = IsNewer(own, other) == (outcome == Outcome::kYielded);
+  const Timeline& stopped = this->stopped().timeline;
+  const Timeline& serving = this->serving().timeline;
+  const bool newer_stopped = IsNewer(this->stopped(), this->serving());
   const bool is_restore = (newer_stopped ? stopped : serving).kind == Timeline::Kind::kRestored;
   const std::string undoes =
       absl::StrCat(", which undoes the ", is_restore ? "restore" : "recovery");
@@ -104,19 +106,35 @@ std::string Meeting::Advice() const {
       serving.id, newer_stopped ? undoes : "", stopped.id, newer_stopped ? "" : undoes,
       CanResume() ? "run `pintle member resume` on each stopped member; the other timeline then "
                     "stops, and its members rejoin with `pintle member add`"
-                  : "do the same, and then run `pintle snapshot restore` with that backup on "
-                    "every member");
+                  : kRestoreInstead);
 }
 
+// A member that has joined the serving side has a new ID there, so it is known by its address.
 bool Meeting::CanResume() const {
-  const Standing& stopped = outcome == Outcome::kKeptServing ? other : own;
-  const Standing& serving = outcome == Outcome::kKeptServing ? own : other;
-  if (is_fork()) return is_refounding();
-  if (IsNewer(stopped, serving)) return true;
-  const auto left = std::ranges::count_if(stopped.voters, [&](uint64_t id) {
-    return id == stopped.member.id || std::ranges::count(serving.voters, id) == 0;
-  });
-  return 2 * static_cast<size_t>(left) > stopped.voters.size();
+  if (is_fork() && !is_refounding()) return false;
+  // An older side still lists the members that have left it.
+  const bool lists_only_its_own = !is_fork() && IsNewer(serving(), stopped());
+  const auto is_left = [&](uint64_t id) {
+    if (id == stopped().member.id) return true;
+    const auto listed = std::ranges::find(stopped().listed, id, &Standing::Listed::id);
+    const uint32_t address = listed == stopped().listed.end() ? 0 : listed->address;
+    if (address != 0 && joined.contains(address)) return false;
+    return !lists_only_its_own ||
+           (std::ranges::count(serving().voters, id) == 0 &&
+            (address == 0 ||
+             std::ranges::count(serving().listed, address, &Standing::Listed::address) == 0));
+  };
+  const auto left = std::ranges::count_if(stopped().voters, is_left);
+  return 2 * static_cast<size_t>(left) > stopped().voters.size();
+}
+
+void Meeting::NoteRunning(const Standing& member) {
+  if (!member.is_complete || member.timeline.id == stopped().timeline.id) return;
+  for (const Standing::Listed& each : member.listed) {
+    const bool is_new = !serving().listed.empty() && member.timeline.id == serving().timeline.id &&
+                        std::ranges::count(serving().listed, each.id, &Standing::Listed::id) == 0;
+    if (is_new || each.id == member.member.id) joined.insert(each.address);
+  }
 }
 
 Meeting Resumed(Meeting meeting) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -20,7 +21,10 @@ struct Meeting {
   absl::Time time;
   Standing own;
   Standing other;
+  std::set<uint32_t> joined{};  // addresses that have left the stopped side since; not stored
 
+  const Standing& stopped() const { return outcome == Outcome::kKeptServing ? other : own; }
+  const Standing& serving() const { return outcome == Outcome::kKeptServing ? own : other; }
   // Both sides keep serving.
   bool is_apart() const { return outcome == Outcome::kKeptServing && own.IsApartFrom(other); }
   // One side was founded on empty data directories, without the other's member.
@@ -31,8 +35,10 @@ struct Meeting {
   // For the operator: what happened, and the two ways out.
   std::string Text() const;
   std::string Advice() const;
-  // The newer timeline has left the stopped one enough members for a quorum.
+  // The stopped side has enough members left for a quorum.
   bool CanResume() const;
+  // Takes the present standing of any member, for CanResume and Advice.
+  void NoteRunning(const Standing& member);
 };
 
 // After `pintle member resume`: the member starts again, and outranks the other timeline.

@@ -106,7 +106,7 @@ bool WasFoundedWithout(const Standing& side, const Standing& other) {
   if (!HasNeverJoined(*place)) return false;
   const bool has_same_id = side.cluster_id == other.cluster_id;
   if (ListsOtherDataDir(other, side) ||
-      (side.timeline.id == other.timeline.id && side.history.ConflictsWith(other.history)))
+      (side.timeline.id == other.timeline.id && HaveForked(side, other)))
     return true;
   const Listed* predecessor = ListedInPlaceOf(other, self);
   if (!has_same_id) return predecessor != nullptr;

@@ -8,12 +8,13 @@
 #include "absl/strings/escaping.h"
 #include "proto/parse.h"
 #include "proto/pintle/peer.pb.h"
+#include "server/replica/previous_release/timeline_writes.h"
 #include "server/replica/timelines/refounding.h"
 
 namespace pintle::server::replica {
 namespace {
 
-// A handshake has 4 KiB.
+// A hello has 16 KiB, but only 4 KiB in release 1.2.0.
 constexpr size_t kMaxStandingText = 256;
 constexpr size_t kMaxStandingVoters = 32;
 
@@ -135,6 +136,12 @@ pintlepb::Standing ToProto(const Standing& standing) {
   out.set_round(standing.round);
   out.set_age_ms(MillisOf(standing.age));
   for (const uint64_t id : standing.apart) out.add_apart(id);
+  if (!standing.epochs.chain.empty()) ToProto(standing.epochs.chain, *out.mutable_epochs());
+  for (const auto& [term, epoch] : standing.epochs.unconfirmed) {
+    pintlepb::Standing::Unconfirmed& added = *out.add_unconfirmed();
+    added.set_term(term.value());
+    added.set_epoch(epoch);
+  }
   out.set_history(EncodeHistory(standing.history));
   for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i) {
     pintlepb::Standing::Listed& listed = *out.add_listed();
@@ -177,7 +184,12 @@ bool FromProto(const pintlepb::Standing& in, Standing& standing) {
     if (standing.listed.size() < kMaxStandingVoters)
       standing.listed.push_back({each.id(), each.address(), each.data_dir(), each.is_founder()});
   }
+  for (const Message::Unconfirmed& each : in.unconfirmed()) {
+    if (standing.epochs.unconfirmed.size() < LogEpochs::kMaxUnconfirmed)
+      standing.epochs.unconfirmed[raft::Term(each.term())] = each.epoch();
+  }
   return in.member() != 0 && FromProto(in.timeline(), standing.timeline) &&
+         FromProto(in.epochs(), standing.epochs.chain) &&
          (in.history().empty() || DecodeHistory(in.history(), standing.history));
 }
 
@@ -197,6 +209,22 @@ std::string StandingLine(const Standing& standing) {
 bool ParseStandingLine(const std::string& line, Standing& standing) {
   return line.size() % 2 == 0 && std::ranges::all_of(line, absl::ascii_isxdigit) &&
          DecodeStanding(absl::HexStringToBytes(line), standing);
+}
+
+bool HaveForked(const Standing& a, const Standing& b) {
+  if (a.epochs.chain.empty() || b.epochs.chain.empty()) return a.history.ConflictsWith(b.history);
+  return Compare(a.epochs, b.epochs) == Relation::Kind::kFork;
+}
+
+bool AreIncomparable(const Standing& a, const Standing& b) {
+  if (a.epochs.chain.empty() || b.epochs.chain.empty()) return a.history.IsUnrelatedTo(b.history);
+  return Compare(a.epochs, b.epochs) == Relation::Kind::kUnknown;
+}
+
+WriteCount WritesOnlyIn(const Standing& side, const Standing& other) {
+  if (side.epochs.chain.empty() || other.epochs.chain.empty())
+    return WritesOnlyIn(side.lineage(), other.lineage());
+  return WritesOnlyIn(side.epochs.chain, other.epochs.chain);
 }
 
 // A restore with another member list changes the cluster's ID, but not the IDs of the members that

@@ -2,6 +2,7 @@
 // two timelines or histories yields. Pure; schema: proto/pintle/peer.proto.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -11,7 +12,8 @@
 
 #include "absl/time/time.h"
 #include "server/replica/membership/timeline.h"
-#include "server/replica/timelines/history.h"
+#include "server/replica/previous_release/history.h"
+#include "server/replica/timelines/log_epochs.h"
 
 namespace pintlepb {
 class Standing;
@@ -54,12 +56,15 @@ struct Standing {
   uint64_t round = 0;
   absl::Duration age{};           // of the timeline: a lower bound, by monotonic clocks
   std::vector<uint64_t> apart{};  // the timelines that serve beside this one, oldest first
-  History history{};
+  LogEpochs epochs{};
+  previous_release::History history{};
   std::vector<Listed> listed{};  // release 1.2.0 sends none
   // Since the member started without data. Unlike `age`, it includes the time around reboots.
   // nullopt: an earlier release or another program has created the data, or a clock has gone back.
   std::optional<absl::Duration> data_age{};
 
+  // The newest entry that is known to be committed.
+  raft::EntryId committed() const { return std::max(epochs.last(), history.last()); }
   bool IsApartFrom(const Standing& other) const;
   uint64_t RoundAgainst(const Standing& other) const {
     return rival == other.timeline.id ? round : 0;
@@ -76,6 +81,12 @@ bool DecodeStanding(std::string_view bytes, Standing& standing);
 // The same in hex, for files.
 std::string StandingLine(const Standing& standing);
 bool ParseStandingLine(const std::string& line, Standing& standing);
+
+// They have committed different entries, or one's log has another use of a term of the other's.
+bool HaveForked(const Standing& a, const Standing& b);
+// One is so far behind that nothing shows whether they have. That never counts as agreement.
+bool AreIncomparable(const Standing& a, const Standing& b);
+WriteCount WritesOnlyIn(const Standing& side, const Standing& other);
 
 // One cluster, or a cluster and a restore of its backup that takes its place.
 bool AreRelated(const Standing& a, const Standing& b);

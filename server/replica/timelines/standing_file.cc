@@ -52,18 +52,17 @@ bool StandingFile::IsDue(const Standing& standing) const {
   const absl::Time now = clock_.Now();
   if (has_failed_) return now - saved_at_ >= kBusySaveInterval;
   if (standing.timeline.id != saved_.timeline.id || standing.apart != saved_.apart ||
-      committed_.term != saved_.history.last().term ||
-      standing.history.marks != saved_.history.marks)
+      committed_.term != saved_.committed().term || standing.history.marks != saved_.history.marks)
     return true;
   // The WAL records a commit only with the next entry, and so never the last one.
-  return committed_ != saved_.history.last() &&
+  return committed_ != saved_.committed() &&
          saved_at_ + kBusySaveInterval <= now + kMaxSavesAhead &&
          (now - committed_at_ >= kQuietAfter || now - saved_at_ >= kBusySaveInterval);
 }
 
 void StandingFile::Update(const Standing& standing) {
   const absl::Time now = clock_.Now();
-  const raft::EntryId committed = standing.history.last();
+  const raft::EntryId committed = standing.committed();
   if (std::exchange(committed_, committed) != committed) committed_at_ = now;
   if (is_writing_ || !IsDue(standing)) return;
   is_writing_ = true;

@@ -1,4 +1,4 @@
-// StandingFile: keeps a member's history, its timeline's age and the timelines that it is apart
+// StandingFile: keeps a member's epochs, its timeline's age and the timelines that it is apart
 // from across restarts (docs/formats/data-dir.md). A member also works without the file.
 //
 // Thread: the main loop, and the store thread for the writes. On the snapshot thread, a hanging

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
@@ -17,13 +18,13 @@ namespace {
 
 constexpr absl::Duration kApartReportedFor = absl::Minutes(1);
 constexpr absl::Duration kMeetingReportedFor = absl::Hours(24);
-constexpr size_t kMaxStoppedMembers = 256;
+constexpr size_t kMaxNotedMembers = 256;
 
 // The handshake has a better message for a member that was just restored.
 bool HistoriesConflict(const Standing& own, const Standing& other) {
   if (IsRefounding(own, other)) return true;
   return own.cluster_id == other.cluster_id && !own.timeline.is_pending() &&
-         !other.timeline.is_pending() && own.history.ConflictsWith(other.history);
+         !other.timeline.is_pending() && HaveForked(own, other);
 }
 
 HelloRefused RefusalFor(Verdict verdict, const Standing& own, const Standing& other) {
@@ -69,7 +70,7 @@ absl::Status TimelineKeeper::Start() {
   PINTLE_ASSIGN_OR_RETURN(const std::optional<Meeting> meeting,
                           ReadMeeting(deps_.files, deps_.data_dir.path()));
   const base::MutexLock lock(mutex_);
-  history_ = saved.history;
+  log_ = {.epochs = saved.epochs, .history = saved.history};
   noted_id_ = saved.timeline.id;
   began_by_ = Now() - saved.age;
   if (saved.data_age) data_began_ = Now() - *saved.data_age;
@@ -112,9 +113,15 @@ void TimelineKeeper::Tick() {
   last_served_ = was_member_at_ = now;
 }
 
-void TimelineKeeper::SetHistory(const History& history) {
+void TimelineKeeper::SetLog(const LogSummary& log) {
   const base::MutexLock lock(mutex_);
-  history_ = history;
+  log_ = log;
+}
+
+uint64_t TimelineKeeper::OldestEpochOf(raft::MemberId peer) const {
+  const base::MutexLock lock(mutex_);
+  const auto found = far_ahead_.find(peer.value());
+  return found == far_ahead_.end() ? 0 : found->second;
 }
 
 // Of several proposals, the first that is committed counts.
@@ -150,7 +157,12 @@ Standing TimelineKeeper::StandingLocked() const {
                .round = round_,
                .age = Now() - began_by_,
                .apart = apart_,
-               .history = history_};
+               .epochs = log_.epochs,
+               .history = log_.history};
+  // The summary is a tick old, but the counts of writes should be exact.
+  if (EpochChain& chain = own.epochs.chain;
+      !chain.empty() && chain.epochs.back().id == deps_.cluster.epoch_id())
+    chain.end.revision = std::max(chain.end.revision, own.revision);
   for (const raft::MemberId voter : deps_.cluster.voters()) own.voters.push_back(voter.value());
   if (own.is_complete) own.listed = SummaryOf(*deps_.cluster.list(), options.founders);
   const absl::Time now = Now();
@@ -167,6 +179,7 @@ std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
   if (!AreRelated(own, other)) return std::nullopt;
+  NoteEpochs(other);
   if (own.timeline.id == 0 || other.timeline.id == 0) {
     std::optional<HelloRefused> refused =
         own.timeline.id == 0 ? std::nullopt : ReviewWithoutTimeline(other);
@@ -186,12 +199,32 @@ std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
 bool TimelineKeeper::SharesHistory(const Standing& peer) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
+  NoteEpochs(peer);
   if (HistoriesConflict(own, peer)) {
     Follow(VerdictOn(own, peer, /*has_dialed=*/false), own, peer);
     return false;
   }
   if (own.timeline.id != 0 && own.timeline.id == peer.timeline.id) LearnFromPeer(peer);
   return true;
+}
+
+void TimelineKeeper::NoteEpochs(const Standing& peer) {
+  const EpochChain& own = log_.epochs.chain;
+  const EpochChain& other = peer.epochs.chain;
+  far_ahead_.erase(peer.member.id);
+  if (!own.empty() && !other.empty() && own.epochs.back().number < other.epochs.front().number &&
+      far_ahead_.size() < kMaxNotedMembers)
+    far_ahead_[peer.member.id] = other.epochs.front().number;
+}
+
+// A member applies what the others have committed, even if its own disk hangs or is full. If their
+// disks are then rolled back, its memory has the only copy. Whatever stops a member is repeated,
+// so nothing is lost by waiting.
+bool TimelineKeeper::MayStop() {
+  if (!log_.has_unsaved_commits) return true;
+  if (!std::exchange(has_put_off_stop_, true))
+    base::LogWarning("this member must stop, but first waits for its disk to take its last writes");
+  return false;
 }
 
 // Its standing does not show the conflict.
@@ -235,7 +268,7 @@ Verdict TimelineKeeper::VerdictOn(const Standing& own, const Standing& other,
 
 void TimelineKeeper::Follow(Verdict verdict, const Standing& own, const Standing& other) {
   if (verdict == Verdict::kOwnYields) Conclude(Meeting::Outcome::kYielded, own, other);
-  if (verdict == Verdict::kOtherYields && stopped_.size() < kMaxStoppedMembers &&
+  if (verdict == Verdict::kOtherYields && stopped_.size() < kMaxNotedMembers &&
       stopped_.insert(other.member.id).second)
     Conclude(Meeting::Outcome::kKeptServing, own, other);
   if (verdict != Verdict::kApart) return;
@@ -294,14 +327,13 @@ void TimelineKeeper::LearnFromPeer(const Standing& peer) {
   last_served_ = std::max(last_served_, now - peer.run->pause);
 }
 
-// The peer repeats its refusal at every dial, so nothing is lost by waiting.
 void TimelineKeeper::Refused(const HelloRefused& refused) {
   const base::MutexLock lock(mutex_);
   if (!refused.has_standing()) {
     // No quorum follows a member that was really removed, or has lost its data.
     const bool is_about_membership =
         refused.reason == Refusal::kRemoved || refused.reason == Refusal::kOtherDataDir;
-    if (!is_about_membership || Now() - was_member_at_ >= grace())
+    if ((!is_about_membership || Now() - was_member_at_ >= grace()) && MayStop())
       deps_.environment.host.MustStop(refused.reason, refused.text);
     return;
   }
@@ -318,6 +350,7 @@ void TimelineKeeper::Refused(const HelloRefused& refused) {
 void TimelineKeeper::Conclude(Meeting::Outcome outcome, const Standing& own,
                               const Standing& other) {
   const bool yields = outcome == Meeting::Outcome::kYielded;
+  if (yields && !MayStop()) return;
   meeting_ = Meeting{outcome, deps_.environment.clock.WallTime(), own, other};
   const std::string message = absl::StrCat(meeting_->Text(), ". ", meeting_->Advice());
   // Without the file, the timelines meet again after a restart.
@@ -348,7 +381,10 @@ std::optional<Meeting> TimelineKeeper::open_meeting() const {
   });
   const bool was_removed_since =
       std::ranges::count(meeting_->own.voters, stopped.id) > 0 && list->WasRemoved(stopped.id);
-  return has_rejoined || was_removed_since ? std::nullopt : meeting_;
+  if (has_rejoined || was_removed_since) return std::nullopt;
+  Meeting meeting = *meeting_;
+  meeting.NoteRunning(StandingLocked());
+  return meeting;
 }
 
 }  // namespace pintle::server::replica

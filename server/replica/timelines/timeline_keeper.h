@@ -56,7 +56,14 @@ class TimelineKeeper {
   void Refused(const HelloRefused& refused);
 
   // For the HistoryGuard.
-  void SetHistory(const History& history);
+  struct LogSummary {
+    LogEpochs epochs{};
+    previous_release::History history{};
+    bool has_unsaved_commits = false;  // for longer than a tick
+  };
+  void SetLog(const LogSummary& log);
+  // The number of the peer's oldest epoch, if this member's chain ended before it; otherwise 0.
+  uint64_t OldestEpochOf(raft::MemberId peer) const;
   // With the standing of a connected peer.
   bool SharesHistory(const Standing& peer);
   // That leader keeps a quorum, although its log conflicts with this member's history.
@@ -76,6 +83,8 @@ class TimelineKeeper {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Follow(Verdict verdict, const Standing& own, const Standing& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteEpochs(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool MayStop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteApart(uint64_t timeline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Conclude(Meeting::Outcome outcome, const Standing& own, const Standing& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -96,7 +105,9 @@ class TimelineKeeper {
   mutable absl::Time began_by_ ABSL_GUARDED_BY(mutex_);
   mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
   std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for Standing::data_age
-  History history_ ABSL_GUARDED_BY(mutex_);
+  LogSummary log_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, uint64_t> far_ahead_ ABSL_GUARDED_BY(mutex_);  // for OldestEpochOf
+  bool has_put_off_stop_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<uint64_t, absl::Time> heard_ ABSL_GUARDED_BY(mutex_);  // listed peers of this history
   // When it was last in step, or started with data.
   absl::Time was_member_at_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();

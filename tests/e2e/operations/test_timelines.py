@@ -129,6 +129,12 @@ class Timelines(HostsTest):
         backup = re.search(r"as the backup (\S+)\.\n", m1.pintle("member", "add", ROOT_USER))[1]
         self.assertIn(b"lost2", Path(backup).read_bytes())
 
+        # With m1 gone over too, m2 could never have a quorum, although it could when the timelines met.
+        m1.process.start()
+        m3.wait_for_members("m1", "m3")
+        self.assertIn("can have no quorum", m2.pintle("member", "resume", status=1))
+        self.assertNotIn("member resume", m2.pintle("status", status=1))
+
     def test_every_restore_has_its_own_revisions_and_stops_a_member_that_was_left_out(self):
         m1, m2, m3 = self.start_cluster()
         backup = str(self.directory / "backup.db")

@@ -50,6 +50,19 @@ TEST_F(HistoryGuardTest, TakesALateAppendButNotOtherContentInTheSameTerm) {
   EXPECT_FALSE(Takes(last().term, append));
 }
 
+TEST_F(HistoryGuardTest, TakesNoStampOfAnotherEpochInTheSameTerm) {
+  const raft::RawNode& node = follower().replica().node();
+  raft::AppendEntries append;
+  for (raft::Index index = last().index; append.entries.empty(); --index) {
+    node.ReadLog({index, index}, append.entries);
+    append.previous = {*node.TermAt(index - 1), index - 1};
+    if (append.entries.front().kind != raft::EntryKind::kNoOp) append.entries.clear();
+  }
+  EXPECT_TRUE(Takes(last().term, append));
+  append.entries.front().payload = base::SharedBytes(EncodeStamp({.epoch = 1}));
+  EXPECT_FALSE(Takes(last().term, append));
+}
+
 TEST_F(HistoryGuardTest, TakesNoSnapshotOrReadIndexOfAnotherHistory) {
   const raft::Term next = last().term + 1;
   EXPECT_FALSE(Takes(next, raft::InstallSnapshot{.meta = {.last_entry = {next, last().index}}}));

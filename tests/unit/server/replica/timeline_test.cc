@@ -9,6 +9,7 @@
 
 #include "proto/pintle/peer.pb.h"
 #include "server/replica/peers/peer_codec.h"
+#include "server/replica/previous_release/timeline_writes.h"
 #include "server/replica/timelines/meeting.h"
 #include "server/replica/timelines/standing.h"
 #include "server/replica/timelines/standing_file.h"
@@ -17,6 +18,7 @@
 namespace pintle::server::replica {
 namespace {
 
+using previous_release::History;
 using testing::HasSubstr;
 
 constexpr absl::Time kToday = absl::FromUnixSeconds(1'800'000'000);
@@ -189,6 +191,54 @@ TEST(History, ConflictsOnlyIfNoLogCanHoldBoth) {
   EXPECT_TRUE(conflicts(again));
 }
 
+// Each is an epoch's ID, its term and its first index.
+Standing WithEpochs(const std::vector<std::array<uint64_t, 3>>& epochs, Position end) {
+  Standing standing = Original();
+  EpochChain& chain = standing.epochs.chain;
+  for (const auto& [id, term, first] : epochs) {
+    chain.end.index = first - 1;
+    chain.Begin({.id = id, .term = term, .start = {first, 1}});
+  }
+  chain.end = end;
+  return standing;
+}
+
+TEST(HaveForked, GoesByEntriesAndNotByRevisions) {
+  const Standing own = WithEpochs({{11, 1, 1}, {12, 2, 10}}, {20, 5});
+  EXPECT_FALSE(HaveForked(own, WithEpochs({{11, 1, 1}}, {9, 1})));
+  EXPECT_TRUE(HaveForked(own, WithEpochs({{11, 1, 1}}, {10, 1})));
+  EXPECT_TRUE(HaveForked(own, WithEpochs({{11, 1, 1}, {13, 2, 10}}, {20, 5})));
+  EXPECT_FALSE(HaveForked(own, WithEpochs({{11, 1, 1}, {12, 2, 10}}, {19, 6}))) << "it is corrupt";
+}
+
+TEST(HaveForked, FindsASecondUseOfATermThatIsNotCommitted) {
+  const Standing leader = WithEpochs({{11, 1, 1}, {12, 2, 10}}, {20, 5});
+  for (const uint64_t id : {12U, 13U}) {
+    Standing sent = WithEpochs({{11, 1, 1}}, {9, 1});
+    sent.epochs.unconfirmed[raft::Term(2)] = id;
+    Standing follower;
+    ASSERT_TRUE(DecodeStanding(EncodeStanding(sent), follower));
+    EXPECT_EQ(HaveForked(leader, follower), id != 12);
+    EXPECT_EQ(HaveForked(follower, leader), id != 12);
+  }
+}
+
+TEST(AreIncomparable, UsesTheTermsOnlyIfASideHasNoEpochs) {
+  std::vector<std::array<uint64_t, 3>> epochs;
+  for (uint64_t i = 1; i <= EpochChain::kMaxEpochs + 1; ++i) epochs.push_back({i, i, i});
+  Standing ahead = WithEpochs(epochs, {500, 1});
+  EXPECT_TRUE(AreIncomparable(WithEpochs({{1, 1, 1}}, {1, 1}), ahead));
+  EXPECT_FALSE(AreIncomparable(WithEpochs({{1, 1, 1}, {2, 2, 2}}, {2, 1}), ahead));
+  EXPECT_TRUE(HaveForked(WithEpochs({{1, 1, 1}}, {2, 1}), ahead)) << "entry 2 is of epoch 2 there";
+  ahead.history = HistoryOfTerms({{70, 70, 70}, {129, 129, 500}});
+  Standing before_rise = Original();
+  EXPECT_FALSE(AreIncomparable(before_rise, ahead)) << "it has nothing to lose";
+  before_rise.history = HistoryOfTerms({{1, 1, 1}});
+  EXPECT_TRUE(AreIncomparable(before_rise, ahead));
+  before_rise.history = HistoryOfTerms({{70, 70, 70}});
+  EXPECT_FALSE(AreIncomparable(before_rise, ahead));
+}
+
 TEST(Judge, TheTwoSidesNeverContradictEachOther) {
   std::mt19937 random(1);
   const auto varied = [&random](Standing standing, uint64_t rival) {
@@ -229,6 +279,31 @@ TEST(Meeting, OffersNoResumeWithoutEnoughMembersForAQuorum) {
   EXPECT_THAT(meeting.Advice(), HasSubstr("`pintle snapshot restore`"));
   EXPECT_TRUE(
       (Meeting{Meeting::Outcome::kYielded, kToday, Original(), RecoveredAlone()}.CanResume()));
+}
+
+TEST(Meeting, CountsNoMemberThatHasJoinedTheOtherSide) {
+  Standing old = Original();
+  old.listed = {{.id = 1, .address = 101}, {.id = 2, .address = 102}, {.id = 3, .address = 103}};
+  Standing alone = RecoveredAlone();
+  alone.listed = {old.listed.front()};
+  Standing grown = alone;
+  grown.voters.push_back(13);
+  grown.listed.push_back({.id = 13, .address = 103});
+  EXPECT_FALSE((Meeting{Meeting::Outcome::kYielded, kToday, old, grown}.CanResume()));
+
+  Meeting before_join{Meeting::Outcome::kYielded, kToday, old, alone};
+  before_join.NoteRunning(alone);
+  EXPECT_TRUE(before_join.CanResume());
+  before_join.NoteRunning(grown);
+  EXPECT_FALSE(before_join.CanResume());
+
+  // The older side lists address 103 in any case, so only a new ID there means a join.
+  Meeting newer_stopped{Meeting::Outcome::kYielded, kToday, grown, old};
+  newer_stopped.NoteRunning(old);
+  EXPECT_TRUE(newer_stopped.CanResume());
+  old.listed.back().id = 23;
+  newer_stopped.NoteRunning(old);
+  EXPECT_FALSE(newer_stopped.CanResume());
 }
 
 TEST(AreRelated, ARestoreWithAnotherTokenIsAClusterOfItsOwn) {
@@ -311,7 +386,19 @@ TEST(Standing, FitsIntoAHandshakeAndSurvivesIt) {
   }
   standing.listed.assign(100, {UINT64_MAX, UINT32_MAX, UINT64_MAX, true});
   hello.standing = std::make_shared<const pintlepb::Standing>(ToProto(standing));
-  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes - 200) << "the peer URLs need the rest";
+  // The peer URLs need the rest. Without epochs, the limit is that of release 1.2.0.
+  EXPECT_LT(EncodeHello(hello).size(), 4096U - 200);
+  EpochChain& chain = standing.epochs.chain;
+  for (uint64_t i = 1; i <= EpochChain::kMaxEpochs; ++i) {
+    chain.Begin({.id = UINT64_MAX,
+                 .reason = Epoch::Reason::kRestore,
+                 .term = UINT64_MAX,
+                 .start = {i << 54, static_cast<int64_t>(i << 54)},
+                 .began = absl::FromUnixMillis(-1)});
+    standing.epochs.unconfirmed[raft::Term(UINT64_MAX - i % LogEpochs::kMaxUnconfirmed)] = 1;
+  }
+  hello.standing = std::make_shared<const pintlepb::Standing>(ToProto(standing));
+  EXPECT_LT(EncodeHello(hello).size(), kLargestHelloBytes - 1000);
 
   const std::string bytes = EncodeStanding(RecoveredAlone());
   ASSERT_TRUE(DecodeStanding(bytes, standing));

@@ -1,5 +1,5 @@
-// History: a summary of what a member has committed, which outlasts the log. Raft trusts that all
-// members agree on that, but a disk that was rolled back breaks the promise (docs/decisions/0027).
+// History: the committed index range of each term. It stands in for the epoch chain if one of two
+// members has none: below feature level 6, and in data from before the rise.
 //
 // It holds only facts, and may have gaps. So two histories of a sound cluster never conflict,
 // however old either is. A plain value; format: docs/formats/peers.md.
@@ -14,7 +14,7 @@
 #include "raft/raw_node.h"
 #include "raft/types.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::replica::previous_release {
 
 struct History {
   static constexpr size_t kMaxTerms = 64;  // the newest are kept
@@ -29,18 +29,19 @@ struct History {
   // No log can hold both this history and that entry.
   bool Excludes(raft::EntryId entry) const;
   bool ConflictsWith(const History& other) const;
+  // Nothing shows that the two agree: the one that is ahead lacks the other's last term.
+  bool IsUnrelatedTo(const History& other) const;
 
   void Add(raft::Term term, raft::IndexRange range);
   // Adds what the log shows. Reads only its newest terms.
   void Extend(const raft::RawNode& node);
   // At a start: forgets what the member has lost since this history was saved.
   void LimitTo(const raft::RawNode& node);
+  // A snapshot leaves a gap, which could hide a conflict. False: the peer's history added nothing.
+  bool FillGaps(const History& peer);
 };
-
-// 0: it has none. Entries from etcd's log have none, and their bytes may differ between members.
-uint64_t RequestIdOf(const raft::Entry& entry);
 
 std::string EncodeHistory(const History& history);
 bool DecodeHistory(std::string_view bytes, History& history);
 
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::replica::previous_release

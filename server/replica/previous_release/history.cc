@@ -1,4 +1,4 @@
-#include "server/replica/timelines/history.h"
+#include "server/replica/previous_release/history.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -10,26 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
+#include "server/replica/timelines/log_epochs.h"
 
-namespace pintle::server::replica {
+namespace pintle::server::replica::previous_release {
 namespace {
 
 constexpr uint64_t kMaxEntriesBeforeMark = 8;
-
-// The log's first entry of the same term as `last`; it may be the log's base.
-raft::Index FirstOfTerm(const raft::RawNode& node, raft::EntryId last) {
-  raft::Index low = node.first_index() - 1;
-  raft::Index high = last.index;
-  while (low < high) {
-    const raft::Index middle = low + (high - low) / 2;
-    if (node.TermAt(middle) == last.term) {
-      high = middle;
-    } else {
-      low = middle + 1;
-    }
-  }
-  return low;
-}
 
 std::optional<uint32_t> MarkOfTerm(const raft::RawNode& node, raft::IndexRange term) {
   std::vector<raft::Entry> entries;
@@ -42,12 +28,6 @@ std::optional<uint32_t> MarkOfTerm(const raft::RawNode& node, raft::IndexRange t
 }
 
 }  // namespace
-
-uint64_t RequestIdOf(const raft::Entry& entry) {
-  uint64_t id = 0;
-  base::ByteReader reader(entry.bytes());
-  return entry.kind == raft::EntryKind::kNormal && reader.TakeFixed64(id) ? id : 0;
-}
 
 raft::EntryId History::last() const {
   if (committed.empty()) return {};
@@ -71,6 +51,12 @@ bool History::ConflictsWith(const History& other) const {
     const auto own = marks.find(mark.first);
     return own != marks.end() && own->second != mark.second;
   });
+}
+
+bool History::IsUnrelatedTo(const History& other) const {
+  if (committed.empty() || other.committed.empty()) return false;
+  const raft::Term term = std::min(last().term, other.last().term);
+  return !committed.contains(term) || !other.committed.contains(term);
 }
 
 void History::Add(raft::Term term, raft::IndexRange range) {
@@ -111,6 +97,16 @@ void History::LimitTo(const raft::RawNode& node) {
   if (ConflictsWith(logged)) *this = logged;
 }
 
+// Two members that have committed entries of one term agree on all earlier entries.
+bool History::FillGaps(const History& peer) {
+  const raft::EntryId end = last();
+  if (!peer.committed.contains(end.term) || ConflictsWith(peer)) return false;
+  const std::string before = EncodeHistory(*this);
+  for (const auto& [term, range] : peer.committed)
+    Add(term, {range.first, std::min(range.last, end.index)});
+  return EncodeHistory(*this) != before;
+}
+
 std::string EncodeHistory(const History& history) {
   std::string out;
   base::AppendVarint(out, history.committed.size());
@@ -145,4 +141,4 @@ bool DecodeHistory(std::string_view bytes, History& history) {
   return reader.empty();
 }
 
-}  // namespace pintle::server::replica
+}  // namespace pintle::server::replica::previous_release

@@ -1,0 +1,49 @@
+"""What a member does when its history and the cluster's have forked, or can no longer be compared."""
+
+import shutil
+from pathlib import Path
+
+from tests.e2e.operations import two_histories as histories
+from tests.e2e.undo.archived_cluster import ArchiveTest
+from tests.lib.deadline import wait_for
+from tests.lib.processes import main, pintle
+
+
+class Epochs(ArchiveTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.cluster = self.new_cluster(3)
+        self.cluster.start()
+        histories.copy_other_disks(self.cluster)
+
+    def test_a_fork_at_the_start_of_a_long_chain_stops_the_member(self) -> None:
+        histories.roll_others_back(self.cluster)
+        histories.hold_elections(self.cluster, histories.CHAIN_EPOCHS - 10)
+        self.cluster.start_member(0)
+        wait_for("m1 to yield", lambda: self.cluster.members[0].pid() is None)
+        self.assertIn("two histories met", self.cluster.members[0].log())
+        self.assertEqual(histories.set_aside(self.cluster), [])
+
+    def test_a_member_that_cannot_be_compared_sets_its_data_aside_and_rejoins(self) -> None:
+        cluster = self.cluster
+        histories.roll_others_back(cluster)
+        histories.hold_elections(cluster, histories.CHAIN_EPOCHS + 2)
+        histories.start(cluster, 0)
+        self.assertEqual([cluster.gateway(0).get(key) for key in ("forgotten", "instead")], [None, b"v"])
+        kept, = histories.set_aside(cluster)
+        self.assertIn(f"sets its data aside in {kept}", cluster.members[0].log())
+        self.assertIn(f"has set its data aside in {kept}", histories.command(cluster, "status").stdout)
+
+        wait_for("the old store to be moved", lambda: list(kept.glob("member/store-*")))
+        backup = Path(cluster.folder, "salvaged.db")
+        pintle("salvage", str(backup), "--data-dir", str(kept))
+        self.assertIn(b"forgotten", backup.read_bytes())
+
+        cluster.restart(0)
+        self.assertEqual(histories.set_aside(cluster), [kept])
+        shutil.rmtree(kept)
+        self.assertNotIn("aside", histories.command(cluster, "status").stdout)
+
+
+if __name__ == "__main__":
+    main()
