@@ -58,8 +58,8 @@ class ArchivedMember final : public replica::Clock {
       batch.Put(kv::RecordKey({revision_, sub}, !write.value), kv::EncodeKeyValue(pair));
     }
     store_.Apply(batch).IgnoreError();
-    feed_->NoteTime(revision_ - 1, {revision_, now_});
-    feed_->NoteAuthor(revision_, author);
+    feed_->local_marks().NoteTime(revision_ - 1, {revision_, now_});
+    feed_->local_marks().NoteAuthor(revision_, author);
     return batch;
   }
 

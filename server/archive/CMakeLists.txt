@@ -28,6 +28,9 @@ pintle_sources(pintle_archive
     format/keys.cc
     format/listing.cc
     format/names.cc
+    format/trunk.cc
+    previous_release/format1.cc
+    previous_release/running_time.cc
     reader/archived_changes.cc
     reader/archived_users.cc
     reader/base_choice.cc
@@ -36,13 +39,12 @@ pintle_sources(pintle_archive
     reader/in_parallel.cc
     reader/index_reader.cc
     reader/lead.cc
+    reader/leaves.cc
     reader/own_series.cc
     reader/read_ahead.cc
-    reader/same_history.cc
     reader/series.cc
     reader/series_walk.cc
     reader/time_search.cc
-    reader/wrong_clocks.cc
     writer/archiver.cc
     writer/archiver_thread.cc
     writer/base_check.cc
@@ -51,7 +53,6 @@ pintle_sources(pintle_archive
     writer/indexer.cc
     writer/retention.cc
     writer/run_group.cc
-    writer/running_time.cc
     writer/segment_writer.cc
     writer/series_finder.cc
     writer/series_index.cc)

@@ -12,7 +12,8 @@
 namespace pintle::server::archive {
 
 absl::StatusOr<uint64_t> ArchiveFiles::Write(const std::string& path, const Contents& contents) {
-  const std::string bytes = Wrap(path, EncodeContents(contents), keys_);
+  const uint64_t version = contents.origin.epochs.empty() ? 1 : 2;
+  const std::string bytes = Wrap(path, EncodeContents(contents), keys_, version);
   PINTLE_RETURN_IF_ERROR(bucket_->Put(path, bytes));
   written_bytes_ += bytes.size();
   return bytes.size();

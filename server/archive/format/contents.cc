@@ -1,6 +1,7 @@
 #include "server/archive/format/contents.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,34 +17,68 @@
 namespace pintle::server::archive {
 namespace {
 
-// Differences from the previous mark, which wrap around if the clock has gone back.
-std::string EncodeMarks(const std::vector<replica::TimeMark>& marks) {
+// A mark's numbers, of which format 1 has the first two. Each is stored as the difference from the
+// previous mark's, which wraps around if a clock has gone back.
+using MarkNumbers = std::array<uint64_t, 5>;
+size_t NumbersInMark(const Origin& origin) { return origin.epochs.empty() ? 2 : 5; }
+
+std::string EncodeMarks(const std::vector<replica::TimeMark>& marks, size_t count) {
+  const auto milliseconds = [](absl::Duration duration) {
+    return static_cast<uint64_t>(absl::ToInt64Milliseconds(duration));
+  };
   std::string out;
-  uint64_t revision = 0;
-  uint64_t milliseconds = 0;
+  MarkNumbers previous{};
   for (const replica::TimeMark& mark : marks) {
-    const uint64_t revisions = static_cast<uint64_t>(mark.revision) - revision;
-    const uint64_t elapsed = static_cast<uint64_t>(absl::ToUnixMillis(mark.time)) - milliseconds;
-    base::AppendVarint(out, revisions * 2 + (mark.is_late ? 1 : 0));
-    base::AppendVarint(out, elapsed);
-    revision += revisions;
-    milliseconds += elapsed;
+    const MarkNumbers numbers = {
+        static_cast<uint64_t>(mark.revision), static_cast<uint64_t>(absl::ToUnixMillis(mark.time)),
+        mark.epoch_number, milliseconds(mark.elapsed), milliseconds(mark.error)};
+    base::AppendVarint(out, (numbers[0] - previous[0]) * 2 + (mark.is_late ? 1 : 0));
+    for (size_t i = 1; i < count; ++i) base::AppendVarint(out, numbers[i] - previous[i]);
+    previous = numbers;
   }
   return out;
 }
 
-bool DecodeMarks(std::string_view bytes, std::vector<replica::TimeMark>& marks) {
-  uint64_t revision = 0;
-  uint64_t milliseconds = 0;
+bool DecodeMarks(std::string_view bytes, size_t count, std::vector<replica::TimeMark>& marks) {
+  MarkNumbers numbers{};
+  const auto number = [&](size_t i) { return static_cast<int64_t>(numbers[i]); };
   for (base::ByteReader reader(bytes); !reader.empty();) {
     uint64_t head = 0;
-    uint64_t elapsed = 0;
-    if (!reader.TakeVarint(head) || !reader.TakeVarint(elapsed)) return false;
-    revision += head / 2;
-    milliseconds += elapsed;
-    marks.push_back({static_cast<int64_t>(revision),
-                     absl::FromUnixMillis(static_cast<int64_t>(milliseconds)), head % 2 == 1});
+    if (!reader.TakeVarint(head)) return false;
+    numbers[0] += head / 2;
+    for (size_t i = 1; i < count; ++i) {
+      uint64_t difference = 0;
+      if (!reader.TakeVarint(difference)) return false;
+      numbers[i] += difference;
+    }
+    marks.push_back({number(0), absl::FromUnixMillis(number(1)), head % 2 == 1, numbers[2],
+                     absl::Milliseconds(number(3)), absl::Milliseconds(number(4))});
   }
+  return true;
+}
+
+void EncodeChanges(const Contents& contents, pintlepb::ArchiveContents& message) {
+  std::vector<replica::TimeMark> marks;
+  for (const replica::StateChange& change : contents.changes) {
+    pintlepb::ArchiveContents::Change& added = *message.add_changes();
+    added.set_index(change.index);
+    added.set_key(change.key);
+    added.set_value(change.value);
+    marks.push_back(change.at);
+  }
+  message.set_change_marks(EncodeMarks(marks, NumbersInMark(contents.origin)));
+  message.set_has_all_changes(contents.has_all_changes);
+}
+
+bool DecodeChanges(const pintlepb::ArchiveContents& message, Contents& contents) {
+  std::vector<replica::TimeMark> marks;
+  if (!DecodeMarks(message.change_marks(), NumbersInMark(contents.origin), marks) ||
+      std::ssize(marks) != message.changes_size())
+    return false;
+  auto mark = marks.begin();
+  for (const pintlepb::ArchiveContents::Change& change : message.changes())
+    contents.changes.push_back({change.index(), *mark++, change.key(), change.value()});
+  contents.has_all_changes = message.has_all_changes();
   return true;
 }
 
@@ -82,6 +117,10 @@ bool Origin::SharesDataWith(const Origin& other) const {
   return std::ranges::find_first_of(data_dirs, other.data_dirs) != data_dirs.end();
 }
 
+bool Origin::DescendsFrom(uint64_t timeline_id) const {
+  return std::ranges::count(timeline.ancestors, timeline_id, &replica::Timeline::Ancestor::id) > 0;
+}
+
 std::string EncodeContents(const Contents& contents) {
   const Origin& origin = contents.origin;
   pintlepb::ArchiveContents message;
@@ -96,6 +135,7 @@ std::string EncodeContents(const Contents& contents) {
   }
   message.set_feature_level(origin.level.level);
   message.set_downgrade_target(origin.level.downgrade_target);
+  if (!origin.epochs.empty()) message.set_epochs(EncodeEpochChain(origin.epochs));
   message.set_entries(contents.entries);
   message.set_index(contents.index);
   message.set_auth(contents.auth);
@@ -103,7 +143,8 @@ std::string EncodeContents(const Contents& contents) {
   message.set_witness(contents.witness);
   message.set_previous_witness(contents.previous_witness);
   message.set_previous_path(contents.previous_path);
-  message.set_marks(EncodeMarks(contents.marks));
+  message.set_marks(EncodeMarks(contents.marks, NumbersInMark(origin)));
+  EncodeChanges(contents, message);
   message.set_authors(EncodeAuthors(contents.authors));
   message.set_pieces(contents.pieces);
   message.set_first_readable(contents.first_readable);
@@ -128,8 +169,9 @@ bool DecodeContents(std::string_view payload, Contents& contents) {
   contents.pieces = message.pieces();
   contents.first_readable = message.first_readable() == 0 ? 1 : message.first_readable();
   return DecodeTimeline(message.timeline(), contents.origin.timeline) &&
-         DecodeMarks(message.marks(), contents.marks) &&
-         DecodeAuthors(message.authors(), contents.authors);
+         (message.epochs().empty() || DecodeEpochChain(message.epochs(), contents.origin.epochs)) &&
+         DecodeMarks(message.marks(), NumbersInMark(contents.origin), contents.marks) &&
+         DecodeChanges(message, contents) && DecodeAuthors(message.authors(), contents.authors);
 }
 
 void AppendEntry(std::string& entries, std::string_view key, std::string_view value) {

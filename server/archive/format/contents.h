@@ -9,6 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "server/replica/archive_feed.h"
 #include "server/replica/feature_level.h"
+#include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/membership/timeline.h"
 
 namespace pintle::server::archive {
@@ -23,8 +24,10 @@ struct Origin {
   // wrote none.
   std::vector<uint64_t> settings_ids{};
   replica::ClusterLevel level{};  // release 1.2.0 wrote none
+  replica::EpochChain epochs{};   // up to the file's end; empty in format 1
 
   bool SharesDataWith(const Origin& other) const;
+  bool DescendsFrom(uint64_t timeline_id) const;
 };
 
 struct Contents {
@@ -42,6 +45,9 @@ struct Contents {
   std::string previous_path{};
   std::vector<replica::TimeMark> marks{};
   std::vector<replica::Authorship> authors{};
+  // Those since the file that it continues, in order. Segments may overlap here too.
+  std::vector<replica::StateChange> changes{};
+  bool has_all_changes = false;  // never in format 1
 
   // Of a base.
   uint64_t pieces = 0;

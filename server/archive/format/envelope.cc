@@ -20,7 +20,7 @@ namespace pintle::server::archive {
 namespace {
 
 constexpr std::string_view kMagic = "PINTLEAR";
-constexpr uint64_t kVersion = 1;
+constexpr uint64_t kNewestVersion = 2;
 constexpr size_t kChecksumBytes = 8;
 constexpr char kForeignFileMark[] = "pintle/foreign-file";
 constexpr int kCompressionLevel = 1;
@@ -82,7 +82,7 @@ absl::StatusOr<EnvelopeParts> SplitEnvelope(const std::string& path, std::string
   bytes.remove_suffix(kChecksumBytes);
   base::ByteReader reader(bytes.substr(kMagic.size()));
   uint64_t version = 0;
-  if (reader.TakeVarint(version) && version != kVersion)
+  if (reader.TakeVarint(version) && (version == 0 || version > kNewestVersion))
     return absl::UnimplementedError(
         absl::StrCat("the archive's file ", path, " needs a later release"));
   std::string_view written_as;
@@ -107,9 +107,10 @@ absl::Status CorruptFile(const std::string& path, const std::string& what) {
   return absl::DataLossError(absl::StrCat("the archive's file ", path, " ", what));
 }
 
-std::string Wrap(const std::string& path, std::string_view payload, const Keys& keys) {
+std::string Wrap(const std::string& path, std::string_view payload, const Keys& keys,
+                 uint64_t version) {
   std::string out(kMagic);
-  base::AppendVarint(out, kVersion);
+  base::AppendVarint(out, version);
   for (const std::string& text : {path, keys.writing_id()}) {
     base::AppendVarint(out, text.size());
     out += text;

@@ -14,7 +14,9 @@ namespace pintle::server::archive {
 // Of a payload. Only one huge revision comes near it.
 inline constexpr size_t kMaxPayloadBytes = size_t{768} << 20;
 
-std::string Wrap(const std::string& path, std::string_view payload, const Keys& keys);
+// `version`: that of the format, 1 or 2.
+std::string Wrap(const std::string& path, std::string_view payload, const Keys& keys,
+                 uint64_t version = 1);
 
 struct Unwrapped {
   std::string payload;

@@ -56,15 +56,14 @@ absl::StatusOr<std::vector<IndexName>> ListIndexes(Bucket& bucket, const std::st
   return indexes;
 }
 
-absl::StatusOr<std::vector<std::string>> ListIndexFilesBefore(Bucket& bucket,
-                                                              const std::string& series,
-                                                              int64_t revision) {
+absl::StatusOr<std::vector<std::string>> ListIndexFiles(
+    Bucket& bucket, const std::string& series, absl::FunctionRef<bool(const FileName&)> is_wanted) {
   std::vector<std::string> paths;
   for (const std::string& directory : {series + kIndexDirectory, series + kValuesDirectory}) {
     PINTLE_ASSIGN_OR_RETURN(const Listing listing, bucket.List(directory));
     for (const Listing::File& file : listing.files) {
       const std::optional<IndexName> index = ParseIndexName(file.name);
-      if (index && index->range.last < revision)
+      if (index && is_wanted(index->range))
         paths.push_back(absl::StrCat(directory, "/", file.name));
     }
   }

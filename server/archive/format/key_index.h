@@ -39,10 +39,9 @@ std::string PartName(const FileName& part);
 
 // Ordered by their first revisions. Other files are ignored.
 absl::StatusOr<std::vector<IndexName>> ListIndexes(Bucket& bucket, const std::string& series);
-// The paths of the indexes and values that end before `revision`.
-absl::StatusOr<std::vector<std::string>> ListIndexFilesBefore(Bucket& bucket,
-                                                              const std::string& series,
-                                                              int64_t revision);
+// The paths of the indexes and values whose range is wanted.
+absl::StatusOr<std::vector<std::string>> ListIndexFiles(
+    Bucket& bucket, const std::string& series, absl::FunctionRef<bool(const FileName&)> is_wanted);
 
 struct StoredRecord {
   std::string_view stored_key;

@@ -1,9 +1,9 @@
 #include "server/archive/format/listing.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -15,13 +15,16 @@ namespace pintle::server::archive {
 namespace {
 
 absl::StatusOr<ListedFiles> ListFiles(Bucket& bucket, const std::string& series,
-                                      const std::string& directory) {
+                                      const std::string& directory, uint32_t counter) {
   PINTLE_ASSIGN_OR_RETURN(const Listing listing, bucket.List(directory));
   ListedFiles listed;
   for (const Listing::File& entry : listing.files) {
     const std::string path = absl::StrCat(directory, "/", entry.name);
     std::optional<FileName> file = ParseFileName(entry.name);
-    if (file && PathOf(series, *file) == path) {
+    if (file && !file->is_format1()) file->directory = counter;
+    if (path == GuardPath(series)) {
+      listed.has_guard = true;
+    } else if (file && PathOf(series, *file) == path) {
       file->bytes = entry.bytes;
       listed.files.push_back(*file);
     } else if (!entry.name.starts_with('.')) {
@@ -45,64 +48,34 @@ absl::StatusOr<std::vector<std::string>> ListSeries(Bucket& bucket) {
   return std::move(root.directories);
 }
 
-absl::StatusOr<std::vector<std::string>> ListHours(Bucket& bucket, const std::string& series) {
+absl::StatusOr<std::vector<std::string>> ListLogDirectories(Bucket& bucket,
+                                                            const std::string& series) {
   PINTLE_ASSIGN_OR_RETURN(Listing log, bucket.List(LogDirectory(series)));
   std::erase_if(log.directories, [](const std::string& name) { return name.starts_with('.'); });
-  std::ranges::sort(log.directories);
+  std::ranges::sort(log.directories, {}, [](const std::string& name) {
+    return std::tuple(ParseCounter(name), IsHour(name), name);
+  });
   return std::move(log.directories);
 }
 
 absl::StatusOr<ListedFiles> ListSegments(Bucket& bucket, const std::string& series,
-                                         const std::string& hour) {
-  return ListFiles(bucket, series, absl::StrCat(LogDirectory(series), "/", hour));
+                                         const std::string& directory) {
+  return ListFiles(bucket, series, absl::StrCat(LogDirectory(series), "/", directory),
+                   ParseCounter(directory).value_or(0));
 }
 
 absl::StatusOr<ListedFiles> ListBases(Bucket& bucket, const std::string& series) {
-  return ListFiles(bucket, series, BaseDirectory(series));
+  return ListFiles(bucket, series, BaseDirectory(series), 0);
 }
 
 absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
                                                           const std::string& series) {
-  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> hours, ListHours(bucket, series));
-  std::erase_if(hours, [](const std::string& name) { return !IsHour(name); });
-  for (; !hours.empty(); hours.pop_back()) {
-    PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series, hours.back()));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log, ListLogDirectories(bucket, series));
+  for (; !log.empty(); log.pop_back()) {
+    PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series, log.back()));
     if (!listed.files.empty()) return listed.files.back();
   }
   return std::nullopt;
-}
-
-absl::Status VisitNewestHours(std::vector<std::string> hours, const std::vector<FileName>& bases,
-                              absl::Time now, ListHour list_hour) {
-  std::erase_if(hours, [](const std::string& name) { return !IsHour(name); });
-  std::map<std::string, bool> has_segments;
-  FileName newest;
-  const auto visit_first_with_segments = [&](auto hour, auto end) -> absl::Status {
-    for (; hour != end; ++hour) {
-      if (!has_segments.contains(*hour)) {
-        PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> last, list_hour(*hour));
-        has_segments[*hour] = last.has_value();
-        newest = std::max(newest, last.value_or(newest), EndsBefore);
-      }
-      if (has_segments[*hour]) break;
-    }
-    return absl::OkStatus();
-  };
-  const auto after = [&](absl::Time time) { return std::ranges::upper_bound(hours, HourOf(time)); };
-  PINTLE_RETURN_IF_ERROR(visit_first_with_segments(hours.rbegin(), hours.rend()));
-  PINTLE_RETURN_IF_ERROR(
-      visit_first_with_segments(std::make_reverse_iterator(after(now)), hours.rend()));
-  // Of two bases with one revision, either may be the later one.
-  for (size_t i = bases.size() - std::min<size_t>(bases.size(), 2); i < bases.size(); ++i) {
-    if (bases[i].last < bases.back().last) continue;
-    PINTLE_RETURN_IF_ERROR(
-        visit_first_with_segments(after(bases[i].time - absl::Hours(1)), hours.end()));
-  }
-  for (FileName followed; EndsBefore(followed, newest);) {
-    followed = newest;
-    PINTLE_RETURN_IF_ERROR(visit_first_with_segments(after(followed.time), hours.end()));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::archive

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/archive/bucket/bucket.h"
 #include "server/archive/format/names.h"
@@ -17,25 +16,22 @@ struct ListedFiles {
   std::vector<FileName> files;        // ordered by EndsBefore
   std::vector<FileName> with_pieces;  // of bases, including unfinished ones
   std::vector<std::string> strays;    // paths of what does not belong there
+  bool has_guard = false;             // see GuardPath
 };
 
-// These are sorted.
+// Sorted.
 absl::StatusOr<std::vector<std::string>> ListSeries(Bucket& bucket);
-absl::StatusOr<std::vector<std::string>> ListHours(Bucket& bucket, const std::string& series);
+// The hours of format 1 in order, and then the counters of format 2. A writer appends to the
+// highest counter, so the log ends in the last two. Other names come first; all their files are
+// strays.
+absl::StatusOr<std::vector<std::string>> ListLogDirectories(Bucket& bucket,
+                                                            const std::string& series);
 
 absl::StatusOr<ListedFiles> ListSegments(Bucket& bucket, const std::string& series,
-                                         const std::string& hour);
+                                         const std::string& directory);
 absl::StatusOr<ListedFiles> ListBases(Bucket& bucket, const std::string& series);
-// The last segment of the last hour that has any.
+// The last segment of the last directory that has any. It may be that of a clone.
 absl::StatusOr<std::optional<FileName>> FindNewestSegment(Bucket& bucket,
                                                           const std::string& series);
-
-// Lists one hour, and returns its last segment by EndsBefore.
-using ListHour = absl::FunctionRef<absl::StatusOr<std::optional<FileName>>(const std::string&)>;
-// Lists, once each, the few of the sorted `hours` in which the log may end. After a wrong clock,
-// that is not the last hour, but a newest base points to it. The end is missed if the clock went
-// back and no base followed, so only a listing of all hours is a proof.
-absl::Status VisitNewestHours(std::vector<std::string> hours, const std::vector<FileName>& bases,
-                              absl::Time now, ListHour list_hour);
 
 }  // namespace pintle::server::archive

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "server/replica/lineage/epoch_chain.h"
 
 namespace pintle::server::archive {
 
@@ -16,26 +17,48 @@ struct FileName {
   uint64_t writer = 0;
   uint64_t bytes = 0;  // from a listing; no part of the name
 
+  // The rest is zero in format 1. The file ends at `index` of this epoch. In a part of a backlog,
+  // that index is a lower bound.
+  uint64_t epoch_number = 0;
+  uint64_t epoch_id = 0;
+  uint64_t index = 0;
+  // As in the Stamp of `time`.
+  absl::Duration elapsed{};
+  absl::Duration error{};
+  bool is_late = false;    // `time` is only an upper bound, and `elapsed` is zero
+  uint32_t directory = 0;  // of a segment, from a listing; no part of the name
+
+  bool is_format1() const { return epoch_number == 0; }
+  replica::Position end() const { return {index, last}; }
   bool is_base() const { return first == 0; }
   bool has_records() const { return !is_base() && first <= last; }
 };
 
-// By last revision, then by time.
+// The order of one history: by last revision, epoch, index and elapsed time. Only files of format 1
+// are ordered by their wall clock time.
 bool EndsBefore(const FileName& a, const FileName& b);
+// Whether the file ends in the history of `chain`. Never true in format 1, which does not say.
+bool IsWithin(const FileName& file, const replica::EpochChain& chain);
 
 // A series holds the files of one timeline of one cluster.
 std::string SeriesName(uint64_t timeline, uint32_t suffix);
 std::optional<uint64_t> TimelineOfSeries(const std::string& name);
 
 std::string HourOf(absl::Time time);
+// The segment's directory below LogDirectory: its hour in format 1, and its counter in format 2.
+std::string DirectoryOf(const FileName& segment);
 std::string LogDirectory(const std::string& series);
 std::string BaseDirectory(const std::string& series);
 std::string PathOf(const std::string& series, const FileName& file);
 std::string PiecesDirectory(const std::string& series, const FileName& base);
 std::string PiecePath(const std::string& series, const FileName& base, uint64_t number);
+// A file that makes release 1.2.0 fail on a series, in place of restoring an old state. It seems to
+// be a base of format 1 that is later than all others. Listings leave it out.
+std::string GuardPath(const std::string& series);
 
 // These accept only what the functions above make.
 bool IsHour(const std::string& name);
+std::optional<uint32_t> ParseCounter(const std::string& directory);
 std::optional<FileName> ParseFileName(const std::string& name);
 std::optional<FileName> ParsePiecesDirectory(const std::string& name);
 

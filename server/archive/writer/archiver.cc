@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "kv/record/gap.h"
+#include "server/archive/previous_release/format1.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -87,7 +88,8 @@ bool Archiver::Flush(const Capture& capture) {
   if (!has_chosen_ && Look(capture).ok()) ChooseSeries(capture).IgnoreError();
   has_backlog_ = false;
   const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
-  const bool has_written = end && MayContinue(*end) && WriteSegment(capture, *end).ok();
+  const bool has_written =
+      end && MayContinue(*end) && GuardSeries(capture).ok() && WriteSegment(capture, *end).ok();
   if (!has_written && (!end || end->last < capture.store.revision))
     base::LogWarning("stopping, though revision {} may not be archived", capture.store.revision);
   return has_backlog_;
@@ -97,13 +99,13 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
   if (IsLookDue(capture.status.is_leader)) return Look(capture);
   if (!has_chosen_) PINTLE_RETURN_IF_ERROR(ChooseSeries(capture));
   const bool writes = capture.status.is_leader || stands_in_;
-  const bool may_begin =
-      has_chosen_ && writes && capture.is_current && !capture.origin.data_dirs.empty();
+  const bool may_begin = has_chosen_ && writes && capture.is_current;
   if (may_begin && finder_.own() == nullptr && MayBeginSeries(capture))
     PINTLE_RETURN_IF_ERROR(BeginSeries(capture));
   if (may_begin && finder_.own() != nullptr) {
+    DefendSeries(capture);
     DateCurrentBase(capture.time);
-    if (NeedsBase(capture)) BeginBase(capture);
+    if (NeedsBase(capture)) PINTLE_RETURN_IF_ERROR(BeginBase(capture));
   }
   const std::optional<FileName> end = has_chosen_ ? EndToContinue(capture) : std::nullopt;
   if (end) feed_->Release(end->last);
@@ -114,10 +116,10 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
     paused_until_ = clock_.Now() + options_.segment_interval / 5;
     return absl::OkStatus();
   }
+  if (writes) PINTLE_RETURN_IF_ERROR(GuardSeries(capture));
   if (continues) {
     // The segments up to a base come before it, or the archive would seem to have a gap.
-    const std::vector<Interval> intervals =
-        finder_.own()->Intervals(base_ ? &base_->name() : nullptr);
+    const std::vector<Interval> intervals = Intervals(/*has_planned_base=*/true);
     const bool fills_gap = !intervals.empty() && end->last < intervals.back().base.last;
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
@@ -149,23 +151,36 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   stands_in_ = MustStandIn(capture);
   revision_at_last_look_ = capture.store.revision;
   const SeriesIndex* const index = finder_.own();
-  if (index == nullptr || index->series() != before || IsBaseOutdated(capture.time)) base_.reset();
-  if (index == nullptr && draft_.oldest) lost_since_ = draft_.oldest;
+  if (index == nullptr || index->series() != before || IsBaseOutdated()) base_.reset();
+  // A clone that leaves the original's series has lost nothing.
+  const bool has_left =
+      std::ranges::count(finder_.others(), before, &SeriesFinder::Other::series) > 0 &&
+      !capture.origin.epochs.empty();
+  if (index == nullptr && draft_.oldest && !has_left) lost_since_ = draft_.oldest;
+  const FileName* const kept =
+      index == nullptr ? nullptr : OldestKeptBase(*index, options_.retention, capture.time);
+  kept_revision_ = kept == nullptr ? 0 : kept->last;
   const bool writes = capture.status.is_leader || stands_in_;
   if (!writes) failures_in_a_row_ = 0;
   if (!writes || index == nullptr) return absl::OkStatus();
   PINTLE_RETURN_IF_ERROR(finder_.CheckOthersFiles(capture, /*max_files=*/IsStarting() ? 2 : 8));
   if (finder_.TakeCorruption()) wanted_base_ = capture.store.revision;
-  PINTLE_RETURN_IF_ERROR(CheckCurrentBase(capture.time));
+  CheckCurrentBase(capture.time);
+  PlanRetention(capture);
+  return absl::OkStatus();
+}
+
+void Archiver::PlanRetention(const Capture& capture) {
+  const SeriesIndex& index = *finder_.own();
   const absl::Duration stalled = MeasureStall();
-  if (clock_.Now() < next_retention_) return absl::OkStatus();
-  if (const FileName* kept = OldestKeptBase(*index, options_.retention, capture.time, stalled))
-    retention_.PlanBefore(*kept, *index, finder_.others());
+  if (clock_.Now() < next_retention_) return;
+  const replica::EpochChain& chain = capture.origin.epochs;
+  if (const FileName* kept = OldestKeptBase(index, options_.retention, capture.time, stalled))
+    retention_.PlanBefore(*kept, index, chain, finder_.DependentClones(chain), finder_.others());
   // The base that verifies a series may get the name of an earlier attempt.
   if (!finder_.unverified_head())
     retention_.PlanUnfinishedBases(capture.status.member_id, base_ ? &base_->name() : nullptr,
-                                   *index);
-  return absl::OkStatus();
+                                   index);
 }
 
 // How long uploads have failed. No segment shows that time, so a full location would stay full.
@@ -178,10 +193,11 @@ absl::Duration Archiver::MeasureStall() {
 }
 
 // Another member's retention may soon remove the pieces of the base that is under way.
-bool Archiver::IsBaseOutdated(absl::Time now) const {
+bool Archiver::IsBaseOutdated() const {
   return base_ && options_.retention > absl::ZeroDuration() &&
          std::ranges::any_of(finder_.own()->bases(), [&](const FileName& base) {
-           return EndsBefore(base_->name(), base) && base.time <= now - options_.retention;
+           return EndsBefore(base_->name(), base) &&
+                  finder_.own()->ProvenAge(base) >= options_.retention;
          });
 }
 
@@ -198,32 +214,41 @@ bool Archiver::MustStandIn(const Capture& capture) const {
   });
 }
 
-absl::Status Archiver::CheckCurrentBase(absl::Time now) {
+const FileName& Archiver::CurrentBase(absl::Time now) const {
+  const std::vector<FileName>& bases = finder_.own()->bases();
+  return bases.back().is_format1() ? format1::CurrentBase(bases, now) : bases.back();
+}
+
+void Archiver::CheckCurrentBase(absl::Time now) {
   SeriesIndex& index = *finder_.own();
-  if (index.bases().empty()) return absl::OkStatus();
-  const FileName current = index.CurrentBase(now);
-  absl::Status checked =
+  if (index.bases().empty()) return;
+  const FileName current = CurrentBase(now);
+  const absl::Status checked =
       base_check_.Step(index.series(), current, clock_.Now(), /*reads_on=*/!IsStarting());
-  if (checked.ok() || absl::IsUnavailable(checked)) return checked;
+  // If the location returns no base that this member writes, one more does not help.
+  if (checked.ok() ||
+      (absl::IsUnavailable(checked) && PathOf(index.series(), current) == written_base_))
+    return;
   base::LogWarning("the archive needs a new base: {}", std::string(checked.message()));
   wanted_base_ = std::max(wanted_base_.value_or(0), current.last);
-  return absl::IsDataLoss(checked) ? index.Ignore(files_.bucket(), current) : absl::OkStatus();
+  if (absl::IsDataLoss(checked)) index.Ignore(current);
 }
 
 // The wall clock counts only when a base is first seen.
 void Archiver::DateCurrentBase(absl::Time now) {
   const SeriesIndex& index = *finder_.own();
   if (index.bases().empty()) return;
-  const FileName& current = index.CurrentBase(now);
+  const FileName& current = CurrentBase(now);
   std::string path = PathOf(index.series(), current);
   if (path == dated_base_) return;
   dated_base_ = std::move(path);
   base_written_ = clock_.Now() - absl::AbsDuration(now - current.time);
 }
 
-// Its name comes from the members' data directories, which a new cluster learns in its first
-// moments.
+// In format 1, its name comes from the members' data directories, which take a moment to be known.
 bool Archiver::MayBeginSeries(const Capture& capture) {
+  if (!capture.origin.epochs.empty()) return true;
+  if (capture.origin.data_dirs.empty()) return false;
   series_wanted_ = std::min(series_wanted_, clock_.Now());
   return capture.has_all_data_dirs || clock_.Now() >= series_wanted_ + options_.segment_interval;
 }
@@ -231,19 +256,48 @@ bool Archiver::MayBeginSeries(const Capture& capture) {
 // An empty segment first, so that the other members recognize the series while its base is written.
 absl::Status Archiver::BeginSeries(const Capture& capture) {
   const std::string series = finder_.NameOfNewSeries(capture);
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> first,
-                          segments_.WriteAfter(series, {.last = capture.store.revision}, capture,
-                                               /*is_wanted=*/true));
+  PINTLE_ASSIGN_OR_RETURN(
+      const std::optional<FileName> first,
+      segments_.WriteAfter(series, /*directory=*/1, {.last = capture.store.revision}, capture,
+                           /*is_wanted=*/true));
   finder_.Adopt(series, *first);
   next_idle_segment_ = clock_.Now() + options_.look_interval;
   base::LogInfo("began the series {} in the archive {}", series, options_.location);
   return absl::OkStatus();
 }
 
+absl::Status Archiver::GuardSeries(const Capture& capture) {
+  SeriesIndex& index = *finder_.own();
+  if (capture.origin.epochs.empty() || index.has_guard() || !finder_.MayHaveFormat1())
+    return absl::OkStatus();
+  PINTLE_RETURN_IF_ERROR(format1::WriteGuard(files_, index.series(), capture.origin));
+  index.NoteGuard();
+  return absl::OkStatus();
+}
+
+// The clones and the readers learn which history is the trunk from the next segment.
+void Archiver::DefendSeries(const Capture& capture) {
+  const replica::EpochChain& chain = capture.origin.epochs;
+  const FileName head = finder_.own()->Head().value_or(FileName());
+  if (finder_.IsContested(chain)) {
+    wants_stamp_ = capture.status.is_leader;
+  } else if (finder_.IsContested(chain.Until(head.epoch_number, head.end()))) {
+    next_segment_ = next_idle_segment_ = clock_.Now();
+  }
+}
+
+// Without what has outlived the retention because a clone needs it.
+std::vector<Interval> Archiver::Intervals(bool has_planned_base) const {
+  if (finder_.own() == nullptr) return {};
+  std::vector<Interval> intervals =
+      finder_.own()->Intervals(has_planned_base && base_ ? &base_->name() : nullptr);
+  std::erase_if(intervals, [&](const Interval& each) { return each.end.last < kept_revision_; });
+  return intervals;
+}
+
 // The earliest end that this member can continue, so that it closes a gap if it can.
 std::optional<FileName> Archiver::EndToContinue(const Capture& capture) const {
-  if (finder_.own() == nullptr) return std::nullopt;
-  for (const Interval& interval : finder_.own()->Intervals(base_ ? &base_->name() : nullptr)) {
+  for (const Interval& interval : Intervals(/*has_planned_base=*/true)) {
     if (segments_.CanContinue(capture, interval.end.last)) return interval.end;
   }
   return std::nullopt;
@@ -255,43 +309,39 @@ bool Archiver::MayContinue(const FileName& end) const {
   return !head || end.last > head->last;
 }
 
-// The log then continues in an earlier hour, where others find it only if a base points to it.
-bool Archiver::HasClockGoneBack(absl::Time now) const {
-  const FileName head = *finder_.own()->Head();
-  const FileName& current = finder_.own()->CurrentBase(now);
-  const absl::Time limit = now + MaxStepOf(options_);
-  return HourOf(head.time) > HourOf(limit) && (current.last < head.last || current.time > limit);
-}
-
 bool Archiver::NeedsBase(const Capture& capture) const {
   // One that segments no longer continue is finished too, or a slow bucket would never get any.
   if (base_) return false;
   if (!EndToContinue(capture) || finder_.unverified_head()) return true;
   const SeriesIndex& index = *finder_.own();
+  if (const FileName& current = CurrentBase(capture.time); current.is_format1()) {
+    const absl::Time limit = capture.time + MaxStepOf(options_);
+    if (!capture.origin.epochs.empty() || format1::HasClockGoneBack(*index.Head(), current, limit))
+      return true;
+  }
   const absl::Duration age = clock_.Now() - base_written_;
   const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
                                               std::max<int64_t>(capture.status.db_size_bytes, 0));
-  return wanted_base_ || HasClockGoneBack(capture.time) || age >= options_.base_interval ||
+  return wanted_base_ || age >= options_.base_interval ||
          (age >= options_.min_base_interval && index.BytesSinceBase() > allowed);
 }
 
-void Archiver::BeginBase(Capture capture) {
-  // Writes may have been applied between the quorum's confirmation and the freeze.
-  const int64_t revision = capture.store.revision;
-  capture.time = std::max(capture.time, feed_->Marks(revision, revision, capture.time)[0].time);
-  // A base of the archive's own last revision leaves no gap, and needs no trust in the files
-  // before.
-  if (const std::optional<FileName> head = finder_.unverified_head();
-      head && head->last < revision) {
-    const std::optional<replica::HeldStore> store =
-        head->last < capture.store.compacted ? feed_->HeldAfter(head->last) : capture.store;
-    if (store) {
-      capture.store = {store->content, store->compacted, head->last};
-      capture.time = head->time + absl::Milliseconds(1);
-    }
+absl::Status Archiver::BeginBase(Capture capture) {
+  FileName name{.last = capture.store.revision, .writer = capture.status.member_id};
+  Contents dated{.origin = capture.origin};
+  const std::optional<FileName> head = finder_.unverified_head();
+  if (head && format1::GoBackToHead(*head, *feed_, capture.store)) {
+    capture.origin.epochs = {};
+    name.last = head->last;
+    name.time = head->time + absl::Milliseconds(1);
+  } else if (capture.origin.epochs.empty()) {
+    format1::Date(feed_->local_marks(), capture.time, /*is_current=*/true, name, dated);
+  } else {
+    PINTLE_RETURN_IF_ERROR(AddJournal(capture.store, capture.time, capture.clock, 0, name, dated));
   }
-  base_.emplace(files_, finder_.own()->series(), std::move(capture), options_.file_bytes,
+  base_.emplace(files_, finder_.own()->series(), name, std::move(capture), options_.file_bytes,
                 std::exchange(damaged_piece_, {}));
+  return absl::OkStatus();
 }
 
 absl::Status Archiver::ContinueBase(const Capture& capture) {
@@ -313,6 +363,7 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
   if (!*is_complete) return absl::OkStatus();
   finder_.own()->Add(base_->name());
   finder_.MarkVerified();
+  written_base_ = PathOf(finder_.own()->series(), base_->name());
   base::LogInfo("archived a base of revision {}", base_->name().last);
   if (base_->name().last >= wanted_base_.value_or(0)) wanted_base_.reset();
   base_.reset();
@@ -322,7 +373,7 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
 absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end) {
   SeriesIndex& index = *finder_.own();
   // An empty segment would date the new base's revision before it existed.
-  if (base_ && end.last == capture.store.revision && capture.time < end.time)
+  if (base_ && end.is_format1() && end.last == capture.store.revision && capture.time < end.time)
     return absl::OkStatus();
   next_segment_ = clock_.Now() + options_.segment_interval;
   const bool is_wanted = clock_.Now() >= next_idle_segment_;
@@ -333,7 +384,8 @@ absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end)
                            index.IsLastAdded(last_segment_);
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<FileName> written,
-      segments_.WriteAfter(index.series(), follows_own ? last_segment_ : end, capture, is_wanted));
+      segments_.WriteAfter(index.series(), index.OpenDirectory(), follows_own ? last_segment_ : end,
+                           capture, is_wanted));
   if (!written) return absl::OkStatus();
   last_segment_ = *written;
   next_idle_segment_ = next_segment_ - options_.segment_interval + options_.look_interval;
@@ -354,8 +406,7 @@ void Archiver::ContinueRetention() {
 }
 
 void Archiver::DraftRestorable(const Capture& capture) {
-  const std::vector<Interval> intervals =
-      finder_.own() == nullptr ? std::vector<Interval>() : finder_.own()->Intervals();
+  const std::vector<Interval> intervals = Intervals(/*has_planned_base=*/false);
   std::vector<Gap> gaps = GapsBetween(intervals);
   // The next steps close these.
   std::erase_if(gaps, [&](const Gap& gap) {

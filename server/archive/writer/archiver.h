@@ -3,6 +3,8 @@
 // The leader writes a segment every few seconds. The others list the archive once a minute, and
 // write only what the leader has left undone. Files may overlap, so there is no lock.
 //
+// It writes format 2 once the store has epochs; see ../previous_release for the time before.
+//
 // For its first ten minutes, it makes only the requests that it needs to continue the archive.
 // Intervals use the monotonic clock; the wall clock only dates the files.
 //
@@ -14,6 +16,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -55,6 +59,10 @@ class Archiver {
   // Before the member stops, whatever its role. True: there is more.
   bool Flush(const Capture& capture);
 
+  // True once after a Step that needs Member::ProposeStamp: a clone continues this idle cluster,
+  // whose log must move on to make the fork a fact.
+  bool TakeStampRequest() { return std::exchange(wants_stamp_, false); }
+
   Report report() const;
 
  private:
@@ -63,18 +71,22 @@ class Archiver {
   bool IsLookDue(bool is_leader) const;
   absl::Status Look(const Capture& capture);
   absl::Status ChooseSeries(const Capture& capture);
+  void PlanRetention(const Capture& capture);
   absl::Duration MeasureStall();
-  bool IsBaseOutdated(absl::Time now) const;
+  bool IsBaseOutdated() const;
   bool MustStandIn(const Capture& capture) const;
-  absl::Status CheckCurrentBase(absl::Time now);
+  const FileName& CurrentBase(absl::Time now) const;
+  void CheckCurrentBase(absl::Time now);
   void DateCurrentBase(absl::Time now);
   bool MayBeginSeries(const Capture& capture);
   absl::Status BeginSeries(const Capture& capture);
+  absl::Status GuardSeries(const Capture& capture);
+  void DefendSeries(const Capture& capture);
+  std::vector<Interval> Intervals(bool has_planned_base) const;
   std::optional<FileName> EndToContinue(const Capture& capture) const;
   bool MayContinue(const FileName& end) const;
-  bool HasClockGoneBack(absl::Time now) const;
   bool NeedsBase(const Capture& capture) const;
-  void BeginBase(Capture capture);
+  absl::Status BeginBase(Capture capture);
   absl::Status ContinueBase(const Capture& capture);
   absl::Status WriteSegment(const Capture& capture, const FileName& end);
   void ContinueRetention();
@@ -102,17 +114,21 @@ class Archiver {
   absl::Time base_written_ = absl::InfinitePast();  // of dated_base_
   absl::Time series_wanted_ = absl::InfiniteFuture();
   absl::Time lost_ = absl::InfinitePast();  // when last nothing could be restored
-  absl::Time next_retention_ = absl::InfinitePast();
+  // A clone needs three looks to learn what it is: the original's, its own, and one to spare.
+  absl::Time next_retention_ = started_ + 3 * options_.look_interval;
   absl::Time stall_began_ = started_;
 
   bool has_chosen_ = false;  // since the last look
   bool was_leader_ = false;  // at the last look
   bool stands_in_ = false;
   bool has_backlog_ = false;
+  bool wants_stamp_ = false;
+  int64_t kept_revision_ = 0;  // of the oldest base that the retention keeps
   // After a corrupt file or a change of the key: the least revision of the next base.
   std::optional<int64_t> wanted_base_;
   std::optional<int64_t> revision_at_last_look_;
   std::string dated_base_;
+  std::string written_base_;  // the last of this member
   std::string stalled_head_;
   FileName last_segment_;            // that this member has written
   std::string damaged_piece_;        // where the last base failed

@@ -110,6 +110,8 @@ class ArchiverThread::Loop : public std::enable_shared_from_this<Loop> {
       if (capture) archiver.Step(*capture);
       SetBusy(false);
       pauses = !capture;
+      const base::MutexLock lock(mutex_);
+      if (archiver.TakeStampRequest() && member_ != nullptr) member_->ProposeStamp();
     }
     for (bool more = true; more;) {
       const std::optional<Capture> capture = AwaitCapture(/*is_last=*/true);

@@ -12,12 +12,20 @@ namespace pintle::server::archive {
 
 absl::Status BaseCheck::Step(const std::string& series, const FileName& base, absl::Time now,
                              bool reads_on) {
-  constexpr absl::Duration kListingInterval = absl::Hours(1);
+  constexpr int kPassingFailures = 2;
   if (std::string path = PathOf(series, base); path != path_) {
     path_ = std::move(path);
     next_listing_ = now;
-    pieces_ = pieces_read_ = 0;
+    pieces_ = pieces_read_ = failures_ = 0;
   }
+  absl::Status read = Read(series, base, now, reads_on);
+  failures_ = absl::IsUnavailable(read) ? failures_ + 1 : 0;
+  return failures_ == 0 || failures_ > kPassingFailures ? read : absl::OkStatus();
+}
+
+absl::Status BaseCheck::Read(const std::string& series, const FileName& base, absl::Time now,
+                             bool reads_on) {
+  constexpr absl::Duration kListingInterval = absl::Hours(1);
   if (now >= next_listing_) {
     const absl::Status checked = CheckFile(series, base);
     if (!absl::IsUnavailable(checked)) next_listing_ = now + kListingInterval;

@@ -11,15 +11,13 @@
 
 namespace pintle::server::archive {
 
-BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes,
-                       std::string suspect)
+BaseWriter::BaseWriter(ArchiveFiles& files, std::string series, FileName name, Capture capture,
+                       size_t piece_bytes, std::string suspect)
     : files_(files),
       series_(std::move(series)),
       capture_(std::move(capture)),
       piece_bytes_(piece_bytes),
-      name_{.last = capture_.store.revision,
-            .time = capture_.time,
-            .writer = capture_.status.member_id},
+      name_(name),
       suspect_(std::move(suspect)),
       index_{.origin = capture_.origin} {}
 

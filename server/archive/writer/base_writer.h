@@ -17,8 +17,8 @@ class BaseWriter {
  public:
   // `suspect`: the cursor() at which the previous attempt met damage, or empty. That piece is read
   // first, so that each attempt does not upload the pieces before it again.
-  BaseWriter(ArchiveFiles& files, std::string series, Capture capture, size_t piece_bytes,
-             std::string suspect = "");
+  BaseWriter(ArchiveFiles& files, std::string series, FileName name, Capture capture,
+             size_t piece_bytes, std::string suspect = "");
 
   // True: the base is complete. After an error, the same piece is tried again.
   absl::StatusOr<bool> Step();

@@ -17,6 +17,9 @@ std::optional<Capture> CaptureOf(const replica::Member& member, replica::HeldSto
                   .origin = {standing.cluster_id, std::move(standing.timeline)},
                   .status = member.status()};
   capture.origin.level = {member.feature_level(), member.downgrade_target()};
+  capture.origin.epochs = member.epochs();
+  if (capture.origin.epochs.empty() && capture.origin.level.level >= replica::kEpochsLevel)
+    return std::nullopt;
   std::set<uint64_t> data_dirs;  // only published ones, which every current member knows too
   for (const replica::ClusterMember& each : member.members()) data_dirs.insert(each.data_dir.low);
   capture.has_all_data_dirs = data_dirs.erase(0) == 0;
@@ -28,10 +31,19 @@ struct CaptureStart {
   const replica::Clock& clock;
   int64_t revision = 0;
   absl::Time time;
+  std::optional<replica::Stamp> stamp;
 
-  // A quorum can take seconds, and no revision may be dated before it was written.
-  absl::Time TimeOf(const replica::HeldStore& store) const {
-    return store.revision == revision ? time : clock.WallTime();
+  void Date(Capture& capture) const {
+    // A quorum can take seconds, and no revision may be dated before it was written.
+    const absl::Time own = capture.store.revision == revision ? time : clock.WallTime();
+    capture.time = absl::FromUnixMillis(absl::ToUnixMillis(own));
+    if (capture.origin.epochs.empty()) return;
+    const replica::Epoch& epoch = capture.origin.epochs.epochs.back();
+    if (stamp && stamp->epoch == epoch.id) {
+      capture.clock = stamp;
+      capture.time = stamp->time;
+    }
+    capture.is_current &= capture.clock.has_value();
   }
 };
 
@@ -42,8 +54,8 @@ void FreezeForCapture(replica::Member& member, const CaptureStart& start, bool i
     std::optional<Capture> capture;
     if (store) capture = CaptureOf(member, *std::move(store));
     if (capture) {
-      capture->time = absl::FromUnixMillis(absl::ToUnixMillis(start.TimeOf(capture->store)));
       capture->is_current = is_current;
+      start.Date(*capture);
     }
     done(std::move(capture));
   });
@@ -53,7 +65,8 @@ void FreezeForCapture(replica::Member& member, const CaptureStart& start, bool i
 
 void TakeCapture(replica::Member& member, const replica::Clock& clock, bool asks_quorum,
                  Captured done) {
-  const CaptureStart start{clock, member.view()->revision(), clock.WallTime()};
+  const CaptureStart start{clock, member.view()->revision(), clock.WallTime(),
+                           member.cluster_time()};
   if (!asks_quorum || !member.has_leader())
     return FreezeForCapture(member, start, /*is_current=*/false, std::move(done));
   member.LinearizableRead([&member, start, done = std::move(done)](const auto& view) {

@@ -18,12 +18,11 @@ bool IndexBuilder::AgreesWith(const FileName& name, const Contents& part,
 }
 
 void IndexBuilder::AddPart(const FileName& name, const Contents& part, std::string_view key_list) {
-  if (empty()) {
-    range_.first = name.first;
-    index_ = {.origin = part.origin, .previous_witness = part.previous_witness};
-  }
-  range_.last = name.last;
-  range_.time = name.time;
+  const int64_t first = empty() ? name.first : range_.first;
+  if (empty()) index_ = {.previous_witness = part.previous_witness};
+  range_ = name;
+  range_.first = first;
+  index_.origin = part.origin;
   index_.witness = part.witness;
   AppendEntry(index_.entries, PartName(name), key_list);
 }
@@ -55,7 +54,8 @@ void IndexBuilder::DropValues() {
 
 absl::Status IndexBuilder::Write(ArchiveFiles& files, const std::string& series, IndexKind kind,
                                  uint64_t writer) const {
-  const IndexName name{kind, {range_.first, range_.last, range_.time, writer}};
+  IndexName name{kind, range_};
+  name.range.writer = writer;
   if (has_values_) {
     std::vector<const LastRecord*> ordered;
     ordered.reserve(last_.size());

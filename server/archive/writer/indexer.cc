@@ -7,11 +7,12 @@
 #include "base/log.h"
 #include "base/status_macros.h"
 #include "server/archive/format/listing.h"
+#include "server/archive/writer/series_index.h"
 
 namespace pintle::server::archive {
 namespace {
 
-constexpr size_t kHoursReadBack = 4;  // an idle cluster's run takes over one
+constexpr size_t kHoursReadBack = 4;  // in format 1; an idle cluster's run takes over one
 constexpr size_t kMaxUnreadSegments = 1024;
 constexpr size_t kReadsPerIndexStep = 4;
 
@@ -27,6 +28,7 @@ void Indexer::Note(const std::string& series, const FileName& name, const Conten
     Reset();
   }
   newest_ = name;
+  chain_ = segment.origin.epochs;
   if (!is_following_ || !name.has_records()) {
     if (!is_following_ || !run_.empty()) ++segments_;
   } else if (unread_.empty() && !IsRunComplete()) {
@@ -72,19 +74,27 @@ absl::Status Indexer::TakeStep() {
   return IsRunComplete() ? WriteRun() : absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<IndexName>> Indexer::ListOwnIndexes() const {
+  PINTLE_ASSIGN_OR_RETURN(std::vector<IndexName> indexes, ListIndexes(files_.bucket(), series_));
+  std::erase_if(indexes, [&](const IndexName& each) { return !IsOwnFile(each.range, chain_); });
+  return indexes;
+}
+
 absl::Status Indexer::FindUnindexed() {
   Bucket& bucket = files_.bucket();
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<IndexName> indexes, ListIndexes(bucket, series_));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<IndexName> indexes, ListOwnIndexes());
   int64_t indexed = 0;
   for (const IndexName& index : indexes) {
     if (index.kind == IndexKind::kRun) indexed = std::max(indexed, index.range.last);
   }
-  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> hours, ListHours(bucket, series_));
-  hours.erase(std::ranges::upper_bound(hours, HourOf(newest_.time)), hours.end());
-  for (size_t i = 0; i < kHoursReadBack && !hours.empty(); ++i, hours.pop_back()) {
-    PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series_, hours.back()));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log, ListLogDirectories(bucket, series_));
+  while (!log.empty() && log.back() != DirectoryOf(newest_)) log.pop_back();
+  for (size_t left = newest_.is_format1() ? kHoursReadBack : 2; left > 0 && !log.empty();
+       --left, log.pop_back()) {
+    PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(bucket, series_, log.back()));
     for (const FileName& name : listed.files) {
-      if (name.has_records() && name.last > indexed && name.last <= newest_.last)
+      if (name.has_records() && name.last > indexed && name.last <= newest_.last &&
+          IsOwnFile(name, chain_))
         unread_.push_back(name);
     }
   }
@@ -131,8 +141,7 @@ absl::Status Indexer::WriteRun() {
   PINTLE_RETURN_IF_ERROR(
       std::exchange(run_, {}).Write(files_, series_, IndexKind::kRun, newest_.writer));
   if (group_) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<IndexName> indexes,
-                          ListIndexes(files_.bucket(), series_));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<IndexName> indexes, ListOwnIndexes());
   group_ = RunGroup::Plan(indexes, ungroupable_, options_.runs_per_group);
   return absl::OkStatus();
 }

@@ -40,6 +40,7 @@ class Indexer {
  private:
   bool IsRunComplete() const;
   absl::Status TakeStep();
+  absl::StatusOr<std::vector<IndexName>> ListOwnIndexes() const;
   absl::Status FindUnindexed();
   absl::Status ReadBack();
   void Add(const FileName& name, const Contents& segment);
@@ -50,6 +51,7 @@ class Indexer {
   const IndexerOptions options_;
   std::string series_;
   FileName newest_;            // of this member
+  replica::EpochChain chain_;  // of that segment
   bool is_following_ = false;  // `run_` and `unread_` reach `newest_`
   size_t segments_ = 0;        // in the run, with empty ones; or since Reset
   IndexBuilder run_;

@@ -23,35 +23,50 @@ const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retentio
   const absl::Duration age = retention + std::min(retention, absl::Hours(1));
   const std::vector<FileName>& bases = index.bases();
   for (int64_t i = std::ssize(bases) - 2; i >= 0; --i) {  // two bases always stay
-    if (now - bases[i].time >= age && index.ProvenAge(bases[i]) + stalled >= age) return &bases[i];
+    if (bases[i].is_format1() && bases.back().is_format1() && now - bases[i].time < age) continue;
+    if (index.ProvenAge(bases[i]) + stalled >= age) return &bases[i];
   }
   return nullptr;
 }
 
 void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
+                           const replica::EpochChain& chain,
+                           const std::vector<replica::EpochChain>& clones,
                            const std::vector<SeriesFinder::Other>& others) {
   const std::string& series = index.series();
   std::vector<std::string> ended;
   for (const SeriesFinder::Other& other : others) {
-    if (other.is_removable && other.written < kept.time && other.revision <= kept.last)
-      ended.push_back(other.series);
+    if (other.is_removable && EndsBefore(other.head, kept)) ended.push_back(other.series);
   }
-  const std::string plan = absl::StrCat(PathOf(series, kept), " ", absl::StrJoin(ended, " "));
+  const std::string plan =
+      absl::StrCat(PathOf(series, kept), " ", clones.size(), " ", absl::StrJoin(ended, " "));
   if (has_work() || done_for_ == plan) return;
+  // A clone needs the last base that it shares, and the shared segments after it.
+  std::vector<std::pair<FileName, replica::EpochChain>> needed;
+  for (const replica::EpochChain& clone : clones) {
+    const auto base = std::find_if(index.bases().rbegin(), index.bases().rend(),
+                                   [&](const FileName& each) { return IsOwnFile(each, clone); });
+    if (base != index.bases().rend()) needed.emplace_back(*base, clone);
+  }
+  const Filter is_expired = [kept, chain, needed](const FileName& file) {
+    return EndsBefore(file, kept) && IsOwnFile(file, chain) &&
+           std::ranges::none_of(needed, [&](const auto& each) {
+             return !EndsBefore(file, each.first) && IsOwnFile(file, each.second);
+           });
+  };
   std::set<FileName, decltype(&EndsBefore)> bases(EndsBefore);
   bases.insert(index.bases().begin(), index.bases().end());
   bases.insert(index.bases_with_pieces().begin(), index.bases_with_pieces().end());
   for (const FileName& base : bases) {
-    if (EndsBefore(base, kept))
+    if (is_expired(base))
       tasks_.emplace_back([this, series, base] { return RemoveBase(series, base); });
   }
-  for (const std::string& hour : index.HoursBefore(kept))
-    tasks_.emplace_back(
-        [this, series, hour, kept] { return RemoveSegmentsBefore(series, hour, kept); });
+  for (const std::string& name : index.DirectoriesBefore(kept))
+    tasks_.emplace_back([=, this] { return RemoveSegments(series, name, is_expired); });
   for (const std::string& name : ended)
     tasks_.emplace_back([this, name] { return RemoveSeries(name); });
   if (!has_work()) return;
-  tasks_.emplace_front([this, series, kept] { return RemoveIndexesBefore(series, kept.last); });
+  tasks_.emplace_front([=, this] { return RemoveIndexes(series, is_expired); });
   tasks_.emplace_front([this, series, kept] { return ReadBack(series, kept); });
   tasks_.emplace_back([this, plan] {
     done_for_ = plan;
@@ -86,12 +101,13 @@ absl::Status Retention::ReadBack(const std::string& series, const FileName& base
   return absl::OkStatus();
 }
 
-absl::Status Retention::RemoveSegmentsBefore(const std::string& series, const std::string& hour,
-                                             const FileName& kept) {
-  PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListSegments(files_.bucket(), series, hour));
+absl::Status Retention::RemoveSegments(const std::string& series, const std::string& directory,
+                                       const Filter& filter) {
+  PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed,
+                          ListSegments(files_.bucket(), series, directory));
   std::vector<std::string> paths;
   for (const FileName& segment : listed.files) {
-    if (EndsBefore(segment, kept)) paths.push_back(PathOf(series, segment));
+    if (filter(segment)) paths.push_back(PathOf(series, segment));
   }
   return Remove(std::move(paths));
 }
@@ -107,23 +123,24 @@ absl::Status Retention::RemoveBase(const std::string& series, const FileName& ba
   return Remove(std::move(paths));
 }
 
-// The last hour goes last: without segments, a later attempt would not find the series.
+// The last directory goes last: without segments, a later attempt would not find the series.
 absl::Status Retention::RemoveSeries(const std::string& series) {
-  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> hours, ListHours(files_.bucket(), series));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log,
+                          ListLogDirectories(files_.bucket(), series));
   PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files_.bucket(), series));
-  for (; !hours.empty(); hours.pop_back()) {
-    tasks_.emplace_front([this, series, hour = hours.back()] {
-      return RemoveSegmentsBefore(series, hour, {.last = INT64_MAX});
-    });
-  }
+  const Filter all = [](const FileName&) { return true; };
+  for (; !log.empty(); log.pop_back())
+    tasks_.emplace_front(
+        [=, this, name = log.back()] { return RemoveSegments(series, name, all); });
+  if (bases.has_guard) tasks_.emplace_front([=, this] { return Remove({GuardPath(series)}); });
   for (const FileName& base : bases.with_pieces)
     tasks_.emplace_front([this, series, base] { return RemoveBase(series, base); });
-  return RemoveIndexesBefore(series, INT64_MAX);
+  return RemoveIndexes(series, all);
 }
 
-absl::Status Retention::RemoveIndexesBefore(const std::string& series, int64_t revision) {
+absl::Status Retention::RemoveIndexes(const std::string& series, const Filter& filter) {
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> paths,
-                          ListIndexFilesBefore(files_.bucket(), series, revision));
+                          ListIndexFiles(files_.bucket(), series, filter));
   return Remove(std::move(paths));
 }
 

@@ -1,7 +1,7 @@
 // Retention: removes the files that no kept time needs, a few in each step.
 //
-// The oldest kept base is first read back, in full. Another cluster's series is never touched. One
-// thread.
+// The oldest kept base is first read back, in full. No file of another history is touched, nor one
+// that it needs. One thread.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,7 @@
 namespace pintle::server::archive {
 
 // The newest base that is old enough for `retention`, which is 0 for ever; null: there is none.
-// Both the clock and the segments after the base must show its age. `stalled` has passed since the
-// last segment.
+// The names of the later segments must show its age. `stalled` has passed since the last of them.
 const FileName* OldestKeptBase(const SeriesIndex& index, absl::Duration retention, absl::Time now,
                                absl::Duration stalled = {});
 
@@ -27,8 +26,9 @@ class Retention {
  public:
   explicit Retention(const ArchiveFiles& files) : files_(files) {}
 
-  // These add nothing while there is work.
-  void PlanBefore(const FileName& kept, const SeriesIndex& index,
+  // These add nothing while there is work. `clones`: see SeriesFinder::DependentClones.
+  void PlanBefore(const FileName& kept, const SeriesIndex& index, const replica::EpochChain& chain,
+                  const std::vector<replica::EpochChain>& clones,
                   const std::vector<SeriesFinder::Other>& others);
   // `under_way` may be null.
   void PlanUnfinishedBases(uint64_t writer, const FileName* under_way, const SeriesIndex& index);
@@ -39,13 +39,14 @@ class Retention {
 
  private:
   using Task = std::function<absl::Status()>;
+  using Filter = std::function<bool(const FileName&)>;  // true: the file is removed
 
   // These are tasks. What they add runs next.
   absl::Status ReadBack(const std::string& series, const FileName& base);
-  absl::Status RemoveSegmentsBefore(const std::string& series, const std::string& hour,
-                                    const FileName& kept);
+  absl::Status RemoveSegments(const std::string& series, const std::string& directory,
+                              const Filter& filter);
   absl::Status RemoveBase(const std::string& series, const FileName& base);
-  absl::Status RemoveIndexesBefore(const std::string& series, int64_t revision);
+  absl::Status RemoveIndexes(const std::string& series, const Filter& filter);
   absl::Status RemoveSeries(const std::string& series);
   absl::Status Remove(std::vector<std::string> paths);
 

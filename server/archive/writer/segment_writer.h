@@ -22,12 +22,13 @@ class SegmentWriter {
   // Whether this member still has every record that follows `archived`.
   bool CanContinue(const Capture& capture, int64_t archived) const;
   // One segment, which requires CanContinue. Without new revisions it is empty, and is written only
-  // for a change of users, roles, the feature level or its hold, or if `is_wanted`.
-  absl::StatusOr<std::optional<FileName>> WriteAfter(const std::string& series, const FileName& end,
-                                                     const Capture& capture, bool is_wanted);
+  // for a change of leases, users, roles, the feature level or its hold, or if `is_wanted`.
+  absl::StatusOr<std::optional<FileName>> WriteAfter(const std::string& series, uint32_t directory,
+                                                     const FileName& end, const Capture& capture,
+                                                     bool is_wanted);
 
  private:
-  absl::StatusOr<int64_t> Read(const replica::HeldStore& store, int64_t archived,
+  absl::StatusOr<int64_t> Read(replica::HeldStore store, bool is_held, const FileName& end,
                                Contents& contents);
 
   ArchiveFiles& files_;

@@ -1,8 +1,8 @@
-// SeriesFinder: finds the series that holds this member's history, among all at the location.
+// SeriesFinder: finds the series that this member continues, among all at the location.
 //
-// A timeline's ID is not enough: a cluster that was set up alike, or whose machines were rolled
-// back, has the same. So the series' newest file must name one of this cluster's data directories,
-// and agree with this member's store. One thread.
+// That is a series of its timeline whose trunk (format/trunk.h) is its own history. Names decide
+// wherever they can, and a series that cannot be read holds the writer up only if it has no other,
+// and only for a while. One thread.
 #pragma once
 
 #include <cstdint>
@@ -30,14 +30,14 @@ class SeriesFinder {
     absl::Time written;
     bool is_superseded = false;
     bool is_removable = false;  // it is this very cluster's past
-    int64_t revision = 0;       // its newest, if it has this timeline
+    FileName head{};            // if it has this timeline
   };
   struct LookOptions {
     bool writes = false;       // otherwise, the series of other timelines are left out
     bool is_starting = false;  // requests that can wait are left out
   };
 
-  // `max_step`: see running_time.h.
+  // `max_step`: the longest time between two segments of a running cluster.
   SeriesFinder(const ArchiveFiles& files, const replica::Clock& clock, absl::Duration max_step)
       : files_(files), clock_(clock), max_step_(max_step) {}
 
@@ -45,63 +45,86 @@ class SeriesFinder {
   absl::Status Look(const Capture& capture, LookOptions options);
   // With a capture from after the Look. False: it cannot tell without a quorum.
   absl::StatusOr<bool> Choose(const Capture& capture, const replica::ArchiveFeed& feed);
-  // The same for all members and attempts of a term, so that no slow upload splits the archive.
+  // The same for all members and attempts of an epoch, so that no slow upload splits the archive.
   std::string NameOfNewSeries(const Capture& capture) const;
   // Makes a new series this member's, once its first file is written.
   void Adopt(const std::string& series, const FileName& first_file);
 
-  // As of the last Choose. Null: there is none.
+  // As of the last Choose. Null: there is none. The functions after others() require one.
   SeriesIndex* own() const { return own_ == nullptr ? nullptr : &own_->index; }
+  // Whether release 1.2.0 may find something to restore at the location.
+  bool MayHaveFormat1() const;
   const std::vector<Other>& others() const { return others_; }
-  // The newest file of that series, until this store is known to agree with it. A compaction can
-  // remove the evidence.
+  // Whether a clone in that series has as good a claim to it as `chain`.
+  bool IsContested(const replica::EpochChain& chain) const;
+  // The clones in that series that no other series continues. They need some of its files.
+  std::vector<replica::EpochChain> DependentClones(const replica::EpochChain& chain);
+  // The newest file, if it has format 1 and a compaction has removed the evidence for it.
   std::optional<FileName> unverified_head() const {
-    return own_ == nullptr || own_->is_verified ? std::nullopt : own_->head;
+    return own_->is_verified ? std::nullopt : own_->head;
   }
   // This member has written a base.
   void MarkVerified() { own_->is_verified = true; }
-  // Reads some of the files that others have added to that series: a copy of this cluster may have.
+  // Reads some of the files that others have added. A leader that was resumed from a memory image
+  // continues its epoch, so only the witnesses tell its files apart.
   absl::Status CheckOthersFiles(const Capture& capture, size_t max_files);
   // True once after a file was found that a restore could not pass.
   bool TakeCorruption() { return std::exchange(own_->is_corrupt, false); }
 
  private:
-  struct Candidate {
-    Candidate(const std::string& series, absl::Duration max_step) : index(series, max_step) {}
+  // When a series was last seen to grow, by the monotonic clock.
+  struct Growth {
+    void Note(const std::optional<FileName>& end, absl::Time now);
 
+    std::optional<FileName> newest;
+    absl::Time seen;
+    absl::Duration still;  // until the last listing
+  };
+  struct Candidate {
     SeriesIndex index;
-    std::optional<FileName> head;
-    std::string read_path;  // of the head that ReadHead has examined
-    Origin origin;
+    absl::Status listed{};
+    Growth growth{};
+    std::optional<FileName> head{};
+    std::string read_path{};  // of the head that ReadHead has examined
+    Origin origin{};
     uint64_t witness = 0;
+    std::map<uint64_t, replica::EpochChain> chains{};  // of foreign epochs, by ID
+    std::vector<replica::EpochChain> clones{};
+    absl::Time failing_since = absl::InfiniteFuture();
+    bool is_own = false;  // at the last Choose
     bool is_verified = false;
     bool is_corrupt = false;
     bool is_foreign = false;  // for good: the evidence may be compacted later
   };
   struct OtherTimeline {
-    std::optional<FileName> newest;
+    Growth growth;
     Origin origin;
-    absl::Time changed;  // monotonic
-    bool has_ended = false;
   };
+  enum class Verdict : uint8_t { kOwn, kForeign, kNeedsQuorum };
 
-  absl::Status LookAtCandidate(const std::string& series, const Capture& capture,
-                               LookOptions options);
-  absl::Status LookAtOtherTimeline(const std::string& series);
+  void LookAtOtherTimeline(const std::string& series);
+  absl::StatusOr<Verdict> Examine(Candidate& candidate, const Capture& capture,
+                                  const replica::ArchiveFeed& feed);
+  absl::StatusOr<bool> IsTrunk(Candidate& candidate, const Capture& capture);
+  absl::StatusOr<replica::EpochChain> ChainOf(Candidate& candidate, const FileName& file);
   absl::Status ReadHead(Candidate& candidate);
+  absl::StatusOr<Verdict> CompareHead(Candidate& candidate, const Capture& capture,
+                                      const replica::ArchiveFeed& feed);
+  bool WaitsFor(Candidate& candidate, const Capture& capture);
+  bool IsRemovable(uint64_t timeline, const Origin& origin, const Origin& own) const;
   void ListOthers(const Origin& own);
-  absl::Status Compare(Candidate& candidate, const Capture& capture,
-                       const replica::ArchiveFeed& feed);
 
   const ArchiveFiles& files_;
   const replica::Clock& clock_;
   const absl::Duration max_step_;
+  LookOptions options_;
+  std::vector<std::string> listed_;
   std::map<std::string, std::shared_ptr<Candidate>> candidates_;  // of this timeline
   std::map<std::string, OtherTimeline> other_timelines_;
   std::shared_ptr<Candidate> own_;
   std::vector<Other> others_;
   int64_t revision_at_last_choice_ = 0;
-  std::optional<absl::Time> conflict_;  // of the newest file in own_ that has another history
+  std::optional<absl::Time> conflict_;  // when a witness in own_ last showed another history
 };
 
 }  // namespace pintle::server::archive

@@ -1,215 +1,289 @@
 #include "server/archive/writer/series_index.h"
 
 #include <algorithm>
+#include <functional>
 
+#include "base/check.h"
 #include "base/status_macros.h"
+#include "server/archive/previous_release/format1.h"
 
 namespace pintle::server::archive {
+namespace {
 
-void SeriesIndex::Hour::Add(const std::vector<FileName>& segments, int64_t base_revision,
-                            absl::Duration max_step) {
-  if (std::exchange(counted_after, base_revision) != base_revision) bytes = 0;
-  for (const FileName& segment : segments) {
-    spans.push_back({segment.first, segment});
-    ExtendSteadyRuns(runs, segment, max_step);
-    oldest = std::min(oldest.value_or(segment), segment, EndsBefore);
-    int64_t& newest = newest_revisions[segment.writer];
-    newest = std::max(newest, segment.last);
-    if (segment.last > base_revision) bytes += segment.bytes;
-  }
-  spans = MergeSpans(std::move(spans));
+void AddToEpochs(const Span& span, std::map<uint64_t, Span>& epochs) {
+  Span& all = epochs.try_emplace(span.end.epoch_id, span).first->second;
+  all = {std::max(std::min(all.first, span.first), int64_t{1}),
+         std::max(all.end, span.end, EndsBefore)};
 }
 
-absl::Status SeriesIndex::Refresh(Bucket& bucket, absl::Time now, Depth depth) {
-  SeriesIndex next = *this;
-  PINTLE_RETURN_IF_ERROR(next.Update(bucket, now, depth));
-  if (next.Intervals().size() > std::max<size_t>(Intervals().size(), 1))
-    PINTLE_RETURN_IF_ERROR(next.DropRemovedBases(bucket));
-  *this = std::move(next);
-  refreshed_head_ = Head().value_or(FileName());
-  ++refreshes_;
-  return absl::OkStatus();
+// Whether a member that is behind could find the file in its history later.
+bool MayContinueChain(const FileName& file, const replica::EpochChain& chain) {
+  if (file.is_format1()) return false;
+  if (chain.empty() || file.epoch_number > chain.epochs.back().number) return true;
+  return file.epoch_id == chain.epochs.back().id && !IsWithin(file, chain);
 }
 
-absl::Status SeriesIndex::Update(Bucket& bucket, absl::Time now, Depth depth) {
-  updated_.clear();
+std::string NameOfCounter(uint32_t counter) {
+  return DirectoryOf({.epoch_number = 1, .directory = counter});
+}
+
+}  // namespace
+
+bool IsOwnFile(const FileName& file, const replica::EpochChain& chain) {
+  if (chain.empty()) return file.is_format1();
+  const replica::Epoch& oldest = chain.epochs.front();
+  return file.epoch_number < oldest.number ? file.last <= oldest.parent_end.revision
+                                           : IsWithin(file, chain);
+}
+
+absl::Status SeriesIndex::List(absl::Time now, Depth depth) {
+  listed_.reset();
+  Listed listed;
   // Bases first: one that is newer than all listed segments would look like a gap.
-  PINTLE_ASSIGN_OR_RETURN(ListedFiles listed, ListBases(bucket, series_));
-  DropIgnored(listed.files);
-  std::set<std::string> stale;
-  for (const FileName& base : listed.files) {
-    if (refreshes_ > 0 && !std::ranges::binary_search(bases(), base, EndsBefore))
-      stale.insert(HourOf(base.time));
+  PINTLE_ASSIGN_OR_RETURN(listed.bases, ListBases(bucket_, series_));
+  bool has_end = false;
+  if (depth == Depth::kBrief) {
+    PINTLE_ASSIGN_OR_RETURN(has_end, ListOpenDirectory(now, listed));
   }
-  bases_ = std::move(listed);
-  if (depth == Depth::kBrief && refreshes_ > 0 && stale.empty() &&
-      HourOf(refreshed_head_.time) == HourOf(now)) {
-    const size_t spans = Spans().size();
-    PINTLE_RETURN_IF_ERROR(UpdateHour(bucket, HourOf(now)));
-    if (EndsBefore(refreshed_head_, Head().value_or(FileName())) && Spans().size() <= spans)
-      return absl::OkStatus();
-  }
-  return UpdateHours(bucket, now, depth, std::move(stale));
+  if (!has_end) PINTLE_RETURN_IF_ERROR(ListNewest(now, listed));
+  if (depth == Depth::kOlder) ListOlder(listed);
+  listed_ = std::move(listed);
+  ++listings_;
+  return absl::OkStatus();
 }
 
-absl::Status SeriesIndex::UpdateHours(Bucket& bucket, absl::Time now, Depth depth,
-                                      std::set<std::string> stale) {
-  constexpr size_t kFewHours = 4;
-  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> listed, ListHours(bucket, series_));
-  std::erase_if(listed, [](const std::string& name) { return !IsHour(name); });
-  const auto is_gone = [&](const auto& name) { return !std::ranges::binary_search(listed, name); };
-  std::erase_if(hours_, [&](const auto& hour) { return is_gone(hour.first); });
-  std::erase_if(unlisted_, is_gone);
-  if (listed.empty()) return absl::OkStatus();
-  std::vector<std::string> added;
-  for (const std::string& name : listed) {
-    if (hours_.try_emplace(name).second) added.push_back(name);
+absl::StatusOr<std::optional<FileName>> SeriesIndex::ListOnce(const std::string& directory,
+                                                              Listed& listed) {
+  if (!listed.segments.contains(directory)) {
+    PINTLE_ASSIGN_OR_RETURN(ListedFiles segments, ListSegments(bucket_, series_, directory));
+    listed.segments[directory] = std::move(segments.files);
   }
-  if (added.size() <= kFewHours) {
-    stale.insert(added.begin(), added.end());
-  } else {
-    unlisted_.insert(added.begin(), added.end());
-    stale.insert(added.end() - 2, added.end());
-    const auto list_hour = [&](const std::string& name) -> absl::StatusOr<std::optional<FileName>> {
-      PINTLE_RETURN_IF_ERROR(UpdateHour(bucket, name));
-      if (hours_[name].spans.empty()) return std::nullopt;
-      return hours_[name].spans.back().end;
-    };
-    PINTLE_RETURN_IF_ERROR(VisitNewestHours(listed, bases(), now, list_hour));
-  }
-  AddGrowingHours(now, stale);
-  if (depth == Depth::kOlder) AddOlderHours(stale);
+  if (listed.segments[directory].empty()) return std::nullopt;
+  return listed.segments[directory].back();
+}
+
+// True: the log has grown there without a hole, and so needs no other listing.
+absl::StatusOr<bool> SeriesIndex::ListOpenDirectory(absl::Time now, Listed& listed) {
+  const std::string open = last_counter_ == 0 ? HourOf(now) : NameOfCounter(last_counter_);
+  const auto known = directories_.find(open);
+  if (known == directories_.end() || DirectoryOf(listed_head_) != open ||
+      listed.bases.files.size() > bases().size())
+    return false;
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> last, ListOnce(open, listed));
+  const std::vector<FileName>& segments = listed.segments[open];
+  return last && EndsBefore(listed_head_, *last) && segments.size() < kFilesPerDirectory &&
+         SpansOf(segments).size() <= known->second.spans.size();
+}
+
+absl::Status SeriesIndex::ListNewest(absl::Time now, Listed& listed) {
+  constexpr size_t kFewDirectories = 4;
+  PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log, ListLogDirectories(bucket_, series_));
+  std::erase_if(log, [](const std::string& name) { return !ParseCounter(name) && !IsHour(name); });
+  listed.log = log;
+  if (log.empty()) return absl::OkStatus();
+  const auto list = [&](const std::string& name) { return ListOnce(name, listed); };
   // Newest first, so that a segment which arrives meanwhile leaves no hole.
-  for (auto name = stale.rbegin(); name != stale.rend(); ++name) {
-    if (hours_.contains(*name)) PINTLE_RETURN_IF_ERROR(UpdateHour(bucket, *name));
-  }
-  return absl::OkStatus();
+  std::vector<std::string> added(log.rbegin(), log.rend());
+  std::erase_if(added, [&](const std::string& name) { return directories_.contains(name); });
+  if (added.size() > kFewDirectories && directories_.empty()) added.resize(2);
+  for (const std::string& name : added) PINTLE_RETURN_IF_ERROR(list(name).status());
+  if (!ParseCounter(log.back()))
+    return format1::ListNewestHours(log, listed.bases.files, Spans(), now, list);
+  PINTLE_RETURN_IF_ERROR(list(log.back()).status());
+  // Until its next look, another writer may not know that a directory has been begun.
+  if (log.size() > 1 && listed.segments[log.back()].size() < kFilesPerDirectory / 16)
+    PINTLE_RETURN_IF_ERROR(list(log[log.size() - 2]).status());
+  const std::string previous_end = DirectoryOf(listed_head_);
+  return std::ranges::count(log, previous_end) > 0 ? list(previous_end).status() : absl::OkStatus();
 }
 
-absl::Status SeriesIndex::UpdateHour(Bucket& bucket, const std::string& name) {
-  if (!updated_.insert(name).second) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(ListedFiles segments, ListSegments(bucket, series_, name));
-  DropIgnored(segments.files);
-  for (const FileName& segment : segments.files) NoteRecent(segment, /*is_own=*/false);
-  hours_[name] = {};
-  hours_[name].Add(segments.files, BaseRevision(), max_step_);
-  unlisted_.erase(name);
-  return absl::OkStatus();
+// The writer can go on without these, so a failure only postpones them.
+void SeriesIndex::ListOlder(Listed& listed) {
+  constexpr size_t kDirectoriesAtOnce = 24;  // no segment is written meanwhile
+  const std::vector<std::string>& log = *listed.log;
+  size_t count = 0;
+  for (auto name = log.rbegin(); name != log.rend() && count < kDirectoriesAtOnce; ++name) {
+    if (directories_.contains(*name) && !unlisted_.contains(*name)) continue;
+    ++count;
+    if (!ListOnce(*name, listed).ok()) return;
+  }
+  if (!log.empty()) ListOnce(log[listings_ % log.size()], listed).IgnoreError();
+}
+
+bool SeriesIndex::Classify(const replica::EpochChain& chain, bool is_current) {
+  if (!listed_) return true;
+  std::set<uint64_t> forked;
+  for (const Span& epoch : ForeignEpochs()) forked.insert(epoch.end.epoch_id);
+  const auto is_undecided = [&](const std::vector<FileName>& files) {
+    return !is_current && std::ranges::any_of(files, [&](const FileName& file) {
+      return MayContinueChain(file, chain) && !IsIgnored(file) && !forked.contains(file.epoch_id);
+    });
+  };
+  if (is_undecided(listed_->bases.files)) return false;
+  for (const auto& [name, segments] : listed_->segments) {
+    if (is_undecided(segments)) return false;
+  }
+  const size_t intervals = std::max<size_t>(Intervals().size(), 1);
+  chain_ = chain;
+  Summarize();
+  if (Intervals().size() > intervals) DropRemovedBases();
+  return true;
+}
+
+void SeriesIndex::Summarize() {
+  bases_ = listed_->bases;
+  foreign_bases_.clear();
+  for (const FileName& base : bases_.files) {
+    if (!IsIgnored(base) && !IsOwnFile(base, chain_))
+      AddToEpochs({base.last + 1, base}, foreign_bases_);
+  }
+  const auto is_foreign = [&](const FileName& file) { return !IsOwnFile(file, chain_); };
+  std::erase_if(bases_.with_pieces, is_foreign);
+  std::erase_if(bases_.files,
+                [&](const auto& base) { return is_foreign(base) || IsIgnored(base); });
+  if (listed_->log) {
+    const std::set<std::string> log(listed_->log->begin(), listed_->log->end());
+    std::erase_if(directories_, [&](const auto& each) { return !log.contains(each.first); });
+    std::erase_if(unlisted_, [&](const std::string& name) { return !log.contains(name); });
+    last_counter_ = 0;
+    for (const std::string& name : log) {
+      if (directories_.try_emplace(name).second) unlisted_.insert(name);
+      last_counter_ = std::max(last_counter_, ParseCounter(name).value_or(0));
+    }
+  }
+  for (const auto& [name, segments] : listed_->segments) {
+    Directory& directory = directories_[name] = {};
+    unlisted_.erase(name);
+    directory.files = segments.size();
+    for (const FileName& segment : segments) {
+      if (IsIgnored(segment)) continue;
+      is_foreign(segment) ? AddToEpochs({segment.first, segment}, directory.foreign)
+                          : AddSegment(segment, /*is_added=*/false);
+    }
+  }
+  listed_head_ = Head().value_or(FileName());
+}
+
+void SeriesIndex::AddSegment(const FileName& segment, bool is_added) {
+  constexpr size_t kMaxRecent = 128;
+  Directory& directory = directories_[DirectoryOf(segment)];
+  directory.spans.push_back({segment.first, segment});
+  directory.spans = MergeSpans(std::move(directory.spans));
+  if (segment.is_format1()) ExtendSteadyRuns(directory.runs, segment, max_step_);
+  absl::Duration& elapsed = directory.elapsed[segment.epoch_number];
+  elapsed = std::max(elapsed, segment.elapsed);
+  directory.oldest = std::min(directory.oldest.value_or(segment), segment, EndsBefore);
+  int64_t& newest = directory.newest_revisions[segment.writer];
+  newest = std::max(newest, segment.last);
+  if (std::exchange(directory.counted_after, BaseRevision()) != BaseRevision()) directory.bytes = 0;
+  if (segment.last > BaseRevision()) directory.bytes += segment.bytes;
+  if (segment.has_records()) recent_.try_emplace(segment, !is_added);
+  if (recent_.size() > kMaxRecent) recent_.erase(recent_.begin());
 }
 
 // Another member's retention may have removed a base and its segments between two listings.
-absl::Status SeriesIndex::DropRemovedBases(Bucket& bucket) {
-  PINTLE_ASSIGN_OR_RETURN(const ListedFiles listed, ListBases(bucket, series_));
-  std::erase_if(bases_.files, [&](const FileName& base) {
-    return !std::ranges::binary_search(listed.files, base, EndsBefore);
+void SeriesIndex::DropRemovedBases() {
+  const absl::StatusOr<ListedFiles> present = ListBases(bucket_, series_);
+  std::erase_if(listed_->bases.files, [&](const FileName& base) {
+    return present.ok() && !std::ranges::binary_search(present->files, base, EndsBefore);
   });
-  return absl::OkStatus();
-}
-
-// A backlog continues in the hour in which the archive had stopped, however long ago that was. A
-// clock that is behind continues in hours that exist already.
-void SeriesIndex::AddGrowingHours(absl::Time now, std::set<std::string>& stale) const {
-  stale.insert({HourOf(now), hours_.rbegin()->first, HourOf(refreshed_head_.time),
-                HourOf(refreshed_head_.time + absl::Hours(1))});
-  const std::vector<Span> spans = Spans();
-  for (size_t i = spans.size() - std::min(spans.size(), Report::kMaxListed); i < spans.size(); ++i)
-    stale.insert(HourOf(spans[i].end.time));
-}
-
-void SeriesIndex::AddOlderHours(std::set<std::string>& stale) const {
-  constexpr int64_t kHoursAtOnce = 24;  // no segment is written meanwhile
-  stale.insert(std::prev(unlisted_.end(), std::min<int64_t>(std::ssize(unlisted_), kHoursAtOnce)),
-               unlisted_.end());
-  stale.insert(std::next(hours_.begin(), static_cast<int64_t>(refreshes_ % hours_.size()))->first);
-}
-
-void SeriesIndex::NoteRecent(const FileName& segment, bool is_own) {
-  constexpr size_t kMaxRecent = 128;
-  if (segment.has_records()) recent_.try_emplace(segment, !is_own);
-  if (recent_.size() > kMaxRecent) recent_.erase(recent_.begin());
+  Summarize();
 }
 
 std::vector<FileName> SeriesIndex::TakeOthersFiles() {
   std::vector<FileName> files;
   for (auto& [file, is_pending] : recent_) {
-    if (std::exchange(is_pending, false)) files.push_back(file);
+    if (std::exchange(is_pending, false) && !IsIgnored(file)) files.push_back(file);
   }
-  DropIgnored(files);
   return files;
 }
 
 void SeriesIndex::Add(const FileName& file) {
+  listed_.reset();
   ignored_.erase(PathOf(series_, file));
   if (file.is_base()) {
     bases_.files.insert(std::ranges::upper_bound(bases_.files, file, EndsBefore), file);
     return;
   }
+  PINTLE_CHECK(file.is_format1() || file.directory >= last_counter_, "the log grows at its end");
+  last_counter_ = std::max(last_counter_, file.directory);
   last_added_ = PathOf(series_, file);
-  NoteRecent(file, /*is_own=*/true);
-  hours_[HourOf(file.time)].Add({file}, BaseRevision(), max_step_);
+  AddSegment(file, /*is_added=*/true);
+  ++directories_[DirectoryOf(file)].files;
 }
 
-absl::Status SeriesIndex::Ignore(Bucket& bucket, const FileName& file) {
+void SeriesIndex::Ignore(const FileName& file) {
   ignored_.insert(PathOf(series_, file));
-  DropIgnored(bases_.files);
-  updated_.clear();
-  return file.is_base() ? absl::OkStatus() : UpdateHour(bucket, HourOf(file.time));
+  if (listed_) Summarize();
 }
 
-void SeriesIndex::DropIgnored(std::vector<FileName>& files) const {
-  if (ignored_.empty()) return;
-  std::erase_if(files, [this](const FileName& file) { return IsIgnored(file); });
+uint32_t SeriesIndex::OpenDirectory() const {
+  if (last_counter_ == 0) return 1;
+  const bool is_full = directories_.at(NameOfCounter(last_counter_)).files >= kFilesPerDirectory;
+  return last_counter_ + (is_full && ParseCounter(NameOfCounter(last_counter_ + 1)) ? 1 : 0);
 }
 
-// Whether no other hour lies between its two sides.
-bool SeriesIndex::IsHoleListed(const Span& before, const Span& after) const {
-  auto hour = hours_.find(HourOf(before.end.time));
-  for (int i = 0; i < 2 && hour != hours_.end() && !unlisted_.contains(hour->first); ++i, ++hour) {
-    if (std::ranges::count(hour->second.spans, after.first, &Span::first) > 0)
-      return std::ranges::any_of(hour->second.runs, [&](const SteadyRun& run) {
-        return run.first.first == after.first && run.first.time >= before.end.time;
-      });
+bool SeriesIndex::HasFormat1() const {
+  return std::ranges::any_of(bases(), &FileName::is_format1) || foreign_bases_.contains(0) ||
+         std::ranges::any_of(directories_, [](const auto& each) { return IsHour(each.first); });
+}
+
+std::vector<Span> SeriesIndex::ForeignEpochs() const {
+  Epochs epochs = foreign_bases_;
+  for (const auto& [name, directory] : directories_) {
+    for (const auto& [id, span] : directory.foreign) AddToEpochs(span, epochs);
   }
-  return false;
+  std::vector<Span> spans;
+  for (const auto& [id, span] : epochs) spans.push_back(span);
+  std::ranges::stable_sort(spans, std::greater(),
+                           [](const Span& span) { return span.end.epoch_number; });
+  return spans;
 }
 
 std::vector<Span> SeriesIndex::Spans() const {
   std::vector<Span> spans;
-  for (const auto& [name, hour] : hours_)
-    spans.insert(spans.end(), hour.spans.begin(), hour.spans.end());
+  for (const auto& [name, directory] : directories_)
+    spans.insert(spans.end(), directory.spans.begin(), directory.spans.end());
   spans = MergeSpans(std::move(spans));
   if (is_complete() || spans.empty()) return spans;
+  // The unlisted directories may fill a hole, unless a writer has begun a base to get past it.
   spans.front().first = 1;
   for (size_t i = 1; i < spans.size(); ++i) {
-    if (!IsHoleListed(spans[i - 1], spans[i])) spans[i].first = spans[i - 1].end.last + 1;
+    const auto is_begun = [&](const FileName& base) { return base.last + 1 == spans[i].first; };
+    if (spans[i].end.is_format1() || (std::ranges::none_of(bases(), is_begun) &&
+                                      std::ranges::none_of(bases_with_pieces(), is_begun)))
+      spans[i].first = spans[i - 1].end.last + 1;
   }
   return MergeSpans(std::move(spans));
 }
 
 std::optional<FileName> SeriesIndex::Head() const {
   const std::vector<Span> spans = Spans();
-  if (!spans.empty() && spans.back().end.last >= BaseRevision()) return spans.back().end;
+  if (!spans.empty() && spans.back().end.last >= BaseRevision() &&
+      (bases().empty() || spans.back().end.epoch_number >= bases().back().epoch_number))
+    return spans.back().end;
   if (bases().empty()) return std::nullopt;
   return bases().back();
 }
 
-const FileName& SeriesIndex::CurrentBase(absl::Time now) const {
-  return *std::ranges::min_element(bases(), {}, [&](const FileName& base) {
-    return std::pair(-base.last, absl::AbsDuration(now - base.time));
-  });
-}
-
 absl::Duration SeriesIndex::ProvenAge(const FileName& file) const {
+  std::map<uint64_t, absl::Duration> epochs = {{file.epoch_number, file.elapsed}};
   std::vector<SteadyRun> runs;
-  for (const auto& [name, hour] : hours_)
-    runs.insert(runs.end(), hour.runs.begin(), hour.runs.end());
-  return RunningTimeSince(file, std::move(runs), max_step_);
+  for (const auto& [name, directory] : directories_) {
+    runs.insert(runs.end(), directory.runs.begin(), directory.runs.end());
+    for (const auto& [number, elapsed] : directory.elapsed) {
+      if (number >= file.epoch_number) epochs[number] = std::max(epochs[number], elapsed);
+    }
+  }
+  absl::Duration age = -file.elapsed;
+  for (const auto& [number, elapsed] : epochs) age += elapsed;
+  return file.is_format1() ? age + RunningTimeSince(file, std::move(runs), max_step_) : age;
 }
 
 std::map<uint64_t, int64_t> SeriesIndex::NewestRevisions() const {
   std::map<uint64_t, int64_t> newest;
-  for (const auto& [name, hour] : hours_) {
-    for (const auto& [writer, revision] : hour.newest_revisions)
+  for (const auto& [name, directory] : directories_) {
+    for (const auto& [writer, revision] : directory.newest_revisions)
       newest[writer] = std::max(newest[writer], revision);
   }
   return newest;
@@ -223,15 +297,15 @@ std::vector<Interval> SeriesIndex::Intervals(const FileName* planned) const {
 
 uint64_t SeriesIndex::BytesSinceBase() const {
   uint64_t bytes = 0;
-  for (const auto& [name, hour] : hours_)
-    bytes += hour.counted_after == BaseRevision() ? hour.bytes : 0;
+  for (const auto& [name, directory] : directories_)
+    bytes += directory.counted_after == BaseRevision() ? directory.bytes : 0;
   return bytes;
 }
 
-std::vector<std::string> SeriesIndex::HoursBefore(const FileName& file) const {
+std::vector<std::string> SeriesIndex::DirectoriesBefore(const FileName& file) const {
   std::vector<std::string> names;
-  for (const auto& [name, hour] : hours_) {
-    if (hour.oldest && EndsBefore(*hour.oldest, file)) names.push_back(name);
+  for (const auto& [name, directory] : directories_) {
+    if (directory.oldest && EndsBefore(*directory.oldest, file)) names.push_back(name);
   }
   return names;
 }

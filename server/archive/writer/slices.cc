@@ -4,14 +4,17 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
 #include "kv/record/gap.h"
 #include "kv/record/record.h"
 #include "server/archive/format/envelope.h"
+#include "server/replica/time/journal.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -98,6 +101,45 @@ absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived
   };
   PINTLE_RETURN_IF_ERROR(store.Scan(kv::auth::RoleKey(""), kv::auth::EndOfRoleKeys(), add));
   return store.Scan(kv::auth::UserKey(""), kv::auth::EndOfUserKeys(), add);
+}
+
+absl::Status AddJournal(const replica::HeldStore& store, absl::Time latest,
+                        const std::optional<replica::Stamp>& now, uint64_t known, FileName& name,
+                        Contents& contents) {
+  const replica::EpochChain& chain = contents.origin.epochs;
+  PINTLE_CHECK(!chain.empty() && chain.end.revision == name.last, "a file ends with its chain");
+  const replica::Epoch& epoch = chain.epochs.back();
+  // A file without records needs the time of its revision too, and must not be dated before it.
+  const int64_t after = name.has_records() ? name.first - 1 : name.last - 1;
+  PINTLE_ASSIGN_OR_RETURN(replica::JournalSlice journal,
+                          replica::ReadJournal(*store.content, after, name.last, latest));
+  PINTLE_CHECK(!journal.marks.empty(), "the marks cover every revision");
+  std::erase_if(journal.changes, [&](const replica::StateChange& change) {
+    return change.at.revision < name.first - 1 ||
+           (change.at.revision == name.last && change.index > chain.end.index);
+  });
+  replica::TimeMark end = journal.marks.back();
+  const auto advance = [&](const replica::TimeMark& to) {
+    if (std::tie(end.epoch_number, end.elapsed) <= std::tie(to.epoch_number, to.elapsed)) end = to;
+  };
+  if (!journal.changes.empty() && journal.changes.back().at.revision == name.last)
+    advance(journal.changes.back().at);
+  if (now) advance({name.last, now->time, false, epoch.number, now->elapsed, now->error});
+  name.epoch_number = epoch.number;
+  name.epoch_id = epoch.id;
+  name.index = chain.end.index;
+  name.time = end.time;
+  name.is_late = end.epoch_number != epoch.number;
+  if (!name.is_late) std::tie(name.elapsed, name.error) = std::tie(end.elapsed, end.error);
+  if (name.is_base()) return absl::OkStatus();
+  if (name.has_records()) {
+    contents.marks = std::move(journal.marks);
+    contents.authors = std::move(journal.authors);
+  }
+  std::erase_if(journal.changes, [&](const auto& change) { return change.index <= known; });
+  contents.changes = std::move(journal.changes);
+  contents.has_all_changes = journal.has_all_changes;
+  return absl::OkStatus();
 }
 
 bool MayBeRepaired(const replica::HeldStore& held, const std::string& from,

@@ -2,11 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/archive/format/contents.h"
+#include "server/archive/format/names.h"
+#include "server/replica/lineage/stamp.h"
 
 namespace pintle::server::archive {
 
@@ -23,6 +26,14 @@ absl::Status AddPiece(const replica::HeldStore& store, std::string& cursor, size
 // Sets `index` and `auth`. Adds the users and roles, unless `auth` equals `archived_auth`.
 absl::Status AddAuth(const kv::BackendReader& store, const std::string& archived_auth,
                      Contents& contents);
+
+// Completes the name of a file that has its revisions and its chain, and adds a segment's marks,
+// authors and changes. The changes up to the index `known` are left out. `now`: the capture's
+// stamp, if the file has its whole store and a quorum has confirmed that. `latest` dates the
+// revisions that the journal lacks.
+absl::Status AddJournal(const replica::HeldStore& store, absl::Time latest,
+                        const std::optional<replica::Stamp>& now, uint64_t known, FileName& name,
+                        Contents& contents);
 
 // After reading `held` from the key `from` has met an unreadable record: whether that is repaired
 // by now, or may yet be. The member repairs only what its `current` store cannot read either.

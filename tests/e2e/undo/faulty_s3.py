@@ -21,6 +21,7 @@ class FaultyS3(http.server.ThreadingHTTPServer):
         self.files: dict[str, bytes] = {}
         self.requests: list[tuple[str, Message]] = []
         self.faults: dict[str, list[tuple[int, str]]] = {"GET": [], "PUT": []}  # for the next requests: a status and a code
+        self.cold: tuple[str, ...] = ()  # the files with these prefixes cannot be read
         self.token: str | None = None
         self.region = "us-east-1"
         self.clock_offset = 0
@@ -71,6 +72,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         fault = self.fault()
         if not fault and self.command == "GET" and key and key not in self.server.files:
             fault = (404, "NoSuchKey")
+        if not fault and self.command == "GET" and key.startswith(self.server.cold):
+            fault = (403, "InvalidObjectState")
         if fault == DROPPED:
             return
         if fault == HANGING:

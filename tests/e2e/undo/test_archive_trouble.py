@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 import unittest
 from collections.abc import Callable
@@ -52,6 +53,20 @@ class Trouble(Archived, unittest.TestCase):
         self.archive_a_write()
         self.archive_a_write()
         self.pintle("archive", "verify")
+
+    def test_files_in_cold_storage_do_not_stop_the_archive(self) -> None:
+        old = self.start()
+        self.cluster.stop()
+        self.s3.cold = (old,)
+        shutil.rmtree(self.cluster.data_dir(0))
+        self.cluster.start()
+        self.archive_a_write()
+        series = self.wait_archived(1)["series"]
+        self.cluster.stop()
+        self.s3.cold += tuple(name for name in self.s3.files if name.startswith(series))
+        self.cluster.start()
+        self.archive_a_write()
+        self.assertEqual(self.wait_archived(1)["series"], series)
 
     def test_the_servers_clock_and_region_are_adopted(self) -> None:
         self.s3.clock_offset, self.s3.region = 86400, "eu-west-1"

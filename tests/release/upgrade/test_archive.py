@@ -1,8 +1,13 @@
-"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both wrote."""
+"""The previous release restores, verifies and continues an archive with key indexes, and this build reads what both wrote.
+
+Once the feature level has risen, the previous release fails on that archive.
+"""
 
 import re
+import shutil
+import time
 
-from tests.e2e.undo.archived_cluster import ArchiveTest, compact, new_key, pairs, put
+from tests.e2e.undo.archived_cluster import ArchiveTest, compact, new_key, now, pairs, put
 from tests.lib.deadline import wait_for
 from tests.lib.processes import BINARY, main, run
 from tests.release.upgrade import released
@@ -47,6 +52,67 @@ class MixedArchiveTest(ArchiveTest):
         run(old, "snapshot", "restore", str(self.archive), key, "--", *restored.members[0].arguments[1:])
         restored.start()
         self.assertEqual(pairs(restored), pairs(self.cluster))
+
+    def export_with_previous(self, *flags: str) -> bool:
+        backup = f"{self.folder}/{time.monotonic_ns()}.db"
+        return run(released.binary(released.PREVIOUS), "archive", "export", backup, f"--from={self.archive}", *flags,
+                   check=False).returncode == 0
+
+    def assert_previous_release_fails(self, series: str, *points: str) -> None:
+        for point in ("latest", *points):
+            for choice in ([], [f"--series={series}"]):
+                self.assertFalse(self.export_with_previous(f"--at={point}", *choice), (point, choice))
+
+    def start_with_previous(self) -> str:
+        """Returns the series."""
+        self.cluster = self.new_cluster(1, [f"--archive={self.archive}"])
+        self.switch(released.binary(released.PREVIOUS))
+        self.wait_archived(1)
+        return self.wait_archived(put(self.cluster, "key", "value-1"))["series"]
+
+    def test_across_the_rise(self) -> None:
+        series = self.start_with_previous()
+        self.switch(BINARY)
+        states = {put(self.cluster, "key", "value-2"): pairs(self.cluster)}
+        self.wait_archived(max(states))
+        before = now()
+        restored = self.new_cluster()
+        run(released.binary(released.PREVIOUS), "snapshot", "restore", str(self.archive), "--", *restored.members[0].arguments[1:])
+        restored.start()
+        self.assertEqual(pairs(restored), pairs(self.cluster))
+        self.assertTrue(self.export_with_previous("--at=latest", f"--series={series}"))
+
+        states[put(self.cluster, "key", "value-3")] = pairs(self.cluster)
+        self.pintle("upgrade", "finish")
+        states[put(self.cluster, "key", "value-4")] = pairs(self.cluster)
+        after = now()
+        self.cluster.kill(0)
+        self.cluster.start()
+        last = put(self.cluster, "other")
+        archive = self.wait_archived(last)
+        self.assertEqual((archive["series"], archive["gaps"]), (series, []))
+        self.assert_previous_release_fails(series, after, str(last))
+        self.assertEqual(re.findall(r"value-\d", self.pintle("history", "--etcd-key", "key")), [f"value-{i}" for i in range(1, 5)])
+        self.pintle("archive", "verify")
+        for point, expected in (*states.items(), (before, states[min(states)])):
+            self.assertEqual(pairs(self.restored(f"--at={point}")), expected)
+
+        self.cluster.members[0].arguments.append("--archive-retention=2s")
+        self.switch(BINARY)
+        wait_for("the old files to go", lambda: put(self.cluster, "other") and not list(self.archive.glob("*/log/*T*/*")))
+        self.assertEqual(len([path for path in self.archive.glob("*/base/*") if path.name.count("-") == 3]), 1)
+        self.wait_archived(put(self.cluster, "other"))
+        self.assert_previous_release_fails(series, now(), str(last))
+        self.assertEqual(pairs(self.restored()), pairs(self.cluster))
+
+    def test_the_previous_release_does_not_restore_an_older_series_in_place_of_a_new_one(self) -> None:
+        old = self.start_with_previous()
+        self.cluster.stop()
+        shutil.rmtree(self.cluster.data_dir(0))
+        self.switch(BINARY)
+        revision = [put(self.cluster, "key") for _ in range(3)][-1]
+        self.assert_previous_release_fails(self.wait_archived(revision)["series"], now(), str(revision))
+        self.assertTrue(self.export_with_previous(f"--series={old}"))
 
 
 if __name__ == "__main__":

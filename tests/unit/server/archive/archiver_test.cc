@@ -46,9 +46,18 @@ struct TallyingBucket final : Bucket {
     put_paths.push_back(path);
     return Counted().Put(path, bytes);
   }
-  absl::StatusOr<std::string> Get(const std::string& path) override { return Counted().Get(path); }
+  absl::StatusOr<std::string> Get(const std::string& path) override {
+    if (IsBeneath(path, unreadable)) return absl::UnavailableError("status 403");
+    return Counted().Get(path);
+  }
   absl::Status Remove(const std::string& path) override { return Counted().Remove(path); }
-  absl::StatusOr<Listing> List(const std::string& path) override { return Counted().List(path); }
+  absl::StatusOr<Listing> List(const std::string& path) override {
+    if (IsBeneath(path, unlistable)) return absl::UnavailableError("status 403");
+    return Counted().List(path);
+  }
+  static bool IsBeneath(const std::string& path, const std::string& prefix) {
+    return !prefix.empty() && path.starts_with(prefix);
+  }
   bool LeavesMachine() override { return true; }
   Bucket& Counted() {
     ++requests;
@@ -56,56 +65,91 @@ struct TallyingBucket final : Bucket {
   }
 
   MemoryBucket memory;
+  std::string unreadable;
+  std::string unlistable;
   int requests = 0;
   std::vector<std::string> put_paths;
 };
 
+// In format 2, unless a test clears `has_epochs_`.
 class ArchiverTest : public testing::Test {
  protected:
+  struct History {
+    replica::EpochChain chain;
+    replica::Position end{1, 1};
+    absl::Time began;  // of its last epoch
+    bool writes = true;
+  };
   struct Machine final : replica::Clock {
     absl::Time Now() const override { return *true_time; }
     absl::Time WallTime() const override { return *true_time + error; }
 
     const absl::Time* true_time = nullptr;
     absl::Duration error;
+    History* history = nullptr;
+    bool leads = false;
     std::shared_ptr<TallyingBucket> bucket;
     std::optional<Archiver> archiver;
   };
+  static constexpr size_t kClone = 2;
 
-  // Machine 0 leads.
+  // Machine 0 leads, and 1 follows it. kClone leads `clone_`, with the ID of machine 0.
   Machine& Start(size_t place, absl::Duration clock_error = {}) {
     if (machines_.size() <= place) machines_.resize(place + 1);
     Machine& machine = machines_[place];
     machine.true_time = &now_;
     machine.error = clock_error;
+    machine.history = place == kClone ? &clone_ : &original_;
+    machine.leads = place != 1;
+    if (machine.leads || original_.chain.empty()) Elect(*machine.history, machine.WallTime());
     machine.bucket = std::make_shared<TallyingBucket>(stored_);
     machine.archiver.emplace(options_, machine.bucket, Keys(),
                              std::make_shared<replica::ArchiveFeed>(), machine);
     return machine;
   }
 
+  void Elect(History& history, absl::Time wall_time) {
+    if (!has_epochs_) return;
+    history.chain.end = history.end;
+    ++history.end.index;
+    history.chain.Begin({.id = ++last_epoch_, .start = history.end, .began = wall_time});
+    history.began = now_;
+  }
+
   void Pass(absl::Duration duration, absl::Duration tick = absl::Minutes(1)) {
     for (const absl::Time end = now_ + duration; now_ < end; now_ += tick) {
-      if (writes_) ++revision_;
+      for (History* history : {&original_, &clone_}) {
+        if (history->writes) history->end = {history->end.index + 1, history->end.revision + 1};
+      }
       for (size_t place = 0; place < machines_.size(); ++place) Work(place);
     }
   }
 
-  void Work(size_t place) {
-    Machine& machine = machines_[place];
-    if (!machine.archiver) return;
+  Capture CaptureOf(const Machine& machine) const {
+    const History& history = *machine.history;
     const auto store = std::make_shared<OneKeyStore>();
-    store->revision = revision_;
-    store->compacted = std::max<int64_t>(revision_ - kept_revisions_, 0);
-    Capture capture{.store = {store, store->compacted, revision_},
+    store->revision = history.end.revision;
+    store->compacted = std::max<int64_t>(store->revision - kept_revisions_, 0);
+    Capture capture{.store = {store, store->compacted, store->revision},
                     .origin = {1, timeline_, data_dirs_},
-                    .status = {.member_id = place + 1, .leader_id = 1, .is_leader = place == 0},
+                    .status = {.member_id = machine.leads ? 1U : 2U,
+                               .leader_id = 1,
+                               .is_leader = machine.leads},
                     .time = machine.WallTime(),
                     .is_current = true};
     capture.status.raft_term = term_;
-    for (int steps = 0; machine.archiver->IsDue(place == 0); ++steps) {
+    if (history.chain.empty()) return capture;
+    capture.origin.epochs = {history.chain.epochs, history.end};
+    capture.clock = {history.chain.epochs.back().id, now_ - history.began, capture.time};
+    return capture;
+  }
+
+  void Work(size_t place) {
+    Machine& machine = machines_[place];
+    for (int steps = 0; machine.archiver && machine.archiver->IsDue(machine.leads); ++steps) {
       ASSERT_LT(steps, 1000);
-      machine.archiver->Step(capture);
+      machine.archiver->Step(CaptureOf(machine));
+      if (machine.archiver->TakeStampRequest()) ++machine.history->end.index;
       has_reported_gap_ |= !machine.archiver->report().gaps.empty();
     }
   }
@@ -116,16 +160,32 @@ class ArchiverTest : public testing::Test {
     Pass(tick, tick);
     const std::string series = report().series;
     ArchiveFiles files(std::make_shared<MemoryBucket>(stored_), {});
-    const Contents contents{.origin = {1, timeline_, data_dirs_}, .pieces = 1};
+    const auto name = [&](int64_t first) {
+      if (!has_epochs_) return FileName{first, revision_, now_, 1};
+      const replica::Epoch& epoch = original_.chain.epochs.back();
+      FileName file{first,
+                    revision_,
+                    now_,
+                    1,
+                    0,
+                    epoch.number,
+                    epoch.id,
+                    original_.end.index,
+                    now_ - original_.began};
+      file.directory = static_cast<uint32_t>(revision_ / 7 + 1);
+      return file;
+    };
+    const auto contents = [&] {
+      return Contents{.origin = CaptureOf(machines_[0]).origin, .pieces = 1};
+    };
     for (int half = 0; half < 2 * days; ++half) {
-      const FileName base{0, revision_, now_, 1};
-      ASSERT_TRUE(files.Write(PiecePath(series, base, 0), contents).ok());
-      ASSERT_TRUE(files.Write(PathOf(series, base), contents).ok());
+      ASSERT_TRUE(files.Write(PiecePath(series, name(0), 0), contents()).ok());
+      ASSERT_TRUE(files.Write(PathOf(series, name(0)), contents()).ok());
       for (const absl::Time end = now_ + absl::Hours(12); now_ < end; now_ += tick) {
-        ++revision_;
-        const std::string path = PathOf(series, {revision_, revision_, now_, 1});
+        original_.end = {original_.end.index + 1, revision_ + 1};
+        const std::string path = PathOf(series, name(revision_));
         stored_[path];
-        if (end - now_ <= 10 * tick) files.Write(path, contents).IgnoreError();
+        if (end - now_ <= 10 * tick) files.Write(path, contents()).IgnoreError();
       }
     }
   }
@@ -141,13 +201,25 @@ class ArchiverTest : public testing::Test {
     stored_.merge(delayed);
   }
 
+  // Whether that series has a base of the history, and its segments from there to its end.
+  bool Restores(const std::string& series, const History& history) {
+    const replica::EpochChain chain{history.chain.epochs, history.end};
+    SeriesIndex index(bucket_, series, absl::Minutes(1));
+    return index.List(now_, SeriesIndex::Depth::kOlder).ok() && index.Classify(chain, true) &&
+           !index.Intervals().empty() && index.Intervals().back().end.last == history.end.revision;
+  }
+
   Report report(size_t place = 0) const { return machines_[place].archiver->report(); }
   std::vector<FileName> Bases() { return ListBases(bucket_, report().series)->files; }
 
   absl::Time now_ = absl::FromUnixSeconds(1'800'000'600);
-  int64_t revision_ = 1;
+  bool has_epochs_ = true;
+  uint64_t last_epoch_ = 0;
+  History original_;
+  History clone_;
+  int64_t& revision_ = original_.end.revision;
   int64_t kept_revisions_ = 30;
-  bool writes_ = true;
+  bool& writes_ = original_.writes;
   bool has_reported_gap_ = false;
   uint64_t term_ = 1;
   std::vector<uint64_t> data_dirs_ = {7, 8};
@@ -158,7 +230,19 @@ class ArchiverTest : public testing::Test {
   std::deque<Machine> machines_;
 };
 
-TEST_F(ArchiverTest, StartsWithFewRequestsOnAWeeksArchive) {
+class ArchiverOfFormat1 : public ArchiverTest {
+ protected:
+  ArchiverOfFormat1() { has_epochs_ = false; }
+};
+
+class ArchiverOfEachFormat : public ArchiverTest, public testing::WithParamInterface<int> {
+ protected:
+  ArchiverOfEachFormat() { has_epochs_ = GetParam() == 2; }
+};
+INSTANTIATE_TEST_SUITE_P(Format, ArchiverOfEachFormat, testing::Values(1, 2),
+                         testing::PrintToStringParamName());
+
+TEST_P(ArchiverOfEachFormat, StartsWithFewRequestsOnAWeeksArchive) {
   FillDays(7, absl::Minutes(10));  // a full hour's 720 segments take one listing too
   const std::string series = report().series;
   stored_[series + "/log/lost+found/x"];
@@ -176,16 +260,17 @@ TEST_F(ArchiverTest, StartsWithFewRequestsOnAWeeksArchive) {
   EXPECT_FALSE(has_reported_gap_);
 }
 
-TEST_F(ArchiverTest, WritesABaseOnceItFindsAnOlderSegmentMissing) {
+TEST_P(ArchiverOfEachFormat, WritesABaseOnceItFindsAnOlderSegmentMissing) {
   FillDays(1, absl::Minutes(10));
-  stored_.erase(stored_.lower_bound(report().series + "/log/" + HourOf(now_ - absl::Hours(5))));
+  const std::string directory = ListLogDirectories(bucket_, report().series)->rbegin()[5];
+  stored_.erase(stored_.lower_bound(report().series + "/log/" + directory));
   Start(0);
   Pass(absl::Minutes(15));
   EXPECT_EQ(report().gaps.size(), 1U);
   EXPECT_EQ(report().newest->revision, revision_);
 }
 
-TEST_F(ArchiverTest, FindsTheEndOfTheLogInAnEarlierHour) {
+TEST_F(ArchiverOfFormat1, FindsTheEndOfTheLogInAnEarlierHour) {
   const absl::Duration tick = options_.look_interval = absl::Minutes(10);
   FillDays(1, tick);
   Start(0, -absl::Hours(8));
@@ -199,7 +284,7 @@ TEST_F(ArchiverTest, FindsTheEndOfTheLogInAnEarlierHour) {
   EXPECT_FALSE(has_reported_gap_);
 }
 
-TEST_F(ArchiverTest, WritesAnIdleSegmentEachMinuteAfterOneFromTheFuture) {
+TEST_P(ArchiverOfEachFormat, WritesAnIdleSegmentEachMinuteAfterOneFromTheFuture) {
   writes_ = false;
   Machine& leader = Start(0, absl::Hours(1000));
   Pass(absl::Minutes(2));
@@ -210,7 +295,7 @@ TEST_F(ArchiverTest, WritesAnIdleSegmentEachMinuteAfterOneFromTheFuture) {
   EXPECT_EQ(leader.bucket->put_paths.size(), 5U);
 }
 
-TEST_F(ArchiverTest, ReportsNoGapWhenABaseIsDueBeforeASegment) {
+TEST_P(ArchiverOfEachFormat, ReportsNoGapWhenABaseIsDueBeforeASegment) {
   options_.retention = absl::Seconds(6);
   Start(0);
   Start(1);
@@ -219,7 +304,7 @@ TEST_F(ArchiverTest, ReportsNoGapWhenABaseIsDueBeforeASegment) {
   EXPECT_GT(report().oldest->revision, 60);
 }
 
-TEST_F(ArchiverTest, AllMembersAndAttemptsBeginTheSameSeries) {
+TEST_P(ArchiverOfEachFormat, AllMembersAndAttemptsBeginTheSameSeries) {
   for (const size_t place : {0, 1}) Start(place).bucket->memory.fault = MemoryBucket::Fault::kFull;
   Pass(absl::Minutes(3));
   for (Machine& machine : machines_) machine.bucket->memory.fault = MemoryBucket::Fault::kNone;
@@ -232,7 +317,7 @@ TEST_F(ArchiverTest, AllMembersAndAttemptsBeginTheSameSeries) {
   }
 }
 
-TEST_F(ArchiverTest, DoesNotReturnToTheSeriesThatARollbackHasAbandoned) {
+TEST_F(ArchiverOfFormat1, DoesNotReturnToTheSeriesThatARollbackHasAbandoned) {
   options_.base_interval = absl::Minutes(2);
   Start(0);
   Pass(absl::Minutes(5));
@@ -248,7 +333,7 @@ TEST_F(ArchiverTest, DoesNotReturnToTheSeriesThatARollbackHasAbandoned) {
   EXPECT_EQ(report().series, current);
 }
 
-TEST_F(ArchiverTest, ReusesNoOldNameWhileTheLocationSeemsEmpty) {
+TEST_F(ArchiverOfFormat1, ReusesNoOldNameWhileTheLocationSeemsEmpty) {
   Start(0);
   Work(0);
   for (const bool is_same_day : {true, false}) {
@@ -266,7 +351,7 @@ TEST_F(ArchiverTest, ReusesNoOldNameWhileTheLocationSeemsEmpty) {
   }
 }
 
-TEST_F(ArchiverTest, FilesExpireWhileTheLocationIsFull) {
+TEST_P(ArchiverOfEachFormat, FilesExpireWhileTheLocationIsFull) {
   options_.retention = absl::Minutes(30);  // and as much as a margin
   options_.base_interval = absl::Minutes(10);
   const absl::Duration tick = options_.look_interval = absl::Minutes(5);
@@ -281,7 +366,7 @@ TEST_F(ArchiverTest, FilesExpireWhileTheLocationIsFull) {
   EXPECT_EQ(Bases().front().last, before[1].last);
 }
 
-TEST_F(ArchiverTest, LetsAllSeriesOfAnEarlierTimelineExpire) {
+TEST_P(ArchiverOfEachFormat, LetsAllSeriesOfAnEarlierTimelineExpire) {
   options_.retention = absl::Minutes(10);
   BeginTwoSeries();
   machines_.clear();
@@ -293,7 +378,7 @@ TEST_F(ArchiverTest, LetsAllSeriesOfAnEarlierTimelineExpire) {
   EXPECT_EQ(ListSeries(bucket_)->size(), 1U);
 }
 
-TEST_F(ArchiverTest, ConvergesOnOneSeriesAndLetsTheOtherExpire) {
+TEST_P(ArchiverOfEachFormat, ConvergesOnOneSeriesAndLetsTheOtherExpire) {
   options_.retention = absl::Minutes(10);
   BeginTwoSeries();
   Pass(absl::Minutes(3), absl::Seconds(5));
@@ -304,7 +389,7 @@ TEST_F(ArchiverTest, ConvergesOnOneSeriesAndLetsTheOtherExpire) {
   EXPECT_EQ(ListSeries(bucket_)->size(), 1U);
 }
 
-TEST_F(ArchiverTest, StepsOverCorruptFilesAndWritesABase) {
+TEST_P(ArchiverOfEachFormat, StepsOverCorruptFilesAndWritesABase) {
   for (const char* part : {"/log/", ".pieces/", "/base/"}) {
     SCOPED_TRACE(part);
     stored_.clear();
@@ -325,7 +410,7 @@ TEST_F(ArchiverTest, StepsOverCorruptFilesAndWritesABase) {
   }
 }
 
-TEST_F(ArchiverTest, RetentionFollowsTheTimeThatHasPassedWhateverTheClockSays) {
+TEST_P(ArchiverOfEachFormat, RetentionFollowsTheTimeThatHasPassedWhateverTheClockSays) {
   options_.retention = absl::Minutes(30);  // and as much as a margin
   options_.base_interval = absl::Minutes(10);
   const absl::Duration tick = options_.look_interval = absl::Minutes(5);
@@ -346,6 +431,165 @@ TEST_F(ArchiverTest, RetentionFollowsTheTimeThatHasPassedWhateverTheClockSays) {
       }
     }
     EXPECT_GE(Bases().front().last, revision_ - 16);
+    EXPECT_FALSE(has_reported_gap_);
+  }
+}
+
+TEST_F(ArchiverTest, BeginsADirectoryBeforeAListingNeedsTwoRequests) {
+  Start(0);
+  Start(1);
+  Pass(absl::Minutes(80), absl::Seconds(5));
+  const std::string series = report().series;
+  ASSERT_EQ(*ListLogDirectories(bucket_, series),
+            (std::vector<std::string>{"00000001", "00000002"}));
+  EXPECT_EQ(ListSegments(bucket_, series, "00000001")->files.size(),
+            SeriesIndex::kFilesPerDirectory);
+  EXPECT_EQ(machines_[1].bucket->put_paths.size(), 0U);
+  EXPECT_FALSE(ListBases(bucket_, series)->has_guard);
+}
+
+TEST_F(ArchiverTest, ACloneLeavesTheOriginalsSeries) {
+  options_.retention = absl::Minutes(2);
+  for (const bool is_busy : {false, true}) {
+    SCOPED_TRACE(is_busy);
+    stored_.clear();
+    machines_.clear();
+    writes_ = true;
+    Start(0);
+    Pass(absl::Minutes(10), absl::Seconds(5));
+    const std::string series = report().series;
+    clone_ = original_;
+    writes_ = is_busy;
+    const uint64_t index = original_.end.index;
+    Start(kClone, -absl::Hours(1));
+    Work(kClone);
+    ASSERT_EQ(report(kClone).series, series);
+    for (int minute = 0; minute < 20; ++minute) {
+      Pass(absl::Minutes(1), absl::Seconds(5));
+      ASSERT_EQ(report().series, series);
+      ASSERT_TRUE(Restores(series, original_));
+      ASSERT_TRUE(Restores(report(kClone).series, clone_));
+    }
+    EXPECT_NE(report(kClone).series, series);
+    EXPECT_EQ(original_.end.index, is_busy ? index + 240 : index + 1);
+    EXPECT_LE(Bases().size(), 4U);
+    Start(0);
+    Work(0);
+    EXPECT_EQ(report().series, series);
+    EXPECT_FALSE(has_reported_gap_);
+  }
+}
+
+TEST_F(ArchiverTest, KeepsWhatAStoppedCloneNeeds) {
+  options_.retention = absl::Minutes(2);
+  Start(0);
+  Pass(absl::Minutes(10), absl::Seconds(5));
+  clone_ = original_;
+  Start(kClone);
+  Work(kClone);
+  Pass(absl::Seconds(20), absl::Seconds(5));
+  machines_.pop_back();
+  clone_.writes = false;
+  for (int starts = 0; starts < 2; ++starts, Start(0)) {
+    Pass(absl::Minutes(15), absl::Seconds(5));
+    EXPECT_TRUE(Restores(report().series, clone_));
+    EXPECT_GT(report().oldest->revision, revision_ - 100);
+  }
+  EXPECT_FALSE(has_reported_gap_);
+}
+
+TEST_F(ArchiverTest, ARolledBackDiskBeginsAnotherSeriesWhateverItsClockSays) {
+  options_.retention = absl::Minutes(2);
+  Start(0);
+  Pass(absl::Minutes(3));
+  clone_ = original_;
+  clone_.writes = false;
+  Start(0);
+  Pass(absl::Minutes(3));
+  const std::string series = report().series;
+  machines_.clear();
+  writes_ = false;
+  clone_.writes = true;
+  Start(kClone, -absl::Hours(1));
+  Pass(absl::Minutes(30));
+  EXPECT_NE(report(kClone).series, series);
+  EXPECT_TRUE(Restores(series, original_));
+}
+
+TEST_P(ArchiverOfEachFormat, AnotherClustersUnreadableSeriesDoesNotStopIt) {
+  for (const bool is_listed : {true, false}) {
+    SCOPED_TRACE(is_listed);
+    stored_.clear();
+    Start(0);
+    Pass(absl::Minutes(2));
+    const std::string old = report().series;
+    original_ = {};
+    data_dirs_ = {data_dirs_.back() + 1};
+    std::string series;
+    for (const absl::Duration patience : {absl::Minutes(2), absl::Seconds(5)}) {
+      TallyingBucket& bucket = *Start(0).bucket;
+      (is_listed ? bucket.unreadable : bucket.unlistable) = old;
+      Pass(patience, absl::Seconds(5));
+      ASSERT_TRUE(report().newest);
+      EXPECT_EQ(report().newest->revision, revision_);
+      if (series.empty()) series = report().series;
+      EXPECT_EQ(report().series, series);
+    }
+  }
+}
+
+TEST_F(ArchiverTest, ItsOwnUnreadableFilesNeitherStopNorDriveItAway) {
+  Start(0);
+  Pass(absl::Minutes(2));
+  const std::string series = report().series;
+  Start(0).bucket->unreadable = series;
+  Pass(absl::Minutes(20), absl::Seconds(5));
+  EXPECT_EQ(report().series, series);
+  EXPECT_EQ(report().newest->revision, revision_);
+  EXPECT_EQ(Bases().size(), 2U);
+}
+
+TEST_F(ArchiverTest, GarbageWithALaterNameDoesNotDriveItAway) {
+  Start(0);
+  Pass(absl::Minutes(2));
+  const std::string series = report().series;
+  FileName garbage = **FindNewestSegment(bucket_, series);
+  garbage.last = garbage.index = 1'000'000;
+  stored_[PathOf(series, garbage)] = "garbage";
+  for (int starts = 0; starts < 2; ++starts, Start(0)) {
+    Pass(absl::Minutes(2), absl::Seconds(5));
+    EXPECT_EQ(report().series, series);
+    EXPECT_EQ(report().newest->revision, revision_);
+  }
+}
+
+TEST_F(ArchiverOfFormat1, ContinuesItsSeriesAcrossTheRise) {
+  options_.retention = absl::Minutes(10);
+  for (const bool restarts : {false, true}) {
+    SCOPED_TRACE(restarts);
+    stored_.clear();
+    original_ = {};
+    has_epochs_ = false;
+    Start(0);
+    Pass(absl::Minutes(15));
+    const std::string series = report().series;
+    const int64_t risen = revision_ += 2;
+    has_epochs_ = true;
+    Elect(original_, now_);
+    if (restarts) Start(0);
+    machines_[0].bucket->put_paths.clear();
+    Pass(absl::Minutes(1));
+    EXPECT_EQ(report().series, series);
+    EXPECT_EQ(machines_[0].bucket->put_paths.at(0), GuardPath(series));
+    const std::string hour = ListLogDirectories(bucket_, series)->rbegin()[1];
+    EXPECT_EQ(ListSegments(bucket_, series, hour)->files.back().last, risen);
+    EXPECT_EQ(ListSegments(bucket_, series, "00000001")->files.front().first, risen + 1);
+    EXPECT_FALSE(Bases().back().is_format1());
+    EXPECT_TRUE(Bases().front().is_format1());
+    Pass(absl::Minutes(25));
+    EXPECT_EQ(ListLogDirectories(bucket_, series)->size(), 1U);
+    EXPECT_FALSE(Bases().front().is_format1());
+    EXPECT_TRUE(ListBases(bucket_, series)->has_guard);
     EXPECT_FALSE(has_reported_gap_);
   }
 }

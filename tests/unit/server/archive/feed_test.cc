@@ -37,14 +37,15 @@ TEST(ArchiveFeed, GivesEachRevisionItsTimeAndAuthorWhileApplyGoesOn) {
   std::atomic<int64_t> applied = 0;
   const std::jthread apply([&] {
     for (int64_t revision = 1; revision <= kRevisions; applied = revision++) {
-      feed.NoteAuthor(revision, author_of(revision));
-      feed.NoteTime(revision - 1, {revision, TimeOfRevision(revision)});
+      feed.local_marks().NoteAuthor(revision, author_of(revision));
+      feed.local_marks().NoteTime(revision - 1, {revision, TimeOfRevision(revision)});
     }
   });
   for (int64_t archived = 0; archived < kRevisions; feed.Release(archived)) {
     const int64_t last = std::min<int64_t>(applied, archived + 1 + archived % 50);
-    const std::vector<TimeMark> marks = feed.Marks(archived + 1, last, absl::InfiniteFuture());
-    const std::vector<Authorship> authors = feed.Authors(archived + 1, last);
+    const std::vector<TimeMark> marks =
+        feed.local_marks().Marks(archived + 1, last, absl::InfiniteFuture());
+    const std::vector<Authorship> authors = feed.local_marks().Authors(archived + 1, last);
     for (; archived < last; ++archived) {
       const auto mark = std::ranges::lower_bound(marks, archived + 1, {}, &TimeMark::revision);
       ASSERT_EQ(mark->time, TimeOfRevision(archived + 1));
@@ -58,8 +59,8 @@ TEST(ArchiveFeed, GivesEachRevisionItsTimeAndAuthorWhileApplyGoesOn) {
 
 TEST(ArchiveFeed, TimesThatItNeverSawAreLate) {
   ArchiveFeed feed;
-  feed.NoteTime(10, {11, absl::FromUnixSeconds(5)});
-  const std::vector<TimeMark> marks = feed.Marks(8, 12, absl::FromUnixSeconds(9));
+  feed.local_marks().NoteTime(10, {11, absl::FromUnixSeconds(5)});
+  const std::vector<TimeMark> marks = feed.local_marks().Marks(8, 12, absl::FromUnixSeconds(9));
   ASSERT_EQ(marks.size(), 3);
   EXPECT_TRUE(marks[0].is_late && !marks[1].is_late && marks[2].is_late);
 }

@@ -13,6 +13,8 @@
 #include "kv/auth/auth_record.h"
 #include "server/archive/format/coverage.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/format/listing.h"
+#include "server/archive/format/trunk.h"
 #include "server/archive/reader/replay.h"
 #include "tests/unit/server/archive/memory_bucket.h"
 
@@ -90,6 +92,70 @@ TEST(Contents, KeepsTimesThatGoBack) {
   ASSERT_EQ(decoded.marks.size(), 2);
   EXPECT_EQ(decoded.marks[1].time, Second(2));
   EXPECT_TRUE(decoded.marks[1].is_late);
+}
+
+replica::EpochChain ChainOf(const std::vector<replica::Epoch>& epochs, uint64_t end) {
+  replica::EpochChain chain;
+  for (const replica::Epoch& epoch : epochs) {
+    chain.end.index = epoch.start.index - 1;
+    chain.Begin(epoch);
+  }
+  chain.end.index = end;
+  return chain;
+}
+
+TEST(Contents, Format2KeepsEpochsStampsAndChanges) {
+  const replica::TimeMark exact{5, Second(9), false, 3, absl::Seconds(7), absl::Seconds(2)};
+  Contents contents{.marks = {exact, {7, Second(2), true}},
+                    .changes = {{11, exact, "key", "value"}, {12, exact, "deleted"}},
+                    .has_all_changes = true};
+  contents.origin.epochs = ChainOf({{.id = 7, .start = {2}}}, 12);
+  Contents decoded;
+  ASSERT_TRUE(DecodeContents(EncodeContents(contents), decoded));
+  EXPECT_EQ(decoded.origin.epochs, contents.origin.epochs);
+  EXPECT_EQ(decoded.marks, contents.marks);
+  EXPECT_EQ(decoded.changes, contents.changes);
+  EXPECT_TRUE(decoded.has_all_changes);
+}
+
+TEST(FileName, HasOneSpelling) {
+  const std::string start = "00000000000003-00000000000004-20270115T080000.000Z-a";
+  for (const char* end : {"", "-2.1f-9-0", "-2.1f-9-30-1500", "-2.1f-9-late"}) {
+    EXPECT_THAT(PathOf("s", ParseFileName(start + end).value()), testing::EndsWith(start + end));
+  }
+  for (const char* end : {"-", "-2.1f-9", "-0.1f-9-0", "-2.0-9-0", "-2.1F-9-0", "-02.1f-9-0",
+                          "-2.1f-9-30-0", "-2.1f-9-late-5", "-2.1f-9-30-5-5", "-2.1f-9--30"})
+    EXPECT_FALSE(ParseFileName(start + end)) << end;
+}
+
+TEST(Listing, PutsTheCountersAfterTheHoursAndHidesTheGuard) {
+  MemoryBucket::Files stored;
+  for (const char* directory : {"00000002", "20270115T08", "00000010", "other"})
+    stored[std::string("s/log/") + directory + "/x"];
+  stored[GuardPath("s")];
+  MemoryBucket bucket(stored);
+  EXPECT_THAT(*ListLogDirectories(bucket, "s"),
+              testing::ElementsAre("other", "20270115T08", "00000002", "00000010"));
+  const ListedFiles bases = *ListBases(bucket, "s");
+  EXPECT_TRUE(bases.has_guard && bases.files.empty() && bases.strays.empty());
+}
+
+TEST(Trunk, IsTheSideThatCameFurtherInTheCommonEpochAndThenTheEarlier) {
+  const replica::Epoch first{.id = 1, .start = {2}};
+  const auto next = [&](uint64_t id, uint64_t index, int64_t began) {
+    return ChainOf({first, {.id = id, .start = {index}, .began = Second(began)}}, 100);
+  };
+  const std::vector<replica::EpochChain> descending = {ChainOf({first}, 30),
+                                                       next(9, 20, 5),
+                                                       next(8, 10, 1),
+                                                       next(6, 10, 2),
+                                                       next(7, 10, 2),
+                                                       ChainOf({first}, 9),
+                                                       {}};
+  for (size_t a = 0; a < descending.size(); ++a) {
+    for (size_t b = 0; b < descending.size(); ++b)
+      EXPECT_EQ(Outranks(descending[a], descending[b]), a < b) << a << " " << b;
+  }
 }
 
 TEST(Coverage, OverlapsJoinAndHolesPart) {

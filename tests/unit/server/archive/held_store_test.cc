@@ -35,7 +35,7 @@ class HeldStoreTest : public ::testing::Test {
   absl::Status Write(const std::shared_ptr<const kv::BackendReader>& current) {
     Capture capture;
     capture.store = {current, /*compacted=*/2, /*revision=*/2};
-    return writer_.WriteAfter("series", {.last = 1}, capture, /*is_wanted=*/false).status();
+    return writer_.WriteAfter("series", 1, {.last = 1}, capture, /*is_wanted=*/false).status();
   }
 
   const std::shared_ptr<DamagedStore> damaged_ = std::make_shared<DamagedStore>();

@@ -18,13 +18,20 @@ namespace {
 
 absl::Time Day(double day) { return absl::FromUnixSeconds(1'800'000'000) + absl::Hours(24 * day); }
 
-// A base each day, and a segment each hour up to the day `written`.
+// A base each day, and a segment each hour up to the day `written`. Every six hours, an election
+// begins an epoch.
 int64_t KeptRevision(double written, double now) {
-  SeriesIndex index("1-00000001", absl::Hours(1));
-  for (int hour = 0; hour <= 24 * written; ++hour) {
+  MemoryBucket::Files stored;
+  MemoryBucket bucket(stored);
+  SeriesIndex index(bucket, "1-00000001", absl::Hours(1));
+  for (int hour = 1; hour <= 24 * written; ++hour) {
     const int64_t revision = hour / 24 + 1;
-    if (hour % 24 == 0) index.Add({0, revision, Day(0) + absl::Hours(hour)});
-    index.Add({revision, revision, Day(0) + absl::Hours(hour)});
+    const auto epoch = static_cast<uint64_t>((hour - 1) / 6 + 1);
+    FileName file{
+        revision, revision, Day(now), 1, 0, epoch, epoch, 1, absl::Hours((hour - 1) % 6 + 1)};
+    index.Add(file);
+    file.first = 0;
+    if (hour % 24 == 0) index.Add(file);
   }
   const FileName* kept = OldestKeptBase(index, absl::Hours(7 * 24), Day(now));
   return kept == nullptr ? 0 : kept->last;
@@ -54,9 +61,10 @@ class RetentionOfFiles : public testing::Test {
   }
 
   absl::Status Prune(const std::vector<SeriesFinder::Other>& others) {
-    PINTLE_RETURN_IF_ERROR(index_.Refresh(files_.bucket(), Day(9), SeriesIndex::Depth::kNewest));
+    PINTLE_RETURN_IF_ERROR(index_.List(Day(9), SeriesIndex::Depth::kNewest));
+    EXPECT_TRUE(index_.Classify({}, /*is_current=*/true));
     Retention retention(files_);
-    retention.PlanBefore(index_.bases().back(), index_, others);
+    retention.PlanBefore(index_.bases().back(), index_, {}, {}, others);
     while (retention.has_work()) PINTLE_RETURN_IF_ERROR(retention.Step());
     return absl::OkStatus();
   }
@@ -68,7 +76,7 @@ class RetentionOfFiles : public testing::Test {
 
   MemoryBucket::Files stored_;
   ArchiveFiles files_{std::make_shared<MemoryBucket>(stored_), {}};
-  SeriesIndex index_{"1-00000001", absl::Minutes(2)};
+  SeriesIndex index_{files_.bucket(), "1-00000001", absl::Minutes(2)};
 };
 
 TEST_F(RetentionOfFiles, RemovesSupersededSeriesButNoOtherCluster) {

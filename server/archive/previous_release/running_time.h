@@ -1,4 +1,4 @@
-// How much time has certainly passed since a file was written, whatever the clocks did. Pure.
+// How much time has certainly passed since a file of format 1 was written, whatever the clocks did.
 //
 // A running cluster writes a segment at least once a minute. So a small step between the times of
 // consecutive segments is time that has passed. A large one may be a clock's jump as well as a
