@@ -7,6 +7,7 @@
 #include "proto/parse.h"
 #include "proto/pintle/archive.pb.h"
 #include "server/backup/etcd_schema.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/replica/membership/member_codec.h"
 
 namespace pintle::server::backup {
@@ -29,6 +30,8 @@ absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
   message.set_timeline(
       timeline.value_or(EncodeTimeline(replica::FirstTimeline(origin.cluster_id))));
   message.set_index(index);
+  PINTLE_ASSIGN_OR_RETURN(const replica::EpochChain stored, replica::ReadEpochChain(content));
+  message.set_epochs(EncodeEpochChain(origin.epochs.empty() ? stored : origin.epochs));
   message.set_feature_level(origin.level.level);
   message.set_downgrade_target(
       content.Get(kv::ServerKey(replica::kDowngradeMeta)).value_or(origin.level.downgrade_target));
@@ -61,7 +64,9 @@ absl::StatusOr<std::optional<BackupOrigin>> ReadOrigin(const BoltReader& databas
                       .had_leader = message.had_leader(),
                       .data_dirs = {message.data_dirs().begin(), message.data_dirs().end()},
                       .level = {message.feature_level(), message.downgrade_target()}};
-  if (!DecodeTimeline(message.timeline(), origin.timeline)) return std::nullopt;
+  if (!DecodeTimeline(message.timeline(), origin.timeline) ||
+      !DecodeEpochChain(message.epochs(), origin.epochs))
+    return std::nullopt;
   return origin;
 }
 

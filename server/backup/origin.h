@@ -12,6 +12,7 @@
 #include "kv/backend.h"
 #include "server/backup/bolt_reader.h"
 #include "server/replica/feature_level.h"
+#include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/membership/timeline.h"
 
 namespace pintle::server::backup {
@@ -24,9 +25,10 @@ struct BackupOrigin {
   std::string member;
   bool had_leader = false;
   replica::Timeline timeline{};
-  // Of the members. Unlike the IDs above, they differ between clusters with the same flags.
+  // Of the members. Without epochs, only these tell clusters with the same flags apart.
   std::vector<uint64_t> data_dirs{};
   replica::ClusterLevel level{};  // release 1.2.0 wrote none
+  replica::EpochChain epochs{};   // empty below feature level 6
 
   std::string Text() const;
 };
@@ -35,7 +37,8 @@ inline constexpr char kTakenWithoutLeader[] =
     "the backup was taken from a member that had no leader, so it may lack acknowledged writes";
 
 // With the timeline, data directories and position of `content`, whatever `origin` has. Its
-// feature level and hold count too, if it has a member list.
+// feature level and hold count too, if it has a member list, and its epochs, unless `origin` has
+// any.
 absl::StatusOr<std::string> EncodeOrigin(const BackupOrigin& origin,
                                          const kv::BackendReader& content, uint64_t index);
 // nullopt: etcd or release 1.0.0 has written the file.

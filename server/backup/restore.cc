@@ -54,8 +54,7 @@ absl::StatusOr<Restored> BuildRestored(storage::FileSystem& files, const EtcdSna
                                  .members = options.members,
                                  .bump_revision = options.bump_revision,
                                  .mark_compacted = options.mark_compacted,
-                                 .parent = origin ? std::optional(origin->timeline) : std::nullopt,
-                                 .former_cluster = origin ? origin->cluster_id : 0,
+                                 .origin = origin,
                                  .raise_revision = options.raise_revision,
                                  .level = level};
   const auto go_on = [&progress](const char* what, uint64_t done, uint64_t all) {

@@ -25,6 +25,20 @@ namespace {
 
 constexpr size_t kBatchBytes = size_t{1} << 20;
 
+// Members may restore one revision from different files, such as each from its own archive, and
+// must get the same store. Those files can differ in their last entries and elections, and so in
+// their oldest epochs. Claiming fewer entries than the store has is safe: no write then counts as
+// shared that is not.
+replica::EpochChain ChainToRestore(replica::EpochChain chain) {
+  std::vector<replica::Epoch>& epochs = chain.epochs;
+  while (epochs.size() > 1 && epochs.back().reason == replica::Epoch::Reason::kElection &&
+         epochs.back().start.revision == chain.end.revision)
+    epochs.pop_back();
+  chain.end.index = epochs.back().start.index;
+  while (epochs.size() > replica::EpochChain::kMaxEpochs / 2) epochs.erase(epochs.begin());
+  return chain;
+}
+
 // Fills a new store.
 class StoreFiller {
  public:
@@ -168,17 +182,23 @@ class StoreFiller {
     return Put(kv::FinishedCompactionKey(), kv::EncodeNumber(finished_));
   }
 
+  absl::Status PutHistory() {
+    replica::Timeline pending{.kind = replica::Timeline::Kind::kRestored,
+                              .raises_revision = beginning_.raise_revision};
+    if (const std::optional<BackupOrigin>& origin = beginning_.origin) {
+      pending.ancestors = origin->timeline.LineageAt(file_revision_);
+      pending.former_cluster = origin->cluster_id;
+      if (!origin->epochs.empty()) {
+        PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kEpochsMeta),
+                                   EncodeEpochChain(ChainToRestore(origin->epochs))));
+      }
+    }
+    return Put(kv::ServerKey(replica::kTimelineMeta), EncodeTimeline(pending));
+  }
+
   absl::Status Finish() {
     PINTLE_RETURN_IF_ERROR(PutCompactions());
-    if (!beginning_.goes_on) {
-      const replica::Timeline pending{
-          .kind = replica::Timeline::Kind::kRestored,
-          .ancestors = beginning_.parent ? beginning_.parent->LineageAt(file_revision_)
-                                         : std::vector<replica::Timeline::Ancestor>(),
-          .former_cluster = beginning_.former_cluster,
-          .raises_revision = beginning_.raise_revision};
-      PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kTimelineMeta), EncodeTimeline(pending)));
-    }
+    if (!beginning_.goes_on) PINTLE_RETURN_IF_ERROR(PutHistory());
     PINTLE_RETURN_IF_ERROR(
         Put(kv::ServerKey(kv::auth::kAuthMetaName), kv::auth::EncodeSwitch(auth_)));
     PINTLE_RETURN_IF_ERROR(Put(kv::ServerKey(replica::kConfStateMeta),

@@ -13,11 +13,11 @@
 #include "kv/backend.h"
 #include "raft/types.h"
 #include "server/backup/etcd_snapshot.h"
+#include "server/backup/origin.h"
 #include "server/backup/progress.h"
 #include "server/backup/restore.h"
 #include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
-#include "server/replica/membership/timeline.h"
 
 namespace pintle::server::backup {
 
@@ -34,8 +34,7 @@ struct StoreBeginning {
   int64_t bump_revision = 0;    // RestoreOptions
   bool mark_compacted = false;  // RestoreOptions
   // Unless it goes on: what the new timeline continues, and whether it raises the revision.
-  std::optional<replica::Timeline> parent{};
-  uint64_t former_cluster = 0;
+  std::optional<BackupOrigin> origin{};
   bool raise_revision = false;
   replica::ClusterLevel level{};
 };

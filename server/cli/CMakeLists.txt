@@ -100,6 +100,7 @@ pintle_sources(pintle_server
     salvage/log_replay.cc
     salvage/losses.cc
     salvage/missing_records.cc
+    salvage/previous_release/shared_timelines.cc
     salvage/salvage.cc
     salvage/salvage_command.cc
     salvage/sources.cc

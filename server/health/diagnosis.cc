@@ -246,12 +246,14 @@ void DiagnoseBackups(const Survey& survey, Findings& found) {
 // A member stops only for a side that has a quorum, and that it finds at a listed URL.
 void DiagnoseHistories(const Survey& survey, const MemberReport& report, Findings& found) {
   if (report.details() == nullptr || report.details()->standing.in_step) return;
+  // Stopping it would lose the writes that its disk has yet to take. That has its own finding.
+  if (const auto* log = report.progress(); log && log->synced_index < log->committed.index) return;
   const replica::Standing& own = report.details()->standing;
   const auto rival = std::ranges::find_if(survey.members, [&](const MemberReport& each) {
     if (each.details() == nullptr) return false;
     const replica::Standing& other = each.details()->standing;
     return (other.in_step || !survey.HasQuorum()) && other.is_complete &&
-           other.timeline.id == own.timeline.id && other.history.ConflictsWith(own.history);
+           other.timeline.id == own.timeline.id && HaveForked(other, own);
   });
   const MemberReport* survivor = survey.BestSurvivor();
   if (rival == survey.members.end() || (!survey.HasQuorum() && &report != survivor)) return;
@@ -275,7 +277,7 @@ bool ServesAgain(const Survey& survey, uint64_t member, const replica::Standing&
   const Details* details = report == nullptr ? nullptr : report->details();
   return details != nullptr && details->standing.in_step &&
          details->standing.timeline.id == beside.timeline.id &&
-         !details->standing.history.ConflictsWith(beside.history);
+         !HaveForked(details->standing, beside);
 }
 
 void DiagnoseTimelines(const Survey& survey, Findings& found) {
@@ -284,7 +286,7 @@ void DiagnoseTimelines(const Survey& survey, Findings& found) {
     const auto describe = [&](std::string* out, const replica::Standing& each) {
       const replica::Standing& other = timelines[&each == &timelines.front() ? 1 : 0];
       absl::StrAppend(out, each.member.name, " is on ", Describe(each.timeline), ", with ",
-                      WritesOnlyIn(each.lineage(), other.lineage()).Text(), " that only it has");
+                      WritesOnlyIn(each, other).Text(), " that only it has");
     };
     found.push_back(Problem(
         kinds::kClusterSplit, "the cluster has split: " + absl::StrJoin(timelines, "; ", describe),

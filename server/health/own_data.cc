@@ -9,17 +9,36 @@ namespace pintle::server::health {
 OwnData ReadOwnData(storage::FileSystem& files, const std::string& data_dir) {
   const auto identity = storage::IdentityIn(files, data_dir);
   return {identity.ok() ? std::optional(*identity) : std::nullopt,
-          replica::ReadMeeting(files, data_dir).value_or(std::nullopt)};
+          replica::ReadMeeting(files, data_dir).value_or(std::nullopt),
+          storage::UnmatchedDataIn(files, data_dir)};
+}
+
+replica::Meeting WithRunningMembers(replica::Meeting meeting, const Survey& survey) {
+  for (const MemberReport& report : survey.members) {
+    if (report.details() != nullptr) meeting.NoteRunning(report.details()->standing);
+  }
+  for (const replica::Standing& each : survey.unlisted) meeting.NoteRunning(each);
+  return meeting;
 }
 
 bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Finding>& found) {
+  for (const std::string& path : data.unmatched) {
+    found.push_back(Warning(
+        kinds::kDataSetAside,
+        "this machine's member was too far behind to compare its history, and has set its data "
+        "aside in " +
+            path,
+        "If it was only down for long, delete that directory. If a disk was rolled back, it may "
+        "hold writes that the cluster lacks: first run `pintle salvage FILE --data-dir " +
+            path + "`."));
+  }
   if (data.meeting && data.has_yielded()) {
+    const replica::Meeting meeting = WithRunningMembers(*data.meeting, survey);
     // The other findings would advise a start or a recovery, or say the same again.
     std::erase_if(found, [](const Finding& each) {
       return each.kind.topic == "timeline" || each.kind.topic == "quorum";
     });
-    found.insert(found.begin(),
-                 Problem(kinds::kTimelinesMet, data.meeting->Text(), data.meeting->Advice()));
+    found.insert(found.begin(), Problem(kinds::kTimelinesMet, meeting.Text(), meeting.Advice()));
     if (data.meeting->is_refounding()) found.front().remedy = Finding::Remedy::kRecovery;
     if (survey.members.empty() && !data.meeting->CanResume()) {
       found.front().advice +=
@@ -40,20 +59,15 @@ bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Find
 }
 
 Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data) {
-  const std::optional<storage::DataDirIdentity>& identity = data.identity;
   const std::vector<replica::Standing> timelines = survey.Timelines();
   Successor cluster{.name = "the cluster"};
-  // Two histories of one timeline have the same revisions for different writes.
-  const bool is_fork = data.meeting && data.has_yielded() && data.meeting->is_fork();
-  if (identity && !timelines.empty() && !is_fork) {
-    // A cluster that was founded again with the same flags has the same IDs.
-    const bool was_founded_again =
-        timelines.front().timeline.kind == replica::Timeline::Kind::kFirst &&
-        survey.FindByData(*identity) == nullptr && !survey.list.WasRemoved(identity->member_id);
-    if (!was_founded_again) cluster.lineage = timelines.front().lineage();
-    cluster.history = timelines.front().history;
-    cluster.is_running = !was_founded_again;
-  }
+  if (!data.identity || timelines.empty()) return cluster;
+  cluster.epochs = timelines.front().epochs.chain;
+  // Comparing entries also finds a fork within an epoch, as after a memory image was resumed twice.
+  cluster.is_running = !(data.has_yielded() && data.meeting->is_fork());
+  if (cluster.is_running)
+    cluster.timelines =
+        previous_release::RecordOfCluster(survey, timelines.front(), *data.identity);
   return cluster;
 }
 
@@ -65,23 +79,31 @@ std::optional<replica::Timeline> StoredTimeline(offline::StoppedMember& data) {
   return timeline;
 }
 
-OwnHistory HistoryOf(const replica::Member& replayed,
+OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& replayed,
                      const std::optional<replica::Timeline>& stored) {
   const std::shared_ptr<const kv::ReadView> view = replayed.view();
   const bool is_empty =
       view->revision() <= 1 && view->Leases().empty() && view->auth().revision() <= 1;
-  return OwnHistory{.lineage = replayed.timelines().stored_lineage(),
-                    .timeline = stored ? stored->id : 0,
-                    .is_unused = is_empty || (stored && stored->is_pending()),
-                    .history = replayed.timelines().standing().history};
+  return {.revision = view->revision(),
+          .epochs = data.ReplayedEpochs(),
+          .timelines = {replayed.timelines().stored_lineage(), stored ? stored->id : 0,
+                        replayed.timelines().standing().history},
+          .is_final = true,
+          .is_unused = is_empty || (stored && stored->is_pending())};
+}
+
+replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own) {
+  if (own.epochs.empty() || successor.epochs.empty())
+    return WritesOnlyIn(own.timelines.lineage, successor.timelines.lineage);
+  return WritesOnlyIn(own.epochs, successor.epochs);
 }
 
 // The count leaves out users, roles and leases, which take no revision.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own) {
-  const bool is_contained = successor.is_running && own.timeline == successor.lineage.front().id &&
-                            !own.history.ConflictsWith(successor.history);
-  return WritesOnlyIn(own.lineage, successor.lineage).writes > 0 ||
-         !(own.is_unused || is_contained);
+  const bool is_within = own.epochs.empty() ? own.timelines.IsWithinRunning(successor.timelines)
+                                            : Compare(own.epochs, successor.epochs).is_within();
+  const bool is_contained = is_within && own.is_final && successor.is_running;
+  return WritesLackedBy(successor, own).writes > 0 || !(own.is_unused || is_contained);
 }
 
 }  // namespace pintle::server::health

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "server/health/previous_release/timeline_record.h"
 #include "server/health/survey.h"
 #include "server/offline/stopped_member.h"
 #include "server/replica/timelines/meeting.h"
@@ -16,6 +17,7 @@ namespace pintle::server::health {
 struct OwnData {
   std::optional<storage::DataDirIdentity> identity;
   std::optional<replica::Meeting> meeting;
+  std::vector<std::string> unmatched{};  // directories that the member has set aside by itself
 
   bool has_yielded() const {
     return meeting && meeting->outcome == replica::Meeting::Outcome::kYielded;
@@ -26,28 +28,32 @@ struct OwnData {
   }
 };
 OwnData ReadOwnData(storage::FileSystem& files, const std::string& data_dir);
+// It then knows which members have left the stopped side since.
+replica::Meeting WithRunningMembers(replica::Meeting meeting, const Survey& survey);
 // True, with a finding: the data cannot serve in the surveyed cluster.
 bool DiagnoseOwnData(const Survey& survey, const OwnData& data, std::vector<Finding>& found);
 
 // What takes the place of the data.
 struct Successor {
-  std::string name;                                  // "the cluster"
-  std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
-  bool is_running = false;  // with a quorum, so it has all that its timeline has acknowledged
-  replica::History history{};
+  std::string name;  // "the cluster"
+  replica::EpochChain epochs{};
+  previous_release::TimelineRecord timelines{};
+  bool is_running = false;  // a backup may have lost values of the history that it names
 };
 Successor ClusterAsSuccessor(const Survey& survey, const OwnData& data);
 
 struct OwnHistory {
-  std::vector<replica::Timeline::Ancestor> lineage;  // empty: unknown
-  uint64_t timeline = 0;                             // 0: unknown, or it can still change
-  bool is_unused = false;                            // no client has written to it
-  replica::History history{};
+  int64_t revision = 0;  // 0: unknown
+  replica::EpochChain epochs{};
+  previous_release::TimelineRecord timelines{};
+  bool is_final = false;   // the member has stopped
+  bool is_unused = false;  // no client has written to it
 };
 // As of the store. nullopt: it has no data yet, or that cannot be read.
 std::optional<replica::Timeline> StoredTimeline(offline::StoppedMember& data);
-OwnHistory HistoryOf(const replica::Member& replayed,
+OwnHistory HistoryOf(const offline::StoppedMember& data, const replica::Member& replayed,
                      const std::optional<replica::Timeline>& stored);
+replica::WriteCount WritesLackedBy(const Successor& successor, const OwnHistory& own);
 // If so, the data is saved as a backup before it is replaced.
 bool MayLackWrites(const Successor& successor, const OwnHistory& own);
 

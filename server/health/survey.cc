@@ -129,7 +129,9 @@ std::vector<replica::Standing> Survey::Timelines() const {
     const auto known = std::ranges::find_if(
         timelines, [&](const auto& each) { return each.timeline.id == standing.timeline.id; });
     if (known == timelines.end()) return timelines.push_back(standing);
-    if (standing.revision > known->revision) *known = standing;
+    if (std::tie(standing.revision, standing.epochs.chain.end.index) >
+        std::tie(known->revision, known->epochs.chain.end.index))
+      *known = standing;
   };
   for (const MemberReport& report : members) {
     if (const Details* details = report.details()) add(details->standing);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "kv/record/record.h"
 #include "server/conversion/leveldb_store.h"
@@ -27,6 +28,7 @@ struct StoppedMember::Replayed {
   IsolatedHost host{
       [this](const std::string& folder) { return conversion::OpenAnyStore(files, folder); }};
   std::unique_ptr<replica::Member> member;
+  bool is_recovered = false;
 };
 
 StoppedMember::StoppedMember(storage::FileSystem& disk) : files_(disk) {}
@@ -70,7 +72,7 @@ absl::StatusOr<const replica::Member*> StoppedMember::Replay(Extent extent) {
   for (const char* note : {storage::kMeetingPath, storage::kForcedPath})
     replayed_->files.Remove(own.data_dir + note).IgnoreError();
   replica::MemberOptions options;
-  options.force_new_cluster = extent == Extent::kWholeLog;
+  options.force_new_cluster = replayed_->is_recovered = extent == Extent::kWholeLog;
   options.cluster_id = identity_.cluster_id;
   options.member_id = identity_.member_id;
   options.data_dir = own.data_dir;
@@ -96,6 +98,16 @@ absl::StatusOr<const replica::Member*> StoppedMember::Replay(Extent extent) {
     more = !member.driver().events().empty() || member.status().applied_index != applied;
   }
   return &member;
+}
+
+replica::EpochChain StoppedMember::ReplayedEpochs() const {
+  PINTLE_CHECK(replayed_ != nullptr && replayed_->member != nullptr, "Replay has succeeded");
+  replica::EpochChain chain = replayed_->member->epochs();
+  for (auto epoch = chain.epochs.rbegin(); epoch != chain.epochs.rend(); ++epoch) {
+    if (replayed_->is_recovered && epoch->reason != replica::Epoch::Reason::kElection)
+      return chain.Until(epoch->number - 1, epoch->parent_end);
+  }
+  return chain;
 }
 
 }  // namespace pintle::server::offline

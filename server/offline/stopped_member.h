@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "server/replica/lineage/epoch_chain.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"
 #include "server/storage/overlay_file_system.h"
@@ -40,6 +41,8 @@ class StoppedMember {
   enum class Extent : uint8_t { kCommitted, kWholeLog };
   // The member with its WAL applied, until the next call. Errors: those of replica::Member::Open.
   absl::StatusOr<const replica::Member*> Replay(Extent extent);
+  // After Replay: the history of the data, without the recovery that the replay has added.
+  replica::EpochChain ReplayedEpochs() const;
 
  private:
   struct Replayed;

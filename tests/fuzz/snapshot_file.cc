@@ -1,6 +1,6 @@
 // Snapshot files: any bytes, or a good file that something has damaged (the first byte says which,
 // and whether the checksums of its meta pages are right). It is refused with one line, or a
-// data-dir is made of it.
+// data-dir is made of it. The same bytes are read as an epoch chain and as a stamp.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -12,11 +12,38 @@
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
+#include "server/replica/lineage/epoch_chain.h"
+#include "server/replica/lineage/stamp.h"
+#include "server/replica/membership/timeline.h"
 #include "tests/fuzz/edits.h"
 #include "tests/unit/server/storage/memory_file_system.h"
 
 namespace pintle::server::backup {
 namespace {
+
+replica::EpochChain GoodChain() {
+  replica::EpochChain chain;
+  chain.Begin({.id = 7, .term = 1, .start = {3, 1}});
+  chain.end = {5, 2};
+  chain.Begin({.id = 8, .reason = replica::Epoch::Reason::kRestore, .term = 2, .start = {2, 3}});
+  chain.end = {9, 4};
+  return chain;
+}
+
+// Whatever decodes can be encoded again, compared and continued.
+void ReadLineage(std::string_view bytes) {
+  if (replica::Stamp stamp, again; DecodeStamp(bytes, stamp))
+    PINTLE_CHECK(DecodeStamp(EncodeStamp(stamp), again) && again == stamp, "the stamp has changed");
+  replica::EpochChain chain;
+  if (!DecodeEpochChain(bytes, chain) || chain.empty()) return;
+  replica::EpochChain again;
+  PINTLE_CHECK(DecodeEpochChain(EncodeEpochChain(chain), again) && again == chain,
+               "the chain has changed");
+  PINTLE_CHECK(Compare(chain, again).kind == replica::Relation::Kind::kSame, "a copy differs");
+  PINTLE_CHECK(WritesOnlyIn(chain, GoodChain()).writes >= 0, "a count is negative");
+  again.Begin({.id = 1, .start = chain.end});
+  PINTLE_CHECK(Compare(chain, again).is_within(), "a chain is outside its continuation");
+}
 
 // Two revisions of one key, a tombstone, a lease, a user with a role; as etcd writes them.
 std::string GoodFile() {
@@ -94,5 +121,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::string file = data[0] % 4 == 0 ? std::string(rest) : pintle::fuzz::Edited(good, rest);
   if (data[0] % 4 == 2) pintle::server::backup::MendChecksums(file);
   pintle::server::backup::Read(file);
+  static const std::string chain = EncodeEpochChain(pintle::server::backup::GoodChain());
+  pintle::server::backup::ReadLineage(rest);
+  pintle::server::backup::ReadLineage(pintle::fuzz::Edited(chain, rest));
   return 0;
 }

@@ -198,11 +198,27 @@ absl::Status Commands::SaveOwnWrites(Place place, const health::Successor& succe
                           StoppedMember::Open(site_.machine(place).disk(), {kDataDir, ""}));
   const std::optional<server::replica::Timeline> stored = health::StoredTimeline(*data);
   PINTLE_ASSIGN_OR_RETURN(const Member* member, data->Replay(StoppedMember::Extent::kWholeLog));
-  if (!MayLackWrites(successor, health::HistoryOf(*member, stored))) return absl::OkStatus();
+  if (!MayLackWrites(successor, health::HistoryOf(*data, *member, stored))) return absl::OkStatus();
+  return KeepBackupOf(*member);
+}
+
+absl::Status Commands::SalvageSetAside(Place place, const std::string& path) {
+  using server::offline::StoppedMember;
+  site_.Tell("pintle salvage --data-dir " + path);
+  VirtualDisk& disk = site_.machine(place).disk();
+  PINTLE_ASSIGN_OR_RETURN(const auto data, StoppedMember::Open(disk, {path, ""}));
+  if (!disk.Exists(data->store_folder())) return absl::NotFoundError("its store is still in use");
+  PINTLE_ASSIGN_OR_RETURN(const Member* member, data->Replay(StoppedMember::Extent::kWholeLog));
+  PINTLE_RETURN_IF_ERROR(KeepBackupOf(*member));
+  site_.Count("set-aside");
+  return disk.RemoveFolder(path);
+}
+
+absl::Status Commands::KeepBackupOf(const Member& member) {
   VirtualDisk target(/*seed=*/0);
   PINTLE_RETURN_IF_ERROR(target.MakeFolder("/backups"));
   PINTLE_RETURN_IF_ERROR(server::backup::WriteBackupFile(
-      target, member->store().NewSnapshot(), server::backup::BackupOrigin{}, "/backups/own.db"));
+      target, member.store().NewSnapshot(), server::backup::BackupOrigin{}, "/backups/own.db"));
   PINTLE_ASSIGN_OR_RETURN(std::string file, target.ReadWhole("/backups/own.db"));
   site_.Tell("its data is saved as a backup");
   site_.KeepBackup(std::move(file));

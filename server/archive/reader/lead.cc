@@ -1,84 +1,112 @@
 #include "server/archive/reader/lead.h"
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
 
 #include "base/status_macros.h"
-#include "server/archive/format/lineage.h"
 #include "server/archive/format/listing.h"
 #include "server/archive/reader/archived_users.h"
-#include "server/archive/reader/catalog.h"
+#include "server/archive/reader/leaves.h"
+#include "server/archive/reader/previous_release/timeline_lead.h"
 
 namespace pintle::server::archive {
 namespace {
 
-// Without listing the whole series, which may be another cluster's. nullopt: it has no base.
-absl::StatusOr<std::optional<Contents>> RecentContents(const ArchiveFiles& files,
-                                                       const std::string& series) {
-  PINTLE_ASSIGN_OR_RETURN(ListedFiles listed, ListBases(files.bucket(), series));
-  if (listed.files.empty()) return std::nullopt;
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> segment,
-                          FindNewestSegment(files.bucket(), series));
-  if (segment) listed.files.push_back(*segment);
-  absl::Status failure;
-  for (; !listed.files.empty(); listed.files.pop_back()) {
-    absl::StatusOr<Contents> contents = files.Read(PathOf(series, listed.files.back()));
-    if (contents.ok()) return *std::move(contents);
-    PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
-    failure.Update(contents.status());
-  }
-  return failure;
+using EpochReason = replica::Epoch::Reason;
+
+bool HasEpochAfter(const replica::Relation& relation, const replica::EpochChain& chain,
+                   EpochReason reason) {
+  return std::ranges::any_of(chain.epochs, [&](const replica::Epoch& epoch) {
+    return epoch.number > relation.common_epoch && epoch.reason == reason;
+  });
 }
 
-// nullopt: the series does not continue the survivor's past.
-absl::StatusOr<std::optional<Lead>> LeadOfSeries(const ArchiveFiles& files,
-                                                 const std::string& series,
-                                                 const Survivor& survivor) {
-  const replica::Timeline::Ancestor& own = survivor.lineage.front();
-  PINTLE_ASSIGN_OR_RETURN(const std::optional<Contents> recent, RecentContents(files, series));
-  if (!recent) return std::nullopt;
-  const Origin& origin = recent->origin;
-  if (!origin.SharesDataWith({.data_dirs = survivor.data_dirs}) ||
-      (origin.timeline.id != own.id && !DescendsFrom(origin, own.id)))
+// The writes up to `revision` that the survivor lacks. nullopt: the series is another cluster's,
+// has gone on from a backup, or is one that the survivor's cluster has left behind.
+std::optional<replica::WriteCount> WritesAhead(const Origin& series, int64_t revision,
+                                               const Survivor& survivor) {
+  const replica::EpochChain& own = survivor.epochs;
+  if (series.epochs.empty() || own.empty())
+    return WritesAheadByTimelines(series, revision, survivor);
+  const replica::Relation relation = Compare(series.epochs, own);
+  // The survivor may have been down for more elections than a chain holds.
+  if (series.epochs.epochs.front().number > own.epochs.back().number &&
+      series.timeline.id == survivor.timeline.id)
+    return replica::WriteCount{std::max<int64_t>(revision - own.end.revision, 0), false};
+  if (relation.common_epoch == 0 || HasEpochAfter(relation, series.epochs, EpochReason::kRestore) ||
+      HasEpochAfter(relation, own, EpochReason::kRestore) ||
+      HasEpochAfter(relation, own, EpochReason::kRecovery))
     return std::nullopt;
-  PINTLE_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Open(files, series));
-  PINTLE_RETURN_IF_ERROR(catalog.rest());
-  const FileName& end = catalog.series().newest();
-  // The end of the survivor's log counts as committed, as it does in a recovery.
-  const std::vector<replica::Timeline::Ancestor> kept = {
-      {own.id, own.first_revision, own.last_revision}};
-  Lead lead{series, PointOf(end), own.last_revision,
-            WritesOnlyIn(origin.timeline.LineageAt(end.last), kept)};
-  const int64_t last = catalog.series().last_file().last;
-  if (WritesOnlyIn(origin.timeline.LineageAt(last), kept).writes > lead.count.writes)
-    lead.unrestorable_revision = last;
-  lead.has_later_users =
-      survivor.auth_revision != 0 && AuthRevisionOf(recent->auth) > survivor.auth_revision;
-  return lead;
+  if (revision <= relation.common.revision) return replica::WriteCount();
+  return replica::WriteCount{WritesAfter(relation, series.epochs.UntilRevision(revision))};
 }
 
-bool IsLarger(const Lead& a, const Lead& b) {
-  return std::tie(a.count.writes, a.unrestorable_revision, a.has_later_users) >
-         std::tie(b.count.writes, b.unrestorable_revision, b.has_later_users);
+// Only a directory that may concern the survivor is listed whole.
+absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const std::string& name,
+                                               const Survivor& survivor) {
+  PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files.bucket(), name));
+  if (bases.files.empty()) return std::vector<Series>();
+  if (TimelineOfSeries(name) != survivor.timeline.id) {
+    PINTLE_ASSIGN_OR_RETURN(const Origin origin, ReadOrigin(files, name, bases.files));
+    if (!WritesAhead(origin, bases.files.back().last, survivor)) return std::vector<Series>();
+  }
+  Series listed{name};
+  PINTLE_RETURN_IF_ERROR(listed.List(files.bucket()));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<Series> leaves, SplitIntoLeaves(files, std::move(listed)));
+  for (const Series& leaf : leaves) PINTLE_RETURN_IF_ERROR(leaf.origin.status());
+  std::erase_if(leaves, [&](const Series& leaf) {
+    return leaf.bases.empty() || !WritesAhead(*leaf.origin, leaf.newest().last, survivor);
+  });
+  return leaves;
+}
+
+// A clone parts from the survivor's history earlier than the series that has more of it.
+bool IsOfClone(const Series& leaf, const std::vector<Series>& all, const Survivor& survivor) {
+  const replica::Relation relation = Compare(leaf.epochs(), survivor.epochs);
+  if (relation.kind != replica::Relation::Kind::kFork ||
+      HasEpochAfter(relation, leaf.epochs(), EpochReason::kRecovery))
+    return false;
+  return std::ranges::any_of(all, [&](const Series& each) {
+    const replica::Relation other = Compare(each.epochs(), survivor.epochs);
+    return std::tie(other.common_epoch, other.common.revision) >
+           std::tie(relation.common_epoch, relation.common.revision);
+  });
+}
+
+Lead LeadOfLeaf(const ArchiveFiles& files, const Series& leaf, const Survivor& survivor) {
+  Lead lead{leaf.name, PointOf(leaf.newest()), survivor.timeline.last_revision,
+            WritesAhead(*leaf.origin, leaf.newest().last, survivor).value()};
+  const FileName& last = leaf.last_file();
+  if (WritesAhead(*leaf.origin, last.last, survivor).value().writes > lead.count.writes)
+    lead.unrestorable_revision = last.last;
+  const absl::StatusOr<Contents> contents = files.Read(leaf.Path(last));
+  lead.has_later_users = survivor.auth_revision != 0 && contents.ok() &&
+                         AuthRevisionOf(contents->auth) > survivor.auth_revision;
+  return lead;
 }
 
 }  // namespace
 
 absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivor) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListSeries(files.bucket()));
-  absl::StatusOr<Lead> largest = absl::NotFoundError("it has no base of this cluster");
-  for (const std::string& series : names) {
-    const bool is_own_timeline = TimelineOfSeries(series) == survivor.lineage.front().id;
-    // A rolled-back machine leaves another history behind. The catalog joins those that agree.
-    if (is_own_timeline && !survivor.series.empty() && series != survivor.series) continue;
-    const absl::StatusOr<std::optional<Lead>> found = LeadOfSeries(files, series, survivor);
+  absl::Status failure = absl::NotFoundError("it has no base of this cluster");
+  std::vector<Series> leaves;
+  for (const std::string& name : names) {
+    const absl::StatusOr<std::vector<Series>> found = LeavesNear(files, name, survivor);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(found.status()));
-    if (!found.ok() && is_own_timeline && !largest.ok()) largest = found.status();
-    const std::optional<Lead> lead = found.value_or(std::nullopt);
-    if (lead && (!largest.ok() || IsLarger(*lead, *largest))) largest = *lead;
+    if (found.ok()) leaves.insert(leaves.end(), found->begin(), found->end());
+    if (!found.ok() && TimelineOfSeries(name) == survivor.timeline.id) failure = found.status();
   }
-  return largest;
+  std::vector<Lead> leads;
+  for (const Series& leaf : leaves) {
+    if (!IsOfClone(leaf, leaves, survivor)) leads.push_back(LeadOfLeaf(files, leaf, survivor));
+  }
+  if (leads.empty()) return failure;
+  return std::ranges::max(leads, {}, [](const Lead& lead) {
+    return std::tuple(lead.count.writes, lead.unrestorable_revision, lead.has_later_users);
+  });
 }
 
 }  // namespace pintle::server::archive

@@ -13,10 +13,10 @@
 namespace pintle::server::archive {
 
 struct Survivor {
-  std::vector<replica::Timeline::Ancestor> lineage;  // not empty
-  std::vector<uint64_t> data_dirs{};                 // of its cluster, as in an Origin
-  std::string series{};                              // empty: it does not know
-  uint64_t auth_revision = 0;                        // 0: unknown
+  replica::Timeline::Ancestor timeline{};  // its own, up to its revision
+  replica::EpochChain epochs{};
+  uint64_t auth_revision = 0;         // 0: unknown
+  std::vector<uint64_t> data_dirs{};  // of its cluster; they count only without epochs
 };
 
 struct Lead {
@@ -29,7 +29,7 @@ struct Lead {
   bool has_later_users = false;  // their changes take no revision, so `count` misses them
 };
 
-// The largest among the series of the survivor's timeline, and of later recoveries of it.
+// The largest among the series that share the most with the survivor, and later recoveries of it.
 // NOT_FOUND: there is no such series.
 absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivor);
 

@@ -11,19 +11,27 @@
 namespace pintle::server::archive {
 namespace {
 
-bool HasGoneOnFrom(const TimelinePoint& point, const replica::Timeline& timeline,
-                   int64_t revision) {
-  const std::vector<replica::Timeline::Ancestor>& all = timeline.ancestors;
-  const auto restored = std::ranges::find_if(all, [&](const replica::Timeline::Ancestor& each) {
-    return each.id == point.timeline && each.last_revision == point.revision;
-  });
-  return restored != all.end() &&
-         WritesOnlyIn(timeline.LineageAt(revision), {restored, all.end()}).writes > 0;
+// Whether the series has writes after a restore of that state. It has reached `revision`.
+bool HasGoneOnFrom(const BackupState& backup, const Origin& series, int64_t revision) {
+  const replica::Relation relation = Compare(series.epochs, backup.epochs);
+  if (relation.kind != replica::Relation::Kind::kUnknown) {
+    const replica::Epoch* const next = series.epochs.Find(relation.common_epoch + 1);
+    return relation.common.revision == backup.epochs.end.revision && next != nullptr &&
+           next->reason == replica::Epoch::Reason::kRestore &&
+           WritesAfter(relation, series.epochs) > 0;
+  }
+  // The backup is of an earlier release, or the restore is older than the chain.
+  bool has_writes = false;
+  for (const replica::Timeline::Ancestor& each : series.timeline.LineageAt(revision)) {
+    if (each.id == backup.timeline && each.last_revision == backup.revision) return has_writes;
+    has_writes |= each.last_revision > each.first_revision;
+  }
+  return false;
 }
 
 absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string& series,
                                     const std::vector<uint64_t>& settings_ids,
-                                    const std::optional<TimelinePoint>& begun_at) {
+                                    const std::optional<BackupState>& begun_at) {
   const auto is_own = [&](uint64_t id) { return std::ranges::count(settings_ids, id) > 0; };
   PINTLE_ASSIGN_OR_RETURN(std::optional<FileName> newest,
                           FindNewestSegment(files.bucket(), series));
@@ -36,7 +44,7 @@ absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string
   if (is_own(TimelineOfSeries(series).value_or(0))) return !begun_at;
   PINTLE_ASSIGN_OR_RETURN(const Contents contents, files.Read(PathOf(series, *newest)));
   const Origin& origin = contents.origin;
-  if (begun_at && !HasGoneOnFrom(*begun_at, origin.timeline, newest->last)) return false;
+  if (begun_at && !HasGoneOnFrom(*begun_at, origin, newest->last)) return false;
   return is_own(origin.cluster_id) || origin.settings_ids.empty() ||
          std::ranges::any_of(origin.settings_ids, is_own);
 }
@@ -45,7 +53,7 @@ absl::StatusOr<bool> MayBeOwnSeries(const ArchiveFiles& files, const std::string
 
 absl::StatusOr<std::optional<std::string>> FindOwnSeries(
     const ArchiveFiles& files, const std::vector<uint64_t>& settings_ids,
-    const std::optional<TimelinePoint>& begun_at) {
+    const std::optional<BackupState>& begun_at) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> all, ListSeries(files.bucket()));
   absl::Status unreadable;
   for (const std::string& series : all) {

@@ -15,9 +15,10 @@
 
 namespace pintle::server::archive {
 
-struct TimelinePoint {
+struct BackupState {
   uint64_t timeline = 0;
   int64_t revision = 0;
+  replica::EpochChain epochs{};
 };
 
 // The name of a series that is not known to be another cluster's; nullopt: there is none. An error:
@@ -25,6 +26,6 @@ struct TimelinePoint {
 // that has gone on from a restore of that state.
 absl::StatusOr<std::optional<std::string>> FindOwnSeries(
     const ArchiveFiles& files, const std::vector<uint64_t>& settings_ids,
-    const std::optional<TimelinePoint>& begun_at = {});
+    const std::optional<BackupState>& begun_at = {});
 
 }  // namespace pintle::server::archive

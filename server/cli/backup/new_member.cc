@@ -62,11 +62,11 @@ absl::Status CheckRestoreIsFirst(const Installation& installation, const Restore
   PINTLE_ASSIGN_OR_RETURN(const auto snapshot, OpenBackup(*files, request));
   PINTLE_ASSIGN_OR_RETURN(const auto origin, backup::ReadOrigin(snapshot->database()));
   // etcd's backups name no timeline, and are older than any series of this cluster.
-  std::optional<archive::TimelinePoint> state;
+  std::optional<archive::BackupState> state;
   if (origin) {
     PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
                             backup::StatusOf(*snapshot, request.progress));
-    state = {origin->timeline.id, status.store_revision};
+    state = {origin->timeline.id, status.store_revision, origin->epochs};
   }
   const auto series =
       archive::FindOwnSeries(*archiving.files, SettingsIdsOf(installation.config), state);

@@ -101,7 +101,10 @@ absl::Status PlanReplacedData(const Installation& installation, const Connector&
   PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
                           backup::StatusOf(snapshot, request.progress));
   Successor successor{.name = "the backup"};
-  if (origin) successor.lineage = origin->timeline.LineageAt(status.revision);
+  if (origin) {
+    successor.epochs = origin->epochs;
+    successor.timelines.lineage = origin->timeline.LineageAt(status.revision);
+  }
   PINTLE_ASSIGN_OR_RETURN(const int64_t used, PlanStopAndSave(installation, connector, successor,
                                                               request.saves_backup, plan));
   if (!request.raises_revision) return absl::OkStatus();

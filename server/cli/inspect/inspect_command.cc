@@ -42,7 +42,7 @@ void AddLimitOption(CLI::App& app, inspect::InspectOptions& options, const char*
 
 absl::Status InspectWalCommand(CLI::App& app, Context& context) {
   inspect::InspectOptions options;
-  app.add_flag("--entries", options.entries, "Show every entry: index, term, kind, size");
+  app.add_flag("--entries", options.entries, "Show every entry and every stamp of the clock");
   return RunInspector(app, context, inspect::InspectWal, options,
                       "Data directory, WAL directory or .wal file (default: the member's)");
 }

@@ -6,7 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "server/backup/etcd_schema.h"
 #include "server/backup/etcd_snapshot.h"
+#include "server/backup/origin.h"
 #include "server/cli/inspect/inspect.h"
+#include "server/cli/inspect/print_epochs.h"
 #include "server/cli/inspect/printable.h"
 
 namespace pintle::server::cli::inspect {
@@ -90,6 +92,8 @@ absl::StatusOr<bool> InspectSnapshot(storage::FileSystem& files, const std::stri
           : intact                 ? "SHA-256 intact"
                                    : "SHA-256 MISMATCH")
       << "\n";
+  if (const auto origin = backup::ReadOrigin(database).value_or(std::nullopt))
+    PrintEpochs(origin->epochs, out << origin->Text() << "\n");
   for (const std::string& name : database.buckets())
     intact = PrintBucket(database, name, options, out) && intact;
   return intact;

@@ -14,8 +14,10 @@
 #include "kv/store.h"
 #include "server/cli/client/live_keys.h"
 #include "server/cli/inspect/inspect.h"
+#include "server/cli/inspect/print_epochs.h"
 #include "server/cli/inspect/printable.h"
 #include "server/conversion/leveldb_store.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/storage/data_dir.h"
 #include "server/storage/layout.h"
 #include "server/storage/overlay_file_system.h"
@@ -126,6 +128,9 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
   }
   out << "store " << folder << "\n";
   intact = PrintRecords(**backend, out) && intact;
+  const absl::StatusOr<replica::EpochChain> epochs = replica::ReadEpochChain(**backend);
+  if (!epochs.ok()) out << "CORRUPT: " << epochs.status().message() << "\n";
+  PrintEpochs(epochs.value_or(replica::EpochChain()), out);
   auto store = kv::Store::Open(**backend, {.value_cache_bytes = size_t{1} << 20});
   if (!store.ok()) {
     out << "CORRUPT: " << store.status().ToString(absl::StatusToStringMode::kWithNoExtraData)
@@ -137,7 +142,7 @@ absl::StatusOr<bool> InspectStore(storage::FileSystem& files, const std::string&
       << (*store)->term() << ", hash chain " << absl::StrFormat("%016x", (*store)->hash())
       << ", revision " << view->revision() << ", compacted at " << view->compact_revision() << ", "
       << (*store)->size_bytes() << " bytes, " << view->Leases().size() << " leases\n";
-  return PrintKeys(*view, options, out) && intact;
+  return PrintKeys(*view, options, out) && intact && epochs.ok();
 }
 
 }  // namespace pintle::server::cli::inspect

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
 #include "server/cli/inspect/inspect.h"
+#include "server/replica/lineage/stamp.h"
 #include "server/storage/layout.h"
 #include "server/storage/log/log_place.h"
 #include "server/storage/log/wal_recovery.h"
@@ -150,6 +151,21 @@ std::optional<storage::WalMark> MarkOf(storage::FileSystem& files, const std::st
   return mark;
 }
 
+// Unless `all`, only the first of each epoch.
+void PrintStamps(const std::vector<raft::Entry>& entries, bool all, std::ostream& out) {
+  uint64_t epoch = 0;
+  for (const raft::Entry& entry : entries) {
+    replica::Stamp stamp;
+    if (entry.kind != raft::EntryKind::kNoOp || !DecodeStamp(entry.bytes(), stamp)) continue;
+    if (std::exchange(epoch, stamp.epoch) == stamp.epoch && !all) continue;
+    out << absl::StrFormat(
+        "stamp in entry %s: epoch ID %016x, elapsed %s, time %s, error %s\n", Text(entry.id),
+        stamp.epoch, absl::FormatDuration(stamp.elapsed),
+        absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", stamp.time, absl::UTCTimeZone()),
+        absl::FormatDuration(stamp.error));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& path,
@@ -179,6 +195,7 @@ absl::StatusOr<bool> InspectWal(storage::FileSystem& files, const std::string& p
   }
   const storage::WalContents contents =
       reader.Finish(raft::EntryId(), MarkOf(files, log.witness, identity, out));
+  PrintStamps(contents.entries, options.entries, out);
   out << "a member without a store would start with: log after " << Text(contents.base) << ", "
       << contents.entries.size() << " entries";
   if (!contents.entries.empty()) out << " to " << Text(contents.entries.back().id);

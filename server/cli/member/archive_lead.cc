@@ -81,7 +81,10 @@ absl::StatusOr<archive::Survivor> StoppedSurvivor(const Config& config) {
   const auto recovered = data->Replay(offline::StoppedMember::Extent::kWholeLog);
   spdlog::set_level(level);
   if (!recovered.ok()) return absl::DataLossError(recovered.status().message());
-  return archive::Survivor{.lineage = (*recovered)->timelines().standing().timeline.ancestors,
+  const replica::Timeline timeline = (*recovered)->timelines().standing().timeline;
+  if (timeline.ancestors.empty()) return archive::Survivor();
+  return archive::Survivor{.timeline = timeline.ancestors.front(),
+                           .epochs = data->ReplayedEpochs(),
                            .auth_revision = (*recovered)->view()->auth().revision()};
 }
 
@@ -103,11 +106,12 @@ absl::StatusOr<archive::Lead> LeadOver(const Installation& installation,
     PINTLE_ASSIGN_OR_RETURN(survivor, StoppedSurvivor(config));
   } else if (const health::Details* details = running->details();
              details != nullptr && details->standing.is_complete) {
-    survivor.lineage = details->standing.lineage();
-    survivor.auth_revision = details->auth_revision;
-    if (details->archive) survivor.series = details->archive->series;
+    const replica::Standing& own = details->standing;
+    survivor = {{own.timeline.id, own.timeline.first_revision, own.revision},
+                own.epochs.chain,
+                details->auth_revision};
   }
-  if (survivor.lineage.empty()) return absl::UnavailableError("the member's revision is unknown");
+  if (survivor.timeline.id == 0) return absl::UnavailableError("the member's revision is unknown");
   if (const std::optional<storage::DataDirIdentity> identity = IdentityOf(config))
     survivor.data_dirs.push_back(identity->id.low);
   for (const health::MemberReport& each : survey.members)

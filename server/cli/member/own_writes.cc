@@ -34,8 +34,9 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
   if (!CheckStopped(config).ok()) {
     for (const std::string& url : config.initial_advertise_peer_urls) {
       const absl::StatusOr<health::MemberFacts> facts = FetchFacts(connector, url);
-      if (facts.ok() && facts->details && facts->details->standing.is_complete)
-        return OwnHistory{facts->details->standing.lineage()};
+      if (!facts.ok() || !facts->details) continue;
+      if (const replica::Standing& own = facts->details->standing; own.is_complete)
+        return OwnHistory{own.revision, own.epochs.chain, {own.lineage()}};
     }
     return OwnHistory();
   }
@@ -43,7 +44,7 @@ absl::StatusOr<OwnHistory> ReadOwnHistory(const Config& config, const Connector&
   PINTLE_ASSIGN_OR_RETURN(const auto data, OpenStopped(config));
   const auto opened = ReplayOwnData(*data);
   if (!opened.ok()) return stored ? opened.status() : absl::DataLossError("the store is corrupt");
-  return health::HistoryOf(**opened, stored);
+  return health::HistoryOf(*data, **opened, stored);
 }
 
 absl::Status SaveOwnData(const Config& config, const std::string& path) {
@@ -111,9 +112,8 @@ absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
     plan.warnings.push_back(UnreadableText(own.status(), successor));
     return 0;
   }
-  const int64_t revision = own->lineage.empty() ? 0 : own->lineage.front().last_revision;
-  const replica::WriteCount count = WritesOnlyIn(own->lineage, successor.lineage);
-  if (!MayLackWrites(successor, *own)) return revision;
+  if (!MayLackWrites(successor, *own)) return own->revision;
+  const replica::WriteCount count = WritesLackedBy(successor, *own);
 
   const std::string path =
       absl::StrCat(storage::AbsolutePath(config.data_dir), "/", SetAsideName(), ".db");
@@ -128,7 +128,7 @@ absl::StatusOr<int64_t> PlanStopAndSave(const Installation& installation,
        [&config, &connector, successor, was_running = !CheckStopped(config).ok(), path] {
          return SaveIfNeeded(config, connector, successor, was_running, path);
        }});
-  return revision;
+  return own->revision;
 }
 
 }  // namespace pintle::server::cli

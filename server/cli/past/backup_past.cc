@@ -33,7 +33,12 @@ class BackupPast final : public Past {
     PINTLE_ASSIGN_OR_RETURN(const std::optional<backup::BackupOrigin> origin,
                             backup::ReadOrigin(database));
     state_.time = origin ? origin->time : absl::InfiniteFuture();
-    if (origin) state_.origin = {origin->cluster_id, origin->timeline, origin->data_dirs};
+    if (origin) {
+      state_.origin = {.cluster_id = origin->cluster_id,
+                       .timeline = origin->timeline,
+                       .data_dirs = origin->data_dirs,
+                       .epochs = origin->epochs};
+    }
     PINTLE_ASSIGN_OR_RETURN(state_.origin.level, backup::LevelToRestore(database));
     PINTLE_RETURN_IF_ERROR(database.ForEach(backup::kMetaBucket, [&](auto key, auto value) {
       const std::optional<kv::RecordId> id = backup::ParseEtcdRecordKey(value);

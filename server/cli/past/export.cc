@@ -20,7 +20,8 @@ absl::StatusOr<std::string> ExportState(const Past& past, const archive::Moment&
                                     .cluster_id = state.origin.cluster_id,
                                     .member = "archive",
                                     .had_leader = true,
-                                    .level = state.origin.level};
+                                    .level = state.origin.level,
+                                    .epochs = state.origin.epochs};
   PINTLE_RETURN_IF_ERROR(backup::WriteBackupFile(files, store->NewSnapshot(), origin, path));
   return DescribeState(moment.revision, state.time);
 }

@@ -9,6 +9,7 @@
 #include "kv/record/memory_backend.h"
 #include "server/cli/host/data_files.h"
 #include "server/conversion/leveldb_store.h"
+#include "server/replica/cluster/cluster.h"
 #include "server/replica/membership/member_codec.h"
 #include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
@@ -33,6 +34,7 @@ absl::Status OpenStoreOf(DamagedMember& member) {
   const std::string timeline = read(kv::ServerKey(replica::kTimelineMeta));
   if (!timeline.empty() && !DecodeTimeline(timeline, member.origin.timeline))
     return absl::DataLossError("the store's timeline is corrupt");
+  PINTLE_ASSIGN_OR_RETURN(member.origin.epochs, replica::ReadEpochChain(*member.store));
   if (const auto list = replica::ReadMemberList(*member.store); list.ok()) {
     for (const replica::ClusterMember& each : list->members)
       member.origin.data_dirs.push_back(each.data_dir.low);

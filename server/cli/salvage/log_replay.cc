@@ -65,6 +65,8 @@ absl::Status LogReplay::Apply(const raft::Entry& entry) {
     store_.PutMeta(replica::kConfStateMeta, raft::EncodeConfChange(change.conf_state, {}));
     payload = change.context;
   }
+  if (replica::Stamp stamp; entry.kind == raft::EntryKind::kNoOp && DecodeStamp(payload, stamp))
+    cluster_.ApplyStamp(stamp, entry.id);
   replica::DecodedProposal proposal;
   if (entry.kind != raft::EntryKind::kNoOp && DecodeProposal(payload, proposal)) {
     if (ScopeOf(proposal.kind) == replica::RequestScope::kUnknown)
@@ -78,8 +80,7 @@ absl::Status LogReplay::Apply(const raft::Entry& entry) {
     if (proposal.kind == RequestKind::kFeatureLevelRise)
       cluster_.RaiseFeatureLevel({proposal.kind, std::string(proposal.body)});
     if (proposal.kind == RequestKind::kDowngrade) cluster_.SetDowngrade(proposal.body);
-    if (proposal.kind == RequestKind::kTimeline)
-      cluster_.BeginTimeline(proposal.body, entry.id.index);
+    if (proposal.kind == RequestKind::kTimeline) cluster_.BeginTimeline(proposal.body, entry.id);
     absl::StatusOr<kv::Command> command = replica::DecodeCommand(proposal.kind, proposal.body);
     if (command.ok() && proposal.kind == RequestKind::kAuthRoleGrantPermission &&
         (proposal.caller.unchecked & kv::auth::Caller::kPermissionRange) != 0)

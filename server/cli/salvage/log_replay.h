@@ -28,6 +28,8 @@ class LogReplay final : private replica::Cluster::Observer {
   absl::Status Apply(const raft::Entry& entry);
   // The member's revision may have been higher than the store's by this much.
   int64_t doubtful_entries() const { return doubtful_entries_; }
+  // Later writes may have other revisions than they had on the member.
+  int64_t exact_through() const { return exact_through_; }
 
  private:
   // Ascending.
@@ -51,7 +53,6 @@ class LogReplay final : private replica::Cluster::Observer {
   Losses& losses_;
   uint64_t index_ = 0;
   int64_t doubtful_entries_ = 0;
-  // Later writes may have other revisions than they had on the member.
   int64_t exact_through_ = INT64_MAX;
   mutable absl::Status failure_;  // of a read
 };

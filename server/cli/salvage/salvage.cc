@@ -39,7 +39,7 @@ absl::Status CheckSalvageTarget(const std::string& file, const Config& config,
 }
 
 absl::StatusOr<MissingRecords> GatherRecords(DamagedMember& member, const SalvageRequest& request,
-                                             NewestSources& newest) {
+                                             SourceEnds& ends) {
   absl::StatusOr<MissingRecords> missing = MissingRecords::Find(member);
   if ((!missing.ok() || missing->any_lost() || member.has_diverged) && member.HasWholeLog()) {
     Say("The store is damaged, but the WAL has all of its writes.");
@@ -49,11 +49,11 @@ absl::StatusOr<MissingRecords> GatherRecords(DamagedMember& member, const Salvag
   PINTLE_RETURN_IF_ERROR(missing.status());
   SearchIndexFile(member, *missing);
   if (request.own_archive) {
-    const absl::Status searched = SearchPast(*request.own_archive, member, *missing, newest);
+    const absl::Status searched = SearchPast(*request.own_archive, member, *missing, ends);
     if (!searched.ok()) Warn(absl::StrCat("not using the archive: ", searched.message()));
   }
   for (const PastSource& source : request.sources)
-    PINTLE_RETURN_IF_ERROR(SearchPast(source, member, *missing, newest));
+    PINTLE_RETURN_IF_ERROR(SearchPast(source, member, *missing, ends));
   return missing;
 }
 
@@ -66,7 +66,7 @@ class SalvagedStore {
     placeholder_ = absl::StrCat("lost ", random.Next(), " ", random.Next());
   }
 
-  absl::StatusOr<Losses> Build(const MissingRecords& missing, const NewestSources& newest) {
+  absl::StatusOr<Losses> Build(const MissingRecords& missing, const SourceEnds& ends) {
     losses_.spans = missing.unknown_spans();
     losses_.maybe_missing = missing.UnconfirmedKeys();
     // A compaction leaves no version that a record up to its revision has replaced.
@@ -78,14 +78,18 @@ class SalvagedStore {
     PINTLE_ASSIGN_OR_RETURN(store_, kv::Store::Open(backend_, {}));
     PINTLE_ASSIGN_OR_RETURN(const int64_t doubtful_entries, ReplayLog());
     PINTLE_RETURN_IF_ERROR(NoteUnusedSegments(doubtful_entries));
-    NoteLaterWrites(newest, doubtful_entries);
+    NoteLaterWrites(ends, doubtful_entries);
     PINTLE_RETURN_IF_ERROR(FinishCompaction());
     PINTLE_RETURN_IF_ERROR(FindLosses());
-    if (losses_.any()) PINTLE_RETURN_IF_ERROR(RemoveHoles(doubtful_entries));
+    if (losses_.any()) {
+      PINTLE_RETURN_IF_ERROR(RemoveHoles(doubtful_entries));
+      BeginOwnEpoch();
+    }
     return std::move(losses_);
   }
 
   int64_t revision() const { return store_->applied_revision(); }
+  const replica::EpochChain& epochs() const { return epochs_; }
   // Otherwise the others may have acknowledged writes that this member never got.
   bool IsOnlyVoter() const {
     const std::string bytes = store_->GetMeta(replica::kConfStateMeta).value_or("");
@@ -117,6 +121,8 @@ class SalvagedStore {
           member_.log_folder, " has no usable entry ", store_->sequence().value() + 1,
           log.findings.empty() ? "" : ": ", absl::StrJoin(log.findings, "; ")));
     }
+    exact_through_ = std::min(replay.exact_through(), revision());
+    PINTLE_ASSIGN_OR_RETURN(epochs_, replica::ReadEpochChain(*backend_.NewSnapshot()));
     return replay.doubtful_entries();
   }
 
@@ -140,17 +146,36 @@ class SalvagedStore {
     return absl::OkStatus();
   }
 
-  void NoteLaterWrites(const NewestSources& newest, int64_t doubtful_entries) {
+  void NoteLaterWrites(const SourceEnds& ends, int64_t doubtful_entries) {
     replica::Timeline timeline;
     const std::optional<std::string> stored = store_->GetMeta(replica::kTimelineMeta);
     if (!stored || !DecodeTimeline(*stored, timeline)) timeline = member_.origin.timeline;
-    const auto found = newest.find(timeline.id);
-    if (timeline.is_pending() || found == newest.end()) return;
-    const NewestSource& source = found->second;
-    if (source.revision <= revision() + doubtful_entries) return;
-    losses_.others.push_back(absl::StrCat("revisions ", revision() + 1, " to ", source.revision,
-                                          ". They are in ", source.name,
+    const SourceEnd* furthest = nullptr;
+    for (const SourceEnd& source : ends) {
+      // A source that forks before the member's last write has no writes of its history.
+      const replica::Relation relation = Compare(epochs_, source.origin.epochs);
+      const bool may_continue = relation.kind == replica::Relation::Kind::kUnknown
+                                    ? epochs_.empty() || !source.origin.epochs.empty()
+                                    : relation.common.revision >= revision();
+      if (may_continue && !timeline.is_pending() && source.origin.timeline.id == timeline.id &&
+          source.revision > (furthest ? furthest->revision : revision() + doubtful_entries))
+        furthest = &source;
+    }
+    if (furthest == nullptr) return;
+    losses_.others.push_back(absl::StrCat("revisions ", revision() + 1, " to ", furthest->revision,
+                                          ". They are in ", furthest->name,
                                           "; restore that instead."));
+  }
+
+  // A store with losses is no state that the member's history ever had.
+  void BeginOwnEpoch() {
+    if (epochs_.empty()) return;
+    epochs_ = epochs_.UntilRevision(exact_through_);
+    epochs_.Begin({.id = replica::SystemRandom().Next() | 1,
+                   .reason = replica::Epoch::Reason::kRecovery,
+                   .term = store_->term(),
+                   .start = {store_->sequence().value(), revision()},
+                   .began = absl::Now()});
   }
 
   absl::Status FinishCompaction() {
@@ -207,6 +232,8 @@ class SalvagedStore {
   std::string placeholder_;
   std::unique_ptr<kv::Store> store_;
   Losses losses_;
+  replica::EpochChain epochs_;
+  int64_t exact_through_ = 0;  // as in LogReplay
   int64_t outdated_before_ = 0;
   int64_t whole_from_ = 0;  // the revision that replaced the last lost version
   std::map<std::string, kv::DeadRecord> placeholders_;  // of `losses_.values`
@@ -217,18 +244,19 @@ class SalvagedStore {
 absl::StatusOr<Losses> Salvage(const Config& config, const SalvageRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<DamagedMember> member, DamagedMember::Open(config));
   PINTLE_RETURN_IF_ERROR(CheckSalvageTarget(request.file, config, *member));
-  NewestSources newest;
-  PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request, newest));
+  SourceEnds ends;
+  PINTLE_ASSIGN_OR_RETURN(const MissingRecords missing, GatherRecords(*member, request, ends));
   if (Interrupted()) return absl::CancelledError("interrupted");
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Scratch> scratch, Scratch::Create());
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<kv::Backend> backend,
                           scratch->OpenStore(scratch->PathOf("store")));
   SalvagedStore store(*member, *backend);
-  PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing, newest));
+  PINTLE_ASSIGN_OR_RETURN(Losses losses, store.Build(missing, ends));
   const backup::BackupOrigin origin{.time = absl::Now(),
                                     .cluster_id = member->origin.cluster_id,
                                     .member = config.name,
-                                    .had_leader = store.IsOnlyVoter()};
+                                    .had_leader = store.IsOnlyVoter(),
+                                    .epochs = store.epochs()};
   PINTLE_RETURN_IF_ERROR(
       backup::WriteBackupFile(*member->disk, backend->NewSnapshot(), origin, request.file));
   Say(absl::StrCat("Saved revision ", store.revision(), " as ", request.file, "."));

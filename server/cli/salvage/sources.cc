@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,26 +9,34 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "kv/index/index_file.h"
+#include "server/archive/reader/leaves.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/salvage/previous_release/shared_timelines.h"
 #include "server/replica/store/index_keeper.h"
 
 namespace pintle::server::cli {
 namespace {
 
-// The last revision that both histories share, by their IDs. nullopt: they are unrelated.
-std::optional<int64_t> LastSharedRevision(const archive::Origin& own,
-                                          const archive::Origin& other) {
-  if (own.timeline.id == other.timeline.id && !other.data_dirs.empty() &&
-      !own.SharesDataWith(other))
-    return std::nullopt;
-  for (const replica::Timeline::Ancestor& ours : own.timeline.LineageAt(INT64_MAX)) {
-    for (const replica::Timeline::Ancestor& theirs : other.timeline.LineageAt(INT64_MAX)) {
-      if (ours.id != theirs.id) continue;
-      return std::min(ours.last_revision - ours.unconfirmed,
-                      theirs.last_revision - theirs.unconfirmed);
-    }
+// An error says why the source is not used.
+absl::StatusOr<SharedPast> SharedWith(const DamagedMember& member, const archive::Origin& source,
+                                      bool is_backup, bool accepts_loss) {
+  const replica::EpochChain& own = member.origin.epochs;
+  const replica::Relation relation = Compare(own, source.epochs);
+  if (relation.common_epoch != 0) return SharedPast{relation.common.revision};
+  if (relation.kind == replica::Relation::Kind::kFork)
+    return absl::FailedPreconditionError("it is of another cluster, or of another history");
+  if (!own.empty() && !source.epochs.empty()) {
+    if (accepts_loss) return SharedPast{.evidence = SharedPast::Evidence::kIds};
+    return absl::FailedPreconditionError(
+        "too many elections lie between it and the store to tell whether it is of the same "
+        "history; to use it regardless, add --accept-data-loss");
   }
-  return std::nullopt;
+  // A copy without epochs has none of the writes since the other's epochs began.
+  PINTLE_ASSIGN_OR_RETURN(SharedPast shared, SharedByTimelines(member, source, is_backup));
+  const replica::EpochChain& chain = own.empty() ? source.epochs : own;
+  if (!chain.empty())
+    shared.revision = std::min(shared.revision, chain.epochs.front().parent_end.revision);
+  return shared;
 }
 
 // A new timeline may skip revisions, which changes no key.
@@ -56,26 +63,26 @@ void CompareChange(const archive::Change& change, const MissingRecords& missing,
 // An error says why nothing is taken.
 absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const Past& past,
                               archive::Moment moment, const DamagedMember& member,
-                              MissingRecords& missing, NewestSources& newest) {
+                              MissingRecords& missing, SourceEnds& ends) {
   PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
-  // All of a backup's members may have been replaced since, and then only its records can tell.
-  if (past.is_backup() && member.removed_members >= head.origin.data_dirs.size() &&
-      !member.origin.SharesDataWith(head.origin))
-    head.origin.data_dirs.clear();
-  const std::optional<int64_t> shared = LastSharedRevision(member.origin, head.origin);
-  // etcd's backups have no IDs, and a restored store gets its timeline's from the WAL.
-  const bool lacks_ids =
-      head.origin.cluster_id == 0 ||
-      (member.origin.timeline.is_pending() && head.origin.cluster_id == member.origin.cluster_id);
-  if (!shared && !lacks_ids)
-    return absl::FailedPreconditionError("it is of another cluster or timeline");
-  const int64_t end = moment.revision;
-  NewestSource& furthest = newest[head.origin.timeline.id];
-  if (!missing.any_lost() && end <= furthest.revision) return absl::OkStatus();
-  moment.revision = std::min({moment.revision, shared.value_or(INT64_MAX), member.state.revision});
+  using Evidence = SharedPast::Evidence;
+  archive::Origin& origin = head.origin;
+  if (moment.series != nullptr) origin.epochs = moment.series->epochs();
+  // A salvaged backup may end with a raised revision, which is compacted and names no write.
+  const SourceEnd end{name, moment.revision > head.first_readable ? moment.revision : 0, origin};
+  const bool have_epochs = !member.origin.epochs.empty() && !origin.epochs.empty();
+  if (have_epochs) ends.push_back(end);
+  PINTLE_ASSIGN_OR_RETURN(const SharedPast shared,
+                          SharedWith(member, origin, past.is_backup(), accepts_loss));
+  if (shared.revision < std::min(moment.revision, member.state.revision))
+    Note(absl::StrCat(name, " has this member's history only up to revision ", shared.revision,
+                      "."));
+  if (have_epochs && !missing.any_lost()) return absl::OkStatus();
+  moment.revision = std::min({moment.revision, shared.revision, member.state.revision});
 
+  // Records are compared even within an epoch, which two copies of a memory image may continue.
   MissingRecords::Offer offer;
   const auto compare = [&](const archive::Change& change) {
     CompareChange(change, missing, offer);
@@ -88,14 +95,12 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
         absl::StrCat("it is of another history: revision ", *offer.conflict, " differs"));
   }
   const bool is_compared = offer.agreeing > 0;
-  if (!is_compared && !shared)
+  if (!is_compared && shared.evidence == Evidence::kNone)
     return absl::FailedPreconditionError("it has neither IDs nor records in common with the store");
   if (!read.ok()) Warn(absl::StrCat("cannot read all of ", name, ": ", read.message()));
-  // A salvaged backup may end with a raised revision, which is compacted and names no write.
-  if (end > std::max(furthest.revision, head.first_readable)) furthest = {end, name};
+  if (!have_epochs) ends.push_back(end);
   if (!missing.any_lost()) return absl::OkStatus();
-  if (!is_compared && past.is_backup() && !member.origin.SharesDataWith(head.origin) &&
-      !accepts_loss) {
+  if (!is_compared && shared.evidence == Evidence::kIds && !accepts_loss) {
     return absl::FailedPreconditionError(
         "it matches by its IDs alone, which clusters with the same flags share; to use it "
         "regardless, add --accept-data-loss");
@@ -108,7 +113,7 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
 }
 
 absl::Status SearchSeries(const PastSource& source, const DamagedMember& member,
-                          MissingRecords& missing, NewestSources& newest) {
+                          MissingRecords& missing, SourceEnds& ends) {
   PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> past, Past::Open(source));
   std::vector<archive::Moment> generations = past->Generations();
   std::ranges::reverse(generations);
@@ -120,7 +125,7 @@ absl::Status SearchSeries(const PastSource& source, const DamagedMember& member,
       absl::StrAppend(&name, " (series ", source.series, ", base ", moment.base.last, ")");
     }
     const absl::Status searched =
-        SearchGeneration(name, source.accepts_loss, *past, moment, member, missing, newest);
+        SearchGeneration(name, source.accepts_loss, *past, moment, member, missing, ends);
     if (!searched.ok()) Warn(absl::StrCat("not using ", name, ": ", searched.message()));
   }
   return absl::OkStatus();
@@ -153,16 +158,16 @@ void SearchIndexFile(DamagedMember& member, MissingRecords& missing) {
 }
 
 absl::Status SearchPast(const PastSource& source, const DamagedMember& member,
-                        MissingRecords& missing, NewestSources& newest) {
-  if (!IsArchive(source.from)) return SearchSeries(source, member, missing, newest);
+                        MissingRecords& missing, SourceEnds& ends) {
+  if (!IsArchive(source.from)) return SearchSeries(source, member, missing, ends);
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(source));
-  PINTLE_ASSIGN_OR_RETURN(std::vector<archive::Series> all, archive::ListArchive(files->bucket()));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<archive::Series> all, archive::ListArchive(*files));
   std::ranges::reverse(all);
   for (const archive::Series& series : all) {
     if (!series.name.starts_with(source.series)) continue;
     PastSource one = source;
     one.series = series.name;
-    if (const absl::Status searched = SearchSeries(one, member, missing, newest); !searched.ok())
+    if (const absl::Status searched = SearchSeries(one, member, missing, ends); !searched.ok())
       Warn(absl::StrCat("not using the series ", series.name, ": ", searched.message()));
   }
   return absl::OkStatus();

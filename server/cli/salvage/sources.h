@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "server/cli/past/past.h"
@@ -13,18 +13,27 @@
 
 namespace pintle::server::cli {
 
-// The source that reaches furthest. It reveals lost writes that left no trace in the WAL.
-struct NewestSource {
-  int64_t revision = 0;
+// How far a source reaches. It may reveal lost writes that left no trace in the WAL.
+struct SourceEnd {
   std::string name;
+  int64_t revision = 0;
+  archive::Origin origin;
 };
-using NewestSources = std::map<uint64_t, NewestSource>;  // by timeline
+using SourceEnds = std::vector<SourceEnd>;
+
+// Up to which revision a source can have the member's history, and what shows that.
+struct SharedPast {
+  enum class Evidence : uint8_t { kNone, kIds, kProof };  // the first two need a common record
+
+  int64_t revision = INT64_MAX;
+  Evidence evidence = Evidence::kProof;
+};
 
 // It has no values, but names the keys of unknown spans.
 void SearchIndexFile(DamagedMember& member, MissingRecords& missing);
 
 // A backup, or every series of an archive. Fails if it cannot be opened.
 absl::Status SearchPast(const PastSource& source, const DamagedMember& member,
-                        MissingRecords& missing, NewestSources& newest);
+                        MissingRecords& missing, SourceEnds& ends);
 
 }  // namespace pintle::server::cli

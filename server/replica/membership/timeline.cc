@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
+#include "base/check.h"
 #include "proto/parse.h"
 #include "proto/pintle/state.pb.h"
 #include "raft/membership.h"
@@ -131,27 +132,13 @@ std::string WriteCount::Text() const {
                       writes == 1 ? " write" : " writes");
 }
 
-WriteCount WritesOnlyIn(const std::vector<Timeline::Ancestor>& lineage,
-                        const std::vector<Timeline::Ancestor>& other) {
-  using Ancestor = Timeline::Ancestor;
-  WriteCount count;
-  const auto add = [&count](int64_t writes) {
-    count.writes += std::clamp<int64_t>(writes, 0, INT64_MAX - count.writes);
-  };
-  for (const Ancestor& own : lineage) {
-    const auto theirs = std::ranges::find(other, own.id, &Ancestor::id);
-    if (theirs == other.end()) {
-      add(own.last_revision - own.first_revision);
-      continue;
-    }
-    const int64_t shared =
-        std::min(own.last_revision - own.unconfirmed, theirs->last_revision - theirs->unconfirmed);
-    add(own.last_revision - std::max(shared, own.first_revision));
-    count.is_exact = shared == std::min(own.last_revision, theirs->last_revision);
-    return count;
-  }
-  count.is_exact = false;
-  return count;
+WriteCount WritesOnlyIn(const EpochChain& own, const EpochChain& other) {
+  PINTLE_CHECK(!own.empty(), "a copy without epochs is counted by its timelines");
+  const Relation relation = Compare(own, other);
+  const int64_t writes = WritesAfter(relation, own);
+  if (relation.common_epoch != 0) return {writes};
+  const int64_t earlier = std::max<int64_t>(own.epochs.front().parent_end.revision - 1, 0);
+  return {writes + earlier, /*is_exact=*/false};
 }
 
 std::string UtcText(absl::Time time) {

@@ -1,5 +1,5 @@
-// Timeline: the identity of a history. A recovery or a restore starts a new one, because its
-// writes follow another past than those of the members that it leaves behind (docs/decisions/0027).
+// Timeline: the life of a cluster since its founding, recovery or restore. Members of different
+// timelines never serve together (docs/decisions/0027). What two copies share, their epochs say.
 //
 // Part of the replicated state; schema: proto/pintle/state.proto. Plain values.
 #pragma once
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/replica/lineage/epoch_chain.h"
 #include "server/replica/local_member.h"
 
 namespace pintlepb {
@@ -71,15 +72,15 @@ int64_t RevisionOfClock(absl::Time now);
 // Above `revision`, and above those that an earlier raise has led to.
 int64_t RaisedRevision(int64_t revision, absl::Time now);
 
-// The writes in the first lineage that the second lacks.
+// The writes in one copy that another lacks.
 struct WriteCount {
   int64_t writes = 0;
   bool is_exact = true;  // otherwise, an upper bound
 
   std::string Text() const;  // "3 writes", "up to 1 write"
 };
-WriteCount WritesOnlyIn(const std::vector<Timeline::Ancestor>& lineage,
-                        const std::vector<Timeline::Ancestor>& other);
+// Without a common epoch, no write counts as shared. `own` is not empty.
+WriteCount WritesOnlyIn(const EpochChain& own, const EpochChain& other);
 
 // For example, "timeline 1f2e (recovered at 2026-05-01 10:00:00 UTC)".
 std::string Describe(const Timeline& timeline);

@@ -300,7 +300,7 @@ class Salvage(DamagedMemberTest):
         self.assertIn(f"not using {backups[0]}: it is of another cluster", self.salvage(*backups))
         self.assertEqual(self.salvaged_pairs(), held)
 
-    def test_a_backup_that_matches_by_its_ids_alone_must_be_accepted(self):
+    def test_an_earlier_cluster_is_no_source_even_if_no_record_shows_it(self):
         self.start()
         self.put("a1")
         foreign = self.backup()
@@ -313,8 +313,85 @@ class Salvage(DamagedMemberTest):
         self.stop()
         self.flip("a2", "*.wal")
         self.file_with("a2").unlink()
-        self.assertRegex(self.salvage(foreign, status=3), "by its IDs alone.*--accept-data-loss")
-        self.assertIn("Took 1 record", self.command("salvage", self.new_path(), f"--from={foreign}", "--accept-data-loss"))
+        said = self.command("salvage", self.new_path(), f"--from={foreign}", "--accept-data-loss", status=LOSSES)
+        self.assertIn(f"not using {foreign}: it is of another cluster", said)
+
+    def on_a_copy_of_the_disk(self, *tags):
+        """Returns the backup of a copy that has written `tags`. The disk is then rolled back."""
+        self.member.stop()
+        image = shutil.copytree(self.member.data_dir, self.new_path())
+        self.start()
+        self.put(*tags)
+        backup = self.backup()
+        self.member.stop()
+        shutil.rmtree(self.member.data_dir)
+        shutil.move(image, self.member.data_dir)
+        self.start()
+        return backup
+
+    def test_a_clone_supplies_only_the_records_from_before_the_fork(self):
+        self.begin()
+        fork = self.put("a1", "b1")
+        clone = self.on_a_copy_of_the_disk("c2")
+        self.put("c1")
+        own = self.backup()
+        held = self.stop()
+        self.flip("a1")
+        self.flip("c1")
+        said = self.salvage(clone, status=LOSSES)
+        self.assertEqual(listed(said, "LOST: the values"), ["c"])
+        self.assertIn(f"only up to revision {fork}", said)
+        self.assertEqual(self.salvaged_pairs(), without(held, "c"))
+        self.salvage(clone, own)
+        self.assertEqual(self.salvaged_pairs(), held)
+
+    def test_the_archive_of_a_disk_before_its_rollback_is_no_source_after_the_fork(self):
+        archive = self.new_path()
+        self.begin(f"--archive={archive}")
+        revision = self.put("a1")
+        wait_for("the archive", lambda: self.archived() >= revision)
+        self.member.stop()
+        image = shutil.copytree(self.member.data_dir, self.new_path())
+        self.start()
+        revision = self.put("b2")
+        wait_for("the archive", lambda: self.archived() >= revision)
+        self.member.stop()
+        shutil.rmtree(self.member.data_dir)
+        shutil.move(image, self.member.data_dir)
+        self.flags.remove(f"--archive={archive}")
+        self.start()
+        self.put("b1")
+        held = self.stop()
+        self.flip("a1")
+        self.flip("b1")
+        self.assertEqual(listed(self.salvage(archive, status=LOSSES), "LOST: the values"), ["b"])
+        self.assertEqual(self.salvaged_pairs(), without(held, "b"))
+
+    def test_the_later_writes_of_a_clone_are_no_loss(self):
+        self.begin()
+        clone = self.on_a_copy_of_the_disk("a2", "b2", "c2")
+        self.put("a1")
+        self.stop(signal.SIGKILL)  # only the WAL has the fork
+        self.assertIn("Nothing is lost", self.salvage(clone))
+
+    def test_a_salvaged_backup_continues_the_history_only_if_it_is_whole(self):
+        self.begin()
+        self.put("a1", "b1")
+        self.end_segment()
+        self.put("c1")
+        backup = self.backup()
+        self.stop(signal.SIGKILL)
+
+        def epochs(file):
+            return re.findall(r"epoch \d+: ID (\w+), (\w+)", pintle("inspect", "snapshot", file).stdout)
+        self.salvage()
+        self.assertEqual(epochs(self.file), epochs(backup))
+        self.assertEqual([reason for _, reason in epochs(backup)][:2], ["election", "restore"])
+        self.assertIn(f"epoch ID {epochs(backup)[-1][0]}", pintle("inspect", "wal", self.member.data_dir).stdout)
+        self.assertIn(f"ID {epochs(backup)[1][0]}, restore", pintle("inspect", "store", self.member.data_dir).stdout)
+        self.flip("a1")
+        self.salvage(status=LOSSES)
+        self.assertEqual((epochs(self.file)[:-1], epochs(self.file)[-1][1]), (epochs(backup), "recovery"))
 
     def test_an_unfinished_compaction_does_not_rule_out_an_older_backup(self):
         self.begin()
