@@ -24,7 +24,7 @@ bool MayContinueChain(const FileName& file, const replica::EpochChain& chain) {
 }
 
 std::string NameOfCounter(uint32_t counter) {
-  return DirectoryOf({.epoch_number = 1, .directory = counter});
+  return DirectoryOf(FileName{.epoch_number = 1, .directory = counter});
 }
 
 }  // namespace
