@@ -93,7 +93,9 @@ std::optional<ServedPair> ServedObjects::Find(const kv::KeyValueView& stored) co
     return MakeServedPair(stored, nullptr);
   // The difference is one from the decrypted value.
   if (IsSealed(stored.value)) return std::nullopt;
-  const base::SharedBytes entry = cache_.Find(SlotOf(kServed, stored.key, stored.mod_revision));
+  const DerivedCache::Slot slot = SlotOf(kServed, stored.key, stored.mod_revision);
+  base::SharedBytes entry = cache_.Find(slot);
+  if (entry == nullptr && resource_.converter != nullptr) entry = cache_.conversions().Get(slot);
   if (entry == nullptr) return std::nullopt;
   return ApplyDifference(resource_, stored, *entry);
 }
@@ -114,8 +116,13 @@ Result<ServedPair> ServedObjects::Of(const kv::KeyValueView& stored, Use use) co
 
 ServedPair ServedObjects::AddConverted(const kv::KeyValueView& stored, const Json& object) const {
   const base::SharedBytes entry = EntryOf(resource_, stored, object);
-  cache_.Add(SlotOf(kServed, stored.key, stored.mod_revision), entry,
-             DerivedCache::Admission::kAlways);
+  const DerivedCache::Slot slot = SlotOf(kServed, stored.key, stored.mod_revision);
+  cache_.Add(slot, entry, DerivedCache::Admission::kAlways);
+  if (DerivedCache::AdmissionFor(entry->size(), stored.value.size()) ==
+      DerivedCache::Admission::kAlways) {
+    kv::ValueCache::Written written{.revision = slot, .pair = entry};
+    cache_.conversions().Put({&written, 1});
+  }
   return ApplyDifference(resource_, stored, *entry);
 }
 

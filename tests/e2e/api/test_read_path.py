@@ -195,7 +195,7 @@ class ReadPath(unittest.TestCase):
         dice = random.Random(1)
         for i in range(150):
             self.write(f"d{i}", dice, size=800_000)
-        for query in ("?labelSelector=none", "?labelSelector=odd%3D1", "?labelSelector=none", "?limit=5"):
+        for query in ("?labelSelector=none", "?labelSelector=odd", "?labelSelector=odd%3D1", "?limit=5"):
             self.api.get(doors("v2") + query)
         self.assertEqual(self.conversions, 150)
 

@@ -8,7 +8,8 @@ namespace pintle::server::kube {
 
 DerivedCache::DerivedCache(size_t budget_bytes)
     : budget_bytes_(budget_bytes),
-      entries_(budget_bytes - budget_bytes / 16),
+      entries_(budget_bytes - budget_bytes / 8),
+      conversions_(budget_bytes / 16),
       sizes_(budget_bytes / 16) {}
 
 DerivedCache::Admission DerivedCache::AdmissionFor(size_t entry_bytes, size_t value_bytes) {

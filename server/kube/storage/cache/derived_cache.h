@@ -40,11 +40,15 @@ class DerivedCache {
   // True while an entry that may never be used displaces nothing.
   bool is_mostly_empty() const { return entries_.bytes() < budget_bytes_ / 4; }
 
+  // A sixteenth of the budget, for webhooks' results that are small beside their objects. Among the
+  // other entries, a list of those objects would evict them, and each costs a call to get back.
+  kv::ValueCache& conversions() { return conversions_; }
   ItemSizes& sizes() { return sizes_; }
 
  private:
   const size_t budget_bytes_;
   kv::ValueCache entries_;
+  kv::ValueCache conversions_;
   ItemSizes sizes_;
 };
 
