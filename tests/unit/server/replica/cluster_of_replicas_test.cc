@@ -83,7 +83,8 @@ TEST(ClusterOfReplicas, WritesWaitForTheLeadersSyncAndThenGoAsOneMessage) {
   ASSERT_TRUE(member.WriteLog());
   put();
   put();
-  EXPECT_THAT(appended(), ::testing::ElementsAre(1, 1, 1, 1)) << "nobody waits for a slow disk";
+  // Time has passed, so the first has a stamp before it.
+  EXPECT_THAT(appended(), ::testing::ElementsAre(2, 2, 1, 1)) << "nobody waits for a slow disk";
 }
 
 TEST(ClusterOfReplicas, WritesGoOnWhileTheLeadersDiskHangs) {
