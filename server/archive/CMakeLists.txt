@@ -29,8 +29,6 @@ pintle_sources(pintle_archive
     format/listing.cc
     format/names.cc
     format/trunk.cc
-    previous_release/format1.cc
-    previous_release/running_time.cc
     reader/archived_changes.cc
     reader/archived_users.cc
     reader/base_choice.cc
@@ -51,6 +49,9 @@ pintle_sources(pintle_archive
     writer/base_writer.cc
     writer/capture.cc
     writer/indexer.cc
+    writer/previous_release/before_the_rise.cc
+    writer/previous_release/format1.cc
+    writer/previous_release/running_time.cc
     writer/retention.cc
     writer/run_group.cc
     writer/segment_writer.cc

@@ -6,8 +6,6 @@
 
 #include "base/log.h"
 #include "base/status_macros.h"
-#include "kv/record/gap.h"
-#include "server/archive/previous_release/format1.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -28,11 +26,6 @@ ArchiverOptions FittedToRetention(ArchiverOptions options) {
   return options;
 }
 
-// The longest time between two segments of a running cluster, with some for the upload.
-absl::Duration MaxStepOf(const ArchiverOptions& options) {
-  return 1.5 * options.look_interval + 2 * options.segment_interval;
-}
-
 absl::Duration LongPauseOf(const ArchiverOptions& options) {
   return std::min(10 * options.look_interval, options.base_interval);
 }
@@ -45,7 +38,7 @@ Archiver::Archiver(ArchiverOptions options, std::shared_ptr<Bucket> bucket, Keys
       feed_(std::move(feed)),
       clock_(clock),
       files_(std::move(bucket), ReadingAnyFile(std::move(keys))),
-      finder_(files_, clock, MaxStepOf(options_)),
+      finder_(files_, clock, options_.max_step()),
       segments_(files_, *feed_, indexer_, options_.file_bytes),
       draft_{.location = options_.location, .is_encrypted = !files_.keys().all.empty()},
       report_(draft_) {}
@@ -214,11 +207,6 @@ bool Archiver::MustStandIn(const Capture& capture) const {
   });
 }
 
-const FileName& Archiver::CurrentBase(absl::Time now) const {
-  const std::vector<FileName>& bases = finder_.own()->bases();
-  return bases.back().is_format1() ? format1::CurrentBase(bases, now) : bases.back();
-}
-
 void Archiver::CheckCurrentBase(absl::Time now) {
   SeriesIndex& index = *finder_.own();
   if (index.bases().empty()) return;
@@ -245,14 +233,6 @@ void Archiver::DateCurrentBase(absl::Time now) {
   base_written_ = clock_.Now() - absl::AbsDuration(now - current.time);
 }
 
-// In format 1, its name comes from the members' data directories, which take a moment to be known.
-bool Archiver::MayBeginSeries(const Capture& capture) {
-  if (!capture.origin.epochs.empty()) return true;
-  if (capture.origin.data_dirs.empty()) return false;
-  series_wanted_ = std::min(series_wanted_, clock_.Now());
-  return capture.has_all_data_dirs || clock_.Now() >= series_wanted_ + options_.segment_interval;
-}
-
 // An empty segment first, so that the other members recognize the series while its base is written.
 absl::Status Archiver::BeginSeries(const Capture& capture) {
   const std::string series = finder_.NameOfNewSeries(capture);
@@ -263,15 +243,6 @@ absl::Status Archiver::BeginSeries(const Capture& capture) {
   finder_.Adopt(series, *first);
   next_idle_segment_ = clock_.Now() + options_.look_interval;
   base::LogInfo("began the series {} in the archive {}", series, options_.location);
-  return absl::OkStatus();
-}
-
-absl::Status Archiver::GuardSeries(const Capture& capture) {
-  SeriesIndex& index = *finder_.own();
-  if (capture.origin.epochs.empty() || index.has_guard() || !finder_.MayHaveFormat1())
-    return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(format1::WriteGuard(files_, index.series(), capture.origin));
-  index.NoteGuard();
   return absl::OkStatus();
 }
 
@@ -303,22 +274,11 @@ std::optional<FileName> Archiver::EndToContinue(const Capture& capture) const {
   return std::nullopt;
 }
 
-// Otherwise, a machine that was rolled back could append its writes to those of another past.
-bool Archiver::MayContinue(const FileName& end) const {
-  const std::optional<FileName> head = finder_.unverified_head();
-  return !head || end.last > head->last;
-}
-
 bool Archiver::NeedsBase(const Capture& capture) const {
   // One that segments no longer continue is finished too, or a slow bucket would never get any.
   if (base_) return false;
-  if (!EndToContinue(capture) || finder_.unverified_head()) return true;
+  if (!EndToContinue(capture) || NeedsBaseAfterFormat1(capture)) return true;
   const SeriesIndex& index = *finder_.own();
-  if (const FileName& current = CurrentBase(capture.time); current.is_format1()) {
-    const absl::Time limit = capture.time + MaxStepOf(options_);
-    if (!capture.origin.epochs.empty() || format1::HasClockGoneBack(*index.Head(), current, limit))
-      return true;
-  }
   const absl::Duration age = clock_.Now() - base_written_;
   const uint64_t allowed = std::max<uint64_t>(options_.min_bytes_between_bases,
                                               std::max<int64_t>(capture.status.db_size_bytes, 0));
@@ -328,15 +288,8 @@ bool Archiver::NeedsBase(const Capture& capture) const {
 
 absl::Status Archiver::BeginBase(Capture capture) {
   FileName name{.last = capture.store.revision, .writer = capture.status.member_id};
-  Contents dated{.origin = capture.origin};
-  const std::optional<FileName> head = finder_.unverified_head();
-  if (head && format1::GoBackToHead(*head, *feed_, capture.store)) {
-    capture.origin.epochs = {};
-    name.last = head->last;
-    name.time = head->time + absl::Milliseconds(1);
-  } else if (capture.origin.epochs.empty()) {
-    format1::Date(feed_->local_marks(), capture.time, /*is_current=*/true, name, dated);
-  } else {
+  if (!NameBaseInFormat1(capture, name)) {
+    Contents dated{.origin = capture.origin};
     PINTLE_RETURN_IF_ERROR(AddJournal(capture.store, capture.time, capture.clock, 0, name, dated));
   }
   base_.emplace(files_, finder_.own()->series(), name, std::move(capture), options_.file_bytes,
@@ -348,13 +301,7 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
   const absl::StatusOr<bool> is_complete = base_->Step();
   if (absl::IsDataLoss(is_complete.status())) {
     damaged_piece_ = base_->cursor();
-    // No compaction changes a held store, which BeginBase would choose again.
-    const std::optional<replica::HeldStore> held = feed_->HeldAfter(base_->name().last);
-    if (held && finder_.unverified_head()) {
-      const bool waits = kv::IsUnreadable(is_complete.status()) &&
-                         MayBeRepaired(*held, damaged_piece_, capture.store);
-      if (!waits) feed_->DropHeldThrough(held->revision);
-    }
+    DropHeldStoreOfBase(capture, is_complete.status());
   }
   // The member has ended the frozen store, or that is corrupt.
   if (absl::IsAborted(is_complete.status()) || absl::IsDataLoss(is_complete.status()))
@@ -372,20 +319,13 @@ absl::Status Archiver::ContinueBase(const Capture& capture) {
 
 absl::Status Archiver::WriteSegment(const Capture& capture, const FileName& end) {
   SeriesIndex& index = *finder_.own();
-  // An empty segment would date the new base's revision before it existed.
-  if (base_ && end.is_format1() && end.last == capture.store.revision && capture.time < end.time)
-    return absl::OkStatus();
-  next_segment_ = clock_.Now() + options_.segment_interval;
   const bool is_wanted = clock_.Now() >= next_idle_segment_;
-  // A file from the future stays the end while the cluster is idle. Each segment after a file other
-  // than the member's last repeats the users, and so would be written at once.
-  const bool follows_own = !is_wanted && end.time > capture.time &&
-                           end.last == capture.store.revision && end.last == last_segment_.last &&
-                           index.IsLastAdded(last_segment_);
+  const FileName* const after = end.is_format1() ? EndInFormat1(capture, end, is_wanted) : &end;
+  if (after == nullptr) return absl::OkStatus();
+  next_segment_ = clock_.Now() + options_.segment_interval;
   PINTLE_ASSIGN_OR_RETURN(
       const std::optional<FileName> written,
-      segments_.WriteAfter(index.series(), index.OpenDirectory(), follows_own ? last_segment_ : end,
-                           capture, is_wanted));
+      segments_.WriteAfter(index.series(), index.OpenDirectory(), *after, capture, is_wanted));
   if (!written) return absl::OkStatus();
   last_segment_ = *written;
   next_idle_segment_ = next_segment_ - options_.segment_interval + options_.look_interval;

@@ -3,7 +3,7 @@
 // The leader writes a segment every few seconds. The others list the archive once a minute, and
 // write only what the leader has left undone. Files may overlap, so there is no lock.
 //
-// It writes format 2 once the store has epochs; see ../previous_release for the time before.
+// It writes format 2 once the store has epochs; see previous_release for the time before.
 //
 // For its first ten minutes, it makes only the requests that it needs to continue the archive.
 // Intervals use the monotonic clock; the wall clock only dates the files.
@@ -46,6 +46,9 @@ struct ArchiverOptions {
   size_t file_bytes = size_t{8} << 20;  // before compression
   IndexerOptions index{};
   std::vector<uint64_t> settings_ids{};  // for Origin
+
+  // The longest time between two segments of a running cluster, with some for the upload.
+  absl::Duration max_step() const { return 1.5 * look_interval + 2 * segment_interval; }
 };
 
 class Archiver {
@@ -75,16 +78,12 @@ class Archiver {
   absl::Duration MeasureStall();
   bool IsBaseOutdated() const;
   bool MustStandIn(const Capture& capture) const;
-  const FileName& CurrentBase(absl::Time now) const;
   void CheckCurrentBase(absl::Time now);
   void DateCurrentBase(absl::Time now);
-  bool MayBeginSeries(const Capture& capture);
   absl::Status BeginSeries(const Capture& capture);
-  absl::Status GuardSeries(const Capture& capture);
   void DefendSeries(const Capture& capture);
   std::vector<Interval> Intervals(bool has_planned_base) const;
   std::optional<FileName> EndToContinue(const Capture& capture) const;
-  bool MayContinue(const FileName& end) const;
   bool NeedsBase(const Capture& capture) const;
   absl::Status BeginBase(Capture capture);
   absl::Status ContinueBase(const Capture& capture);
@@ -92,6 +91,16 @@ class Archiver {
   void ContinueRetention();
   void DraftRestorable(const Capture& capture);
   void Publish(const Capture& capture, const absl::Status& result);
+
+  // In previous_release.
+  const FileName& CurrentBase(absl::Time now) const;
+  bool MayBeginSeries(const Capture& capture);
+  bool MayContinue(const FileName& end) const;
+  absl::Status GuardSeries(const Capture& capture);
+  bool NeedsBaseAfterFormat1(const Capture& capture) const;
+  bool NameBaseInFormat1(Capture& capture, FileName& name) const;
+  void DropHeldStoreOfBase(const Capture& capture, const absl::Status& damage);
+  const FileName* EndInFormat1(const Capture& capture, const FileName& end, bool is_wanted) const;
 
   const ArchiverOptions options_;
   const std::shared_ptr<replica::ArchiveFeed> feed_;

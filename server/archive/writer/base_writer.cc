@@ -1,10 +1,7 @@
 #include "server/archive/writer/base_writer.h"
 
-#include <string>
 #include <utility>
 
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "base/status_macros.h"
 #include "server/archive/format/key_index.h"
 #include "server/archive/writer/slices.h"

@@ -1,16 +1,11 @@
 #include "server/archive/writer/retention.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <set>
-#include <string>
 #include <utility>
-#include <vector>
 
-#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "server/archive/format/key_index.h"
 

@@ -1,15 +1,11 @@
 #include "server/archive/writer/segment_writer.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <optional>
-#include <string>
 
-#include "absl/status/statusor.h"
 #include "base/status_macros.h"
 #include "kv/record/gap.h"
 #include "kv/record/record.h"
-#include "server/archive/previous_release/format1.h"
+#include "server/archive/writer/previous_release/format1.h"
 #include "server/archive/writer/slices.h"
 #include "server/replica/cluster/cluster.h"
 
@@ -74,7 +70,8 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   FileName name{.first = end.last + 1, .last = *last, .writer = capture.status.member_id};
   const bool is_current = capture.is_current && name.last == capture.store.revision;
   if (contents.origin.epochs.empty()) {
-    format1::Date(feed_.local_marks(), capture.time, is_current, name, contents);
+    format1::Date(feed_.local_marks(), capture.origin.epochs, capture.time, is_current, name,
+                  contents);
   } else {
     name.directory = directory;
     const auto now = is_current && !is_held ? capture.clock : std::nullopt;
@@ -84,7 +81,11 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   }
   const bool has_news =
       contents.has_users || !contents.changes.empty() || archived_level_ != contents.origin.level;
-  if (!name.has_records() && !(capture.is_current && (is_wanted || has_news))) return std::nullopt;
+  // Without a quorum, as when the member stops, only a change can date a segment without records.
+  const bool has_later_change =
+      !contents.changes.empty() && contents.changes.back().index > end.index;
+  if (!name.has_records() && !(capture.is_current ? is_wanted || has_news : has_later_change))
+    return std::nullopt;
   PINTLE_ASSIGN_OR_RETURN(name.bytes, files_.Write(PathOf(series, name), contents));
   last_path_ = PathOf(series, name);
   if (contents.has_users) archived_auth_ = contents.auth;

@@ -10,7 +10,7 @@
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
 #include "server/archive/format/trunk.h"
-#include "server/archive/previous_release/format1.h"
+#include "server/archive/writer/previous_release/format1.h"
 #include "server/archive/writer/slices.h"
 
 namespace pintle::server::archive {
@@ -244,15 +244,8 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::CompareHead(Candidate& candi
                                                                 const replica::ArchiveFeed& feed) {
   const int64_t revision = candidate.head->last;
   const bool is_read = !candidate.read_path.empty();
-  // Without epochs, the file must name one of this cluster's data directories, and not be ahead.
-  if (candidate.head->is_format1()) {
-    if (!is_read && !candidate.is_verified && !candidate.is_own) return Verdict::kForeign;
-    if (revision > capture.store.revision ||
-        (is_read && !candidate.origin.SharesDataWith(capture.origin))) {
-      candidate.is_foreign = capture.is_current;
-      return capture.is_current ? Verdict::kForeign : Verdict::kNeedsQuorum;
-    }
-  }
+  if (const Verdict verdict = CompareFormat1(candidate, capture); verdict != Verdict::kOwn)
+    return verdict;
   PINTLE_ASSIGN_OR_RETURN(uint64_t witness, ReadWitness(capture.store, revision));
   if (const std::optional<replica::HeldStore> held = feed.HeldAfter(revision); held && witness == 0)
     witness = ReadWitness(*held, revision).value_or(0);
@@ -302,19 +295,6 @@ void SeriesFinder::ListOthers(const Origin& own) {
                          candidate->is_own && has_ended, *candidate->head});
     }
   }
-}
-
-bool SeriesFinder::MayHaveFormat1() const {
-  return std::ranges::any_of(
-             listed_,
-             [&](const std::string& series) {
-               if (const auto found = candidates_.find(series); found != candidates_.end())
-                 return !found->second->listed.ok() || found->second->index.HasFormat1();
-               const auto other = other_timelines_.find(series);
-               return other == other_timelines_.end() ||
-                      (other->second.growth.newest && other->second.growth.newest->is_format1());
-             }) ||
-         (own_ != nullptr && own_->index.HasFormat1());
 }
 
 bool SeriesFinder::IsContested(const EpochChain& chain) const {

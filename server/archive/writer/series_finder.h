@@ -110,6 +110,7 @@ class SeriesFinder {
   absl::Status ReadHead(Candidate& candidate);
   absl::StatusOr<Verdict> CompareHead(Candidate& candidate, const Capture& capture,
                                       const replica::ArchiveFeed& feed);
+  static Verdict CompareFormat1(Candidate& candidate, const Capture& capture);  // previous_release
   bool WaitsFor(Candidate& candidate, const Capture& capture);
   bool IsRemovable(uint64_t timeline, const Origin& origin, const Origin& own) const;
   void ListOthers(const Origin& own);

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "server/archive/previous_release/format1.h"
+#include "server/archive/writer/previous_release/format1.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -221,11 +221,6 @@ uint32_t SeriesIndex::OpenDirectory() const {
   if (last_counter_ == 0) return 1;
   const bool is_full = directories_.at(NameOfCounter(last_counter_)).files >= kFilesPerDirectory;
   return last_counter_ + (is_full && ParseCounter(NameOfCounter(last_counter_ + 1)) ? 1 : 0);
-}
-
-bool SeriesIndex::HasFormat1() const {
-  return std::ranges::any_of(bases(), &FileName::is_format1) || foreign_bases_.contains(0) ||
-         std::ranges::any_of(directories_, [](const auto& each) { return IsHour(each.first); });
 }
 
 std::vector<Span> SeriesIndex::ForeignEpochs() const {

@@ -18,7 +18,7 @@
 #include "absl/time/time.h"
 #include "server/archive/format/coverage.h"
 #include "server/archive/format/listing.h"
-#include "server/archive/previous_release/running_time.h"
+#include "server/archive/writer/previous_release/running_time.h"
 
 namespace pintle::server::archive {
 

@@ -23,15 +23,25 @@ class Clones(ArchiveTest):
             member.send_signal(signal.SIGCONT)
         return clone
 
-    def outlast_retention(self, *clusters: EtcdCluster) -> None:
-        """Writes to each of them."""
-        oldest = [self.wait_archived(1, cluster)["oldest"] for cluster in clusters]
+    def files(self, series: str) -> list[list[str]]:
+        """The parts of the names of its bases and segments. `status` would take a clone for its original."""
+        return [path.name.split("-") for pattern in ("base/*[0-9]", "log/*/0*") for path in self.archive.glob(f"{series}/{pattern}")]
+
+    def wait_other_series(self, series: str) -> str:
+        return wait_for("another series", lambda: [each.name for each in self.archive.glob("*-*") if each.name != series])[0]
+
+    def outlast_retention(self, clusters: dict[str, EtcdCluster]) -> None:
+        """Writes to each cluster until its series has lost all bases that it had, and waits for the last write."""
+        began = {series: put(cluster, "time") for series, cluster in clusters.items()}
+        last = {}
 
         def has_passed() -> bool:
-            for cluster in clusters:
-                put(cluster, "time", str(time.time()))
-            return all(self.status(cluster)["archive"]["oldest"] not in (old, None) for cluster, old in zip(clusters, oldest))
+            last.update({series: put(cluster, "time", str(time.time())) for series, cluster in clusters.items()})
+            return all(min((int(name[1]) for name in self.files(series) if int(name[0]) == 0), default=0) >= revision
+                       for series, revision in began.items())
         wait_for("retention", has_passed)
+        wait_for("the last writes", lambda: all(any(int(name[1]) == revision for name in self.files(series))
+                                                for series, revision in last.items()))
 
     def assert_restores(self, series: str, expected: list[dict[str, str]]) -> None:
         restored = self.restored(f"--series={series}")
@@ -46,13 +56,10 @@ class Clones(ArchiveTest):
         put(clone, "only in the clone")
         if is_busy:
             put(self.cluster, "only in the original")
-        wait_for("the clone to leave", lambda: self.status(clone)["archive"]["series"] not in (series, "", None))
-        self.outlast_retention(*([clone, self.cluster] if is_busy else [clone]))
-        names = [self.wait_archived(max(int(pair["mod_revision"]) for pair in pairs(cluster)), cluster)["series"]
-                 for cluster in (self.cluster, clone)]
-        self.assertEqual(names[0], series)
-        self.assertEqual(self.status()["archive"]["gaps"], [])
-        for name, cluster in zip(names, (self.cluster, clone)):
+        own = self.wait_other_series(series)
+        self.outlast_retention({own: clone, **({series: self.cluster} if is_busy else {})})
+        self.assertEqual([self.status()["archive"][field] for field in ("series", "gaps")], [series, []])
+        for name, cluster in ((series, self.cluster), (own, clone)):
             expected = pairs(cluster)
             cluster.stop()
             self.assert_restores(name, expected)
@@ -74,8 +81,7 @@ class Clones(ArchiveTest):
         self.cluster.stop()
         files = set(self.archive.glob(f"{series}/**/*"))
         earlier.start()
-        self.assertNotEqual(self.wait_archived(put(earlier, "instead"), earlier)["series"], series)
-        self.outlast_retention(earlier)
+        self.outlast_retention({self.wait_other_series(series): earlier})
         self.assertEqual(set(self.archive.glob(f"{series}/**/*")), files)
         self.assert_restores(series, expected)
 

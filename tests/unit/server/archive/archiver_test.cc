@@ -430,7 +430,8 @@ TEST_P(ArchiverOfEachFormat, RetentionFollowsTheTimeThatHasPassedWhateverTheCloc
         ASSERT_LE(Bases().front().last, std::max(first, revision_ - 12));
       }
     }
-    EXPECT_GE(Bases().front().last, revision_ - 16);
+    // The last tick of an epoch leaves no file, and so does not count.
+    EXPECT_GE(Bases().front().last, revision_ - (has_epochs_ ? 19 : 16));
     EXPECT_FALSE(has_reported_gap_);
   }
 }
@@ -487,7 +488,7 @@ TEST_F(ArchiverTest, KeepsWhatAStoppedCloneNeeds) {
   clone_ = original_;
   Start(kClone);
   Work(kClone);
-  Pass(absl::Seconds(20), absl::Seconds(5));
+  Pass(absl::Seconds(5), absl::Seconds(5));
   machines_.pop_back();
   clone_.writes = false;
   for (int starts = 0; starts < 2; ++starts, Start(0)) {

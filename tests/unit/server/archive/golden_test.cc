@@ -1,5 +1,6 @@
-// testdata/version1 was written by release 1.1.0: one member, restarted once to set a key. It must
-// stay as it is, and open in every later release.
+// testdata/version1 was written by release 1.1.0: one member, restarted once to set a key.
+// testdata/version2 was written by release 1.3.0, with that key and one restart. They must stay as
+// they are, and open in every later release.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,13 +25,16 @@ constexpr char kGoldenData[] = PINTLE_SOURCE_DIR "/tests/unit/server/archive/tes
 
 class GoldenArchive : public testing::Test {
  protected:
+  explicit GoldenArchive(const char* version = "version1")
+      : files_(GoldenBucket(version), GoldenKeys(true)) {}
+
   static Keys GoldenKeys(bool accepts_unencrypted) {
     Keys keys = Keys::Read(absl::StrCat(kGoldenData, "/archive.key")).value();
     keys.accepts_unencrypted = accepts_unencrypted;
     return keys;
   }
-  static std::shared_ptr<Bucket> GoldenBucket() {
-    return OpenBucket({absl::StrCat(kGoldenData, "/version1")}).value();
+  static std::shared_ptr<Bucket> GoldenBucket(const char* version = "version1") {
+    return OpenBucket({absl::StrCat(kGoldenData, "/", version)}).value();
   }
 
   std::shared_ptr<const kv::ReadView> Restore(const When& when) {
@@ -54,7 +58,19 @@ class GoldenArchive : public testing::Test {
     return text;
   }
 
-  const ArchiveFiles files_{GoldenBucket(), GoldenKeys(true)};
+  // The writer's side: what it decodes from those files, it encodes to the same bytes.
+  void ExpectSameEncoding() const {
+    const Series& series = catalog_.series();
+    for (const std::vector<FileName>* names : {&series.bases, &series.segments}) {
+      for (const FileName& name : *names) {
+        const std::string path = PathOf(series.name, name);
+        EXPECT_EQ(EncodeContents(files_.Read(path).value()),
+                  Unwrap(path, files_.bucket().Get(path).value(), files_.keys()).value().payload);
+      }
+    }
+  }
+
+  const ArchiveFiles files_;
   const Catalog catalog_ = Catalog::Open(files_, "").value();
 };
 
@@ -107,17 +123,31 @@ TEST_F(GoldenArchive, MayBelongToAnyCluster) {
   EXPECT_EQ(FindOwnSeries(files_, {1}).value(), catalog_.series().name);
 }
 
-// The writer's side: what it decodes from those files, it encodes to the same bytes.
-TEST_F(GoldenArchive, EncodesAsItDid) {
-  const Series& series = catalog_.series();
-  for (const std::vector<FileName>* names : {&series.bases, &series.segments}) {
-    for (const FileName& name : *names) {
-      const std::string path = PathOf(series.name, name);
-      EXPECT_EQ(EncodeContents(files_.Read(path).value()),
-                Unwrap(path, files_.bucket().Get(path).value(), files_.keys()).value().payload);
-    }
+class GoldenArchive2 : public GoldenArchive {
+ protected:
+  GoldenArchive2() : GoldenArchive("version2") {}
+};
+
+TEST_F(GoldenArchive2, RestoresEveryRevisionWithItsLeases) {
+  const std::vector<std::string> expected = {"", "a=1 ", "a=1 b=leased ", "a=2 b=leased ",
+                                             "a=2 b=leased c=3 "};
+  const std::vector<size_t> leases = {0, 0, 1, 1, 2};  // the second has no key
+  for (int64_t revision = 1; revision <= 5; ++revision) {
+    const auto view = Restore({.revision = revision});
+    EXPECT_EQ(PairsOf(*view), expected[revision - 1]) << revision;
+    EXPECT_EQ(view->Leases().size(), leases[revision - 1]) << revision;
   }
 }
+
+TEST_F(GoldenArchive2, HasEpochsAndTimes) {
+  ASSERT_EQ(catalog_.series().epochs().epochs.size(), 2);
+  EXPECT_EQ(catalog_.series().epochs().epochs[0].id, 0xb61beb03beea701);
+  EXPECT_EQ(catalog_.series().epochs().epochs[1].parent_end.revision, 3);
+  EXPECT_EQ(catalog_.Find({.time = absl::FromUnixMillis(1'799'185'713'905)}).value().revision, 2);
+}
+
+TEST_F(GoldenArchive, EncodesAsItDid) { ExpectSameEncoding(); }
+TEST_F(GoldenArchive2, EncodesAsItDid) { ExpectSameEncoding(); }
 
 }  // namespace
 }  // namespace pintle::server::archive

@@ -23,9 +23,9 @@ int64_t LastRevision(const replica::EpochChain& chain);
 uint64_t SeedOfSeries(const Origin& origin, uint64_t term, absl::Time now);
 
 // Sets the marks and authors of a segment, and the time in any file's name. `is_current`: the store
-// had the file's last revision at `now`.
-void Date(const replica::LocalMarks& marks, absl::Time now, bool is_current, FileName& name,
-          Contents& contents);
+// had the file's last revision at `now`. `chain` is the member's.
+void Date(const replica::LocalMarks& marks, const replica::EpochChain& chain, absl::Time now,
+          bool is_current, FileName& name, Contents& contents);
 
 // Lists one hour, and returns its last segment.
 using ListHour = absl::FunctionRef<absl::StatusOr<std::optional<FileName>>(const std::string&)>;

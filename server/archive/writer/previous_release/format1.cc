@@ -1,4 +1,4 @@
-#include "server/archive/previous_release/format1.h"
+#include "server/archive/writer/previous_release/format1.h"
 
 #include <algorithm>
 #include <set>
@@ -58,17 +58,22 @@ uint64_t SeedOfSeries(const Origin& origin, uint64_t term, absl::Time now) {
   return base::Hash64(absl::StrCat(term, " ", day), origin.data_dirs.front());
 }
 
-void Date(const replica::LocalMarks& marks, absl::Time now, bool is_current, FileName& name,
-          Contents& contents) {
+void Date(const replica::LocalMarks& marks, const replica::EpochChain& chain, absl::Time now,
+          bool is_current, FileName& name, Contents& contents) {
   if (name.has_records()) {
     contents.marks = marks.Marks(name.first, name.last, now);
     contents.authors = marks.Authors(name.first, name.last);
+    // With a time from after the rise, release 1.2.0 would answer for the times until then.
+    for (replica::TimeMark& mark : contents.marks) {
+      if (mark.is_late && chain.Find(1) != nullptr)
+        mark.time = std::min(mark.time, chain.Find(1)->began);
+    }
     name.time = std::ranges::max(contents.marks, {}, &replica::TimeMark::time).time;
   } else if (name.is_base()) {
     // Writes may have been applied between the quorum's confirmation and the freeze.
     name.time = marks.Marks(name.last, name.last, now)[0].time;
   }
-  if (is_current) name.time = std::max(name.time, now);
+  if (is_current && chain.empty()) name.time = std::max(name.time, now);
 }
 
 absl::Status ListNewestHours(const std::vector<std::string>& hours,
