@@ -1,16 +1,18 @@
-// ArchivedUsers: etcd's users and roles, and the cluster's feature level, from the files of a
-// replay. These change without a revision, and overlapping files may come in any order, so the Raft
-// index decides. One thread.
+// ArchivedUsers: what changes without a revision, as it was at a Moment: etcd's users, roles and
+// leases, and the cluster's feature level. One thread.
+//
+// Some files have a full copy of the users and roles, and those of format 2 also have each change.
+// Overlapping files may come in any order, so the Raft index decides.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "server/archive/format/archive_files.h"
-#include "server/archive/reader/series.h"
+#include "server/archive/reader/replay.h"
 
 namespace pintle::server::archive {
 
@@ -19,15 +21,19 @@ uint64_t AuthRevisionOf(const std::string& auth);
 
 class ArchivedUsers {
  public:
-  void Take(const FileName& name, const Contents& contents);
-  // A file that could not be read.
-  void Miss(const FileName& name, const absl::Status& fault);
-  // Encoded as in the store. DATA_LOSS: they were changed, and no readable file says how.
-  absl::StatusOr<std::map<std::string, std::string>> Finish(const ArchiveFiles& files,
-                                                            const Series& series);
-  // A file after the newest one that was taken is unreadable, and may have changed them.
-  bool may_be_outdated() const { return !fault_.ok() && EndsBefore(newest_.name, missed_); }
-  const replica::ClusterLevel& level() const { return level_; }
+  explicit ArchivedUsers(const Moment& moment) : moment_(moment) {}
+
+  // Whether the whole file is from before the moment.
+  bool Precedes(const FileName& name) const;
+  // Even if it is later than the moment.
+  void TakeBase(const FileName& name, const Contents& contents);
+  // As far as it precedes the moment.
+  void Take(const FileName& name, const absl::StatusOr<Contents>& contents);
+  // From a segment, or from a piece of the base `name`.
+  void TakeLeases(const FileName& name, const Contents& contents);
+  // DATA_LOSS: users or roles were changed, and no readable file says how. FAILED_PRECONDITION: a
+  // wrong clock has dated a change.
+  absl::Status Finish(const ArchiveFiles& files, Replayed& replayed);
 
  private:
   struct Source {
@@ -37,12 +43,22 @@ class ArchivedUsers {
   };
 
   void TakeEntries(const FileName& name, const Contents& contents);
+  void TakeChange(const replica::StateChange& change);
+  absl::Status FindLostCopy(const ArchiveFiles& files);
+  void ApplyChanges(Replayed& replayed) const;
 
+  const Moment& moment_;
   Source newest_;
   replica::ClusterLevel level_;  // of newest_
   Source of_entries_;
   std::map<std::string, std::string> entries_;
-  FileName missed_;  // the last
+  uint64_t base_index_ = 0;
+  std::map<std::string, std::string> leases_;
+  std::set<kv::LeaseId> leases_of_base_;
+  std::map<std::string, replica::StateChange> changes_;  // the last of each key
+  bool has_doubtful_change_ = false;
+  bool has_passed_ = false;  // a file has all changes from before the moment to after it
+  FileName missed_;          // the last that could not be read
   absl::Status fault_;
 };
 

@@ -102,7 +102,7 @@ absl::StatusOr<std::vector<std::string>> PiecesOf(const Series& series, const Fi
   std::vector<std::string> paths;
   paths.reserve(base.pieces);
   while (paths.size() < base.pieces)
-    paths.push_back(PiecePath(series.HomeOf(name), name, paths.size()));
+    paths.push_back(PiecePath(series.directory(), name, paths.size()));
   return paths;
 }
 

@@ -5,17 +5,31 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
-#include "server/archive/reader/time_search.h"
+#include "server/archive/reader/leaves.h"
 
 namespace pintle::server::archive {
 namespace {
 
 Moment MomentIn(const Series& series, int64_t revision) {
-  return {&series,
-          *std::prev(std::ranges::upper_bound(series.bases, revision, {}, &FileName::last)),
-          revision};
+  const auto next = std::ranges::upper_bound(series.bases, revision, {}, &FileName::last);
+  PINTLE_CHECK(next != series.bases.begin(), "a moment has a base");
+  return {&series, *std::prev(next), revision};
+}
+
+// A base of the moment's own revision may have later users and leases. In format 1, a revision
+// means the last that it had.
+Moment MomentUntil(const Interval& interval, Moment moment, absl::Time until) {
+  const std::vector<FileName>& bases = moment.series->bases;
+  auto base = std::ranges::lower_bound(bases, moment.base, EndsBefore);
+  while (base->last == moment.revision && base->time > until && EndsBefore(interval.base, *base) &&
+         (until != absl::InfinitePast() || !std::prev(base)->is_format1()))
+    --base;
+  moment.base = *base;
+  moment.until = until;
+  return moment;
 }
 
 const Interval* IntervalAtOrBefore(const Series& series, int64_t revision) {
@@ -41,35 +55,40 @@ std::string AmbiguityOf(absl::Time time) {
   return TimeText(time) + " is ambiguous, because a member's clock was wrong";
 }
 
-absl::Status AmbiguousTime(absl::Time time, const std::vector<StateAtTime>& states) {
+using Placements = std::vector<std::pair<const Series*, Placement>>;
+
+bool IsAmbiguous(const Placements& places) {
+  const Placement& first = places.front().second;
+  return places.size() > 1 || (first.is_doubtful && (!first.low || first.candidates.size() > 1));
+}
+
+absl::Status AmbiguousTime(absl::Time time, const Placements& places) {
   std::string text = AmbiguityOf(time) + ". It may mean these states, or one between them:";
-  for (const StateAtTime& state : states) {
-    absl::StrAppend(&text, "\n  ",
-                    state.series == nullptr ? "one before the archive begins"
-                                            : absl::StrCat(FlagsFor(*state.series, state.revision),
-                                                           " (dated ", TimeText(state.time), ")"));
+  if (!places.front().second.low) text += "\n  one before the archive begins";
+  for (const auto& [series, placement] : places) {
+    for (const auto& [revision, date] : placement.candidates)
+      absl::StrAppend(&text, "\n  ", FlagsFor(*series, revision), " (dated ", TimeText(date), ")");
   }
   return base::WithAdvice(absl::FailedPreconditionError(text),
                           "Choose a revision. `pintle history` shows what each has changed.");
 }
 
-absl::Status ShutdownOrWrongClock(absl::Time time, const StateAtTime& state) {
-  return base::WithAdvice(
-      absl::FailedPreconditionError(
-          absl::StrCat(TimeText(time), " is ambiguous: either the cluster was down after ",
-                       TimeText(state.time), ", or its clock was behind until then")),
-      absl::StrCat("If it was down, use ", FlagsFor(*state.series, state.revision),
-                   ". Otherwise, choose a revision with `pintle history`."));
+absl::Status ShutdownOrWrongClock(absl::Time time, const Series& series, const Placement& place) {
+  return base::WithAdvice(absl::FailedPreconditionError(absl::StrCat(
+                              TimeText(time), " is ambiguous: either the cluster was down after ",
+                              TimeText(place.low_time), ", or its clock was behind until then")),
+                          absl::StrCat("If it was down, use ", FlagsFor(series, *place.low),
+                                       ". Otherwise, choose a revision with `pintle history`."));
 }
 
-absl::Status UndatedWrites(absl::Time time, const StateAtTime& state) {
+absl::Status UndatedWrites(absl::Time time, const Series& series, int64_t revision) {
   return base::WithAdvice(
       absl::FailedPreconditionError(
-          absl::StrCat("revisions from ", state.revision + 1, " on may be older than ",
-                       TimeText(time), ": the member that archived them did not know their time")),
+          absl::StrCat("revisions from ", revision + 1, " on may be older than ", TimeText(time),
+                       ": the member that archived them did not know their time")),
       absl::StrCat("Use another member's archive, or choose a revision with `pintle history`. For "
                    "the state before them, use ",
-                   FlagsFor(*state.series, state.revision), ", or add --accept-data-loss."));
+                   FlagsFor(series, revision), ", or add --accept-data-loss."));
 }
 
 // Within the series' files.
@@ -84,7 +103,19 @@ absl::StatusOr<Catalog> Catalog::Open(const ArchiveFiles& files, const std::stri
   return Catalog(files, std::move(cluster));
 }
 
-absl::Status Catalog::Refresh() { return ListOwnFiles(*files_, cluster_.lineage.back().series); }
+absl::Status Catalog::Refresh() {
+  if (!cluster_.rest.ok()) return absl::OkStatus();  // the last part is an earlier series
+  Series& own = cluster_.lineage.back().series;
+  PINTLE_RETURN_IF_ERROR(cluster_.listed.List(files_->bucket()));
+  PINTLE_ASSIGN_OR_RETURN(std::vector<Series> leaves, SplitIntoLeaves(*files_, cluster_.listed));
+  const auto leaf = std::ranges::find_if(leaves, [&](const Series& each) {
+    return !each.bases.empty() &&
+           (own.epochs().empty() ? each.name == own.name
+                                 : Compare(own.epochs(), each.epochs()).is_within());
+  });
+  if (leaf != leaves.end()) own = std::move(*leaf);
+  return absl::OkStatus();
+}
 
 absl::Status Catalog::CheckNothingFollows(const Series& series, const FileName& end) const {
   const FileName* const next = SegmentFrom(series, end.last + 1);
@@ -114,15 +145,13 @@ absl::Status Catalog::BeginsLater() const {
 }
 
 // Why no state at or just after `revision` can be restored.
-absl::Status Catalog::NotReached(const Series& series, int64_t revision, absl::Time time) const {
+absl::Status Catalog::NotReached(const Series& series, int64_t revision) const {
   const Interval* const interval = IntervalAtOrBefore(series, revision);
   if (interval == nullptr) return BeginsLater();
   const FileName& end = interval->end;
   PINTLE_RETURN_IF_ERROR(CheckNothingFollows(series, end));
-  std::string text = absl::StrCat("the series ", series.name, " ends with ", PointText(end));
-  if (time <= end.time)
-    absl::StrAppend(&text, ", but its files do not prove that state for ", TimeText(time));
-  return base::WithAdvice(absl::OutOfRangeError(text),
+  return base::WithAdvice(absl::OutOfRangeError(absl::StrCat("the series ", series.name,
+                                                             " ends with ", PointText(end))),
                           absl::StrCat("For that state, use ", FlagsFor(series, end.last), "."));
 }
 
@@ -135,10 +164,11 @@ absl::StatusOr<Moment> Catalog::Find(const When& when) const {
   return MomentIn(series(), series().newest().last);
 }
 
-absl::StatusOr<std::optional<Moment>> Catalog::FindIn(const Series& series,
-                                                      int64_t revision) const {
+absl::StatusOr<std::optional<Moment>> Catalog::FindIn(const Series& series, int64_t revision,
+                                                      absl::Time until) const {
   const Interval* const interval = IntervalAtOrBefore(series, revision);
-  if (interval != nullptr && revision <= interval->end.last) return MomentIn(series, revision);
+  if (interval != nullptr && revision <= interval->end.last)
+    return MomentUntil(*interval, MomentIn(series, revision), until);
   // A later base may have it in its history.
   for (const FileName& name : series.bases) {
     if (name.last < revision) continue;
@@ -149,14 +179,16 @@ absl::StatusOr<std::optional<Moment>> Catalog::FindIn(const Series& series,
       continue;
     }
     if (base->first_readable > revision) break;
-    return Moment{&series, name, revision};
+    return Moment{&series, name, revision, until};
   }
   return std::nullopt;
 }
 
 absl::StatusOr<Moment> Catalog::FindRevision(int64_t revision) const {
   for (auto each = lineage().rbegin(); each != lineage().rend(); ++each) {
-    PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(each->series, revision));
+    const absl::Time until =
+        revision < each->series.last_file().last ? absl::InfinitePast() : absl::InfiniteFuture();
+    PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(each->series, revision, until));
     if (!moment && revision < each->series.bases.front().last) continue;
     if (!moment) return NotReached(each->series, revision);
     for (auto earlier = std::next(each); earlier != lineage().rend(); ++earlier) {
@@ -169,32 +201,50 @@ absl::StatusOr<Moment> Catalog::FindRevision(int64_t revision) const {
   return BeginsLater();
 }
 
+// From its beginning on, a time means the later series, unless an earlier one shows a state of
+// their common past after that time.
+absl::StatusOr<Placements> Catalog::Place(absl::Time time, absl::Time now) const {
+  Placements places;
+  bool has_begun = false;
+  for (auto part = lineage().rbegin(); part != lineage().rend(); ++part) {
+    const auto is_later = [&](const FileName& file) {
+      return file.last < part->parallel_from && !file.is_late &&
+             file.time - file.error > time + kHarmlessStep &&
+             (time > now || file.time <= now + kLongestPause);
+    };
+    if (has_begun && std::ranges::none_of(part->series.segments, is_later)) continue;
+    PINTLE_ASSIGN_OR_RETURN(Placement placement, SearchTime(*files_, part->series, time, now));
+    if (!placement.low && !placement.is_doubtful && !has_begun) continue;
+    has_begun |= placement.low.has_value();
+    places.emplace(places.begin(), &part->series, std::move(placement));
+  }
+  return places;
+}
+
 absl::StatusOr<Moment> Catalog::FindTime(absl::Time time, absl::Time now, bool accepts_loss) const {
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<StateAtTime> states,
-                          SearchTime(*files_, cluster_, time, now));
-  if (states.size() > 1) return AmbiguousTime(time, states);
-  const StateAtTime& state = states.front();
-  if (state.series == nullptr) return BeginsLater();
-  const Series& series = *state.series;
-  if (!state.is_bounded) {
-    PINTLE_RETURN_IF_ERROR(WithLastState(state.unreadable, series, state.revision));
-    return NotReached(series, state.revision, time);
+  PINTLE_ASSIGN_OR_RETURN(const Placements places, Place(time, now));
+  if (places.empty()) return BeginsLater();
+  if (IsAmbiguous(places)) return AmbiguousTime(time, places);
+  const Series& series = *places.front().first;
+  const Placement& place = places.front().second;
+  PINTLE_CHECK(place.low.has_value(), "a time that is not ambiguous has a lower bound");
+  const int64_t revision = *place.low;
+  if (place.may_be_too_new) return ShutdownOrWrongClock(time, series, place);
+  if (!place.is_exact()) {
+    PINTLE_RETURN_IF_ERROR(WithLastState(place.unreadable, series, revision));
+    const Interval* const interval = IntervalAtOrBefore(series, revision);
+    const int64_t last = place.high.value_or(std::max(revision + 1, series.last_file().last));
+    if (interval == nullptr || interval->end.last < last) return NotReached(series, revision);
+    if (!accepts_loss) return UndatedWrites(time, series, revision);
   }
-  if (state.may_be_too_new) return ShutdownOrWrongClock(time, state);
-  PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(series, state.revision));
-  if (!moment) return NotReached(series, state.revision);
-  if (state.may_be_too_old && !accepts_loss) return UndatedWrites(time, state);
-  // A later base of the same revision may have later users.
-  if (moment->base.last == state.revision) {
-    const int64_t first = IntervalAtOrBefore(series, state.revision)->base.last;
-    for (const FileName& base : series.bases) {
-      if (base.last >= first &&
-          (base.last < state.revision || (base.last == state.revision && base.time <= time)))
-        moment->base = base;
-    }
+  PINTLE_ASSIGN_OR_RETURN(std::optional<Moment> moment, FindIn(series, revision, time));
+  if (!moment) return NotReached(series, revision);
+  moment->is_time_doubtful = place.is_doubtful;
+  if (place.is_in_pause) {
+    moment->warning =
+        absl::StrCat("the archive has no times between ", TimeText(place.low_time), " and ",
+                     TimeText(place.high_time), "; if a clock jumped then, use a revision");
   }
-  moment->until = time;
-  moment->warning = state.warning;
   return *std::move(moment);
 }
 
@@ -207,15 +257,14 @@ absl::StatusOr<Moment> Catalog::FindSince(const When& when) const {
                      [&](const auto& each) { return each.series.bases.front().last <= revision; });
     return NearestMoment(part->series, revision);
   }
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<StateAtTime> states,
-                          SearchTime(*files_, cluster_, *when.time, when.now));
-  const StateAtTime& state = states.front();
-  Moment moment = NearestMoment(state.series == nullptr ? lineage().front().series : *state.series,
-                                state.revision);
-  if (states.size() > 1) {
-    moment.warning = absl::StrCat(
-        AmbiguityOf(*when.time), ": beginning with the earliest candidate, after revision ",
-        moment.revision, "; the latest is revision ", states.back().revision);
+  PINTLE_ASSIGN_OR_RETURN(const Placements places, Place(*when.time, when.now));
+  if (places.empty()) return NearestMoment(lineage().front().series, 0);
+  Moment moment = NearestMoment(*places.front().first, places.front().second.low.value_or(0));
+  if (IsAmbiguous(places)) {
+    moment.warning =
+        absl::StrCat(AmbiguityOf(*when.time),
+                     ": beginning with the earliest candidate, after revision ", moment.revision,
+                     "; the latest is revision ", places.back().second.candidates.rbegin()->first);
   }
   return moment;
 }
@@ -240,11 +289,13 @@ absl::Status WithLastState(const absl::Status& fault, const Series& series, int6
 
 std::vector<Moment> Catalog::Generations() const {
   std::vector<Moment> generations;
-  for (const auto& [series, last_revision, parallel_from, reached] : lineage()) {
+  for (const auto& [series, last_revision, parallel_from] : lineage()) {
     for (auto base = series.bases.begin(); base != series.bases.end(); ++base) {
       if (base->last > last_revision) break;
-      int64_t last = std::min(IntervalAtOrBefore(series, base->last)->end.last, last_revision);
-      if (std::next(base) != series.bases.end()) last = std::min(last, std::next(base)->last);
+      if (!generations.empty())
+        generations.back().revision = std::min(generations.back().revision, base->last);
+      const int64_t last =
+          std::min(IntervalAtOrBefore(series, base->last)->end.last, last_revision);
       generations.push_back(
           {.series = &series, .base = *base, .revision = last, .keeps_base = true});
     }

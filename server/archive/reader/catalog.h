@@ -14,6 +14,7 @@
 #include "server/archive/format/archive_files.h"
 #include "server/archive/reader/cluster_series.h"
 #include "server/archive/reader/series.h"
+#include "server/archive/reader/time_search.h"
 
 namespace pintle::server::archive {
 
@@ -29,7 +30,10 @@ struct Moment {
   const Series* series = nullptr;
   FileName base{};
   int64_t revision = 0;
-  absl::Time until = absl::InfiniteFuture();  // later changes of users and roles are left out
+  // Changes of users, roles and leases take no revision. Those between `revision` and the next are
+  // left out if they are later than this.
+  absl::Time until = absl::InfiniteFuture();
+  bool is_time_doubtful = false;  // a wrong clock may have dated such changes
   std::string warning{};
   bool keeps_base = false;  // otherwise, Replay takes another base if it has to
 };
@@ -55,7 +59,8 @@ class Catalog {
   const std::vector<ClusterSeries::Part>& lineage() const { return cluster_.lineage; }
 
   // FAILED_PRECONDITION: a wrong clock has made the time ambiguous, or writes that may be older
-  // than it have no exact time.
+  // than it have no exact time. A revision means the state just after its write, but a series'
+  // last revision means its newest state, so that several members can restore that.
   absl::StatusOr<Moment> Find(const When& when) const;
   // The state after which the changes since `when` begin; a revision counts as that state. It is
   // the earliest candidate for an ambiguous time, with a warning, and the first base or the last
@@ -73,11 +78,14 @@ class Catalog {
   Catalog(const ArchiveFiles& files, ClusterSeries cluster)
       : files_(&files), cluster_(std::move(cluster)) {}
 
-  absl::StatusOr<std::optional<Moment>> FindIn(const Series& series, int64_t revision) const;
+  absl::StatusOr<std::optional<Moment>> FindIn(const Series& series, int64_t revision,
+                                               absl::Time until) const;
+  // The series that may have the state of a time, oldest first.
+  absl::StatusOr<std::vector<std::pair<const Series*, Placement>>> Place(absl::Time time,
+                                                                         absl::Time now) const;
   absl::StatusOr<Moment> FindRevision(int64_t revision) const;
   absl::StatusOr<Moment> FindTime(absl::Time time, absl::Time now, bool accepts_loss) const;
-  absl::Status NotReached(const Series& series, int64_t revision,
-                          absl::Time time = absl::InfiniteFuture()) const;
+  absl::Status NotReached(const Series& series, int64_t revision) const;
   absl::Status BeginsLater() const;
 
   const ArchiveFiles* files_;

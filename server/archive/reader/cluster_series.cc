@@ -1,58 +1,44 @@
 #include "server/archive/reader/cluster_series.h"
 
 #include <algorithm>
-#include <cstddef>
+#include <map>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/status_macros.h"
-#include "server/archive/format/envelope.h"
-#include "server/archive/format/lineage.h"
 #include "server/archive/format/listing.h"
-#include "server/archive/reader/same_history.h"
+#include "server/archive/reader/leaves.h"
 
 namespace pintle::server::archive {
 namespace {
 
-// The series that have one history.
-struct SeriesGroup {
-  Series series;
-  absl::StatusOr<Origin> origin;
-  std::vector<Series> earlier{};  // Kinship::kEarlier; newest first
-  std::vector<Point> unused{};    // the files of its series that are overtaken or have no base
+using Ancestor = replica::Timeline::Ancestor;
 
-  uint64_t timeline() const { return *TimelineOfSeries(series.name); }
-  bool has_base() const { return !series.bases.empty(); }
-  absl::Time written() const { return series.last_file().time; }
-};
-
-void AddPoints(const Series& series, std::vector<Point>& points) {
-  for (const std::vector<FileName>* files : {&series.segments, &series.bases}) {
-    for (const FileName& file : *files) points.push_back(PointOf(file));
-  }
+const Ancestor* AncestorOf(const Series& series, uint64_t timeline) {
+  if (!series.origin.ok()) return nullptr;
+  const std::vector<Ancestor>& all = series.origin->timeline.ancestors;
+  const auto found = std::ranges::find(all, timeline, &Ancestor::id);
+  return found == all.end() ? nullptr : &*found;
 }
 
-absl::StatusOr<Origin> OriginOfSeries(const ArchiveFiles& files, const Series& series) {
-  constexpr ptrdiff_t kMaxTriedSegments = 8;
-  std::vector<FileName> tried(series.bases.rbegin(), series.bases.rend());
-  tried.insert(tried.end(), series.segments.rbegin(),
-               series.segments.rbegin() + std::min(kMaxTriedSegments, std::ssize(series.segments)));
-  absl::Status failure;
-  for (const FileName& file : tried) {
-    absl::StatusOr<Contents> contents = files.Read(series.Path(file));
-    if (contents.ok()) return std::move(contents->origin);
-    PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
-    failure.Update(contents.status());
-  }
-  return failure.ok() ? NoArchive() : failure;
+// For two series of one timeline: whether `own` is the better one of one history.
+bool Continues(const Series& own, const Series& other) {
+  if (own.timeline() != other.timeline() || &own == &other) return false;
+  const auto rank = [](const Series& each) {
+    return std::tuple(each.last_file().last, !each.bases.empty(), each.epochs().end.index,
+                      each.name == each.directory(), each.name);
+  };
+  if (!other.origin.ok()) return IsWithin(other.last_file(), own.epochs());
+  return Compare(other.epochs(), own.epochs()).is_one_history() && rank(other) < rank(own);
 }
 
-// No timeline that continues `revision` can have begun earlier.
-absl::Time TimeBefore(const Series& series, int64_t revision) {
-  const auto segment = std::ranges::lower_bound(series.segments, revision, {}, &FileName::last);
-  return segment == series.segments.begin() ? absl::InfinitePast() : std::prev(segment)->time;
+// Its timeline is dated before the archive that it was restored from.
+bool BeganTooEarly(const Series& own, const Series& parent) {
+  return AncestorOf(own, parent.timeline()) != nullptr && !parent.bases.empty() &&
+         own.origin->timeline.began < parent.bases.front().time - absl::Minutes(1);
 }
 
 class ClusterFinder {
@@ -62,21 +48,22 @@ class ClusterFinder {
 
   absl::StatusOr<ClusterSeries> Find() {
     PINTLE_RETURN_IF_ERROR(ListRelated());
-    PINTLE_RETURN_IF_ERROR(JoinHistories());
-    PINTLE_ASSIGN_OR_RETURN(const SeriesGroup* own, Choose());
-    ClusterSeries cluster = own->origin.ok() ? SeriesOf(*own) : ClusterSeries();
-    if (!own->has_base()) {
-      cluster.until = own->series.segments.front().time;
-      cluster.rest =
+    PINTLE_ASSIGN_OR_RETURN(const Series* own, Choose());
+    if (own->origin.ok()) FollowLineage(*own);
+    cluster_.listed = std::move(listed_.at(own->directory()));
+    if (own->bases.empty()) {
+      cluster_.until = own->segments.front().time;
+      cluster_.rest =
           base::WithAdvice(absl::DataLossError(absl::StrCat(
-                               "the archive has no base in ", BaseDirectory(own->series.name),
+                               "the archive has no base in ", BaseDirectory(own->directory()),
                                ": it is missing, or is still being written")),
                            absl::StrCat("--series chooses an earlier series. ", kSeeList));
     }
-    if (!cluster.lineage.empty()) return cluster;
-    if (!own->has_base()) return cluster.rest;
+    if (!cluster_.lineage.empty()) return std::move(cluster_);
+    if (own->bases.empty()) return cluster_.rest;
     const absl::Status& unreadable = own->origin.status();
-    if (groups_.size() == 1 || !base::AdviceOf(unreadable).empty()) return unreadable;
+    PINTLE_CHECK(!unreadable.ok(), "a readable series with a base is in its own lineage");
+    if (all_.size() == 1 || !base::AdviceOf(unreadable).empty()) return unreadable;
     return base::WithAdvice(unreadable,
                             absl::StrCat("--series chooses another series. ", kSeeList));
   }
@@ -89,223 +76,187 @@ class ClusterFinder {
   absl::Status ListRelated() {
     PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListSeries(files_.bucket()));
     for (const std::string& name : names) {
-      if (IsChosen(name)) PINTLE_RETURN_IF_ERROR(Add(name));
+      if (IsChosen(name) || choice_.starts_with(name + ".")) PINTLE_RETURN_IF_ERROR(Add(name));
     }
-    if (groups_.empty()) {
+    const auto own =
+        std::ranges::find_if(all_, [&](const auto& each) { return IsChosen(each.name); });
+    if (own == all_.end()) {
       if (choice_.empty() || names.empty()) return NoArchive();
       return base::WithAdvice(absl::OutOfRangeError("the archive has no series " + choice_),
                               kSeeList);
     }
-    const Origin own = groups_.front().origin.value_or(Origin());
+    const Series chosen{.name = own->name, .origin = own->origin};
     for (const std::string& name : names) {
-      if (IsChosen(name)) continue;
-      PINTLE_ASSIGN_OR_RETURN(const bool is_related, MayBeRelated(name, own));
+      if (listed_.contains(name) || !chosen.origin.ok()) continue;
+      PINTLE_ASSIGN_OR_RETURN(const bool is_related, MayBeRelated(name, chosen));
       if (is_related) PINTLE_RETURN_IF_ERROR(Add(name));
     }
     return absl::OkStatus();
   }
 
-  // Saves the listing of other clusters' hours.
-  absl::StatusOr<bool> MayBeRelated(const std::string& name, const Origin& own) const {
+  // This saves the listing of other clusters' logs.
+  absl::StatusOr<bool> MayBeRelated(const std::string& name, const Series& own) const {
     const uint64_t timeline = *TimelineOfSeries(name);
-    if (DescendsFrom(own, timeline)) return true;
+    if (AncestorOf(own, timeline) != nullptr) return true;
     PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files_.bucket(), name));
-    const absl::StatusOr<Origin> other = OriginOfSeries(files_, {name, bases.files});
+    if (timeline == own.timeline()) {
+      return std::ranges::any_of(bases.files,
+                                 [&](const auto& base) { return IsWithin(base, own.epochs()); });
+    }
+    const absl::StatusOr<Origin> other = ReadOrigin(files_, name, bases.files);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(other.status()));
-    if (timeline == own.timeline.id) return !other.ok() || other->SharesDataWith(own);
-    return other.ok() && other->cluster_id == own.cluster_id;
+    return other.ok() && other->cluster_id == own.origin->cluster_id;
   }
 
   absl::Status Add(const std::string& name) {
-    Series series{.name = name};
-    PINTLE_RETURN_IF_ERROR(ListOwnFiles(files_, series));
-    if (series.empty()) return absl::OkStatus();
-    absl::StatusOr<Origin> origin = OriginOfSeries(files_, series);
-    PINTLE_RETURN_IF_ERROR(FailureOfLocation(origin.status()));
-    groups_.push_back({std::move(series), std::move(origin)});
+    Series& listed = listed_[name] = {name};
+    PINTLE_RETURN_IF_ERROR(listed.List(files_.bucket()));
+    PINTLE_ASSIGN_OR_RETURN(std::vector<Series> leaves, SplitIntoLeaves(files_, listed));
+    if (const size_t count = leaves.empty() ? 0 : leaves.front().strays.size(); count > 0) {
+      files_.Warn(absl::StrCat(StrayFile(*leaves.front().strays.begin()).message(),
+                               ", and is ignored",
+                               count > 1 ? absl::StrCat(" with ", count - 1, " more") : ""));
+    }
+    std::ranges::move(leaves, std::back_inserter(all_));
     return absl::OkStatus();
   }
 
-  absl::Status JoinHistories() {
-    std::ranges::stable_sort(groups_, std::greater(), [](const SeriesGroup& each) {
-      return std::tuple(each.series.last_file().last, each.has_base(), each.written());
-    });
-    for (SeriesGroup& shorter : std::exchange(groups_, {})) {
-      bool has_joined = false;
-      for (size_t i = 0; i < groups_.size() && !has_joined; ++i) {
-        PINTLE_ASSIGN_OR_RETURN(has_joined, Join(shorter, groups_[i]));
-      }
-      if (!has_joined) groups_.push_back(std::move(shorter));
-    }
-    std::ranges::stable_sort(groups_, {}, &SeriesGroup::written);
-    return absl::OkStatus();
+  bool IsContinued(const Series& series) const {
+    return std::ranges::any_of(all_, [&](const Series& each) { return Continues(each, series); });
   }
 
-  absl::StatusOr<bool> Join(SeriesGroup& shorter, SeriesGroup& group) const {
-    if (shorter.timeline() != group.timeline() || !shorter.origin.ok() || !group.origin.ok() ||
-        !shorter.origin->SharesDataWith(*group.origin))
-      return false;
-    const bool is_named = shorter.series.name == choice_;
-    for (size_t i = 0; i <= group.earlier.size(); ++i) {
-      Series& longer = i == 0 ? group.series : group.earlier[i - 1];
-      PINTLE_ASSIGN_OR_RETURN(
-          const Kinship kinship,
-          CompareHistories(files_, shorter.series, longer, group.origin->timeline.first_revision));
-      if (kinship == Kinship::kOther || (is_named && kinship != Kinship::kSame)) return false;
-      if (kinship == Kinship::kEarlier) continue;
-      if (kinship == Kinship::kSame) {
-        if (is_named) std::swap(longer, shorter.series);
-        longer.Merge(shorter.series);
-        return true;
-      }
-      AddPoints(shorter.series, group.unused);
-      if (shorter.has_base()) {
-        files_.Warn(absl::StrCat("not using the series ", shorter.series.name, ", up to ",
-                                 PointText(shorter.series.newest()),
-                                 ": nothing shows that it has the history of ", longer.name));
-      }
-      return true;
+  absl::StatusOr<const Series*> Choose() const {
+    std::vector<const Series*> chosen;
+    for (const Series& each : all_) {
+      if (each.name == choice_) return &each;
+      if (IsChosen(each.name) && !IsContinued(each)) chosen.push_back(&each);
     }
-    if (shorter.has_base()) {
-      group.earlier.push_back(shorter.series);
-    } else {
-      AddPoints(shorter.series, group.unused);
+    std::ranges::stable_sort(chosen, {}, [](const auto* each) { return each->last_file().time; });
+    for (const Series* own : chosen) {
+      const auto is_replaced = [&](const Series* each) {
+        return each == own || Replaces(*own, *each);
+      };
+      if (std::ranges::all_of(chosen, is_replaced)) return own;
     }
-    return true;
-  }
-
-  absl::StatusOr<const SeriesGroup*> Choose() const {
-    std::vector<const SeriesGroup*> found;
-    for (const SeriesGroup& group : groups_) {
-      if (choice_.empty() ? ReplacesAll(group) : IsChosen(group.series.name))
-        found.push_back(&group);
-    }
-    // Two restores within a minute replace each other.
-    if (found.size() == 1 || (choice_.empty() && !found.empty())) return found.back();
-    const SeriesGroup& last = groups_.back();
-    if (choice_.empty() && (!last.has_base() || !last.origin.ok())) return &last;  // for its error
+    if (!chosen.empty() && (chosen.back()->bases.empty() || !chosen.back()->origin.ok()))
+      return chosen.back();  // for its error
     std::string text = "the archive holds several clusters:";
-    for (const SeriesGroup& group : groups_)
-      absl::StrAppend(&text, "\n  ", group.series.name, ", up to ",
-                      PointText(group.series.newest()));
+    for (const Series* each : chosen)
+      absl::StrAppend(&text, "\n  ", each->name, ", up to ", PointText(each->newest()));
     return base::WithAdvice(absl::FailedPreconditionError(text), "Choose one with --series.");
   }
 
-  bool ReplacesAll(const SeriesGroup& own) const {
-    return std::ranges::all_of(
-        groups_, [&](const SeriesGroup& other) { return &other == &own || Replaces(own, other); });
-  }
-
-  // Times decide only where descent and revisions do not.
-  bool Replaces(const SeriesGroup& own, const SeriesGroup& other) const {
-    const Origin origin = other.origin.value_or(Origin());
-    if (!own.origin.ok() || DescendsFrom(origin, own.timeline())) return false;
-    if (!other.has_base()) return other.written() <= own.written() || Continues(*own.origin, other);
+  // Whether `own` has taken the place of `other`, which it does not simply continue. No chain shows
+  // whether an original has gone on beside its copy, so its later files make the choice the user's.
+  bool Replaces(const Series& own, const Series& other) const {
+    if (!own.origin.ok() || AncestorOf(other, own.timeline()) != nullptr) return false;
+    const Ancestor* const ancestor = AncestorOf(own, other.timeline());
+    const bool has_all = ancestor != nullptr && other.last_file().last <= ancestor->last_revision;
+    if (other.bases.empty())
+      return has_all || (!own.bases.empty() && other.last_file().time <= own.last_file().time);
     // An empty cluster that was started by mistake must not hide the one that was lost.
-    if (other.timeline() == own.timeline() || GroupsOf(other.timeline()).size() > 1) return false;
-    for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
-      if (ancestor.id != other.timeline()) continue;
-      const bool is_in_place = origin.cluster_id == own.origin->cluster_id;
-      const bool has_all = other.series.last_file().last <= ancestor.last_revision;
-      const bool has_wrong_clock =
-          own.origin->timeline.began < TimeBefore(other.series, ancestor.last_revision);
-      if (has_wrong_clock ? is_in_place || has_all : is_in_place && has_all) return true;
+    const auto is_rival = [&](const Series& each) {
+      return each.timeline() == other.timeline() && &each != &other && !each.bases.empty() &&
+             !IsContinued(each);
+    };
+    if (own.timeline() == other.timeline() || std::ranges::any_of(all_, is_rival)) return false;
+    const bool is_in_place =
+        other.origin.ok() && other.origin->cluster_id == own.origin->cluster_id;
+    if (is_in_place && (has_all || BeganTooEarly(own, other))) return true;
+    const auto is_misdated = [&](const Series& parent) { return BeganTooEarly(other, parent); };
+    if (ancestor == nullptr &&
+        (!is_in_place || other.origin->timeline.began >= own.origin->timeline.began ||
+         std::ranges::any_of(all_, is_misdated)))
+      return false;
+    return other.last_file().time <= own.origin->timeline.began + absl::Minutes(1);
+  }
+
+  // The series of an earlier timeline that `successor` was restored or recovered from. Null: there
+  // is none, or nothing says which.
+  const Series* FindSource(const Series& successor, const Ancestor& ancestor) const {
+    const auto rank = [&](const Series* each) {
+      const replica::Relation relation = Compare(each->epochs(), successor.epochs());
+      return std::tuple(relation.common.revision, -each->bases.front().last,
+                        each->name == each->directory());
+    };
+    std::vector<const Series*> known;
+    std::vector<const Series*> possible;
+    for (const Series& each : all_) {
+      if (each.timeline() != ancestor.id || each.bases.empty()) continue;
+      const auto has_taken_over = [&](const Series& later) {
+        return !later.bases.empty() && Continues(later, each);
+      };
+      if (std::ranges::any_of(all_, has_taken_over)) continue;
+      const replica::Relation relation = Compare(each.epochs(), successor.epochs());
+      if (relation.common_epoch != 0) known.push_back(&each);
+      // A state of format 1 has no chain, so only its timeline's ID and its revision are left.
+      if (relation.kind == replica::Relation::Kind::kUnknown || each.bases.front().is_format1())
+        possible.push_back(&each);
     }
-    if (!DescendsFrom(*own.origin, other.timeline()) && PrecedesItsParent(origin)) return false;
-    return Supersedes(*own.origin, other.timeline(), origin.cluster_id, other.written());
-  }
-
-  // The timeline began from a state that had all that `other` has.
-  static bool Continues(const Origin& own, const SeriesGroup& other) {
-    return std::ranges::any_of(own.timeline.ancestors, [&](const auto& ancestor) {
-      return ancestor.id == other.timeline() &&
-             other.series.last_file().last <= ancestor.last_revision;
-    });
-  }
-
-  // Then its clock may have been behind, and it may be the latest restore.
-  bool PrecedesItsParent(const Origin& origin) const {
-    if (origin.timeline.ancestors.empty()) return false;
-    const uint64_t parent = origin.timeline.ancestors.front().id;
-    return std::ranges::any_of(GroupsOf(parent), [&](const SeriesGroup* each) {
-      return !Supersedes(origin, parent, origin.cluster_id, each->written());
-    });
-  }
-
-  std::vector<const SeriesGroup*> GroupsOf(uint64_t timeline) const {
-    std::vector<const SeriesGroup*> found;
-    for (const SeriesGroup& group : groups_) {
-      if (group.has_base() && group.timeline() == timeline) found.push_back(&group);
-    }
-    return found;
-  }
-
-  std::vector<const SeriesGroup*> GroupsOfAncestor(
-      const replica::Timeline::Ancestor& ancestor) const {
-    std::vector<const SeriesGroup*> found = GroupsOf(ancestor.id);
-    if (found.empty()) {  // its last series may have ended before its first base
-      for (const SeriesGroup& group : groups_) {
-        if (group.timeline() == ancestor.id && !group.earlier.empty()) found.push_back(&group);
-      }
-    }
-    // Several histories of one timeline are told apart by the revision at which it was left.
-    if (found.size() > 1) {
-      std::erase_if(found, [&](const SeriesGroup* each) {
-        return each->series.newest().last < ancestor.last_revision;
+    if (!known.empty()) return std::ranges::max(known, {}, rank);
+    if (possible.size() > 1) {
+      std::erase_if(possible, [&](const Series* each) {
+        return each->newest().last < ancestor.last_revision ||
+               each->bases.front().last > ancestor.last_revision;
       });
     }
-    return found;
+    return possible.size() == 1 ? possible.front() : nullptr;
   }
 
-  ClusterSeries SeriesOf(const SeriesGroup& own) const {
-    ClusterSeries cluster;
-    std::vector<Point> reached;  // by the timelines so far, from the newest to the oldest
-    const auto add = [&](const SeriesGroup& group, int64_t last_revision, int64_t parallel_from) {
-      // A successor does not show that this timeline has gone beyond what it continues.
-      for (Point& point : reached)
-        point.revision = std::min(point.revision, std::max(last_revision, parallel_from));
-      reached.insert(reached.end(), group.unused.begin(), group.unused.end());
-      if (group.has_base()) {
-        cluster.lineage.push_back({group.series, last_revision, parallel_from, reached});
-      } else {
-        AddPoints(group.series, reached);
-      }
-      for (const Series& series : group.earlier) {
-        cluster.lineage.push_back(
-            {series, std::min(last_revision, series.last_file().last), parallel_from, reached});
-      }
-    };
-    add(own, INT64_MAX, INT64_MAX);
-    Origin successor = *own.origin;
-    for (const replica::Timeline::Ancestor& ancestor : own.origin->timeline.ancestors) {
-      const std::vector<const SeriesGroup*> found = GroupsOfAncestor(ancestor);
-      if (found.size() != 1) {
-        for (const SeriesGroup& group : groups_) {
-          if (group.timeline() != ancestor.id) continue;
-          reached.insert(reached.end(), group.unused.begin(), group.unused.end());
-          AddPoints(group.series, reached);
-        }
+  // Adds `series`, and then the parts of other series that lead to it within its timeline.
+  void AddParts(Series series, int64_t last_revision, int64_t parallel_from) {
+    const int64_t first = series.bases.empty() ? INT64_MAX : series.bases.front().last;
+    const replica::EpochChain& chain = series.epochs();
+    Series parent;
+    for (const Series& each : all_) {
+      if (each.timeline() != series.timeline() || each.directory() == series.directory() ||
+          Compare(each.epochs(), chain).common_epoch == 0)
         continue;
-      }
-      const Origin origin = found.front()->origin.value_or(Origin());
-      const bool may_have_gone_on = origin.cluster_id != successor.cluster_id ||
-                                    successor.timeline.kind == replica::Timeline::Kind::kRecovered;
-      add(*found.front(), ancestor.last_revision,
-          may_have_gone_on ? ancestor.last_revision - ancestor.unconfirmed : INT64_MAX);
-      successor = origin;
+      Series shared = each;
+      shared.RemoveIf([&](const FileName& file) {
+        return (file.is_base() ? file.last >= first : file.first > first) ||
+               !(file.is_format1() || IsWithin(file, chain));
+      });
+      if (!shared.bases.empty() && (parent.empty() || EndsBefore(parent.newest(), shared.newest())))
+        parent = std::move(shared);
     }
-    std::ranges::reverse(cluster.lineage);
-    for (const SeriesGroup& other : groups_) {
-      if (other.has_base() && !DescendsFrom(*own.origin, other.timeline()) &&
-          other.written() < own.written() && Replaces(own, other))
-        cluster.replaced.push_back(other.series);
+    if (!series.bases.empty())
+      cluster_.lineage.push_back({std::move(series), last_revision, parallel_from});
+    if (parent.empty()) return;
+    const int64_t last = parent.last_file().last;
+    AddParts(std::move(parent), std::min(last_revision, last),
+             std::min({parallel_from, last, first}));
+  }
+
+  void FollowLineage(const Series& own) {
+    AddParts(own, INT64_MAX, INT64_MAX);
+    const Series* successor = &own;
+    for (const Ancestor& ancestor : own.origin->timeline.ancestors) {
+      const Series* const source = FindSource(*successor, ancestor);
+      if (source == nullptr) continue;
+      const replica::Relation relation = Compare(source->epochs(), successor->epochs());
+      const int64_t last = relation.kind == replica::Relation::Kind::kFork && relation.common_epoch
+                               ? std::min(ancestor.last_revision, relation.common.revision)
+                               : ancestor.last_revision;
+      const bool has_ended =
+          source->origin.ok() && source->origin->cluster_id == successor->origin->cluster_id &&
+          successor->origin->timeline.kind != replica::Timeline::Kind::kRecovered;
+      AddParts(*source, last, has_ended ? INT64_MAX : last - ancestor.unconfirmed);
+      if (source->origin.ok()) successor = source;
     }
-    return cluster;
+    std::ranges::reverse(cluster_.lineage);
+    for (const Series& other : all_) {
+      if (!other.bases.empty() && AncestorOf(own, other.timeline()) == nullptr &&
+          Replaces(own, other))
+        cluster_.replaced.push_back(other);
+    }
   }
 
   const ArchiveFiles& files_;
   const std::string& choice_;
-  std::vector<SeriesGroup> groups_;
+  std::map<std::string, Series> listed_;  // by directory
+  std::vector<Series> all_;               // their leaves
+  ClusterSeries cluster_;
 };
 
 }  // namespace
@@ -313,22 +264,6 @@ class ClusterFinder {
 absl::StatusOr<ClusterSeries> FindClusterSeries(const ArchiveFiles& files,
                                                 const std::string& choice) {
   return ClusterFinder(files, choice).Find();
-}
-
-absl::Status ListOwnFiles(const ArchiveFiles& files, Series& series) {
-  constexpr int kMaxForeignFiles = 1000;
-  PINTLE_RETURN_IF_ERROR(series.List(files.bucket()));
-  for (int i = 0; i < kMaxForeignFiles && !series.empty(); ++i) {
-    const absl::Status last = files.Check(series.Path(series.last_file()));
-    PINTLE_RETURN_IF_ERROR(FailureOfLocation(last));
-    if (!IsForeignFile(last)) break;
-    series.Disown(series.last_file());
-  }
-  if (const size_t count = series.strays.size(); count > 0) {
-    files.Warn(absl::StrCat(StrayFile(*series.strays.begin()).message(), ", and is ignored",
-                            count > 1 ? absl::StrCat(" with ", count - 1, " more") : ""));
-  }
-  return absl::OkStatus();
 }
 
 std::string PointText(const FileName& file) {

@@ -8,7 +8,6 @@
 #include "absl/status/statusor.h"
 #include "server/archive/format/archive_files.h"
 #include "server/archive/reader/series.h"
-#include "server/archive/report.h"
 
 namespace pintle::server::archive {
 
@@ -20,12 +19,11 @@ struct ClusterSeries {
     Series series;
     int64_t last_revision = INT64_MAX;  // that its successor continues
     int64_t parallel_from = INT64_MAX;  // from here, it may have gone on beside its successor
-    // Series that the lineage leaves out show that the store had reached these revisions by then.
-    std::vector<Point> reached{};
   };
 
   std::vector<Part> lineage;     // oldest first; the last is the chosen one
   std::vector<Series> replaced;  // earlier restores, which the lineage does not continue
+  Series listed;                 // the whole directory of the chosen one
   // Not OK: the chosen series has no base, so the lineage has only its ancestors, until this time.
   absl::Status rest;
   absl::Time until = absl::InfiniteFuture();
@@ -34,9 +32,6 @@ struct ClusterSeries {
 // `choice`: as for Catalog::Open. NOT_FOUND: the location has no archive.
 absl::StatusOr<ClusterSeries> FindClusterSeries(const ArchiveFiles& files,
                                                 const std::string& choice);
-
-// Series::List, without other series' files that would pass for its end. Warns of strays.
-absl::Status ListOwnFiles(const ArchiveFiles& files, Series& series);
 
 // With --series, because another timeline may have the same revision.
 std::string FlagsFor(const Series& series, int64_t revision);

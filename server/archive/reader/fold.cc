@@ -40,7 +40,7 @@ absl::Status Fold::Write() {
 
 absl::Status Fold::Finish(int64_t revision, const Replayed& replayed) {
   PINTLE_RETURN_IF_ERROR(Write());
-  std::set<kv::LeaseId> leases;
+  std::set<kv::LeaseId> leases = replayed.live_leases;
   for (const auto& [key, version] : live_) {
     if (version.lease) leases.insert(version.lease);
   }

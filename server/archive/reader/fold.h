@@ -1,5 +1,5 @@
 // Fold: makes the store of one revision from the changes up to it. The store is compacted to that
-// revision, and has only the leases of its keys. The same changes give the same content.
+// revision. The same changes give the same content.
 //
 // One thread. Memory: the keys. Errors: the backend's.
 #pragma once
@@ -17,7 +17,7 @@ namespace pintle::server::archive {
 
 class Fold {
  public:
-  // For a lease that had ended before a member could archive it.
+  // For a lease that had ended before a member could archive it in format 1.
   static constexpr int64_t kUnknownTtlSeconds = 60;
 
   // `backend` is empty.

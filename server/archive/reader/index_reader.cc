@@ -41,7 +41,8 @@ absl::StatusOr<std::optional<IndexReader::Index>> IndexReader::Find(IndexKind ki
                                                                     int64_t revision,
                                                                     const ListedKeyFilter& wants) {
   PINTLE_RETURN_IF_ERROR(ListOnce());
-  for (const auto& [home, name] : listed_) {
+  const std::string home = series_.directory();
+  for (const IndexName& name : listed_) {
     const Revisions range{name.range.first - 1, name.range.last};
     if (name.kind != kind || !range.Contains(revision)) continue;
     PINTLE_ASSIGN_OR_RETURN(const auto contents, ReadIfUsable(IndexPath(home, name)));
@@ -54,7 +55,7 @@ absl::StatusOr<std::optional<IndexReader::Index>> IndexReader::Find(IndexKind ki
 
 Revisions IndexReader::Unindexed(IndexKind kind, int64_t revision) const {
   Revisions found{0, INT64_MAX};
-  for (const auto& [home, name] : listed_) {
+  for (const IndexName& name : listed_) {
     if (name.kind != kind) continue;
     if (name.range.last < revision) found.after = std::max(found.after, name.range.last);
     if (name.range.first > revision) found.last = std::min(found.last, name.range.first - 1);
@@ -68,8 +69,8 @@ absl::StatusOr<std::vector<FileName>> IndexReader::UnindexedSegments(Revisions r
   auto next = listed_.begin();
   int64_t indexed = 0;
   for (const FileName& segment : series_.SegmentsOf(range.after, range.last)) {
-    for (; next != listed_.end() && next->name.range.first <= segment.first; ++next) {
-      if (next->name.kind == IndexKind::kRun) indexed = std::max(indexed, next->name.range.last);
+    for (; next != listed_.end() && next->range.first <= segment.first; ++next) {
+      if (next->kind == IndexKind::kRun) indexed = std::max(indexed, next->range.last);
     }
     if (segment.first > indexed) found.push_back(segment);
   }
@@ -83,7 +84,7 @@ absl::StatusOr<std::optional<Contents>> IndexReader::ReadValues(const Index& ind
 absl::StatusOr<std::vector<std::string>> IndexReader::FindPieces(const FileName& base,
                                                                  uint64_t pieces,
                                                                  const ListedKeyFilter& wants) {
-  const std::string& home = series_.HomeOf(base);
+  const std::string home = series_.directory();
   std::vector<bool> matches;
   if (pieces >= kMinIndexedPieces) {
     PINTLE_ASSIGN_OR_RETURN(const auto index,
@@ -122,13 +123,10 @@ bool IndexReader::Accept(const FileName& name, const Contents& contents,
 
 absl::Status IndexReader::ListOnce() {
   if (has_listed_) return absl::OkStatus();
-  std::set<std::string> homes = {series_.name};
-  for (const auto& [file, home] : series_.homes) homes.insert(home);
-  for (const std::string& home : homes) {
-    PINTLE_ASSIGN_OR_RETURN(const auto names, ListIndexes(files_.bucket(), home));
-    for (const IndexName& name : names) listed_.push_back({home, name});
-  }
-  std::ranges::stable_sort(listed_, {}, [](const Listed& each) { return each.name.range.first; });
+  PINTLE_ASSIGN_OR_RETURN(listed_, ListIndexes(files_.bucket(), series_.directory()));
+  std::erase_if(listed_, [&](const IndexName& each) {
+    return !each.range.is_format1() && !IsWithin(each.range, series_.epochs());
+  });
   has_listed_ = true;
   return absl::OkStatus();
 }

@@ -58,18 +58,13 @@ class IndexReader {
               const std::vector<StoredRecord>& records = {});
 
  private:
-  struct Listed {
-    std::string home;
-    IndexName name;
-  };
-
   absl::Status ListOnce();
   absl::StatusOr<std::optional<Contents>> ReadIfUsable(const std::string& path);
 
   const ArchiveFiles& files_;
   const Series& series_;
   bool has_listed_ = false;
-  std::vector<Listed> listed_;
+  std::vector<IndexName> listed_;
   std::set<std::string> unusable_;
   std::map<int64_t, uint64_t> witnesses_;
 };

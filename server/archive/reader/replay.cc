@@ -16,16 +16,26 @@
 namespace pintle::server::archive {
 namespace {
 
-// Also those without records, which may have changed users and roles. By their first revision.
+// Those that may have writes up to the moment, or changes of users, roles and leases. By their
+// first revision.
 std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& moment) {
   std::vector<FileName> found;
-  // Only a clock says that a segment of the base's revision has older users than the base.
-  const bool wants_all = moment.revision > base.last || moment.until == absl::InfiniteFuture();
-  for (const FileName& segment : moment.series->segments) {
-    if ((EndsBefore(base, segment) || (segment.last == base.last && wants_all)) &&
-        std::min(segment.first, segment.last) <= moment.revision)
-      found.push_back(segment);
-  }
+  // Only a clock says that a segment of format 1 has older users than a base of its revision.
+  const bool wants_all = moment.revision > base.last || moment.until == absl::InfiniteFuture() ||
+                         moment.until == absl::InfinitePast();
+  const auto is_wanted = [&](const FileName& segment) {
+    if (segment.is_format1()) {
+      return std::min(segment.first, segment.last) <= moment.revision &&
+             (EndsBefore(base, segment) ||
+              (segment.last == base.last && base.is_format1() && wants_all));
+    }
+    // Changes between the revision and the next may be in the segment of the next.
+    const bool may_have_changes = segment.first == moment.revision + 1 &&
+                                  moment.until != absl::InfinitePast() &&
+                                  !(moment.keeps_base && segment.has_records());
+    return EndsBefore(base, segment) && (segment.first <= moment.revision || may_have_changes);
+  };
+  std::ranges::copy_if(moment.series->segments, std::back_inserter(found), is_wanted);
   std::ranges::stable_sort(found, {}, &FileName::first);
   return found;
 }
@@ -45,22 +55,24 @@ class Replayer {
   absl::StatusOr<Replayed> RunFrom(const FileName& base) {
     PINTLE_RETURN_IF_ERROR(ReadBase(base));
     if (moment_.revision >= base.last) PINTLE_RETURN_IF_ERROR(ReadSegmentsAfter(base));
-    PINTLE_ASSIGN_OR_RETURN(replayed_.auth, users_.Finish(files_, series_));
-    replayed_.auth_may_be_outdated = users_.may_be_outdated();
-    replayed_.origin.level = users_.level();
+    PINTLE_RETURN_IF_ERROR(users_.Finish(files_, replayed_));
     const bool is_later = base.last > moment_.revision || EndsBefore(moment_.base, base);
     if (is_later && !moment_.keeps_base && !options_.skips_base) {
       PINTLE_ASSIGN_OR_RETURN(const bool has_users, ReadEarlierUsersAndLeases());
       if (!has_users) files_.Warn("the users, roles and leases are those of " + PointText(base));
     }
+    // Release 1.2.0 must not open a store that has a chain.
+    if (!replayed_.origin.epochs.empty() && replayed_.origin.level.level < chain_level_.level)
+      replayed_.origin.level = chain_level_;
     return std::move(replayed_);
   }
 
  private:
   // A later base has the history of the keys only. False: no files have the moment's users.
   absl::StatusOr<bool> ReadEarlierUsersAndLeases() {
+    ArchivedUsers users(moment_);
     const auto base = std::find_if(series_.bases.rbegin(), series_.bases.rend(),
-                                   [&](const FileName& each) { return CountsForUsers(each); });
+                                   [&](const FileName& each) { return users.Precedes(each); });
     std::vector<FileName> names =
         SegmentsAfterBase(base == series_.bases.rend() ? FileName() : *base, moment_);
     const bool has_base = base != series_.bases.rend();
@@ -68,7 +80,6 @@ class Replayer {
     if (std::ranges::none_of(names,
                              [&](const FileName& each) { return each.last >= moment_.revision; }))
       return false;
-    ArchivedUsers users;
     uint64_t base_witness = 0;
     ReadAhead reads(files_, PathsOf(names), options_.parallel_reads);
     for (const FileName& name : names) {
@@ -80,28 +91,18 @@ class Replayer {
       } else if (has_base && !EndsBefore(*base, name)) {
         if (!HasHistoryOfBase(name, witness, base_witness)) continue;
       }
-      if (CountsForUsers(name) && contents.ok()) users.Take(name, *contents);
-      if (CountsForUsers(name) && !contents.ok()) users.Miss(name, contents.status());
+      users.Take(name, contents);
       if (contents.ok() && contents->pieces > 0)  // its leases come last
-        contents = files_.Read(PiecePath(series_.HomeOf(name), name, contents->pieces - 1));
+        contents = files_.Read(PiecePath(series_.directory(), name, contents->pieces - 1));
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
-      if (contents.ok()) TakeLeases(*contents);
+      if (contents.ok()) users.TakeLeases(name, *contents);
     }
-    auto auth = users.Finish(files_, series_);
-    PINTLE_RETURN_IF_ERROR(FailureOfLocation(auth.status()));
-    if (!auth.ok() || auth->empty()) return false;
-    replayed_.auth = *std::move(auth);
-    replayed_.auth_may_be_outdated = users.may_be_outdated();
-    replayed_.origin.level = users.level();
+    Replayed earlier = replayed_;
+    const absl::Status finished = users.Finish(files_, earlier);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(finished));
+    if (!finished.ok() || earlier.auth.empty()) return false;
+    replayed_ = std::move(earlier);
     return true;
-  }
-
-  void TakeLeases(const Contents& contents) {
-    const std::string end = kv::EndOfLeaseKeys();
-    ForEachEntry(contents.entries, [&](std::string_view key, std::string_view value) {
-      if (key >= kv::kFirstStateKey && key < end) replayed_.leases[std::string(key)] = value;
-      return true;
-    });
   }
 
   std::vector<std::string> PathsOf(const std::vector<FileName>& names) const {
@@ -117,12 +118,15 @@ class Replayer {
     replayed_.origin = base.origin;
     replayed_.first_readable = base.first_readable;
     replayed_.time = file_time_ = name.time;
-    users_.Take(name, base);
+    replayed_.origin.epochs = {};
+    TakeChain(base);
+    users_.TakeBase(name, base);
     if (options_.skips_base) paths.clear();
     ReadAhead pieces(files_, paths, options_.parallel_reads / 2);
     for (const std::string& path : paths) {
       path_ = path;
       PINTLE_ASSIGN_OR_RETURN(const Contents piece, pieces.Next());
+      users_.TakeLeases(name, piece);
       PINTLE_RETURN_IF_ERROR(TakeEntries(piece, /*of_base=*/true));
     }
     base_revision_ = revision_ = name.last;
@@ -142,12 +146,12 @@ class Replayer {
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
       if (!EndsBefore(base, name)) {  // it may have expired, or have a key that is gone
         if (contents.ok() && HasHistoryOfBase(name, contents->witness, base_witness))
-          users_.Take(name, *contents);
+          users_.Take(name, contents);
         continue;
       }
+      users_.Take(name, contents);
       if (!contents.ok()) {
         skipped_.emplace_back(name, contents.status());
-        if (CountsForUsers(name)) users_.Miss(name, contents.status());
         continue;
       }
       PINTLE_RETURN_IF_ERROR(CheckReached(name.first - 1));
@@ -167,20 +171,25 @@ class Replayer {
     return CorruptFile(absl::StrCat("with revision ", revision_ + 1), "is missing");
   }
 
-  bool CountsForUsers(const FileName& name) const {
-    return name.last < moment_.revision ||
-           (name.last == moment_.revision && name.time <= moment_.until);
+  // The chain is the same whichever file it comes from, apart from how far it reaches back.
+  void TakeChain(const Contents& contents) {
+    replica::EpochChain& chain = replayed_.origin.epochs;
+    if (!chain.empty() && chain.end.revision >= moment_.revision) return;
+    chain = contents.origin.epochs.UntilRevision(moment_.revision);
+    chain_level_ = contents.origin.level;
   }
 
   absl::Status TakeSegment(const FileName& name, const Contents& contents) {
     if (name.first == revision_ + 1) {
       PINTLE_RETURN_IF_ERROR(CheckWitness(contents.previous_witness));
-      if (contents.previous_witness == 0 && name.has_records()) WarnIfBaseIsBypassed();
+      if (contents.previous_witness == 0 && name.has_records() && name.is_format1())
+        WarnIfBaseIsBypassed();
     }
     file_time_ = name.time;
     PINTLE_RETURN_IF_ERROR(TakeEntries(contents, /*of_base=*/false));
     if (revision_ < std::min(name.last, moment_.revision)) return Corrupt("ends early");
-    if (CountsForUsers(name)) users_.Take(name, contents);
+    users_.TakeLeases(name, contents);
+    if (name.first <= moment_.revision || users_.Precedes(name)) TakeChain(contents);
     return absl::OkStatus();
   }
 
@@ -202,7 +211,6 @@ class Replayer {
 
   absl::Status TakeEntries(const Contents& contents, bool of_base) {
     const int64_t known = of_base ? 0 : revision_;
-    TakeLeases(contents);
     int64_t current = 0;
     absl::Status taken;
     const bool is_whole = ForEachEntry(contents.entries, [&](auto key, auto value) {
@@ -245,8 +253,9 @@ class Replayer {
   kv::Revision newest_;
   uint64_t witness_ = 0;  // of revision_
   std::vector<std::pair<FileName, absl::Status>> skipped_;
-  ArchivedUsers users_;
+  ArchivedUsers users_{moment_};
   Replayed replayed_;
+  replica::ClusterLevel chain_level_;  // of the file that its chain comes from
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -32,12 +33,13 @@ bool SetTimeAndAuthor(const Contents& contents, Change& change);
 
 // The rest of the state.
 struct Replayed {
-  Origin origin;
+  Origin origin;               // its chain ends with the revision
   absl::Time time;             // of the revision, or later
   int64_t first_readable = 1;  // earlier revisions were compacted
   // Encoded as in the store. Among the leases are some that have ended.
   std::map<std::string, std::string> leases;
   std::map<std::string, std::string> auth;
+  std::set<kv::LeaseId> live_leases;  // those that are known to exist, with or without keys
   bool auth_may_be_outdated = false;
 };
 

@@ -1,8 +1,8 @@
-// Series: the listed files of one history. Listing blocks; its errors are the bucket's.
+// Series: the listed files of one directory, or those of one history in it (leaves.h). Listing
+// blocks; its errors are the bucket's.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -10,24 +10,28 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/archive/bucket/bucket.h"
+#include "server/archive/format/contents.h"
 #include "server/archive/format/coverage.h"
 #include "server/archive/format/envelope.h"
 
 namespace pintle::server::archive {
 
 struct Series {
-  struct FileOrder {
-    bool operator()(const FileName& a, const FileName& b) const { return EndsBefore(a, b); }
-  };
-
+  // As --series takes it: the directory's name, and `.<epoch ID>` unless this is its trunk.
   std::string name;
-  std::vector<FileName> bases;     // ordered by EndsBefore
-  std::vector<FileName> segments;  // likewise
-  std::vector<Interval> intervals;
-  std::set<std::string> strays;
-  // Members may have begun several series for one history. These files lie in the others.
-  std::map<FileName, std::string, FileOrder> homes;
-  std::set<std::string> listed_hours;
+  std::vector<FileName> bases{};     // ordered by EndsBefore
+  std::vector<FileName> segments{};  // likewise
+  std::vector<Interval> intervals{};
+  std::set<std::string> strays{};
+  std::set<std::string> listed_directories{};
+  // Of its last readable file, with a chain that reaches from its first file to its end. The chain
+  // may be longer than that of a store. Not OK: no file has been read.
+  absl::StatusOr<Origin> origin{};
+
+  std::string directory() const { return name.substr(0, name.find('.')); }
+  uint64_t timeline() const { return TimelineOfSeries(directory()).value_or(0); }
+  // Empty in format 1, and without an origin.
+  const replica::EpochChain& epochs() const;
 
   bool empty() const { return bases.empty() && segments.empty(); }
   // Without a base, it cannot be restored.
@@ -36,22 +40,15 @@ struct Series {
   }
   // Unlike newest(), it may follow a missing file.
   const FileName& last_file() const;
+  std::vector<FileName> AllFiles() const;  // ordered by EndsBefore
 
-  // The name of the series in whose directory the file lies.
-  const std::string& HomeOf(const FileName& file) const {
-    const auto home = homes.find(file);
-    return home == homes.end() ? name : home->second;
-  }
-  std::string Path(const FileName& file) const { return PathOf(HomeOf(file), file); }
+  std::string Path(const FileName& file) const { return PathOf(directory(), file); }
   // The segments with records in (after, last], by their first revision. They may overlap.
   std::vector<FileName> SegmentsOf(int64_t after, int64_t last) const;
 
-  // The first call lists every hour, because a wrong clock can put the newest files into any.
-  // Later calls list only the end.
+  // The first call lists the whole log. Later calls list only its end.
   absl::Status List(Bucket& bucket);
-  void Merge(const Series& other);
-  // Makes the file a stray.
-  void Disown(FileName file);
+  void RemoveIf(absl::FunctionRef<bool(const FileName&)> is_removed);
 };
 
 inline absl::Status NoArchive() {
@@ -60,8 +57,5 @@ inline absl::Status NoArchive() {
 inline absl::Status StrayFile(const std::string& path) {
   return CorruptFile(path, "does not belong there");
 }
-
-// Each directory by itself. The most recently written comes last.
-absl::StatusOr<std::vector<Series>> ListArchive(Bucket& bucket);
 
 }  // namespace pintle::server::archive

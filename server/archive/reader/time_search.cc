@@ -2,307 +2,238 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
-#include <span>
+#include <set>
 #include <tuple>
 
-#include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
-#include "server/archive/format/envelope.h"
-#include "server/archive/reader/wrong_clocks.h"
 
 namespace pintle::server::archive {
 namespace {
 
-// From a file's name, or from one of its marks.
-struct ClockReading {
-  size_t part = 0;  // of the lineage
-  int64_t revision = 0;
-  absl::Time time;
-  const FileName* file = nullptr;
-  bool is_mark = false;
-  bool is_late = false;
+struct DatedReading : Reading {
+  absl::Time corrected{};  // by the last offset of its epoch's clock
+  absl::Time earliest{};
+  absl::Time latest{};
+  bool is_doubtful = false;
 
-  // A revision is written, then archived, and then the cluster may be idle.
-  bool operator<(const ClockReading& other) const { return Order() < other.Order(); }
-  std::tuple<size_t, int64_t, bool, bool, absl::Time> Order() const {
-    return {part, revision, !is_mark, !file->has_records(), time};
+  bool has_offset() const { return epoch_number != 0 && !is_late; }
+  bool SharesEpochWith(const Reading& other) const {
+    return epoch_number != 0 && epoch_number == other.epoch_number;
   }
 };
 
-bool HasGap(const Series& series, int64_t after, int64_t last) {
-  for (const FileName& file : series.SegmentsOf(after, last)) {
-    if (file.first > after + 1) return true;
-    after = std::max(after, file.last);
+// Elapsed time never jumps, so a change of `time - elapsed` within an epoch is a step of the clock.
+// A time that the clocks disagreed on takes the offset of one that they agreed on.
+void CorrectSteps(std::vector<DatedReading>& readings) {
+  constexpr int kMaxDriftDivisor = 2000;  // NTP slews a clock by at most 500 ppm
+  struct Anchor {
+    const DatedReading* reading = nullptr;
+    absl::Duration steps{};  // from there to the end of the epoch
+  };
+  std::map<uint64_t, Anchor> anchors;
+  for (const DatedReading& each : readings) {
+    if (each.has_offset() && each.error == absl::ZeroDuration())
+      anchors[each.epoch_number] = {&each};
   }
-  return after < last;
+  for (auto each = readings.rbegin(); each != readings.rend(); ++each) {
+    each->corrected = each->time;
+    const auto found = anchors.find(each->epoch_number);
+    if (!each->has_offset() || found == anchors.end()) continue;
+    Anchor& anchor = found->second;
+    const absl::Duration between = anchor.reading->elapsed - each->elapsed;
+    const absl::Duration step = anchor.reading->time - between - each->time;
+    if (each->error > absl::ZeroDuration()) {
+      each->time += step;
+      each->error = absl::ZeroDuration();
+    } else {
+      if (absl::AbsDuration(step) > kHarmlessStep + between / kMaxDriftDivisor)
+        anchor.steps += step;
+      anchor.reading = &*each;
+    }
+    each->corrected = each->time;
+    if (absl::AbsDuration(anchor.steps) > kHarmlessStep) each->corrected += anchor.steps;
+  }
 }
 
-class TimeSearch {
- public:
-  TimeSearch(const ArchiveFiles& files, const ClusterSeries& cluster, absl::Time time)
-      : files_(files), parts_(cluster.lineage), time_(time) {
-    for (size_t part = 0; part < parts_.size(); ++part) {
-      const Series& series = parts_[part].series;
-      for (const std::vector<FileName>* names : {&series.segments, &series.bases}) {
-        for (const FileName& file : *names) Add({part, file.last, file.time, &file});
-      }
-    }
-    std::stable_sort(readings_.begin(), readings_.end());
-  }
+void SetInterval(DatedReading& reading, absl::Time future) {
+  std::tie(reading.earliest, reading.latest) = std::minmax(reading.time, reading.corrected);
+  if (reading.latest > future) reading.latest = reading.earliest;  // that one cannot be right
+  reading.earliest -= reading.error;
+  reading.latest += reading.error;
+  if (reading.earliest > future)
+    std::tie(reading.earliest, reading.latest) = std::pair(absl::InfinitePast(), future);
+  reading.is_doubtful = reading.earliest < reading.latest;
+  if (reading.is_late) reading.earliest = absl::InfinitePast();
+}
 
-  absl::StatusOr<std::vector<StateAtTime>> Run(absl::Time now) {
-    constexpr size_t kMaxOpenedFiles = 100;
-    while (true) {
-      const TimePlaces places = PlaceTime(Times(), time_, now);
-      std::vector<ClockReading> around;
-      for (const size_t count : places.counts) AddFilesAround(count, around);
-      std::erase_if(around, [&](const ClockReading& each) { return opened_.contains(each.file); });
-      if (around.empty() || opened_.size() >= kMaxOpenedFiles) return StatesOf(places);
-      for (const ClockReading& each : around) PINTLE_RETURN_IF_ERROR(Open(each.part, *each.file));
-    }
+// If time goes back from one epoch to the next, the clock was ahead before or behind afterwards.
+// Nothing says which, so the earlier readings lose their lower bound, and the later their upper.
+void WidenContradictions(std::vector<DatedReading>& readings) {
+  std::vector<absl::Time> reached(readings.size(), absl::InfinitePast());  // by earlier epochs
+  absl::Time bound = absl::InfinitePast();
+  for (size_t i = 1; i < readings.size(); ++i) {
+    bound = std::max(bound, readings[i - 1].earliest);
+    reached[i] = readings[i].SharesEpochWith(readings[i - 1]) ? reached[i - 1] : bound;
   }
-
- private:
-  void Add(const ClockReading& reading) {
-    // From its beginning on, a time means the next timeline's state.
-    if (reading.revision >= parts_[reading.part].parallel_from) {
-      const absl::Time replaced = BeginningOfNextTimeline(reading.part);
-      if (time_ >= replaced && reading.time > replaced) return;
-    }
-    readings_.push_back(reading);
+  absl::Time limit = absl::InfiniteFuture();  // by later epochs
+  bound = absl::InfiniteFuture();
+  for (size_t i = readings.size(); i-- > 0;) {
+    DatedReading& each = readings[i];
+    if (i + 1 < readings.size() && !each.SharesEpochWith(readings[i + 1])) limit = bound;
+    bound = std::min(bound, each.latest);
+    const bool may_be_ahead = each.earliest > limit + kHarmlessStep;
+    const bool may_be_behind = each.latest < reached[i] - kHarmlessStep;
+    if (may_be_ahead) each.earliest = absl::InfinitePast();
+    if (may_be_behind) each.latest = absl::InfiniteFuture();
+    each.is_doubtful |= may_be_ahead || may_be_behind;
   }
+}
 
-  absl::Time BeginningOfNextTimeline(size_t part) const {
-    for (const ClusterSeries::Part& later : std::span(parts_).subspan(part + 1)) {
-      const Series& series = later.series;
-      if (TimelineOfSeries(series.name) == TimelineOfSeries(parts_[part].series.name)) continue;
-      const absl::Time base = series.bases.front().time;
-      return series.segments.empty() ? base : std::min(base, series.segments.front().time);
-    }
-    return absl::InfiniteFuture();
+// A first start with a clock that is behind leaves the same files as a shutdown. It is the likelier
+// cause of a pause that is longer than all before it. Those files then belong at the pause's end.
+void NotePause(const DatedReading& first, const DatedReading& before, const DatedReading& after,
+               absl::Time written, absl::Time time, Placement& placement) {
+  const absl::Duration pause = after.earliest - before.latest;
+  if (pause <= kLongestPause || after.SharesEpochWith(before)) return;
+  placement.is_in_pause = true;
+  placement.may_be_too_new = first.revision < before.revision &&
+                             pause > before.latest - first.time && time - pause < written &&
+                             time - pause >= first.time - kLongestPause;
+}
+
+void AddCandidates(const std::vector<DatedReading>& readings, absl::Time time,
+                   Placement& placement) {
+  constexpr size_t kMaxCandidates = 10;
+  const int64_t low = placement.low.value_or(readings.front().revision);
+  const int64_t high = placement.high.value_or(readings.back().revision);
+  for (size_t i = 0; i < readings.size(); ++i) {
+    const DatedReading& each = readings[i];
+    if (each.revision < low || each.revision > high) continue;
+    placement.is_doubtful |= each.is_doubtful && each.earliest <= time && time <= each.latest;
+    const DatedReading& next = readings[std::min(i + 1, readings.size() - 1)];
+    const bool is_shown = (each.time <= time && time < next.time) ||
+                          (each.corrected <= time && time < next.corrected);
+    if (each.revision == low || each.revision == high ||
+        (is_shown && placement.candidates.size() < kMaxCandidates))
+      placement.candidates.emplace(each.revision, each.time);
   }
+}
 
-  // A late reading is only an upper bound, so earlier times after it are no sign of a wrong clock.
-  std::vector<absl::Time> Times() {
-    // Nor does it show that a revision has lasted.
-    const ClockReading* reached = nullptr;
-    for (ClockReading& each : readings_) {
-      if (each.time <= time_) {
-        reached = &each;
-      } else if (each.is_late && reached != nullptr && reached->part == each.part &&
-                 reached->revision == each.revision) {
-        each.file = nullptr;
-      }
-    }
-    absl::Time earliest = absl::InfiniteFuture();
-    for (auto each = readings_.rbegin(); each != readings_.rend(); ++each) {
-      if (each->is_late && each->time > earliest) {
-        if (earliest <= time_ && each->time > time_) each->file = nullptr;
-        // Among the readings of a clock that was ahead, it must not come to look right.
-        const bool is_ahead =
-            std::min(each->time, std::prev(each)->time) > earliest + kLongestPause;
-        if (earliest > time_ && !is_ahead) each->time = earliest;
-      }
-      earliest = std::min(earliest, each->time);
-    }
-    std::erase_if(readings_, [](const ClockReading& each) { return each.file == nullptr; });
-    std::vector<absl::Time> times;
-    times.reserve(readings_.size());
-    for (const ClockReading& reading : readings_) times.push_back(reading.time);
-    return times;
+Reading ReadingOfName(const FileName& file) {
+  return {file.last, file.time, file.is_late, file.epoch_number, file.elapsed, file.error};
+}
+
+// A mark dates a step from one revision to another, so the store was at both then.
+void AddOpenedFile(const FileName& file, const absl::StatusOr<Contents>& contents,
+                   std::vector<Reading>& readings) {
+  if (IsForeignFile(contents.status())) return;
+  // A name of format 1 may only repeat its latest mark, which may be late, or not the last.
+  const bool may_repeat = file.is_format1() && file.has_records();
+  if (!may_repeat || !contents.ok() ||
+      std::ranges::count(contents->marks, file.time, &Reading::time) == 0) {
+    readings.push_back(ReadingOfName(file));
+    readings.back().is_late |= may_repeat && !contents.ok();
   }
-
-  // The segments that have the next revision, or a later one up to `through`.
-  std::vector<const FileName*> Successors(const ClockReading& reading, int64_t through = 0) const {
-    std::vector<const FileName*> found;
-    for (const FileName& file : parts_[reading.part].series.segments) {
-      if (file.has_records() && file.first <= std::max(reading.revision + 1, through) &&
-          reading.revision < file.last)
-        found.push_back(&file);
-    }
-    return found;
+  if (!contents.ok()) return;
+  int64_t previous = file.first - 1;
+  for (Reading mark : contents->marks) {
+    if (mark.revision <= previous || mark.revision > file.last) continue;
+    if (mark.is_late) mark.epoch_number = file.epoch_number;
+    readings.push_back(mark);
+    std::swap(mark.revision, previous);
+    if (!mark.is_late) readings.push_back(mark);
   }
+}
 
-  void AddFilesAround(size_t count, std::vector<ClockReading>& around) const {
-    if (count < readings_.size()) around.push_back(readings_[count]);
-    if (count == 0) return;
-    const ClockReading& last = readings_[count - 1];
-    around.push_back(last);
-    for (const FileName* file : Successors(last, LastUndatedRevision(count)))
-      around.push_back({.part = last.part, .file = file});
-  }
-
-  // A late mark does not show that its revision is too new: another member's segment may have an
-  // exact mark for it, or for a later one. Returns the last revision that may be old enough: the
-  // search ends before an exact mark, and with an idle or unopened segment.
-  int64_t LastUndatedRevision(size_t count) const {
-    int64_t revision = 0;
-    for (const ClockReading& next : std::span(readings_).subspan(count)) {
-      if (next.part != readings_[count - 1].part) break;
-      if (next.file->is_base()) continue;
-      if (next.is_mark && !next.is_late) return std::max(revision, next.file->first - 1);
-      revision = next.revision;
-      if (!next.is_mark && (!next.file->has_records() || !opened_.contains(next.file))) break;
-    }
-    return revision;
-  }
-
-  absl::Status Open(size_t part, const FileName& file) {
-    if (opened_.contains(&file)) return absl::OkStatus();
-    const absl::StatusOr<Contents> contents = files_.Read(parts_[part].series.Path(file));
-    if (!contents.ok()) opened_[&file] = contents.status();
-    const auto forget_name = [&] {
-      std::erase_if(readings_, [&](const ClockReading& each) { return each.file == &file; });
-    };
-    if (IsForeignFile(contents.status())) forget_name();
-    if (!contents.ok()) return FailureOfLocation(contents.status());
-    std::vector<replica::TimeMark> marks = contents->marks;
-    std::erase_if(marks, [&](const replica::TimeMark& mark) {
-      return mark.revision < file.first || mark.revision > file.last;
-    });
-    opened_[&file] = marks;
-    // Such a name only repeats the highest mark, which need not be the last.
-    if (std::ranges::count(marks, file.time, &replica::TimeMark::time) > 0 &&
-        marks.back().revision == file.last)
-      forget_name();
-    const ptrdiff_t sorted = std::ssize(readings_);
-    for (const replica::TimeMark& mark : marks)
-      Add({part, mark.revision, mark.time, &file, /*is_mark=*/true, mark.is_late});
-    std::stable_sort(readings_.begin() + sorted, readings_.end());
-    std::inplace_merge(readings_.begin(), readings_.begin() + sorted, readings_.end());
-    return absl::OkStatus();
-  }
-
-  // Whether the store had left the revision of `last` by then. A copy of that revision or of an
-  // earlier one does not show it, since the original may have stayed idle beside it.
-  bool Succeeds(const ClockReading& newer, const ClockReading& last) const {
-    const ClusterSeries::Part& part = parts_[last.part];
-    return TimelineOfSeries(parts_[newer.part].series.name) == TimelineOfSeries(part.series.name) ||
-           last.revision < std::max(part.parallel_from, part.last_revision);
-  }
-
-  // When a series outside the lineage first shows a later revision. A file from before `last` has
-  // writes that a rollback dropped.
-  absl::Time LeftElsewhere(const ClockReading& last) const {
-    absl::Time time = absl::InfiniteFuture();
-    for (const Point& point : parts_[last.part].reached) {
-      if (point.revision > last.revision && point.time >= last.time)
-        time = std::min(time, point.time);
-    }
-    return time;
-  }
-
-  // Whether a later reading shows the store still at the same revision. A mark does not.
-  bool IsIdleAfter(size_t count) const {
-    const ClockReading& last = readings_[count - 1];
-    const auto& all = parts_[last.part].series.segments;
-    const std::span segments(std::ranges::lower_bound(all, last.revision, {}, &FileName::last),
-                             std::ranges::upper_bound(all, last.revision, {}, &FileName::last));
-    const auto rest = std::span(readings_).subspan(count);
-    const auto newer = std::ranges::find_if(rest, [&](const ClockReading& each) {
-      return each.part != last.part || each.revision != last.revision;
-    });
-    absl::Time end = LeftElsewhere(last);
-    if (newer != rest.end() && newer->time >= time_ && Succeeds(*newer, last))
-      end = std::min(end, newer->time);
-    for (const ClockReading& next : std::span(rest.begin(), newer)) {
-      if (next.time > end) continue;  // its clock was ahead
-      const auto opened = opened_.find(next.file);
-      const bool may_be_mark = next.is_mark || (next.file->has_records() &&
-                                                (opened == opened_.end() || !opened->second.ok()));
-      // A base of a past revision takes its time from that revision's segment.
-      const bool is_borrowed =
-          next.file->is_base() &&
-          std::ranges::count(segments, next.time - absl::Milliseconds(1), &FileName::time) > 0;
-      if (next.time >= time_ && !may_be_mark && !is_borrowed) return true;
-    }
-    return false;
-  }
-
-  StateAtTime StateAfter(size_t count) const {
-    if (count == 0) return {};
-    const ClockReading& last = readings_[count - 1];
-    StateAtTime state{&parts_[last.part].series, last.revision, last.time, IsIdleAfter(count)};
-    if (state.is_bounded || LeftElsewhere(last) + kHarmlessStep < time_) return state;
-    state.is_bounded = last.time == time_;
-    absl::Time exact = absl::InfiniteFuture();  // of the next revision
-    absl::Time late = absl::InfiniteFuture();
-    for (const FileName* file : Successors(last)) {
-      const auto opened = opened_.find(file);
-      if (opened == opened_.end()) continue;
-      state.unreadable.Update(opened->second.status());
-      if (!opened->second.ok()) continue;
-      state.is_bounded = true;
-      const auto mark = std::ranges::upper_bound(*opened->second, last.revision, {},
-                                                 &replica::TimeMark::revision);
-      if (mark == opened->second->end()) return state;
-      absl::Time& earliest = mark->is_late ? late : exact;
-      earliest = std::min(earliest, mark->time);
-    }
-    // An exact time far beyond an upper bound is from a clock that was ahead.
-    if (exact <= late + kLongestPause) return state;
-    // A lost file may have had the exact time.
-    const int64_t undated = LastUndatedRevision(count);
-    for (const FileName* file : Successors(last, undated)) {
-      if (const auto opened = opened_.find(file); opened != opened_.end())
-        state.unreadable.Update(opened->second.status());
-    }
-    state.is_bounded = last.time == time_ ||
-                       (state.unreadable.ok() && !HasGap(*state.series, last.revision, undated));
-    state.may_be_too_old = true;
-    return state;
-  }
-
-  // A first start with a clock that is behind leaves the same files as a shutdown. It is the
-  // likelier cause of a pause that is longer than all before it. Those files then belong at the
-  // pause's end.
-  bool MayHaveBegunBehind(size_t count) const {
-    const ClockReading& last = readings_[count - 1];
-    const absl::Duration before = last.time - readings_.front().time;
-    const absl::Time resumed = readings_[count].time;
-    const auto written = std::ranges::find(readings_, last.revision, &ClockReading::revision);
-    if (resumed - time_ <= last.time - written->time) return false;  // after the write either way
-    return readings_.front().revision < last.revision && resumed - last.time > before &&
-           resumed - time_ <= before + kLongestPause;
-  }
-
-  std::vector<StateAtTime> StatesOf(const TimePlaces& places) const {
-    std::vector<StateAtTime> states;
-    for (const size_t count : places.counts) {
-      const StateAtTime state = StateAfter(count);
-      if (states.empty() || states.back().series != state.series ||
-          states.back().revision != state.revision)
-        states.push_back(state);
-    }
-    std::string& warning = states.front().warning;
-    const size_t count = *places.counts.begin();
-    if (places.is_contradicted) {
-      warning = absl::StrCat("a wrong clock has dated some of the archive's files; without those, ",
-                             TimeText(time_), " means revision ", states.front().revision);
-    } else if (count > 0 && count < readings_.size() &&
-               readings_[count].time - readings_[count - 1].time > kLongestPause) {
-      warning = absl::StrCat(
-          "the archive has no times between ", TimeText(readings_[count - 1].time), " and ",
-          TimeText(readings_[count].time), "; if a clock jumped then, use a revision");
-      states.front().may_be_too_new = MayHaveBegunBehind(count);
-    }
-    return states;
-  }
-
-  const ArchiveFiles& files_;
-  const std::vector<ClusterSeries::Part>& parts_;
-  const absl::Time time_;
-  std::vector<ClockReading> readings_;  // sorted
-  std::map<const FileName*, absl::StatusOr<std::vector<replica::TimeMark>>> opened_;
-};
+// Whether the file has a candidate or the write after it. The name of an idle one says all, unless
+// it is of format 1, where only the contents show that it is another series'.
+bool MayDecide(const FileName& file, const Placement& placement) {
+  const auto candidate = placement.candidates.lower_bound(file.first - 1);
+  if (candidate == placement.candidates.end() || candidate->first > file.last) return false;
+  return file.has_records() || (file.is_format1() && (file.time == placement.low_time ||
+                                                      file.time == placement.high_time));
+}
 
 }  // namespace
 
-absl::StatusOr<std::vector<StateAtTime>> SearchTime(const ArchiveFiles& files,
-                                                    const ClusterSeries& cluster, absl::Time time,
-                                                    absl::Time now) {
-  return TimeSearch(files, cluster, time).Run(now);
+Placement PlaceTime(std::vector<Reading> unsorted, absl::Time time, absl::Time now) {
+  if (unsorted.empty()) return {};
+  std::ranges::sort(unsorted, {}, [](const Reading& each) {
+    return std::tie(each.revision, each.epoch_number, each.elapsed, each.time);
+  });
+  std::vector<DatedReading> readings;
+  readings.reserve(unsorted.size());
+  for (const Reading& each : unsorted) readings.push_back({each});
+  CorrectSteps(readings);
+  // If the time itself lies in the future, the reader's own clock may be behind.
+  const absl::Time future = time > now ? absl::InfiniteFuture() : now + kLongestPause;
+  for (DatedReading& each : readings) SetInterval(each, future);
+  WidenContradictions(readings);
+
+  const auto before = std::find_if(readings.rbegin(), readings.rend(),
+                                   [&](const auto& each) { return each.latest <= time; });
+  const auto after =
+      std::ranges::find_if(readings, [&](const auto& each) { return each.earliest >= time; });
+  Placement placement;
+  if (before != readings.rend()) {
+    placement.low = before->revision;
+    placement.low_time = before->time;
+  }
+  if (after != readings.end()) {
+    // A write is dated before it commits, so a reading of the revision before it may be later.
+    placement.high = std::max(after->revision, placement.low.value_or(0));
+    placement.high_time = after->time;
+  }
+  // The date of the archive's end means that end, even if it is only an upper bound.
+  const bool is_end = before == readings.rbegin() && before->time == time;
+  if (is_end) placement.high = placement.low;
+  AddCandidates(readings, time, placement);
+  PINTLE_CHECK(!placement.low || placement.candidates.begin()->first == placement.low,
+               "the lower bound is the first candidate");
+  if (placement.is_exact() && !is_end) {
+    const absl::Time written = placement.candidates.at(*placement.low);
+    NotePause(readings.front(), *before, *after, written, time, placement);
+  }
+  return placement;
+}
+
+absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& series,
+                                     absl::Time time, absl::Time now) {
+  constexpr size_t kMaxOpenedFiles = 100;
+  const std::vector<FileName>& segments = series.segments;
+  std::vector<Reading> settled;  // of the bases and the opened segments
+  for (const FileName& base : series.bases) {
+    // In format 1, a base of a past revision takes its time from that revision's segment.
+    const auto is_source = [&](const FileName& segment) {
+      return segment.last == base.last && segment.time == base.time - absl::Milliseconds(1);
+    };
+    if (!base.is_format1() || std::ranges::none_of(segments, is_source))
+      settled.push_back(ReadingOfName(base));
+  }
+  std::map<const FileName*, absl::Status> opened;
+  while (true) {
+    std::vector<Reading> readings = settled;
+    for (const FileName& file : segments) {
+      if (!opened.contains(&file)) readings.push_back(ReadingOfName(file));
+    }
+    Placement placement = PlaceTime(std::move(readings), time, now);
+    if (!placement.low && !placement.is_doubtful) return placement;
+    const size_t known = opened.size();
+    for (const FileName& file : segments) {
+      if (opened.contains(&file) || opened.size() >= kMaxOpenedFiles || !MayDecide(file, placement))
+        continue;
+      const absl::StatusOr<Contents> contents = files.Read(series.Path(file));
+      PINTLE_RETURN_IF_ERROR(FailureOfLocation(opened[&file] = contents.status()));
+      AddOpenedFile(file, contents, settled);
+    }
+    if (opened.size() > known) continue;
+    for (const auto& [file, status] : opened) {
+      if (file->last > placement.low && file->first <= placement.high.value_or(INT64_MAX))
+        placement.unreadable.Update(status);
+    }
+    return placement;
+  }
 }
 
 }  // namespace pintle::server::archive

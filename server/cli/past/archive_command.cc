@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "server/archive/reader/leaves.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/archive_listing.h"
@@ -40,7 +41,7 @@ absl::Status ArchiveListCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_RETURN_IF_ERROR(CompleteSource(past).status());
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(past.source));
-  PINTLE_ASSIGN_OR_RETURN(const auto series, archive::ListArchive(files->bucket()));
+  PINTLE_ASSIGN_OR_RETURN(const auto series, archive::ListArchive(*files, /*needs_origins=*/false));
   std::cout << ArchiveTable(series);
   return absl::OkStatus();
 }

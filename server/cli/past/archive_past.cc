@@ -96,13 +96,7 @@ class ArchivePast final : public Past {
   }
 
   absl::StatusOr<uint64_t> ClusterId() const override {
-    const archive::Series& series = catalog_.series();
-    for (const archive::FileName& file : {series.last_file(), series.bases.back()}) {
-      const absl::StatusOr<archive::Contents> contents = files_->Read(series.Path(file));
-      if (contents.ok()) return contents->origin.cluster_id;
-      PINTLE_RETURN_IF_ERROR(archive::FailureOfLocation(contents.status()));
-    }
-    return 0;
+    return catalog_.series().origin.value_or(archive::Origin()).cluster_id;
   }
 
   absl::StatusOr<bool> AwaitRevision(int64_t revision) override {

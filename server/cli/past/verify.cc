@@ -124,7 +124,8 @@ absl::Status VerifySegments(const archive::ArchiveFiles& files, const archive::S
 absl::Status VerifyIndexes(const archive::ArchiveFiles& files, const archive::Series& series,
                            ArchiveFaults& faults) {
   PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> paths,
-                          ListIndexFilesBefore(files.bucket(), series.name, INT64_MAX));
+                          ListIndexFiles(files.bucket(), series.directory(),
+                                         [](const archive::FileName&) { return true; }));
   PINTLE_ASSIGN_OR_RETURN(const std::vector<absl::Status> results,
                           CheckFiles(files, paths, archive::kParallelRequests));
   for (size_t i = 0; i < paths.size(); ++i) {

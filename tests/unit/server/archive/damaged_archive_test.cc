@@ -16,6 +16,7 @@
 #include "base/advice.h"
 #include "base/status_macros.h"
 #include "kv/auth/auth_record.h"
+#include "server/archive/reader/leaves.h"
 #include "server/archive/reader/replay.h"
 #include "tests/unit/base/rounds.h"
 #include "tests/unit/server/archive/memory_bucket.h"
@@ -38,6 +39,7 @@ class ModelArchive {
   static absl::Time TrueTime(int64_t revision) {
     return absl::FromUnixSeconds(1'800'000'000 + 20 * revision);
   }
+  static uint64_t IndexOf(int64_t revision) { return 1000 * revision; }
   int64_t Between(int64_t low, int64_t high) {
     return low + static_cast<int64_t>(random_() % (high - low + 1));
   }
@@ -56,18 +58,21 @@ class ModelArchive {
     }
   }
 
-  // Later files have another value in this one write. `states` does not follow.
-  void Alter(int64_t revision) {
-    Record& record = records_[revision];
-    record.encoded = kv::EncodeKeyValue(kv::KeyValueView{record.key, "other", 2, revision, 1});
+  // Later files are of format 2, and of a new epoch that continues this revision.
+  void BeginEpoch(uint64_t id, int64_t after, uint64_t idle_entries = 0) {
+    replica::EpochChain& chain = origin.epochs;
+    chain.end = {IndexOf(after) + idle_entries, after};
+    chain.Begin({.id = id, .start = {chain.end.index + 1, after}, .began = TrueTime(after)});
   }
 
   std::string Segment(int64_t first, int64_t last, Contents contents = {}) {
-    FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    FileName name = NameOf(first, last, contents);
+    contents.has_all_changes = !name.is_format1();
     for (int64_t revision = first; revision <= last; ++revision) {
       AppendEntry(contents.entries, records_[revision].id, records_[revision].encoded);
       const absl::Time time = lag > 0 ? ClockAt(last + lag) : ClockAt(revision);
-      contents.marks.push_back({revision, time, /*is_late=*/lag > 0});
+      contents.marks.push_back({revision, time, /*is_late=*/lag > 0, name.epoch_number});
+      if (!name.is_format1()) contents.marks.back().elapsed = ElapsedAt(revision);
       name.time = std::max(name.time, time);
     }
     contents.previous_witness = Witness(first - 1);
@@ -77,7 +82,7 @@ class ModelArchive {
 
   // Returns the paths of its pieces, and its own.
   std::vector<std::string> Base(int64_t last, int64_t compacted = 1, Contents base = {}) {
-    const FileName name{0, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    const FileName name = NameOf(0, last, base);
     std::vector<Contents> pieces(3);
     for (int64_t revision = 2; revision <= last; ++revision) {
       const Record& record = records_[revision];
@@ -85,6 +90,8 @@ class ModelArchive {
       if (revision > compacted || (live != states[compacted].end() && live->second == record.value))
         AppendEntry(pieces[revision * 3 / (last + 1)].entries, record.id, record.encoded);
     }
+    for (const kv::LeaseId id : leases)
+      AppendEntry(pieces.back().entries, kv::LeaseKey(id), kv::EncodeLease({id, 100}));
     std::vector<std::string> paths(pieces.size());
     for (size_t i = 0; i < pieces.size(); ++i)
       paths[i] = Write(PiecePath(series, name, i), pieces[i]);
@@ -132,6 +139,7 @@ class ModelArchive {
   std::string series = kOne;
   Origin origin{1, replica::FirstTimeline(1), {7}};
   std::map<int64_t, absl::Duration> clock_errors = {{0, {}}};  // from a revision on
+  std::set<kv::LeaseId> leases;                                // in a base
   int64_t lag = 0;  // revisions by which their writer was catching up
 
   size_t threads = 0;
@@ -153,6 +161,18 @@ class ModelArchive {
   absl::Time ClockAt(int64_t revision) const {
     return TrueTime(revision) + std::prev(clock_errors.upper_bound(revision))->second;
   }
+  static absl::Duration ElapsedAt(int64_t revision) { return TrueTime(revision) - TrueTime(0); }
+  FileName NameOf(int64_t first, int64_t last, const Contents& contents) {
+    FileName name{first, last, ClockAt(last) + absl::Seconds(1), ++writers_};
+    if (origin.epochs.empty()) return name;
+    const replica::Epoch& epoch = origin.epochs.epochs.back();
+    origin.epochs.end = {std::max({IndexOf(last), epoch.start.index, contents.index}), last};
+    name.epoch_number = epoch.number;
+    name.epoch_id = epoch.id;
+    name.index = origin.epochs.end.index;
+    name.elapsed = ElapsedAt(last) + absl::Seconds(1);
+    return name;
+  }
   uint64_t Witness(int64_t revision) {
     return revision < 2 ? 0 : WitnessOf(records_[revision].id, records_[revision].encoded);
   }
@@ -170,10 +190,8 @@ class ModelArchive {
 // Returns the revisions whose bytes are left.
 std::set<int64_t> WriteDamagedFiles(ModelArchive& archive) {
   constexpr int64_t kLast = ModelArchive::kLast;
-  const std::vector<std::string> names = {ModelArchive::kOne, ModelArchive::kTwo};
-  const int64_t last_series = archive.Between(0, 1);
+  if (archive.Between(0, 1) == 1) archive.BeginEpoch(1, 1);
   const auto survives = [&](const std::string& path, int64_t odds) {
-    archive.series = names[archive.Between(0, last_series)];
     if (archive.Between(0, 20) == 0) archive.stored[path + ".partial"] = "stray";
     if (archive.Between(0, odds) > 0) return true;
     archive.Damage(path);
@@ -194,10 +212,7 @@ std::set<int64_t> WriteDamagedFiles(ModelArchive& archive) {
     for (int64_t revision = compacted; revision <= last || logged.contains(revision); ++revision)
       restorable.insert(revision);
   }
-  for (int64_t i = 0; i <= last_series; ++i) {  // the proof that they have one history
-    archive.series = names[i];
-    archive.Segment(kLast + 1, kLast);
-  }
+  archive.Segment(kLast + 1, kLast);
   return restorable;
 }
 
@@ -308,48 +323,153 @@ TEST(WrongClock, HidesNoChangeOfUsers) {
   EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey("late")));
 }
 
-TEST(SeveralSeries, ForksThatRepeatAWriteStayApart) {
-  for (const int64_t beginning : {4, 5, 8}) {
-    for (const int64_t end : {8, 30}) {
-      ModelArchive archive;
-      archive.Chain(1, end);
-      archive.series = ModelArchive::kTwo;
-      archive.Alter(5);
-      archive.Chain(beginning, 40);
-      EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters")) << beginning << " " << end;
-      EXPECT_EQ(archive.Restore({}, ModelArchive::kOne).value_or(0), end);
-    }
-  }
+std::vector<std::string> ListedNames(ModelArchive& archive) {
+  std::vector<std::string> names;
+  for (const auto all = ListArchive(archive.files, /*needs_origins=*/false);
+       const Series& each : *all)
+    names.push_back(each.name);
+  std::ranges::sort(names);
+  return names;
 }
 
-TEST(SeveralSeries, AreOneClusterOnlyWithOneHistory) {
-  for (const int64_t beginning : {1, 5, 8, 12}) {
-    for (const std::string difference : {"", "writes", "data directories"}) {
-      ModelArchive archive;
-      archive.Chain(1, 8);
-      archive.series = ModelArchive::kTwo;
-      if (difference == "writes") archive.Diverge(6);
-      if (difference == "data directories") archive.origin.data_dirs = {8};
-      archive.Chain(beginning, 20);
-      EXPECT_EQ(archive.Restore().value_or(0), difference.empty() ? 20 : 0)
-          << beginning << difference;
-      EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "20");
-      if (!difference.empty()) continue;
-      EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}), "3");
-    }
-  }
-}
-
-TEST(SeveralSeries, ARollbackWithoutWritesIsAnotherHistory) {
-  ModelArchive archive;
+// The original has come to revision 8 when it is cloned. Returns the leaf's name.
+std::string WriteCloneIntoTheSeries(ModelArchive& archive) {
+  archive.BeginEpoch(1, 1);
   archive.Chain(1, 8);
-  archive.series = ModelArchive::kTwo;
-  archive.clock_errors[0] = absl::Hours(1);
-  archive.Base(4);
-  archive.clock_errors[0] += absl::Minutes(1);  // longer than another member's false start
-  archive.Segment(5, 4);
-  EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
-  EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "4");
+  archive.BeginEpoch(0xc, 8);
+  for (int64_t revision = 9; revision <= 20; ++revision) archive.Segment(revision, revision);
+  return absl::StrCat(ModelArchive::kOne, ".000000000000000c");
+}
+
+TEST(Leaves, ACloneChangesNothingThatTheOriginalsNameRestores) {
+  for (const int64_t end : {8, 12, 30}) {
+    ModelArchive archive;
+    const std::string leaf = WriteCloneIntoTheSeries(archive);
+    const std::vector<ModelArchive::State> of_clone = archive.states;
+    archive.origin.epochs = archive.origin.epochs.Until(1, {});
+    archive.Diverge(8);
+    archive.clock_errors[8] = absl::Seconds(end == 8 ? 30 : 0);
+    archive.Segment(9, end, {.index = ModelArchive::IndexOf(8) + 1});
+    EXPECT_EQ(archive.Outcome({}, ModelArchive::kOne), absl::StrCat(end));
+    EXPECT_THAT(archive.Outcome({end + 1}, ModelArchive::kOne), HasSubstr("ends with"));
+    EXPECT_THAT(archive.Outcome(), HasSubstr("several clusters"));
+    EXPECT_THAT(ListedNames(archive), testing::ElementsAre(ModelArchive::kOne, leaf));
+    const std::vector<ModelArchive::State> of_original = std::exchange(archive.states, of_clone);
+    EXPECT_EQ(archive.Outcome({}, leaf), "20");
+
+    // The clone leaves for a series of its own, which reaches back through its leaf.
+    archive.BeginEpoch(0xc, 8);
+    archive.series = ModelArchive::kTwo;
+    archive.Segment(21, 20);
+    archive.Base(20, /*compacted=*/20);
+    EXPECT_THAT(ListedNames(archive), testing::ElementsAre(ModelArchive::kOne, ModelArchive::kTwo));
+    EXPECT_EQ(archive.Outcome({10}, ModelArchive::kTwo), "10");
+    archive.states = of_original;
+    EXPECT_EQ(archive.Outcome({}, ModelArchive::kOne), absl::StrCat(end));
+  }
+}
+
+TEST(Leaves, AnUnreadableLastEpochFailsAndGivesNoOlderState) {
+  ModelArchive archive;
+  archive.BeginEpoch(1, 1);
+  archive.Chain(1, 8);
+  archive.BeginEpoch(2, 8);
+  const std::string last = archive.Segment(9, 9);
+  archive.stored[last].back() ^= 1;
+  EXPECT_THAT(archive.Outcome(), HasSubstr(last));
+  EXPECT_EQ(archive.Outcome({8}), "8");
+}
+
+TEST(Leaves, ASeriesOutlastsTheChainOfItsFilesAndTheRiseOfTheLevel) {
+  ModelArchive archive;
+  archive.Chain(1, 5);
+  for (int64_t revision = 6; revision <= 30; ++revision) {
+    for (uint64_t i = 0; i < 20; ++i) archive.BeginEpoch(100 * revision + i, revision - 1, i);
+    archive.Segment(revision, revision);
+  }
+  EXPECT_THAT(ListedNames(archive), testing::ElementsAre(ModelArchive::kOne));
+  archive.bucket->reads = 0;
+  ASSERT_TRUE(Catalog::Open(archive.files, "").ok());
+  EXPECT_LE(archive.bucket->reads, 5);
+  for (const int64_t revision : {3, 6, 29}) {
+    EXPECT_EQ(archive.Outcome({revision}), absl::StrCat(revision));
+    EXPECT_EQ(archive.replayed.origin.epochs.empty(), revision == 3);
+    EXPECT_EQ(archive.Restore({.time = ModelArchive::TrueTime(revision)}).value_or(0), revision);
+  }
+  EXPECT_EQ(archive.replayed.origin.epochs.end.revision, 29);
+  EXPECT_EQ(archive.warnings, "");
+}
+
+TEST(SeveralSeries, AreOneClusterOnlyIfTheirChainsShowIt) {
+  for (const std::string kind : {"continued", "rolled back", "set up again", "format 1"}) {
+    SCOPED_TRACE(kind);
+    ModelArchive archive;
+    if (kind != "format 1") archive.BeginEpoch(1, 1);
+    archive.Chain(1, 3);
+    for (int64_t revision = 4; revision <= 8; ++revision) archive.Segment(revision, revision);
+    archive.series = ModelArchive::kTwo;
+    if (kind == "set up again") archive.origin.epochs = {};
+    if (kind == "rolled back") archive.Diverge(6);
+    if (kind != "format 1") archive.BeginEpoch(2, kind == "continued" ? 8 : 6);
+    archive.Base(12, /*compacted=*/12);
+    archive.Segment(13, 20);
+    EXPECT_EQ(archive.Restore().value_or(0), kind == "continued" ? 20 : 0);
+    EXPECT_EQ(archive.Outcome({}, ModelArchive::kTwo), "20");
+    EXPECT_EQ(archive.Restore({7}, ModelArchive::kTwo).ok(), kind == "continued");
+    EXPECT_EQ(archive.Restore({.time = ModelArchive::TrueTime(3)}, ModelArchive::kTwo).value_or(0),
+              kind == "continued" || kind == "rolled back" ? 3 : 0);
+  }
+}
+
+TEST(StateAtAPoint, HasTheUsersAndLeasesOfThatPoint) {
+  for (int seed = 0; seed < base::Rounds(20) && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    ModelArchive archive(seed);
+    archive.BeginEpoch(1, 1);
+    archive.Base(1, 1, {.index = 1001, .auth = kv::auth::EncodeSwitch({})});
+    // Ten seconds after each write, a user and a lease take the place of those before.
+    std::vector<replica::StateChange> changes;
+    for (int64_t revision = 1; revision < 20; ++revision) {
+      const replica::TimeMark at{revision, ModelArchive::TrueTime(revision) + absl::Seconds(10)};
+      const uint64_t index = ModelArchive::IndexOf(revision) + 5;
+      const kv::LeaseId id(revision);
+      changes.push_back({index, at, kv::auth::UserKey(absl::StrCat(revision - 1)), ""});
+      changes.push_back({index, at, kv::auth::UserKey(absl::StrCat(revision)), "user"});
+      changes.push_back({index, at, kv::LeaseKey(kv::LeaseId(revision + 100)), ""});
+      changes.push_back({index, at, kv::LeaseKey(kv::LeaseId(revision - 1)), ""});
+      changes.push_back({index, at, kv::LeaseKey(id), kv::EncodeLease({id, 100})});
+    }
+    for (int64_t last = 1; last < 20;) {
+      const int64_t after = std::max<int64_t>(1, last - archive.Between(0, 2));
+      last = std::min<int64_t>(20, last + archive.Between(1, 4));
+      archive.Segment(after + 1, last,
+                      {.changes = {&changes[5 * (after - 1)], changes.data() + 5 * (last - 1)}});
+    }
+    const auto expect_state = [&](const When& when, int64_t revision) {
+      ASSERT_TRUE(archive.Restore(when).ok());
+      EXPECT_THAT(archive.replayed.live_leases, testing::ElementsAre(kv::LeaseId(revision)));
+      EXPECT_EQ(archive.replayed.auth.size(), 2);  // with the settings
+      EXPECT_TRUE(archive.replayed.auth.contains(kv::auth::UserKey(absl::StrCat(revision))));
+    };
+    for (int64_t revision = 2; revision < 20; ++revision) {
+      expect_state({revision}, revision - 1);
+      expect_state({.time = ModelArchive::TrueTime(revision) + absl::Seconds(9)}, revision - 1);
+      expect_state({.time = ModelArchive::TrueTime(revision) + absl::Seconds(10)}, revision);
+    }
+  }
+}
+
+TEST(StateAtAPoint, PrefersABaseFromBeforeItUnlessItIsTheEnd) {
+  ModelArchive archive;
+  archive.BeginEpoch(1, 1);
+  archive.Chain(1, 5);
+  archive.leases = {kv::LeaseId(7)};
+  archive.Base(5, 1, {.index = ModelArchive::IndexOf(5) + 1});
+  for (const bool is_end : {true, false}) {
+    ASSERT_EQ(archive.Outcome({5}), "5");
+    EXPECT_EQ(archive.replayed.live_leases.size(), is_end ? 1 : 0);
+    archive.Segment(6, 6);
+  }
 }
 
 TEST(SeveralSeries, AnUnreadableOneLeadsToTheOthers) {
@@ -373,7 +493,8 @@ TEST(SeveralSeries, ARestoreFollowsItsAncestorWhateverItsClockSays) {
     archive.clock_errors[0] = -absl::Hours(72);
     archive.Chain(restored, 20);
     EXPECT_EQ(archive.Outcome(), "20");
-    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"), "3");
+    EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(3)}, "2"),
+                HasSubstr("1-00000001 --at 3 "));
     EXPECT_EQ(Catalog::Open(archive.files, "2")->Dropped().size(), restored == 8 ? 0 : 1);
   }
 }
@@ -413,29 +534,17 @@ TEST(SeveralSeries, ATimelineWithoutABaseHidesOnlyItsOwnStates) {
   EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(7)}), "7");
 }
 
-TEST(SeveralSeries, AnAncestorsSeriesWithoutABaseHidesNoEarlierOne) {
-  ModelArchive archive;
-  archive.Chain(1, 3);
-  archive.series = ModelArchive::kTwo;
-  archive.Segment(7, 9);
-  archive.series = "2-00000001";
-  archive.origin.timeline = {
-      .id = 2, .began = ModelArchive::TrueTime(12), .ancestors = {{1, 1, 12}}};
-  archive.Base(14, /*compacted=*/14);
-  EXPECT_EQ(archive.Outcome(), "14");
-  EXPECT_EQ(archive.Outcome({.revision = 2}), "2");
-}
-
 TEST(SeveralSeries, ATimeNeverMeansTheOriginalBesideItsCopy) {
-  for (const bool has_base : {false, true}) {
+  for (const bool has_epochs : {false, true}) {
     for (const int64_t end : {6, 20}) {
       ModelArchive archive;
+      if (has_epochs) archive.BeginEpoch(1, 1);
       archive.Chain(1, 18);
-      archive.series = ModelArchive::kTwo;
-      if (has_base) archive.Base(30, /*compacted=*/30);
-      archive.Segment(31, 33);
       archive.series = "2-00000001";
-      archive.origin = {2, {.id = 2, .began = ModelArchive::TrueTime(4), .ancestors = {{1, 1, 4}}}};
+      archive.origin.cluster_id = 2;
+      archive.origin.timeline = {
+          .id = 2, .began = ModelArchive::TrueTime(4), .ancestors = {{1, 1, 4}}};
+      if (has_epochs) archive.BeginEpoch(2, 4);
       archive.Diverge(4);
       archive.Chain(4, end);
       const std::string outcome = archive.Outcome({.time = ModelArchive::TrueTime(12)}, "2");
@@ -453,6 +562,8 @@ TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
     const int64_t from = archive.Between(5, 30);
     const int64_t to = from + archive.Between(1, 25);
     const bool is_far = seed % 4 < 2;
+    const bool has_epochs = seed % 8 < 4;
+    if (has_epochs) archive.BeginEpoch(1, 1);
     archive.clock_errors[from] =
         (seed % 2 == 0 ? 1 : -1) * (is_far ? absl::Hours(72) : absl::Minutes(6));
     archive.clock_errors[to] = {};
@@ -474,7 +585,7 @@ TEST(WrongClock, MakesATimeAmbiguousAtWorst) {
         EXPECT_EQ(since.revision, revision);
         continue;
       }
-      EXPECT_TRUE(!is_far || (revision >= from - 1 && revision < to)) << moment.status();
+      EXPECT_TRUE(!has_epochs || (revision >= from - 1 && revision < to)) << moment.status();
       EXPECT_THAT(moment.status().ToString(), HasSubstr("is ambiguous"));
       EXPECT_LE(since.revision, revision);
       EXPECT_THAT(since.warning, HasSubstr("earliest candidate"));
@@ -489,7 +600,8 @@ TEST(WrongClock, ThatIsStillWrongHidesNoWrite) {
     archive.Chain(1, 20);
     const absl::Time now = ModelArchive::TrueTime(21);
     EXPECT_EQ(archive.Outcome(), "20");
-    EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(5), .now = now}), "5");
+    EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(5), .now = now}),
+                HasSubstr(hours > 0 ? "5" : "--at 5 "));
     EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(15), .now = now}),
                 HasSubstr("is ambiguous"));
   }
@@ -511,140 +623,6 @@ TEST(WrongClock, ThatWasAheadMakesNoGapLookIdle) {
     const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
     EXPECT_FALSE(archive.Restore(when).ok()) << archive.Outcome(when);
   }
-}
-
-// Revisions 4 to 7 are in no file, and an idle segment before them is dated after them.
-TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeAnotherTimeline) {
-  enum Successor { kRecovery, kCopy, kCopyWithoutBase };  // of the original's last series
-  for (const Successor successor : {kRecovery, kCopy, kCopyWithoutBase}) {
-    for (const int64_t parallel_from : {2, 3, 4}) {
-      const bool is_copy = successor != kRecovery;
-      ModelArchive archive;
-      BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
-      if (is_copy) {
-        archive.series = ModelArchive::kTwo;
-        if (successor == kCopy) archive.Base(8);
-        archive.Segment(9, 9);
-        archive.Segment(10, 30);
-        archive.origin = {
-            2,
-            {.id = 2, .began = ModelArchive::TrueTime(40), .ancestors = {{1, 1, parallel_from}}}};
-        archive.clock_errors[0] = absl::Seconds(20 * (40 - parallel_from));
-      } else {
-        archive.origin.timeline = {.id = 2,
-                                   .kind = replica::Timeline::Kind::kRecovered,
-                                   .began = ModelArchive::TrueTime(8),
-                                   .ancestors = {{1, 1, 8, /*unconfirmed=*/8 - parallel_from}}};
-      }
-      archive.series = "2-00000001";
-      archive.Chain(is_copy ? parallel_from : 8, 30);
-      const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
-      EXPECT_THAT(archive.Outcome(when, "2"),
-                  testing::ContainsRegex("ends with revision 3 .*, but its files do not prove"))
-          << successor << " " << parallel_from;
-    }
-  }
-}
-
-TEST(WrongClock, ThatWasAheadMakesNoGapLookIdleBeforeASeriesWithoutBase) {
-  ModelArchive archive;
-  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
-  archive.series = ModelArchive::kTwo;
-  archive.Segment(9, 9);
-  archive.series = "1-00000003";
-  archive.Chain(20, 22);
-  archive.clock_errors[0] = absl::Seconds(30);
-  archive.Segment(23, 22);
-  archive.clock_errors[0] = {};
-  archive.series = "1-00000004";
-  archive.Chain(30, 32);
-  const absl::Time now = ModelArchive::TrueTime(1000);
-  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(6), .now = now}),
-              HasSubstr("ends with revision 3"));
-  // It says nothing about the series after it.
-  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(23), .now = now}), "22");
-}
-
-// Only a series that cannot be restored shows that the idle segment was dated too late.
-TEST(WrongClock, ThatWasAheadIsExposedByEverySegmentOfAnUnusedSeries) {
-  for (int seed = 0; seed < base::Rounds(200) && !HasFailure(); ++seed) {
-    ModelArchive archive(seed);
-    replica::Timeline& timeline = archive.origin.timeline;
-    const auto continue_after = [&](int64_t revision) {
-      if (archive.Between(0, 1) == 0) {
-        timeline.ancestors.insert(timeline.ancestors.begin(), {timeline.id++, 1, revision});
-        timeline.began = ModelArchive::TrueTime(revision);
-      }
-      archive.series = absl::StrFormat("%x-%08x", timeline.id, revision + 2);
-    };
-    BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
-
-    const int64_t first = archive.Between(3, 7);
-    continue_after(first);
-    archive.clock_errors[0] = archive.Between(0, 1) * absl::Seconds(150);
-    archive.Segment(first + archive.Between(0, 1), first);
-    archive.clock_errors[0] = {};
-    const int64_t last = archive.Between(12, 23);
-    for (int64_t revision = first + 1; revision < last; ++revision)
-      archive.Segment(revision, revision);
-    const std::string end = archive.Segment(last, last);
-    if (archive.Between(0, 1) == 0) archive.stored[end].back() ^= 1;
-
-    if (archive.Between(0, 3) > 0) {
-      continue_after(20);
-      archive.Chain(20, 25);
-    }
-    const When when{.time = ModelArchive::TrueTime(6), .now = ModelArchive::TrueTime(1000)};
-    EXPECT_EQ(archive.Restore(when).value_or(6), 6) << seed;
-  }
-}
-
-TEST(WrongClock, ThatDatedAWriteTooLateIsExposedByAnUnusedSeries) {
-  ModelArchive archive;
-  BeginWithMisdatedSegment(archive, /*last=*/4, absl::Seconds(150));
-  archive.series = ModelArchive::kTwo;
-  for (int64_t revision = 5; revision <= 18; ++revision) archive.Segment(revision, revision);
-  archive.series = "1-00000003";
-  archive.Chain(20, 22);
-  const When when{.time = ModelArchive::TrueTime(9), .now = ModelArchive::TrueTime(1000)};
-  EXPECT_THAT(archive.Outcome(when), HasSubstr("do not prove"));
-}
-
-TEST(WrongClock, ThatWasAheadIsExposedByAnOvertakenBase) {
-  ModelArchive archive;
-  BeginWithMisdatedSegment(archive, /*last=*/3, absl::Seconds(150));
-  archive.Base(20, /*compacted=*/20);
-  archive.series = ModelArchive::kTwo;
-  archive.Base(5);
-  const When when{.time = ModelArchive::TrueTime(8), .now = ModelArchive::TrueTime(1000)};
-  EXPECT_THAT(archive.Outcome(when), HasSubstr("has a gap"));
-}
-
-TEST(WrongClock, IsNotSuspectedForTheWritesThatARollbackHasDropped) {
-  ModelArchive archive;
-  archive.Segment(14, 15);
-  archive.series = ModelArchive::kTwo;
-  archive.Diverge(3);
-  archive.clock_errors[0] = absl::Minutes(10);
-  archive.Chain(3, 6);
-  archive.clock_errors[0] = absl::Minutes(12);
-  archive.Segment(7, 6);
-  archive.Base(20, /*compacted=*/20);
-  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(6) + absl::Minutes(11)}), "6");
-}
-
-TEST(WrongClock, IsNotSuspectedWhenARolledBackClusterContinuesAnOlderSeries) {
-  ModelArchive archive;
-  archive.Chain(1, 5);
-  archive.series = ModelArchive::kTwo;
-  archive.Segment(14, 15);
-  archive.series = ModelArchive::kOne;
-  archive.Diverge(5);
-  archive.clock_errors[0] = absl::Minutes(10);
-  for (int64_t revision = 6; revision <= 12; ++revision) archive.Segment(revision, revision);
-  archive.series = "1-00000003";
-  archive.Base(20, /*compacted=*/20);
-  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(8) + absl::Seconds(605)}), "8");
 }
 
 TEST(WrongClock, ThatLooksLikeAShutdownMakesItsEndAmbiguous) {
@@ -694,8 +672,7 @@ TEST(LateMarks, AreRefusedAlsoBesideAClockThatIsAhead) {
   archive.Segment(6, 10);
   const Catalog catalog = Catalog::Open(archive.files, "").value();
   const When when{.time = ModelArchive::TrueTime(4), .now = ModelArchive::TrueTime(1000)};
-  EXPECT_THAT(catalog.Find(when).status().ToString(),
-              HasSubstr("revisions from 3 on may be older"));
+  EXPECT_THAT(catalog.Find(when).status().ToString(), HasSubstr("is ambiguous"));
 }
 
 TEST(LateMarks, DoNotShowThatTheirRevisionHasLasted) {
@@ -718,9 +695,7 @@ TEST(LateMarks, AreSkippedAlsoBesideACorruptFile) {
   archive.stored[archive.Segment(3, 5)].back() ^= 1;
   archive.lag = 0;
   archive.Segment(9, 12);
-  // The corrupt file's name may be late or from a wrong clock, so it stays a candidate.
-  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}),
-              testing::AllOf(HasSubstr("is ambiguous"), HasSubstr("--at 10")));
+  EXPECT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Seconds(5)}), "10");
 }
 
 TEST(LateMarks, HideNoLossOfTheFileWithTheExactTime) {

@@ -1,0 +1,227 @@
+#include "server/archive/reader/leaves.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/status_macros.h"
+#include "server/archive/format/listing.h"
+#include "server/archive/format/trunk.h"
+
+namespace pintle::server::archive {
+namespace {
+
+using replica::EpochChain;
+
+// By the number and ID of their epoch; those of format 1 come first.
+using FilesByEpoch = std::map<std::pair<uint64_t, uint64_t>, std::vector<FileName>>;
+
+// Files of format 1 name no epoch. They end where the first epoch begins.
+bool IsOnPath(const FileName& file, const EpochChain& chain) {
+  if (!file.is_format1()) return IsWithin(file, chain);
+  const replica::Epoch* const first = chain.Find(1);
+  return first == nullptr || file.last <= first->start.revision;
+}
+
+class LeafFinder {
+ public:
+  LeafFinder(const ArchiveFiles& files, Series listed) : files_(files), all_(std::move(listed)) {}
+
+  absl::StatusOr<std::vector<Series>> Find() {
+    constexpr size_t kMaxTips = 1000;
+    for (FileName& file : all_.AllFiles())
+      by_epoch_[{file.epoch_number, file.epoch_id}].push_back(std::move(file));
+    size_t tips = 0;
+    for (auto epoch = by_epoch_.rbegin(); epoch != by_epoch_.rend() && tips < kMaxTips; ++epoch) {
+      if (std::ranges::all_of(epoch->second, [&](const auto& file) { return IsPlaced(file); }))
+        continue;
+      ++tips;
+      PINTLE_RETURN_IF_ERROR(AddLeaf(epoch->second));
+    }
+    if (origins_.empty()) {
+      if (all_.empty()) return std::vector<Series>();
+      all_.origin = fault_;
+      return std::vector{std::move(all_)};
+    }
+    const auto trunk = std::ranges::min_element(origins_, Outranks, &Origin::epochs);
+    std::rotate(origins_.begin(), trunk, std::next(trunk));
+    std::vector<Series> leaves;
+    for (const Origin& origin : origins_) leaves.push_back(LeafOf(origin, leaves.empty()));
+    return leaves;
+  }
+
+ private:
+  bool IsPlaced(const FileName& file) const {
+    return std::ranges::any_of(origins_,
+                               [&](const Origin& each) { return IsOnPath(file, each.epochs); });
+  }
+
+  // `names`: the files of an epoch that no later one continues to its end.
+  absl::Status AddLeaf(std::vector<FileName>& names) {
+    PINTLE_RETURN_IF_ERROR(DisownForeignEnd(names));
+    if (names.empty() || (names.front().is_format1() && IsPlaced(names.back())))
+      return absl::OkStatus();
+    absl::StatusOr<Origin> origin =
+        last_read_.ok() ? std::move(last_read_) : ReadOrigin(files_, all_.name, names);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(origin.status()));
+    if (!origin.ok()) {
+      fault_.Update(origin.status());
+      unreadable_.push_back(&names);
+      return absl::OkStatus();
+    }
+    EpochChain& chain = origin->epochs;
+    // The index in a part of a backlog is a lower bound, so an earlier file may have a higher one.
+    if (!chain.empty())
+      chain.end = {std::ranges::max(names, {}, &FileName::index).index, names.back().last};
+    PINTLE_RETURN_IF_ERROR(ExtendBackward(chain));
+    origins_.push_back(*std::move(origin));
+    return absl::OkStatus();
+  }
+
+  // A file that was copied from another series must not pass for the end of this one.
+  absl::Status DisownForeignEnd(std::vector<FileName>& names) {
+    constexpr size_t kMaxForeignFiles = 1000;
+    for (; !names.empty(); names.pop_back()) {
+      last_read_ = ReadOrigin(files_, all_.name, {names.back()});
+      if (!IsForeignFile(last_read_.status()) || all_.strays.size() >= kMaxForeignFiles) break;
+      all_.strays.insert(all_.Path(names.back()));
+      all_.RemoveIf([&](const FileName& file) {
+        return !EndsBefore(file, names.back()) && !EndsBefore(names.back(), file);
+      });
+    }
+    return FailureOfLocation(last_read_.status());
+  }
+
+  // A file has only the newest epochs. The oldest file in those has the ones before.
+  absl::Status ExtendBackward(EpochChain& chain) const {
+    const auto oldest = by_epoch_.lower_bound({1, 0});
+    for (size_t i = 0; i + 1 < chain.epochs.size(); ++i) {
+      const uint64_t front = chain.epochs.front().number;
+      if (front <= oldest->first.first) break;
+      const auto names = by_epoch_.find({chain.epochs[i].number, chain.epochs[i].id});
+      if (names == by_epoch_.end()) continue;
+      const absl::StatusOr<Origin> older = ReadOrigin(files_, all_.name, names->second);
+      PINTLE_RETURN_IF_ERROR(FailureOfLocation(older.status()));
+      if (!older.ok() || older->epochs.Find(front - 1) == nullptr) continue;
+      const replica::Epoch* const first = older->epochs.epochs.data();
+      chain.epochs.insert(chain.epochs.begin(), first, older->epochs.Find(front - 1) + 1);
+      return ExtendBackward(chain);
+    }
+    return absl::OkStatus();
+  }
+
+  // An epoch without a readable file may continue this chain. A restore must then fail on it, and
+  // not give an older state.
+  bool MayContinue(const FileName& file, const EpochChain& chain) const {
+    return std::ranges::any_of(unreadable_, [&](const std::vector<FileName>* names) {
+      const FileName& first = names->front();
+      return first.epoch_id == file.epoch_id && !first.is_format1() &&
+             (chain.empty() || (first.epoch_number > chain.epochs.back().number &&
+                                first.index > chain.end.index && first.last >= chain.end.revision));
+    });
+  }
+
+  Series LeafOf(const Origin& origin, bool is_trunk) const {
+    const EpochChain& chain = origin.epochs;
+    Series leaf = all_;
+    leaf.origin = origin;
+    leaf.RemoveIf([&](const FileName& file) {
+      if (IsOnPath(file, chain) || MayContinue(file, chain)) return false;
+      if (!IsPlaced(file)) leaf.strays.insert(leaf.Path(file));
+      return true;
+    });
+    PINTLE_CHECK(!leaf.empty(), "a leaf has the file that it was read from");
+    if (!is_trunk) {
+      absl::StrAppend(&leaf.name, ".",
+                      absl::Hex(chain.empty() ? 0 : chain.epochs.back().id, absl::kZeroPad16));
+    } else if (leaf.intervals.size() > 1 && IsKeptForClone(leaf.intervals.front().end)) {
+      const int64_t last = leaf.intervals.front().end.last;
+      leaf.RemoveIf([&](const FileName& file) { return file.last <= last; });
+    }
+    return leaf;
+  }
+
+  // Retention keeps the files that another leaf needs. What follows them is no gap of the trunk.
+  bool IsKeptForClone(const FileName& end) const {
+    return std::any_of(std::next(origins_.begin()), origins_.end(),
+                       [&](const Origin& each) { return IsOnPath(end, each.epochs); });
+  }
+
+  const ArchiveFiles& files_;
+  Series all_;
+  FilesByEpoch by_epoch_;
+  absl::StatusOr<Origin> last_read_;
+  std::vector<Origin> origins_;  // of the leaves
+  std::vector<const std::vector<FileName>*> unreadable_;
+  absl::Status fault_;  // the first
+};
+
+// In one history, the files of an epoch come after all those of the epochs before it. After a fork,
+// both sides write the same revisions, or the original goes on in an earlier epoch than the clone.
+bool MayHaveForked(const Series& series) {
+  const std::vector<FileName> all = series.AllFiles();
+  return std::ranges::adjacent_find(all, [](const FileName& a, const FileName& b) {
+           return a.epoch_id != b.epoch_id &&
+                  (a.epoch_number >= b.epoch_number || a.index >= b.index || a.time > b.time ||
+                   (b.has_records() && b.first <= a.last));
+         }) != all.end();
+}
+
+}  // namespace
+
+absl::StatusOr<Origin> ReadOrigin(const ArchiveFiles& files, const std::string& directory,
+                                  const std::vector<FileName>& names) {
+  constexpr int kMaxTriedSegments = 8;
+  absl::Status failure;
+  int segments = 0;
+  for (auto name = names.rbegin(); name != names.rend(); ++name) {
+    if (!name->is_base() && ++segments > kMaxTriedSegments) continue;
+    const std::string path = PathOf(directory, *name);
+    absl::StatusOr<Contents> contents = files.Read(path);
+    PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
+    failure.Update(contents.status());
+    if (!contents.ok()) continue;
+    const std::vector<replica::Epoch>& epochs = contents->origin.epochs.epochs;
+    if (epochs.empty()
+            ? name->is_format1()
+            : epochs.back().number == name->epoch_number && epochs.back().id == name->epoch_id)
+      return std::move(contents->origin);
+    failure.Update(CorruptFile(path, "has another epoch than its name says"));
+  }
+  return failure.ok() ? NoArchive() : failure;
+}
+
+absl::StatusOr<std::vector<Series>> SplitIntoLeaves(const ArchiveFiles& files, Series listed) {
+  return LeafFinder(files, std::move(listed)).Find();
+}
+
+absl::StatusOr<std::vector<Series>> ListArchive(const ArchiveFiles& files, bool needs_origins) {
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListSeries(files.bucket()));
+  std::vector<Series> all;
+  for (const std::string& name : names) {
+    PINTLE_RETURN_IF_ERROR(all.emplace_back(Series{name}).List(files.bucket()));
+    if (all.back().empty()) all.pop_back();
+  }
+  if (needs_origins || std::ranges::any_of(all, MayHaveForked)) {
+    std::vector<Series> leaves;
+    for (Series& listed : std::exchange(all, {})) {
+      PINTLE_ASSIGN_OR_RETURN(const auto found, SplitIntoLeaves(files, std::move(listed)));
+      leaves.insert(leaves.end(), found.begin(), found.end());
+    }
+    std::ranges::copy_if(leaves, std::back_inserter(all), [&](const Series& leaf) {
+      return leaf.name == leaf.directory() || std::ranges::none_of(leaves, [&](const Series& each) {
+               return &each != &leaf && !each.bases.empty() &&
+                      Compare(leaf.epochs(), each.epochs()).is_within();
+             });
+    });
+  }
+  std::ranges::stable_sort(all, {}, [](const Series& each) { return each.newest().time; });
+  if (all.empty()) return NoArchive();
+  return all;
+}
+
+}  // namespace pintle::server::archive
