@@ -32,11 +32,11 @@ ModelEdit EditOf(const Change& change, const kv::KeyValue* before) {
           change.pair.version == 0 ? "" : PairText(change.pair)};
 }
 
-ModelEdits EditsInModel(const ArchiveModel& model, uint64_t timeline, const ChangeQuery& query) {
+ModelEdits EditsInModel(const History& history, const ChangeQuery& query) {
   ModelEdits edits;
   for (int64_t revision = query.after + 1; revision <= query.through; ++revision) {
-    ModelPairs before = *model.PairsOf(timeline, revision - 1);
-    ModelPairs after = *model.PairsOf(timeline, revision);
+    ModelPairs before = *history.Find(revision - 1)->pairs;
+    ModelPairs after = *history.Find(revision)->pairs;
     for (const auto& [key, value] : before) after.try_emplace(key);
     for (const auto& [key, value] : after) {
       if (query.keys(key) && before[key] != value)
@@ -90,19 +90,18 @@ absl::Status CheckBackward(const ChangeSource& source, const ChangeQuery& query,
 
 }  // namespace
 
-absl::Status CheckArchivedChanges(const ChangeSource& source, const ArchiveModel& model,
-                                  uint64_t timeline, int64_t after, int64_t through,
-                                  SimRandom& random) {
+absl::Status CheckArchivedChanges(const ChangeSource& source, const History& history, int64_t after,
+                                  int64_t through, SimRandom& random) {
   const uint64_t digits = random.Below(2) == 0 ? random.Next() : uint64_t{1} << random.Below(10);
   const auto matches = [digits](std::string_view key) {
     return (digits >> (key.back() - '0')) % 2 == 1;
   };
   const ChangeQuery query{.keys = matches, .after = after, .through = through};
-  const ModelEdits edits = EditsInModel(model, timeline, query);
+  const ModelEdits edits = EditsInModel(history, query);
   PINTLE_RETURN_IF_ERROR(CheckForward(source, query, edits));
   PINTLE_RETURN_IF_ERROR(
       CheckBackward(source, query, /*only_deletions=*/random.Below(2) == 0, edits));
-  ModelPairs expected = *model.PairsOf(timeline, through);
+  ModelPairs expected = *history.Find(through)->pairs;
   std::erase_if(expected, [&](const auto& pair) { return !matches(pair.first); });
   PINTLE_ASSIGN_OR_RETURN(const server::archive::Values values, source.ValuesAt(through, matches));
   ModelPairs read;

@@ -10,9 +10,9 @@
 
 namespace pintle::sim {
 
-// For some of the keys. The model must know every state from `after` through `through`.
+// For some of the keys. The history must have every revision from `after` through `through`.
 absl::Status CheckArchivedChanges(const server::archive::ChangeSource& source,
-                                  const ArchiveModel& model, uint64_t timeline, int64_t after,
-                                  int64_t through, SimRandom& random);
+                                  const History& history, int64_t after, int64_t through,
+                                  SimRandom& random);
 
 }  // namespace pintle::sim

@@ -6,25 +6,41 @@
 #include <tuple>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
 
 namespace pintle::sim {
 
-void ArchiveLocation::Add(const std::string& path, std::string bytes, absl::Time now) {
+absl::Status ArchiveLocation::Add(const std::string& path, std::string bytes, Upload upload) {
+  namespace archive = server::archive;
   files_[path] = std::move(bytes);
   damaged_.erase(path);
-  Upload& upload = uploads_[path] = {.time = now};
-  const std::string series = path.substr(0, path.find('/'));
-  const std::optional<server::archive::FileName> name =
-      server::archive::ParseFileName(path.substr(path.rfind('/') + 1));
-  if (!name || PathOf(series, *name) != path) return;
-  upload.timeline = server::archive::TimelineOfSeries(series).value_or(0);
-  upload.series = series;
-  upload.name = *name;
-  const server::archive::Contents contents = Open().Read(path).value();
-  upload.marks = contents.marks;
-  upload.has_users = contents.has_users;
+  Upload& added = uploads_[path] = std::move(upload);
+  const std::vector<std::string> parts = absl::StrSplit(path, '/');
+  const std::optional<archive::FileName> name = archive::ParseFileName(parts.back());
+  if (!name || parts.size() != (name->is_base() ? 3 : 4) ||
+      parts[1] != (name->is_base() ? "base" : "log") || path == archive::GuardPath(parts[0]))
+    return absl::OkStatus();
+  const History& history = *added.writer;
+  const LogPoint* const written = history.Find(name->last);
+  if (written == nullptr || name->index >= history.log.size() ||
+      history.log[name->index]->revision > name->last)
+    return absl::InternalError(path + " names a state that its cluster never had");
+  // Release 1.2.0 must read all that is archived before the rise, and nothing after it.
+  if (name->is_format1() ? name->last > history.rise_revision()
+                         : name->last < history.rise_revision() ||
+                               (name->has_records() && name->first <= history.rise_revision()))
+    return absl::InternalError(path + " has the wrong format for its revisions");
+  added.end = history.log[std::max<size_t>(name->index, written->index())];
+  added.series = parts[0];
+  added.name = *name;
+  PINTLE_ASSIGN_OR_RETURN(const archive::Contents contents, Open().Read(path));
+  if (contents.has_users || !contents.changes.empty()) with_users_.insert(path);
   for (uint64_t piece = 0; piece < contents.pieces; ++piece)
-    upload.pieces.push_back(PiecePath(series, *name, piece));
+    added.pieces.push_back(PiecePath(added.series, *name, piece));
+  if (!name->has_records()) return absl::OkStatus();
+  return CheckTimesAndAuthors(history, name->first - 1, name->last, contents.marks,
+                              contents.authors);
 }
 
 void ArchiveLocation::NoteArrivalAfterCrash(const std::string& path) {
@@ -73,160 +89,81 @@ std::string ArchiveLocation::AddStray(SimRandom& random, const std::string& besi
   return path;
 }
 
-bool ArchiveLocation::HasLostUsers(uint64_t timeline, int64_t revision) const {
-  int64_t base = 0;
-  for (const Upload* each : WholeUploads(/*ignores_damage=*/false)) {
-    if (each->timeline == timeline && each->name.is_base() && each->name.last <= revision)
-      base = each->name.last;
-  }
+bool ArchiveLocation::HasLostUsers(int64_t revision) const {
   return std::ranges::any_of(damaged_, [&](const std::string& path) {
-    const Upload& lost = uploads_.at(path);
-    return lost.timeline == timeline && lost.has_users && base <= lost.name.last &&
-           lost.name.last <= revision;
+    return with_users_.contains(path) && uploads_.at(path).name.first - 1 <= revision;
   });
 }
 
-bool ArchiveLocation::HasUnreadableSeries() const {
-  std::map<std::string, bool> is_readable;
+const ArchiveLocation::Upload* ArchiveLocation::Find(const std::string& path) const {
+  const auto found = uploads_.find(path);
+  return found == uploads_.end() ? nullptr : &found->second;
+}
+
+std::vector<const ArchiveLocation::Upload*> ArchiveLocation::FilesOf(
+    const std::string& series) const {
+  std::vector<const Upload*> files;
   for (const auto& [path, upload] : uploads_) {
-    if (upload.timeline != 0 && files_.contains(path)) is_readable[upload.series] |= IsIntact(path);
+    if (upload.series == series && files_.contains(path)) files.push_back(&upload);
   }
-  return std::ranges::any_of(is_readable, [](const auto& each) { return !each.second; });
+  return files;
 }
 
-bool ArchiveLocation::HasExactTime(const std::string& series, int64_t first, int64_t last,
-                                   absl::Time before) const {
+bool ArchiveLocation::IsShared(const std::string& series, const History& history) const {
+  return std::ranges::any_of(FilesOf(series),
+                             [&](const Upload* file) { return !history.Has(*file->end); });
+}
+
+absl::Time ArchiveLocation::LastUploadBy(const History& history) const {
+  absl::Time last = absl::InfinitePast();
   for (const auto& [path, upload] : uploads_) {
-    if (upload.series != series || !IsIntact(path)) continue;
-    for (const server::replica::TimeMark& mark : upload.marks) {
-      if (!mark.is_late && mark.time < before && first <= mark.revision && mark.revision <= last)
-        return true;
-    }
+    if (upload.writer == &history) last = std::max(last, upload.time);
   }
-  return false;
+  return last;
 }
 
-bool ArchiveLocation::HasLateTime(uint64_t timeline, int64_t first, int64_t last) const {
-  for (const auto& [path, upload] : uploads_) {
-    if (upload.timeline != timeline || upload.name.is_base()) continue;
-    int64_t from = upload.name.first;
-    for (const server::replica::TimeMark& mark : upload.marks) {
-      if (mark.is_late && from <= last && first <= mark.revision) return true;
-      from = mark.revision + 1;
-    }
-  }
-  return false;
-}
-
-bool ArchiveLocation::StepsBackAfterLateMark(uint64_t timeline, absl::Time before, absl::Time until,
-                                             absl::Duration step) const {
-  std::vector<server::replica::TimeMark> marks;
-  for (const auto& [path, upload] : uploads_) {
-    if (upload.timeline == timeline && IsIntact(path))
-      marks.insert(marks.end(), upload.marks.begin(), upload.marks.end());
-  }
-  server::replica::TimeMark exact;
-  for (const server::replica::TimeMark& mark : marks) {
-    if (!mark.is_late && exact.time < mark.time && mark.time < before) exact = mark;
-  }
-  return std::ranges::any_of(marks, [&](const server::replica::TimeMark& mark) {
-    return mark.is_late && mark.revision < exact.revision && exact.time + step < mark.time &&
-           mark.time <= until;
-  });
-}
-
-bool ArchiveLocation::HasCorruptLateSegment(uint64_t timeline, int64_t last,
-                                            absl::Time after) const {
-  return std::ranges::any_of(damaged_, [&](const std::string& path) {
-    const Upload& upload = uploads_.at(path);
-    return files_.contains(path) && upload.timeline == timeline && upload.name.has_records() &&
-           upload.name.last <= last && upload.name.time > after &&
-           std::ranges::any_of(upload.marks, [&](const server::replica::TimeMark& mark) {
-             return mark.is_late && mark.time == upload.name.time;
-           });
-  });
-}
-
-std::vector<const ArchiveLocation::Upload*> ArchiveLocation::WholeUploads(
-    bool ignores_damage) const {
+ArchiveLocation::Runs ArchiveLocation::RunsOf(const History& history, bool ignores_damage) const {
   const auto is_intact = [&](const std::string& path) {
     return IsIntact(path) || (ignores_damage && damaged_.contains(path));
   };
-  std::vector<const Upload*> whole;
+  std::map<std::string, std::vector<const Upload*>> by_series;
   for (const auto& [path, upload] : uploads_) {
-    if (upload.timeline != 0 && is_intact(path) && std::ranges::all_of(upload.pieces, is_intact))
-      whole.push_back(&upload);
+    if (upload.end != nullptr && history.Has(*upload.end) && is_intact(path) &&
+        std::ranges::all_of(upload.pieces, is_intact))
+      by_series[upload.series].push_back(&upload);
   }
-  std::ranges::stable_sort(whole, {}, [](const Upload* each) {
-    return std::tuple(each->timeline, each->name.first, each->name.last, each->time);
-  });
-  return whole;
-}
-
-std::set<std::string> ArchiveLocation::OvertakenSeries(const std::vector<const Upload*>& whole) {
-  std::map<std::string, std::vector<server::archive::FileName>> names;
-  for (const Upload* each : whole) names[each->series].push_back(each->name);
-  std::set<std::string> overtaken;
-  for (const auto& [series, own] : names) {
-    const int64_t end = std::ranges::max(own, {}, &server::archive::FileName::last).last;
-    const auto is_before = [end](const auto& name) { return name.last < end; };
-    const auto is_after = [end](const auto& name) {
-      return (name.is_base() ? name.last : name.first - 1) > end;
+  const auto order = [](const Upload* file) { return std::tuple(file->end->index(), file->time); };
+  Runs runs;
+  for (auto& [series, files] : by_series) {
+    // By the revision from which a file goes on.
+    const auto start = [](const Upload* file) {
+      return file->name.is_base() ? file->name.last : file->name.first - 1;
     };
-    for (const auto& [other, files] : names) {
-      const ptrdiff_t before = std::ranges::count_if(files, is_before);
-      const ptrdiff_t after = std::ranges::count_if(files, is_after);
-      if (server::archive::TimelineOfSeries(other) == server::archive::TimelineOfSeries(series) &&
-          before > 0 && after > 0 && before + after == std::ssize(files))
-        overtaken.insert(series);
-    }
-  }
-  return overtaken;
-}
-
-std::vector<ArchiveLocation::Run> ArchiveLocation::RunsWithoutOvertaken() const {
-  std::vector<const Upload*> whole = WholeUploads(/*ignores_damage=*/false);
-  const std::set<std::string> overtaken = OvertakenSeries(whole);
-  std::erase_if(whole, [&](const Upload* each) { return overtaken.contains(each->series); });
-  return RunsOf(whole);
-}
-
-std::vector<ArchiveLocation::Run> ArchiveLocation::OvertakenRuns() const {
-  const std::vector<const Upload*> whole = WholeUploads(/*ignores_damage=*/false);
-  std::vector<Run> runs;
-  for (const std::string& series : OvertakenSeries(whole)) {
-    std::vector<const Upload*> own = whole;
-    std::erase_if(own, [&](const Upload* each) { return each->series != series; });
-    for (const Run& run : RunsOf(own)) runs.push_back(run);
-  }
-  return runs;
-}
-
-std::vector<ArchiveLocation::Run> ArchiveLocation::RunsOf(const std::vector<const Upload*>& whole) {
-  std::vector<Run> runs;
-  for (const Upload* base : whole) {
-    const int64_t first = base->name.last;
-    if (!base->name.is_base() || RunWith(runs, base->timeline, first, first) != nullptr) continue;
-    Run run{base->timeline,  first,        first,          base->time,
-            base->name.time, base->series, base->name.time};
-    for (const Upload* next : whole) {
-      if (next->timeline == run.timeline && next->name.has_records() &&
-          next->name.first <= run.last + 1 && run.last < next->name.last) {
-        run.last = next->name.last;
-        run.end_dated = next->name.time;
+    std::ranges::stable_sort(files, {}, start);
+    for (const Upload* base : files) {
+      if (!base->name.is_base() ||
+          (!runs.empty() && runs.back().series == series && runs.back().Has(base->name.last)))
+        continue;
+      Run& run = runs.emplace_back(Run{series, base->name.last, base->name.last, base, base});
+      for (const Upload* file : files) {
+        const server::archive::FileName& name = file->name;
+        if (start(file) > run.last || name.last < run.first) continue;
+        if (name.is_base() && !name.is_format1())
+          run.first_format2 = std::min(run.first_format2, name.last);
+        run.end = std::ranges::max(run.end, file, {}, order);
+        run.last = run.end->name.last;
+        run.confirmed = std::max(run.confirmed, file->confirmed);
       }
     }
-    runs.push_back(run);
   }
+  std::ranges::stable_sort(runs, {}, [&](const Run& run) { return order(run.end); });
   return runs;
 }
 
-const ArchiveLocation::Run* RunWith(const std::vector<ArchiveLocation::Run>& runs,
-                                    uint64_t timeline, int64_t first, int64_t last) {
-  const auto found = std::ranges::find_if(runs, [&](const ArchiveLocation::Run& run) {
-    return run.timeline == timeline && run.first <= first && last <= run.last;
-  });
-  return found == runs.end() ? nullptr : &*found;
+const ArchiveLocation::Run* RunWith(const ArchiveLocation::Runs& runs, int64_t revision) {
+  const auto found =
+      std::find_if(runs.rbegin(), runs.rend(), [&](const auto& run) { return run.Has(revision); });
+  return found == runs.rend() ? nullptr : &*found;
 }
 
 }  // namespace pintle::sim

@@ -1,17 +1,26 @@
-// ArchiveModel: the states that the members' stores have had, and when, in true time.
+// ArchiveModel: what the clusters of one simulation have committed, and when, in true time.
+//
+// It executes the applied log entries on stores of its own. A clone, a rollback or a recovery
+// begins another History. Two histories share a LogPoint if their logs are equal up to it, so the
+// model knows where they fork without asking for their epochs.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "kv/store.h"
+#include "server/replica/time_marks.h"
 #include "tests/sim/sim_member.h"
 
 namespace pintle::sim {
@@ -23,52 +32,72 @@ std::string PairText(const Pair& pair) {
   return absl::StrCat(std::string(pair.value), "/", pair.create_revision, "/", pair.mod_revision,
                       "/", pair.version, "/", pair.lease.value());
 }
-absl::StatusOr<ModelPairs> PairsAt(const kv::ReadView& view, int64_t revision);
+absl::StatusOr<ModelPairs> PairsOf(const kv::ReadView& view);
+// The state that has no revision: leases, users and roles.
+std::string UnrevisedStateOf(const kv::ReadView& view);
+
+// A log entry, and the state after it.
+struct LogPoint {
+  raft::Entry entry{};
+  int64_t revision = 1;
+  bool is_write = false;  // a raised revision is none
+  std::shared_ptr<const ModelPairs> pairs{};
+  std::shared_ptr<const std::string> unrevised{};
+  std::string author{};
+  absl::Time sent = absl::InfinitePast();  // or earlier
+  absl::Time first_applied{};              // no client hears of it before
+  absl::Time last_applied{};               // by a member that was in step
+  std::optional<absl::Time> recorded{};    // the first time that a member or a file gave for it
+  std::vector<LogPoint*> next{};
+
+  size_t index() const { return entry.id.index.value(); }
+};
+
+struct History {
+  enum class Kind : uint8_t { kFounded, kCloned, kRolledBack, kRecovered };
+
+  Kind kind = Kind::kFounded;
+  const History* parent = nullptr;
+  std::vector<LogPoint*> log{};  // by index
+  // Of the entry that began its first epoch. Later revisions have their times in the log.
+  size_t rise_index = SIZE_MAX;
+  std::unique_ptr<kv::Store> store{};
+
+  const LogPoint& end() const { return *log.back(); }
+  bool Has(const LogPoint& point) const {
+    return point.index() < log.size() && log[point.index()] == &point;
+  }
+  // The entry that made this revision. Null: the history has no such revision.
+  LogPoint* Find(int64_t revision) const;
+  int64_t rise_revision() const {
+    return rise_index < log.size() ? log[rise_index]->revision : INT64_MAX;
+  }
+};
 
 class ArchiveModel {
  public:
-  struct State {
-    std::optional<ModelPairs> pairs;  // nullopt: compacted in the batch that wrote it
-    // Every member that was in step has applied it between these.
-    absl::Time earliest;
-    absl::Time latest;
-  };
-  using States = std::map<int64_t, State>;  // by revision
+  // It takes the entries of `parent` that its members have in their stores.
+  History& Begin(History::Kind kind, const History* parent);
+  const std::deque<History>& histories() const { return histories_; }
 
-  struct WrongClock {
-    absl::Duration error;
-    absl::Time from;
-    std::vector<SimMember::Place> places;
-    absl::Time to = absl::InfiniteFuture();
-    absl::Time last_upload = absl::InfinitePast();  // by one of these members, since `from`
-  };
-
-  // Notes every revision of the member that is new.
-  absl::Status Observe(const SimMember& machine, absl::Time now);
-
-  const States& StatesOf(uint64_t timeline) const { return timelines_.at(timeline); }
-  // Null: they are unknown.
-  const ModelPairs* PairsOf(uint64_t timeline, int64_t revision) const;
-  // The last revision of this timeline that a recovery has certainly kept.
-  int64_t LastContinued(uint64_t timeline) const { return continued_.at(timeline); }
-  // The timeline that this one was recovered from, or 0.
-  uint64_t ParentOf(uint64_t timeline) const { return parents_.at(timeline); }
-  // The first and the last revision that a member may have had between these times.
-  std::pair<int64_t, int64_t> RevisionsDuring(uint64_t timeline, absl::Time from,
-                                              absl::Time to) const;
-
-  std::vector<WrongClock> wrong_clocks;
+  void NoteRequest(const std::string& body, absl::Time now) { sent_.try_emplace(body, now); }
+  absl::Status NoteStart(History& history, const SimMember& machine, absl::Time now);
+  absl::Status NoteApplied(History& history, const SimMember& machine,
+                           std::span<const raft::Entry> entries, absl::Time now);
 
  private:
-  struct Observed {
-    int64_t revision = 0;
-    absl::Time time;
-  };
+  absl::Status Inherit(History& history, size_t index, absl::Time now);
+  absl::Status Append(History& history, const raft::Entry& entry, absl::Time now);
+  absl::Status Execute(kv::Store& store, LogPoint& point) const;
 
-  std::map<uint64_t, States> timelines_;
-  std::map<uint64_t, int64_t> continued_;
-  std::map<uint64_t, uint64_t> parents_;
-  std::map<std::pair<uint64_t, SimMember::Place>, Observed> observed_;
+  std::deque<LogPoint> points_;
+  std::deque<History> histories_;
+  std::map<std::string, absl::Time, std::less<>> sent_;  // by the request's body
 };
+
+// What a member or a file says of the revisions (after, last] must be what all others have said.
+absl::Status CheckTimesAndAuthors(const History& history, int64_t after, int64_t last,
+                                  const std::vector<server::replica::TimeMark>& marks,
+                                  const std::vector<server::replica::Authorship>& authors);
 
 }  // namespace pintle::sim

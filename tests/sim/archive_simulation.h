@@ -1,9 +1,8 @@
 // A cluster that archives, under elections, compactions, crashes, bucket faults, wrong clocks, slow
-// first uploads, damaged files and a recovery.
+// first uploads and damaged files, while its feature level may rise. In the middle, it may be
+// cloned, rolled back, emptied or recovered, and both histories then use the same location.
 //
-// Every state whose bytes exist must be restored as the members had it. A time gives the state of
-// that time, or fails for a reason. Retention must remove what is old in true time, and nothing
-// else. The leader must report every gap, and elections and compactions alone may cause none.
+// tests/sim/README.md lists what is checked.
 #pragma once
 
 #include <cstdint>

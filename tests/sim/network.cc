@@ -38,7 +38,10 @@ server::replica::Frame FrameIn(const std::string& bytes) {
 
 pintlepb::PeerMessage OverTheWire(const pintlepb::PeerMessage& sent, VirtualNetwork::Place from,
                                   VirtualNetwork::Place to) {
-  const std::string bytes = server::replica::EncodeFrame(sent, ProtocolBetween(from, to));
+  // That release does not tell its time, and the clusters here must get a median.
+  const bool is_new = sent.request().has_clock() || sent.response().has_clock();
+  const std::string bytes = server::replica::EncodeFrame(
+      sent, is_new ? server::replica::kHighestPeerProtocol : ProtocolBetween(from, to));
   pintlepb::PeerMessage received;
   PINTLE_CHECK(DecodeFrame(FrameIn(bytes), received), "a peer cannot decode a message");
   return received;
@@ -452,14 +455,16 @@ void VirtualNetwork::Transport::Ask(raft::MemberId peer, const pintlepb::PeerReq
   VirtualNetwork& net = network;
   // Answered once: by the peer, or when the time is up; not when the asker's process is gone.
   const auto shared = std::make_shared<AskDone>(std::move(done));
-  const auto finish = [shared,
+  const Transport* const receiver = net.Dial(*this, peer);
+  const Place to = receiver == nullptr ? place : receiver->place;
+  const auto finish = [&net, shared, from = place, to,
                        asker = std::weak_ptr(alive)](const pintlepb::PeerResponse* response) {
-    if (!asker.expired() && *shared) std::exchange(*shared, nullptr)(response);
+    if (asker.expired() || !*shared) return;
+    if (response != nullptr) net.on_answered(from, to, *response);
+    std::exchange(*shared, nullptr)(response);
   };
   net.events_.After(timeout, [finish] { finish(nullptr); });
-  const Transport* const receiver = net.Dial(*this, peer);
   if (receiver == nullptr) return;
-  const Place to = receiver->place;
   if (net.IsCut(place, to) || net.random_.Chance(net.faults_.loss)) return;
   pintlepb::PeerMessage sent;
   *sent.mutable_request() = request;

@@ -55,6 +55,9 @@ class VirtualNetwork {
   std::function<void(const std::string&)> on_broken;
   // Both sides agree to talk.
   std::function<void(Place from, Place to)> on_greeted = [](Place, Place) {};
+  // A response has reached the process that asked, in time.
+  std::function<void(Place asker, Place peer, const pintlepb::PeerResponse&)> on_answered =
+      [](auto&&...) {};
 
   // For one process at `place`. By default, its member ID is one more than its place, and it
   // listens at the URLs that it advertises.

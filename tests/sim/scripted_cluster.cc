@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -19,12 +20,16 @@ ScriptedCluster::ScriptedCluster(Settings settings, const Plan& plan, uint64_t s
     : settings_(std::move(settings)),
       random_(script_seed),
       network_(events_, settings_.seed),
+      elsewhere_(events_, ~settings_.seed),
       plan_(plan) {
-  network_.SetFaults(settings_.network);
-  network_.on_sent = [this](const raft::Message& message) { Mix(message.body.index()); };
-  network_.on_arrived = [this](Place place) { machines_[place]->Wake(); };
-  network_.run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
-  network_.on_broken = [this](const std::string& what) { Fail(what); };
+  for (VirtualNetwork* network : {&network_, &elsewhere_}) {
+    network->SetFaults(settings_.network);
+    network->on_sent = [this](const raft::Message& message) { Mix(message.body.index()); };
+    network->on_arrived = [this](Place place) { machines_[place]->Wake(); };
+    network->run_at = [this](Place place, auto action) { machines_[place]->Do(std::move(action)); };
+    network->on_broken = [this](const std::string& what) { Fail(what); };
+    network->on_answered = std::bind_front(&ScriptedCluster::Answered, this);
+  }
   while (machines_.size() < settings_.members) AddMachine(/*joins=*/false);
 }
 
@@ -37,6 +42,13 @@ SimMember& ScriptedCluster::AddMachine(bool joins) {
 SimMember& ScriptedCluster::AddClone(const SimMember::Image& image) {
   SimMember& clone = AddMachine(image.joins);
   clone.LoadImage(image);
+  return clone;
+}
+
+SimMember& ScriptedCluster::AddCloneElsewhere(const SimMember& original) {
+  SimMember& clone = *machines_.emplace_back(std::make_unique<SimMember>(
+      machines_.size(), settings_, events_, elsewhere_, Hooks(), SimMember::Start{original.url()}));
+  clone.LoadImage(original.TakeImage());
   return clone;
 }
 
@@ -58,7 +70,7 @@ SimMember::Hooks ScriptedCluster::Hooks() {
           .booted = [this](SimMember& machine) { Booted(machine); },
           .stopping = [this](SimMember& machine) { Stopping(machine); },
           .written = nothing,
-          .applied = nothing,
+          .applied = std::bind_front(&ScriptedCluster::EntriesApplied, this),
           .restored = nothing,
           .rewound = nothing,
           .turned = [this](SimMember& machine) { Turned(machine); },
@@ -107,10 +119,17 @@ void ScriptedCluster::Isolate(const Places& places) {
   for (const Place inside : places) {
     for (const Place other : AllPlaces()) {
       if (std::ranges::count(places, other) > 0) continue;
-      network_.Cut(inside, other);
-      network_.Cut(other, inside);
+      for (VirtualNetwork* network : {&network_, &elsewhere_}) {
+        network->Cut(inside, other);
+        network->Cut(other, inside);
+      }
     }
   }
+}
+
+void ScriptedCluster::Heal() {
+  network_.Heal();
+  elsewhere_.Heal();
 }
 
 void ScriptedCluster::Pass(absl::Duration time) {
@@ -126,6 +145,25 @@ absl::Status ScriptedCluster::Await(const std::string& what, absl::FunctionRef<b
     Pass(absl::Milliseconds(50));
   }
   return absl::OkStatus();
+}
+
+void ScriptedCluster::HoldElections(const Places& places, uint64_t count) {
+  uint64_t term = 0;
+  for (absl::Duration last = events_.now(); count > 0 && events_.now() < last + absl::Seconds(8);) {
+    for (const Place place : places) {
+      SimMember& machine = *machines_[place];
+      if (!machine.up() || !machine.member().status().is_leader) continue;
+      // An epoch begins only once its first entry is committed.
+      const raft::RawNode& node = machine.member().replica().node();
+      if (node.TermAt(node.commit_index()) != node.term()) continue;
+      machine.TransferLeadership();
+      if (node.term().value() <= term || count == 0) continue;
+      term = node.term().value();
+      last = events_.now();
+      --count;
+    }
+    Pass(absl::Milliseconds(20));
+  }
 }
 
 bool ScriptedCluster::HasStarted() const {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class ScriptedCluster {
   virtual void Booted(SimMember& /*machine*/) {}
   virtual void Stopping(SimMember& /*machine*/) {}
   virtual void Turned(SimMember& /*machine*/) {}
+  virtual void EntriesApplied(SimMember& /*machine*/, std::span<const raft::Entry> /*entries*/) {}
+  virtual void Answered(Place /*asker*/, Place /*peer*/, const pintlepb::PeerResponse&) {}
   // The member has stopped by itself. By default, any reason but yielding fails the run.
   virtual void Refused(SimMember& machine, server::replica::Refusal reason);
   // Where a new member asks for the member list.
@@ -38,14 +41,19 @@ class ScriptedCluster {
   SimMember& AddMachine(bool joins);
   // The same, with the image's data and member ID, at the URL of its own place.
   SimMember& AddClone(const SimMember::Image& image);
+  // A copy of the machine at the same URL, on a second network. It reaches only such copies.
+  SimMember& AddCloneElsewhere(const SimMember& original);
   Places AllPlaces() const;
   // Removes so many from `from`, at random.
   Places Take(Places& from, size_t count);
   void Boot(const Places& places);
   void Kill(const Places& places, bool power);
   void Isolate(const Places& places);
+  void Heal();
   void Pass(absl::Duration time);
   absl::Status Await(const std::string& what, absl::FunctionRef<bool()> holds);
+  // Passes the leadership on among them, until so many have led, or for a while none has.
+  void HoldElections(const Places& places, uint64_t count);
   // Every member knows the others' data directories, as in any cluster after its first second.
   bool HasStarted() const;
 
@@ -57,6 +65,7 @@ class ScriptedCluster {
   SimRandom random_;
   EventQueue events_;
   VirtualNetwork network_;
+  VirtualNetwork elsewhere_;
   Outcome outcome_;
   std::vector<std::unique_ptr<SimMember>> machines_;
   Place join_through_ = 0;

@@ -34,7 +34,7 @@ double RateOf(SimRandom& random, double drift) {
 // So that a run of seconds and kilobytes reaches what takes a real member hours and gigabytes.
 void ScaleDown(const Settings& settings, MemberOptions& options) {
   options.lease_checkpoint_interval = absl::Seconds(1);  // shorter than every lease lives
-  options.rollback_window = absl::Seconds(2);
+  options.rollback_window = settings.rollback_window;
   options.wal.first_segment_bytes = settings.first_segment_bytes;
   options.wal.sector_bytes = VirtualDisk::kSectorBytes;
   options.wal.largest_segment_bytes = settings.largest_segment_bytes;
