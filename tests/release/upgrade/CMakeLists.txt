@@ -10,5 +10,6 @@ pintle_process_test(upgrade_level LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMA
 pintle_process_test(upgrade_peers LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_peer_protocol.py)
 pintle_process_test(upgrade_archive LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_archive.py)
 pintle_process_test(upgrade_epochs LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_epochs.py)
+pintle_process_test(upgrade_salvage LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_salvage_sources.py)
 pintle_process_test(upgrade_refusal LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_refusal.py)
 pintle_process_test(upgrade_workloads LABELS upgrade NEEDS pintle TIMEOUT 3600 COMMAND ${PINTLE_PYTHON} ${here}/test_stored_workloads.py)
