@@ -26,6 +26,10 @@ struct History {
   std::map<raft::Term, uint32_t> marks{};
 
   raft::EntryId last() const;
+  // Zero while there is room for more terms.
+  raft::Term ForgottenBefore() const {
+    return committed.size() < kMaxTerms ? raft::Term{} : committed.begin()->first;
+  }
   // No log can hold both this history and that entry.
   bool Excludes(raft::EntryId entry) const;
   bool ConflictsWith(const History& other) const;

@@ -128,11 +128,12 @@ bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& nod
 // The leader's log may reach further back than its chain. Raft would then append to this log after
 // matching one term and index, which a second history can have too.
 bool HistoryGuard::MayFollow(const raft::Message& message, const raft::RawNode& node) {
-  const uint64_t oldest = deps_.timelines.OldestEpochOf(message.from);
-  if (oldest != 0) Summarize(node);
-  const EpochChain& own = log_.epochs.chain;
-  if (own.empty() || own.epochs.back().number >= oldest) {
-    if (std::holds_alternative<raft::AppendEntries>(message.body)) followed_term_ = message.term;
+  // The summary may be from before a snapshot.
+  if (deps_.timelines.IsFarBehind(message.from)) Summarize(node);
+  if (!deps_.timelines.IsFarBehind(message.from)) {
+    const auto* append = std::get_if<raft::AppendEntries>(&message.body);
+    if (append != nullptr && node.TermAt(append->previous.index) == append->previous.term)
+      followed_term_ = message.term;
     return true;
   }
   asked_for_snapshot_at_ = deps_.clock.Now();

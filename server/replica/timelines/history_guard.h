@@ -74,7 +74,7 @@ class HistoryGuard {
   TimelineKeeper::LogSummary log_;
   raft::EntryId committed_;  // after a restart, this is ahead of Raft's commit index
   raft::Index commit_at_last_tick_;
-  raft::Term followed_term_;  // its leader's entries have been admitted
+  raft::Term followed_term_;  // its leader's entries have matched this log
   absl::Time asked_for_snapshot_at_ = absl::InfinitePast();
   raft::EntryId set_aside_through_;
   absl::Time next_set_aside_ = absl::InfinitePast();

@@ -118,10 +118,14 @@ void TimelineKeeper::SetLog(const LogSummary& log) {
   log_ = log;
 }
 
-uint64_t TimelineKeeper::OldestEpochOf(raft::MemberId peer) const {
+bool TimelineKeeper::IsFarBehind(raft::MemberId peer) const {
   const base::MutexLock lock(mutex_);
-  const auto found = far_ahead_.find(peer.value());
-  return found == far_ahead_.end() ? 0 : found->second;
+  const auto found = oldest_.find(peer.value());
+  if (found == oldest_.end()) return false;
+  const auto [epoch, term] = found->second;
+  if (const EpochChain& own = log_.epochs.chain; !own.empty() && epoch != 0)
+    return own.epochs.back().number < epoch;
+  return !log_.history.committed.empty() && log_.history.last().term < term;
 }
 
 // Of several proposals, the first that is committed counts.
@@ -179,7 +183,7 @@ std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
   if (!AreRelated(own, other)) return std::nullopt;
-  NoteEpochs(other);
+  NoteOldest(other);
   if (own.timeline.id == 0 || other.timeline.id == 0) {
     std::optional<HelloRefused> refused =
         own.timeline.id == 0 ? std::nullopt : ReviewWithoutTimeline(other);
@@ -199,7 +203,7 @@ std::optional<HelloRefused> TimelineKeeper::Review(const Standing& other) {
 bool TimelineKeeper::SharesHistory(const Standing& peer) {
   const base::MutexLock lock(mutex_);
   const Standing own = StandingLocked();
-  NoteEpochs(peer);
+  NoteOldest(peer);
   if (HistoriesConflict(own, peer)) {
     Follow(VerdictOn(own, peer, /*has_dialed=*/false), own, peer);
     return false;
@@ -208,13 +212,11 @@ bool TimelineKeeper::SharesHistory(const Standing& peer) {
   return true;
 }
 
-void TimelineKeeper::NoteEpochs(const Standing& peer) {
-  const EpochChain& own = log_.epochs.chain;
-  const EpochChain& other = peer.epochs.chain;
-  far_ahead_.erase(peer.member.id);
-  if (!own.empty() && !other.empty() && own.epochs.back().number < other.epochs.front().number &&
-      far_ahead_.size() < kMaxNotedMembers)
-    far_ahead_[peer.member.id] = other.epochs.front().number;
+void TimelineKeeper::NoteOldest(const Standing& peer) {
+  if (oldest_.size() == kMaxNotedMembers) oldest_.clear();  // each peer reports once a second
+  const EpochChain& chain = peer.epochs.chain;
+  oldest_[peer.member.id] = {chain.empty() ? 0 : chain.epochs.front().number,
+                             peer.history.ForgottenBefore()};
 }
 
 // A member applies what the others have committed, even if its own disk hangs or is full. If their

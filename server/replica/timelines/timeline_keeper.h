@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -62,8 +63,8 @@ class TimelineKeeper {
     bool has_unsaved_commits = false;  // for longer than a tick
   };
   void SetLog(const LogSummary& log);
-  // The number of the peer's oldest epoch, if this member's chain ended before it; otherwise 0.
-  uint64_t OldestEpochOf(raft::MemberId peer) const;
+  // This member's history ends before the oldest part that the peer remembers.
+  bool IsFarBehind(raft::MemberId peer) const;
   // With the standing of a connected peer.
   bool SharesHistory(const Standing& peer);
   // That leader keeps a quorum, although its log conflicts with this member's history.
@@ -83,7 +84,7 @@ class TimelineKeeper {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Follow(Verdict verdict, const Standing& own, const Standing& other)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteEpochs(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteOldest(const Standing& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool MayStop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteApart(uint64_t timeline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Conclude(Meeting::Outcome outcome, const Standing& own, const Standing& other)
@@ -106,7 +107,8 @@ class TimelineKeeper {
   mutable std::vector<uint64_t> apart_ ABSL_GUARDED_BY(mutex_);
   std::optional<absl::Time> data_began_ ABSL_GUARDED_BY(mutex_);  // for Standing::data_age
   LogSummary log_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, uint64_t> far_ahead_ ABSL_GUARDED_BY(mutex_);  // for OldestEpochOf
+  // By peer: the number of its oldest epoch, and its oldest term.
+  std::map<uint64_t, std::pair<uint64_t, raft::Term>> oldest_ ABSL_GUARDED_BY(mutex_);
   bool has_put_off_stop_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<uint64_t, absl::Time> heard_ ABSL_GUARDED_BY(mutex_);  // listed peers of this history
   // When it was last in step, or started with data.

@@ -28,7 +28,15 @@ class Epochs(ArchiveTest):
         cluster = self.cluster
         histories.roll_others_back(cluster)
         histories.hold_elections(cluster, histories.CHAIN_EPOCHS + 2)
-        histories.start(cluster, 0)
+        earlier = [Path(cluster.data_dir(0), f"set-aside-unmatched-{i}") for i in range(4)]
+        for path in earlier:
+            path.mkdir()
+        cluster.start_member(0)
+        wait_for("m1 to reach the limit", lambda: "takes no snapshot until it can set" in cluster.members[0].log())
+        self.assertNotIn("installed a snapshot", cluster.members[0].log())
+        for path in earlier:
+            path.rmdir()
+        cluster.wait_ready(0)
         self.assertEqual([cluster.gateway(0).get(key) for key in ("forgotten", "instead")], [None, b"v"])
         kept, = histories.set_aside(cluster)
         self.assertIn(f"sets its data aside in {kept}", cluster.members[0].log())

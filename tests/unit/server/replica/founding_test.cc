@@ -86,6 +86,7 @@ Standing StandingIn(const MemberList& list, uint64_t id, bool in_step,
                     .is_settled = true,
                     .listed = SummaryOf(list, {1, 2, 3})};
   standing.member.name = absl::StrCat("m", id % 10);
+  for (const ClusterMember& member : list.members) standing.voters.push_back(member.id);
   Standing decoded;
   EXPECT_TRUE(DecodeStanding(EncodeStanding(standing), decoded));
   return decoded;
