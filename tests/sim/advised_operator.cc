@@ -93,7 +93,9 @@ bool AdvisedOperator::Ran(Place here, const absl::Status& status) {
 bool AdvisedOperator::Replace(const std::string& advice) {
   const std::string name = WordAfter(advice, "`pintle member replace ");
   const Places named = NamedIn(name);
-  if (named.empty() || (Says(advice, "is lost") && !site_.IsLost(named.front()))) return false;
+  if (named.empty()) return false;
+  if (Says(advice, "is lost") && !site_.IsLost(named.front()) && !site_.HasLostData(named.front()))
+    return false;
   if (Says(advice, "stop it")) site_.Stop(named.front());
   return Ran(named.front(), commands_.Join(named.front(), name));
 }
@@ -147,6 +149,8 @@ bool AdvisedOperator::KeepOneTimeline(const health::Survey& survey) {
 
 bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Finding& finding) {
   const std::string& advice = finding.advice;
+  if (const std::string path = WordAfter(advice, "--data-dir "); !path.empty())
+    return Ran(output.place, commands_.SalvageSetAside(output.place, path));
   if (Says(advice, "`pintle member recover`")) return Recover(output, advice);
   if (Says(advice, "stop all members of ")) return KeepOneTimeline(output.survey);
   if (uint64_t id = 0; absl::SimpleHexAtoi(WordAfter(advice, "`etcdctl member update "), &id)) {

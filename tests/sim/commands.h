@@ -38,6 +38,8 @@ class Commands {
   absl::Status Join(Place place, const std::string& replaced);
   // A backup of the stopped member, which is then restored on every machine.
   absl::Status Salvage(Place place);
+  // `pintle salvage` of a directory that the member has set aside, which is then deleted.
+  absl::Status SalvageSetAside(Place place, const std::string& path);
   // `etcdctl member update`, which checks nothing beforehand.
   absl::Status UpdateUrl(Place place, uint64_t id, const std::string& url);
 
@@ -55,6 +57,7 @@ class Commands {
   absl::Status Change(Place place, const health::Survey& survey,
                       const server::replica::MemberChange& change);
   absl::Status SaveOwnWrites(Place place, const health::Successor& successor);
+  absl::Status KeepBackupOf(const server::replica::Member& member);
   absl::Status RunJoin(Place place, const health::Survey& survey, const health::JoinSteps& steps);
   void MustSucceed(const std::string& command, const absl::Status& status);
 

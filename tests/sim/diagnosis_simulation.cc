@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -45,9 +46,9 @@ Writes WritesOf(const SimMember& machine, bool with_log) {
   return found;
 }
 
-Settings DiagnosisSettings(uint64_t seed) {
+Settings DiagnosisSettings(uint64_t seed, bool is_scripted) {
   constexpr std::array<size_t, 9> kSizes = {1, 2, 3, 3, 3, 4, 5, 5, 5};
-  Settings settings = Draw(seed, kSizes[seed % kSizes.size()]);
+  Settings settings = Draw(seed, is_scripted ? 3 : kSizes[seed % kSizes.size()]);
   settings.network = {.usual_delay = settings.network.usual_delay};
   settings.change_value_every = absl::InfiniteDuration();
   settings.manages_space = false;
@@ -59,28 +60,54 @@ Settings DiagnosisSettings(uint64_t seed) {
 
 class DiagnosisSimulation final : public Site {
  public:
-  DiagnosisSimulation(uint64_t seed, const Plan& plan)
-      : Site(DiagnosisSettings(seed), plan, seed ^ 0xd1a6) {}
+  DiagnosisSimulation(uint64_t seed, const Plan& plan, std::optional<DiagnosisScript> script)
+      : Site(DiagnosisSettings(seed, script.has_value()), plan, seed ^ 0xd1a6), script_(script) {}
 
  private:
   absl::Status Play() override {
     Boot(AllPlaces());
     PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
     WriteLater();
-    Pass(absl::Seconds(2));
+    // An upgraded cluster's level rises after 2 s: before the images, after them, or amid faults.
+    Pass(absl::Milliseconds(random_.Between(300, 3000)));
     for (const auto& each : machines_) images_.push_back(each->TakeImage());
     Pass(absl::Milliseconds(random_.Below(2000)));
     clients_write_ = random_.Below(2) == 0;
     Pass(absl::Milliseconds(500));
-    for (uint64_t faults = random_.Between(1, 2); faults > 0; --faults) InjectFault();
+    if (!script_ && random_.Below(32) == 0) {  // a disk or a clone then goes back by a whole chain
+      Count("old-images");
+      HoldElections(Hosts(), server::replica::EpochChain::kMaxEpochs + 2);
+    }
+    if (script_) PINTLE_RETURN_IF_ERROR(PlayScript(*script_));
+    for (uint64_t faults = script_ ? 0 : random_.Between(1, 2); faults > 0; --faults) InjectFault();
+    if (!script_ && random_.Below(16) == 0) OutrunChain(/*forks=*/random_.Below(2) == 0);
     faults_are_over_ = true;
     // A member that has stopped by itself counts as running.
-    std::erase_if(owed_, [this](const auto& each) { return !HasExited(each.first); });
+    std::erase_if(owed_, [this](const auto& each) {
+      return !HasExited(each.first) && each.first != absent_;
+    });
     Pass(kSettlesIn);
     NoteOwedWrites();
-    if (random_.Below(3) == 0) RunUnadvisedCommand();
+    if (!script_ && random_.Below(3) == 0) RunUnadvisedCommand();
     PINTLE_RETURN_IF_ERROR(Operate());
     return CheckOwedWrites();
+  }
+
+  absl::Status PlayScript(DiagnosisScript script) {
+    if (script != DiagnosisScript::kRollbackBesideHangingDisk) {
+      OutrunChain(/*forks=*/script == DiagnosisScript::kForkBeforeLongAbsence);
+      return absl::OkStatus();
+    }
+    Places others = Hosts();
+    const Place hung = Take(others, 1).front();
+    machine(hung).HangDisk(true);
+    PINTLE_RETURN_IF_ERROR(Await("a write that is only in that member's memory", [&] {
+      const std::string key = Write(others.front());
+      Pass(absl::Milliseconds(500));
+      return acknowledged_.contains(key) && WritesOf(machine(hung), false).contains(key);
+    }));
+    RollBack(others);
+    return absl::OkStatus();
   }
 
   // ---- Faults ----
@@ -96,7 +123,7 @@ class DiagnosisSimulation final : public Site {
         Fault{"broken-link", &Self::BreakLinks},   Fault{"clone", &Self::StartClone},
         Fault{"new-address", &Self::Move},         Fault{"expired-certificate", &Self::Expire},
         Fault{"stepped-clock", &Self::StepClocks}, Fault{"lost-member", &Self::LoseMembers},
-        Fault{"stopped-member", &Self::PowerOff}};
+        Fault{"stopped-member", &Self::PowerOff},  Fault{"emptied-disk", &Self::EmptyDisk}};
     // Rollbacks have the most outcomes.
     const Fault& fault = kFaults[random_.Below(6) == 0 ? 0 : random_.Below(kFaults.size())];
     Places victims = RemainingHosts();
@@ -205,6 +232,44 @@ class DiagnosisSimulation final : public Site {
   }
 
   void PowerOff(const Places& victims) { Kill(victims, /*power=*/true); }
+
+  // Only one, because a majority would found a new cluster, which has a scenario of its own.
+  void EmptyDisk(const Places& victims) {
+    const Place place = victims.front();
+    if (place == spared_ || std::exchange(was_emptied_, true)) return;
+    SimMember::Image empty = images_[place];
+    empty.disk = {.folders = {"", "/disk"}};
+    Kill({place}, /*power=*/true);
+    Pass(absl::Milliseconds(500));  // for the messages of its earlier process
+    LoadImage(place, empty);
+    emptied_.insert(place);
+    owed_.erase(place);
+    Start(place);
+  }
+
+  // One member is away for more elections than the epoch chain holds. Nothing then tells it whether
+  // the others have its writes, so those count although it does not run.
+  void OutrunChain(bool forks) {
+    Places others = RemainingHosts();
+    const Place absent = Take(others, 1).front();
+    if (others.size() < 2 || !machine(absent).up() || machine(absent).disk_hangs()) return;
+    Tell(absl::StrCat("fault: long absence of ", absent));
+    Count("long-absence");
+    Write(absent);
+    Pass(absl::Seconds(1));
+    absent_ = absent;
+    // Over a connection that outlasts the absence, the two have been compared before.
+    if (script_ == DiagnosisScript::kLongAbsence || random_.Below(2) == 0) {
+      Stop(absent);
+    } else {
+      for (const Place other : others) {
+        BreakLink(absent, other);
+        BreakLink(other, absent);
+      }
+    }
+    if (forks) RollBack(others);
+    HoldElections(others, server::replica::EpochChain::kMaxEpochs + 2);
+  }
 
   // It may refuse. If it does not, it must succeed.
   void RunUnadvisedCommand() {
@@ -337,7 +402,7 @@ class DiagnosisSimulation final : public Site {
         // yielded is reported until it rejoins, even if its machine is lost.
         if (healthy_since_ != absl::InfiniteDuration() &&
             std::ranges::none_of(output.findings, [](const health::Finding& each) {
-              return each.kind.topic == "timeline";
+              return each.kind.topic == "timeline" || each.kind == health::kinds::kDataSetAside;
             }))
           continue;
         const bool has_acted = operator_.Follow(output);
@@ -420,6 +485,7 @@ class DiagnosisSimulation final : public Site {
     });
   }
 
+  const std::optional<DiagnosisScript> script_;
   Commands commands_{*this};
   AdvisedOperator operator_{*this, commands_};
   const Place spared_ = random_.Below(settings_.members);  // never lost, nor is its disk
@@ -427,6 +493,8 @@ class DiagnosisSimulation final : public Site {
   bool clients_write_ = true;
   bool faults_are_over_ = false;
   bool was_rolled_back_ = false;
+  bool was_emptied_ = false;
+  std::optional<Place> absent_;
   absl::Duration healthy_since_ = absl::InfiniteDuration();
   Writes acknowledged_;
   std::map<Place, Writes> owed_;  // if they are acknowledged
@@ -435,7 +503,11 @@ class DiagnosisSimulation final : public Site {
 }  // namespace
 
 Outcome SimulateDiagnosis(uint64_t seed, const Plan& plan) {
-  return DiagnosisSimulation(seed, plan).Run();
+  return DiagnosisSimulation(seed, plan, std::nullopt).Run();
+}
+
+Outcome SimulateDiagnosisScript(DiagnosisScript script, uint64_t seed, const Plan& plan) {
+  return DiagnosisSimulation(seed, plan, script).Run();
 }
 
 }  // namespace pintle::sim

@@ -83,7 +83,7 @@ class FoundingSimulation final : public ScriptedCluster {
 
   // The summary of a history keeps only the last terms, and then has none in common with a new one.
   absl::Status HoldManyElections() {
-    const uint64_t goal = server::replica::History::kMaxTerms + 5;
+    const uint64_t goal = server::replica::EpochChain::kMaxEpochs + 5;
     return Await("many elections", [&] {
       for (const auto& machine : machines_) machine->TransferLeadership();
       return machines_[0]->member().status().raft_term > goal;

@@ -150,6 +150,7 @@ void Site::Reinstall(Place place, raft::MemberId id) {
 void Site::LoadImage(Place place, const SimMember::Image& image) {
   machine(place).LoadImage(image);
   lost_.erase(place);
+  emptied_.erase(place);
   exited_.erase(place);
 }
 

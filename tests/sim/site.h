@@ -29,6 +29,8 @@ class Site : public ScriptedCluster {
   Places Hosts();
   Places Clones() const;
   bool IsLost(Place place) const { return lost_.contains(place); }
+  // It has started with an empty disk, and was rejected for that.
+  bool HasLostData(Place place) const { return emptied_.contains(place) && HasExited(place); }
   // It has exited with an error, which it would do again.
   bool HasExited(Place place) const { return exited_.contains(place); }
 
@@ -65,6 +67,7 @@ class Site : public ScriptedCluster {
   void RestoreBrokenLinks();
   void ExpireCertificate(Place place);
 
+  std::set<Place> emptied_;
   std::set<Place> dead_disks_;  // they hang for good
   std::set<Place> supervised_;  // clones that restart after each rejection, until they are stopped
 

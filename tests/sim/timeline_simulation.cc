@@ -42,8 +42,13 @@ class TimelineSimulation final : public ScriptedCluster {
     Boot(AllPlaces());
     WriteLater();
     PINTLE_RETURN_IF_ERROR(Await("the cluster to start", [&] { return HasStarted(); }));
-    Pass(kBeyondDrift);
     const uint64_t kind = random_.Below(6);
+    // An upgraded cluster's level rises after 2 s, so a rollback may come before or during that.
+    Pass(kind == 1 ? absl::Milliseconds(random_.Below(2500)) : kBeyondDrift);
+    if (random_.Below(20) == 0) {
+      ++outcome_.faults["full-chain"];
+      HoldElections(AllPlaces(), server::replica::EpochChain::kMaxEpochs + 2);
+    }
     if (kind == 0) return PlayCopy();
     return kind < 3 ? PlayRollback() : PlayCommand();
   }
