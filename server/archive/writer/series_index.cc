@@ -262,17 +262,24 @@ std::optional<FileName> SeriesIndex::Head() const {
 }
 
 absl::Duration SeriesIndex::ProvenAge(const FileName& file) const {
+  if (file.is_format1()) {
+    std::vector<SteadyRun> runs;
+    for (const auto& [name, directory] : directories_)
+      runs.insert(runs.end(), directory.runs.begin(), directory.runs.end());
+    // The first epoch's elapsed time counts from its leader's election, long before the rise.
+    const auto next = std::ranges::find(bases(), false, &FileName::is_format1);
+    return RunningTimeSince(file, std::move(runs), max_step_) +
+           (next == bases().end() ? absl::ZeroDuration() : ProvenAge(*next));
+  }
   std::map<uint64_t, absl::Duration> epochs = {{file.epoch_number, file.elapsed}};
-  std::vector<SteadyRun> runs;
   for (const auto& [name, directory] : directories_) {
-    runs.insert(runs.end(), directory.runs.begin(), directory.runs.end());
     for (const auto& [number, elapsed] : directory.elapsed) {
       if (number >= file.epoch_number) epochs[number] = std::max(epochs[number], elapsed);
     }
   }
   absl::Duration age = -file.elapsed;
   for (const auto& [number, elapsed] : epochs) age += elapsed;
-  return file.is_format1() ? age + RunningTimeSince(file, std::move(runs), max_step_) : age;
+  return age;
 }
 
 std::map<uint64_t, int64_t> SeriesIndex::NewestRevisions() const {
