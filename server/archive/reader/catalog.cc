@@ -213,7 +213,8 @@ absl::StatusOr<Placements> Catalog::Place(absl::Time time, absl::Time now) const
              (time > now || file.time <= now + kLongestPause);
     };
     if (has_begun && std::ranges::none_of(part->series.segments, is_later)) continue;
-    PINTLE_ASSIGN_OR_RETURN(Placement placement, SearchTime(*files_, part->series, time, now));
+    PINTLE_ASSIGN_OR_RETURN(Placement placement,
+                            SearchTime(*files_, part->series, series().epochs(), time, now));
     if (!placement.low && !placement.is_doubtful && !has_begun) continue;
     has_begun |= placement.low.has_value();
     places.emplace(places.begin(), &part->series, std::move(placement));

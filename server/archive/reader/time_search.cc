@@ -58,7 +58,10 @@ void CorrectSteps(std::vector<DatedReading>& readings) {
 
 void SetInterval(DatedReading& reading, absl::Time future) {
   std::tie(reading.earliest, reading.latest) = std::minmax(reading.time, reading.corrected);
-  if (reading.latest > future) reading.latest = reading.earliest;  // that one cannot be right
+  if (reading.latest > future) {  // that one cannot be right, so its epoch explains no step
+    reading.latest = reading.earliest;
+    reading.epoch_number = 0;
+  }
   reading.earliest -= reading.error;
   reading.latest += reading.error;
   if (reading.earliest > future)
@@ -87,6 +90,60 @@ void WidenContradictions(std::vector<DatedReading>& readings) {
     if (may_be_ahead) each.earliest = absl::InfinitePast();
     if (may_be_behind) each.latest = absl::InfiniteFuture();
     each.is_doubtful |= may_be_ahead || may_be_behind;
+  }
+}
+
+// A clock that is wrong for longer than its error contradicts only some readings. A jump forward of
+// the size of the step back shows where it became wrong, or right again.
+void WidenToMatchingJumps(std::vector<DatedReading>& readings) {
+  std::map<size_t, absl::Duration> jumps;  // to the reading with that index, in either direction
+  const DatedReading* previous = nullptr;
+  for (size_t i = 0; i < readings.size(); ++i) {
+    const DatedReading& each = readings[i];
+    if (each.is_late || each.error > absl::ZeroDuration()) continue;
+    if (previous != nullptr && !each.SharesEpochWith(*previous)) {
+      const absl::Duration jump = each.corrected - previous->corrected;
+      // In format 1, a smaller one may be the pause between two files.
+      if (absl::AbsDuration(jump) > (each.has_offset() ? kHarmlessStep : kLongestPause))
+        jumps[i] = jump;
+    } else if (previous != nullptr && each.corrected == each.time &&
+               previous->corrected < previous->time) {
+      jumps[i] = previous->corrected - previous->time;  // a step back that its epoch does not undo
+    }
+    previous = &each;
+  }
+  for (auto step = jumps.begin(); step != jumps.end(); ++step) {
+    if (step->second > absl::ZeroDuration()) continue;
+    const auto matches = [&](const auto& jump) {
+      const absl::Duration pauses = jump.second + step->second;
+      return pauses >= step->second / 10 && pauses <= kLongestPause;
+    };
+    const auto before = std::find_if(std::make_reverse_iterator(step), jumps.rend(), matches);
+    const auto after = std::find_if(step, jumps.end(), matches);
+    const size_t end = after == jumps.end() ? step->first : after->first;
+    for (size_t i = before == jumps.rend() ? step->first : before->first; i < end; ++i) {
+      if (i < step->first) readings[i].earliest -= before->second;
+      if (i >= step->first) readings[i].latest += after->second;
+      readings[i].is_doubtful = true;
+    }
+  }
+}
+
+// A clock that has stepped back may have been right before. That matters if it showed `time` then,
+// and its epoch has ended before it showed that again.
+void WidenAfterStepBack(std::vector<DatedReading>& readings, absl::Time time) {
+  const auto shown = std::ranges::adjacent_find(readings, [&](const auto& a, const auto& b) {
+    return a.corrected < a.time && a.SharesEpochWith(b) && a.time <= time &&
+           time < a.time + (b.elapsed - a.elapsed);
+  });
+  const auto is_after = [&](const auto& each) {
+    return each.SharesEpochWith(*shown) && each.earliest >= time;
+  };
+  if (shown == readings.end() || std::any_of(shown, readings.end(), is_after)) return;
+  for (auto each = std::next(shown); each != readings.end(); ++each) {
+    if (each->latest > time) continue;
+    each->latest = absl::InfiniteFuture();
+    each->is_doubtful = true;
   }
 }
 
@@ -120,19 +177,25 @@ void AddCandidates(const std::vector<DatedReading>& readings, absl::Time time,
   }
 }
 
-Reading ReadingOfName(const FileName& file) {
-  return {file.last, file.time, file.is_late, file.epoch_number, file.elapsed, file.error};
+// An idle original goes on writing files of the state at which a clone has forked from it.
+Reading ReadingOfName(const FileName& file, const replica::EpochChain& chain) {
+  const replica::Epoch* const next =
+      file.is_format1() ? nullptr : chain.Find(file.epoch_number + 1);
+  const bool is_after_fork = next != nullptr && next->reason == replica::Epoch::Reason::kElection &&
+                             next->parent_end == file.end() && next->began < file.time;
+  return {file.last,         file.time,    file.is_late || is_after_fork,
+          file.epoch_number, file.elapsed, file.error};
 }
 
 // A mark dates a step from one revision to another, so the store was at both then.
 void AddOpenedFile(const FileName& file, const absl::StatusOr<Contents>& contents,
-                   std::vector<Reading>& readings) {
+                   const replica::EpochChain& chain, std::vector<Reading>& readings) {
   if (IsForeignFile(contents.status())) return;
   // A name of format 1 may only repeat its latest mark, which may be late, or not the last.
   const bool may_repeat = file.is_format1() && file.has_records();
   if (!may_repeat || !contents.ok() ||
       std::ranges::count(contents->marks, file.time, &Reading::time) == 0) {
-    readings.push_back(ReadingOfName(file));
+    readings.push_back(ReadingOfName(file, chain));
     readings.back().is_late |= may_repeat && !contents.ok();
   }
   if (!contents.ok()) return;
@@ -170,6 +233,8 @@ Placement PlaceTime(std::vector<Reading> unsorted, absl::Time time, absl::Time n
   const absl::Time future = time > now ? absl::InfiniteFuture() : now + kLongestPause;
   for (DatedReading& each : readings) SetInterval(each, future);
   WidenContradictions(readings);
+  WidenToMatchingJumps(readings);
+  WidenAfterStepBack(readings, time);
 
   const auto before = std::find_if(readings.rbegin(), readings.rend(),
                                    [&](const auto& each) { return each.latest <= time; });
@@ -199,7 +264,8 @@ Placement PlaceTime(std::vector<Reading> unsorted, absl::Time time, absl::Time n
 }
 
 absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& series,
-                                     absl::Time time, absl::Time now) {
+                                     const replica::EpochChain& chain, absl::Time time,
+                                     absl::Time now) {
   constexpr size_t kMaxOpenedFiles = 100;
   const std::vector<FileName>& segments = series.segments;
   std::vector<Reading> settled;  // of the bases and the opened segments
@@ -209,13 +275,13 @@ absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& se
       return segment.last == base.last && segment.time == base.time - absl::Milliseconds(1);
     };
     if (!base.is_format1() || std::ranges::none_of(segments, is_source))
-      settled.push_back(ReadingOfName(base));
+      settled.push_back(ReadingOfName(base, chain));
   }
   std::map<const FileName*, absl::Status> opened;
   while (true) {
     std::vector<Reading> readings = settled;
     for (const FileName& file : segments) {
-      if (!opened.contains(&file)) readings.push_back(ReadingOfName(file));
+      if (!opened.contains(&file)) readings.push_back(ReadingOfName(file, chain));
     }
     Placement placement = PlaceTime(std::move(readings), time, now);
     if (!placement.low && !placement.is_doubtful) return placement;
@@ -225,7 +291,7 @@ absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& se
         continue;
       const absl::StatusOr<Contents> contents = files.Read(series.Path(file));
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(opened[&file] = contents.status()));
-      AddOpenedFile(file, contents, settled);
+      AddOpenedFile(file, contents, chain, settled);
     }
     if (opened.size() > known) continue;
     for (const auto& [file, status] : opened) {

@@ -50,8 +50,10 @@ struct Placement {
 Placement PlaceTime(std::vector<Reading> readings, absl::Time time, absl::Time now);
 
 // By the names of the files, and the marks in those around the candidates. It usually reads one or
-// two, and about 100 at most. Blocks; errors are the bucket's.
+// two, and about 100 at most. `chain`: of the history that is wanted, which may have left `series`.
+// Blocks; errors are the bucket's.
 absl::StatusOr<Placement> SearchTime(const ArchiveFiles& files, const Series& series,
-                                     absl::Time time, absl::Time now);
+                                     const replica::EpochChain& chain, absl::Time time,
+                                     absl::Time now);
 
 }  // namespace pintle::server::archive

@@ -43,7 +43,7 @@ class ClockModel {
     return std::ranges::upper_bound(written_, time) - written_.begin();
   }
   absl::Time AnyTime() {
-    return readings.front().time +
+    return readings.front().time + absl::Microseconds(500) +
            absl::Milliseconds(Below(absl::ToInt64Milliseconds(now - readings.front().time)));
   }
   // The truth lies within the bounds, and is the only candidate if there is one.
@@ -123,6 +123,18 @@ TEST(PlaceTime, KeepsTheTruthWithinItsBoundsWhateverALoneClockDoesForAWhile) {
         EXPECT_TRUE(placement.candidates.contains(model.TrueRevision(time))) << time;
       }
     }
+  }
+}
+
+TEST(PlaceTime, DistrustsAWholeRunThatIsLongerThanItsClocksError) {
+  for (const int seconds : {-5, 5}) {
+    ClockModel model(3);
+    for (const int error : {0, seconds, 0}) {
+      model.BeginEpoch();
+      model.clock_error = absl::Seconds(error);
+      model.Run(100);
+    }
+    for (int i = 0; i < 200; ++i) model.Check(model.AnyTime());
   }
 }
 
