@@ -97,7 +97,8 @@ LAYERS = {
     "object/model/kinds/": [".", "pod", "core", "apps", "batch", "autoscaling", "networking", "storage", "scheduling",
                                "auth", "structural", "apiserver"],
 }
-WIRING = ("kv/store.cc", "server/main.cc")  # they put an implementation behind a public API
+# They put an implementation behind a public API.
+WIRING = ("kv/store.cc", "server/main.cc", "server/replica/archive_feed.h")
 
 # Their subdirectories share one namespace.
 SHARED_NAMESPACES = ("kv", "net", "client::controllers", "server::kube", "server::replica", "server::etcd", "server::storage",

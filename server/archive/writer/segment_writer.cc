@@ -22,7 +22,7 @@ absl::StatusOr<int64_t> SegmentWriter::Read(replica::HeldStore store, bool is_he
   replica::EpochChain& chain = contents.origin.epochs;
   const int64_t whole = store.revision;
   // The revisions from before the rise of the feature level come first, in files of their own.
-  const int64_t last_in_format1 = format1::LastRevision(chain);
+  const int64_t last_in_format1 = writer::previous_release::LastRevision(chain);
   const bool precedes_epochs = !chain.empty() && end.last < last_in_format1;
   if (precedes_epochs) store.revision = std::min(store.revision, last_in_format1);
   if (is_held) {
@@ -70,8 +70,8 @@ absl::StatusOr<std::optional<FileName>> SegmentWriter::WriteAfter(const std::str
   FileName name{.first = end.last + 1, .last = *last, .writer = capture.status.member_id};
   const bool is_current = capture.is_current && name.last == capture.store.revision;
   if (contents.origin.epochs.empty()) {
-    format1::Date(feed_.local_marks(), capture.origin.epochs, capture.time, is_current, name,
-                  contents);
+    writer::previous_release::Date(feed_.local_marks(), capture.origin.epochs, capture.time,
+                                   is_current, name, contents);
   } else {
     name.directory = directory;
     const auto now = is_current && !is_held ? capture.clock : std::nullopt;

@@ -127,12 +127,7 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::Examine(Candidate& candidate
   const std::optional<FileName> head = candidate.head = index.Head();
   candidate.growth.Note(candidate.listed.ok() ? head : std::nullopt, clock_.Now());
   if (candidate.is_foreign) return Verdict::kForeign;
-  absl::StatusOr<bool> is_trunk = false;
-  if (!candidate.listed.ok()) {
-    is_trunk = candidate.listed;
-  } else if (head) {
-    is_trunk = IsTrunk(candidate, capture);
-  }
+  const absl::StatusOr<bool> is_trunk = IsTrunk(candidate, capture);
   if (!is_trunk.ok() && WaitsFor(candidate, capture)) return is_trunk.status();
   if (!is_trunk.value_or(false)) return Verdict::kForeign;
 
@@ -148,7 +143,8 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::Examine(Candidate& candidate
   if (IsKeyError(read) || (!read.ok() && !candidate.is_own && WaitsFor(candidate, capture)))
     return read;
   if (candidate.is_foreign || !candidate.head) return Verdict::kForeign;
-  return CompareHead(candidate, capture, feed);
+  const Verdict verdict = CompareFormat1(candidate, capture);
+  return verdict == Verdict::kOwn ? CompareHead(candidate, capture, feed) : verdict;
 }
 
 // A cluster in its first epoch has hardly had the time to lose a series.
@@ -162,6 +158,8 @@ bool SeriesFinder::WaitsFor(Candidate& candidate, const Capture& capture) {
 
 // Also finds the series' clones.
 absl::StatusOr<bool> SeriesFinder::IsTrunk(Candidate& candidate, const Capture& capture) {
+  PINTLE_RETURN_IF_ERROR(candidate.listed);
+  if (!candidate.head) return false;
   const EpochChain& chain = capture.origin.epochs;
   const FileName& head = *candidate.head;
   const bool is_current_series = &candidate == own_.get();
@@ -185,12 +183,14 @@ absl::StatusOr<bool> SeriesFinder::IsTrunk(Candidate& candidate, const Capture& 
     if (absl::IsDataLoss(clone.status()) && ++corrupt <= kMaxCorruptHeads) {
       base::LogWarning("{}", std::string(clone.status().message()));
       candidate.index.Ignore(epoch.end);
-      // An earlier file of that epoch may be whole.
-      if (!is_current_series && !candidate.index.ForeignEpochs().empty()) return clone.status();
     }
-    if (!clone.ok() && !is_current_series && !candidate.index.IsIgnored(epoch.end))
+    if (!clone.ok()) {
+      // If the series shows the fork already, no further file changes which side is the trunk.
+      if (is_current_series || head.epoch_number > epoch.end.epoch_number ||
+          candidate.index.ForeignEpochs().empty())
+        continue;
       return clone.status();
-    if (!clone.ok()) continue;
+    }
     // An idle cluster that a clone continues becomes the trunk with one more entry.
     const bool is_idle = has_run && Compare(claim, *clone).is_within() &&
                          clone->EndOf(claim.epochs.back()) == claim.end;
@@ -244,8 +244,6 @@ absl::StatusOr<SeriesFinder::Verdict> SeriesFinder::CompareHead(Candidate& candi
                                                                 const replica::ArchiveFeed& feed) {
   const int64_t revision = candidate.head->last;
   const bool is_read = !candidate.read_path.empty();
-  if (const Verdict verdict = CompareFormat1(candidate, capture); verdict != Verdict::kOwn)
-    return verdict;
   PINTLE_ASSIGN_OR_RETURN(uint64_t witness, ReadWitness(capture.store, revision));
   if (const std::optional<replica::HeldStore> held = feed.HeldAfter(revision); held && witness == 0)
     witness = ReadWitness(*held, revision).value_or(0);
@@ -355,9 +353,9 @@ absl::Status SeriesFinder::CheckOthersFiles(const Capture& capture, size_t max_f
 std::string SeriesFinder::NameOfNewSeries(const Capture& capture) const {
   PINTLE_CHECK(own_ == nullptr, "a member continues its series if it can");
   const Origin& origin = capture.origin;
-  const uint64_t seed = origin.epochs.empty()
-                            ? format1::SeedOfSeries(origin, capture.status.raft_term, capture.time)
-                            : origin.epochs.epochs.back().id;
+  const uint64_t seed = origin.epochs.empty() ? writer::previous_release::SeedOfSeries(
+                                                    origin, capture.status.raft_term, capture.time)
+                                              : origin.epochs.epochs.back().id;
   for (uint64_t attempt = 0;; ++attempt) {
     const uint64_t suffix = base::Hash64(absl::StrCat(attempt), seed);
     std::string series = SeriesName(origin.timeline.id, static_cast<uint32_t>(suffix));

@@ -88,7 +88,7 @@ absl::Status SeriesIndex::ListNewest(absl::Time now, Listed& listed) {
   if (added.size() > kFewDirectories && directories_.empty()) added.resize(2);
   for (const std::string& name : added) PINTLE_RETURN_IF_ERROR(list(name).status());
   if (!ParseCounter(log.back()))
-    return format1::ListNewestHours(log, listed.bases.files, Spans(), now, list);
+    return writer::previous_release::ListNewestHours(log, listed.bases.files, Spans(), now, list);
   PINTLE_RETURN_IF_ERROR(list(log.back()).status());
   // Until its next look, another writer may not know that a directory has been begun.
   if (log.size() > 1 && listed.segments[log.back()].size() < kFilesPerDirectory / 16)

@@ -68,7 +68,8 @@ void StoreFreezer::ScheduleForArchive(ArchiveDone done) {
     HeldStore held = FreezeForArchive();
     // A snapshot's revisions have no time yet, and may be newer than the archiver's request.
     if (deps_.archive_feed != nullptr)
-      deps_.archive_feed->NoteTime(0, {held.revision, deps_.clock.WallTime(), /*is_late=*/true});
+      deps_.archive_feed->local_marks().NoteTime(
+          0, {held.revision, deps_.clock.WallTime(), /*is_late=*/true});
     done(std::move(held));
   });
 }

@@ -25,7 +25,8 @@ class Clones(ArchiveTest):
 
     def files(self, series: str) -> list[list[str]]:
         """The parts of the names of its bases and segments. `status` would take a clone for its original."""
-        return [path.name.split("-") for pattern in ("base/*[0-9]", "log/*/0*") for path in self.archive.glob(f"{series}/{pattern}")]
+        return [path.name.split("-") for pattern in ("base/0*[0-9]", "log/*/0*")
+                for path in self.archive.glob(f"{series}/{pattern}")]
 
     def wait_other_series(self, series: str) -> str:
         return wait_for("another series", lambda: [each.name for each in self.archive.glob("*-*") if each.name != series])[0]

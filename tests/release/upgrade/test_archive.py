@@ -72,19 +72,20 @@ class MixedArchiveTest(ArchiveTest):
 
     def test_across_the_rise(self) -> None:
         series = self.start_with_previous()
+        before, first = now(), pairs(self.cluster)
         self.switch(BINARY)
         states = {put(self.cluster, "key", "value-2"): pairs(self.cluster)}
         self.wait_archived(max(states))
-        before = now()
         restored = self.new_cluster()
-        run(released.binary(released.PREVIOUS), "snapshot", "restore", str(self.archive), "--", *restored.members[0].arguments[1:])
+        run(released.binary(released.PREVIOUS), "snapshot", "restore", str(self.archive), "--",
+            *restored.members[0].arguments[1:])
         restored.start()
         self.assertEqual(pairs(restored), pairs(self.cluster))
         self.assertTrue(self.export_with_previous("--at=latest", f"--series={series}"))
 
-        states[put(self.cluster, "key", "value-3")] = pairs(self.cluster)
+        states |= {put(self.cluster, "key", "value-3"): pairs(self.cluster)}
         self.pintle("upgrade", "finish")
-        states[put(self.cluster, "key", "value-4")] = pairs(self.cluster)
+        states |= {put(self.cluster, "key", "value-4"): pairs(self.cluster)}
         after = now()
         self.cluster.kill(0)
         self.cluster.start()
@@ -92,9 +93,9 @@ class MixedArchiveTest(ArchiveTest):
         archive = self.wait_archived(last)
         self.assertEqual((archive["series"], archive["gaps"]), (series, []))
         self.assert_previous_release_fails(series, after, str(last))
-        self.assertEqual(re.findall(r"value-\d", self.pintle("history", "--etcd-key", "key")), [f"value-{i}" for i in range(1, 5)])
+        self.assertEqual(re.findall(r"value-(\d)", self.pintle("history", "--etcd-key", "key")), list("1234"))
         self.pintle("archive", "verify")
-        for point, expected in (*states.items(), (before, states[min(states)])):
+        for point, expected in (*states.items(), (before, first)):
             self.assertEqual(pairs(self.restored(f"--at={point}")), expected)
 
         self.cluster.members[0].arguments.append("--archive-retention=2s")

@@ -14,7 +14,8 @@ namespace pintle::server::archive {
 
 const FileName& Archiver::CurrentBase(absl::Time now) const {
   const std::vector<FileName>& bases = finder_.own()->bases();
-  return bases.back().is_format1() ? format1::CurrentBase(bases, now) : bases.back();
+  return bases.back().is_format1() ? writer::previous_release::CurrentBase(bases, now)
+                                   : bases.back();
 }
 
 // In format 1, its name comes from the members' data directories, which take a moment to be known.
@@ -29,7 +30,8 @@ absl::Status Archiver::GuardSeries(const Capture& capture) {
   SeriesIndex& index = *finder_.own();
   if (capture.origin.epochs.empty() || index.has_guard() || !finder_.MayHaveFormat1())
     return absl::OkStatus();
-  PINTLE_RETURN_IF_ERROR(format1::WriteGuard(files_, index.series(), capture.origin));
+  PINTLE_RETURN_IF_ERROR(
+      writer::previous_release::WriteGuard(files_, index.series(), capture.origin));
   index.NoteGuard();
   return absl::OkStatus();
 }
@@ -43,21 +45,23 @@ bool Archiver::MayContinue(const FileName& end) const {
 bool Archiver::NeedsBaseAfterFormat1(const Capture& capture) const {
   const FileName& current = CurrentBase(capture.time);
   if (finder_.unverified_head()) return true;
-  return current.is_format1() && (!capture.origin.epochs.empty() ||
-                                  format1::HasClockGoneBack(*finder_.own()->Head(), current,
-                                                            capture.time + options_.max_step()));
+  return current.is_format1() &&
+         (!capture.origin.epochs.empty() ||
+          writer::previous_release::HasClockGoneBack(*finder_.own()->Head(), current,
+                                                     capture.time + options_.max_step()));
 }
 
 // False: the base has format 2.
 bool Archiver::NameBaseInFormat1(Capture& capture, FileName& name) const {
   const std::optional<FileName> head = finder_.unverified_head();
-  if (head && format1::GoBackToHead(*head, *feed_, capture.store)) {
+  if (head && writer::previous_release::GoBackToHead(*head, *feed_, capture.store)) {
     capture.origin.epochs = {};
     name.last = head->last;
     name.time = head->time + absl::Milliseconds(1);
   } else if (capture.origin.epochs.empty()) {
     Contents unused;
-    format1::Date(feed_->local_marks(), {}, capture.time, /*is_current=*/true, name, unused);
+    writer::previous_release::Date(feed_->local_marks(), {}, capture.time, /*is_current=*/true,
+                                   name, unused);
   }
   return capture.origin.epochs.empty();
 }

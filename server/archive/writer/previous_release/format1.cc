@@ -9,7 +9,7 @@
 #include "base/hash64.h"
 #include "base/status_macros.h"
 
-namespace pintle::server::archive::format1 {
+namespace pintle::server::archive::writer::previous_release {
 namespace {
 
 // The end is missed if the clock went back and no base followed, so only a listing of all hours is
@@ -120,4 +120,4 @@ absl::Status WriteGuard(ArchiveFiles& files, const std::string& series, const Or
   return files.Write(GuardPath(series), {.origin = origin}).status();
 }
 
-}  // namespace pintle::server::archive::format1
+}  // namespace pintle::server::archive::writer::previous_release

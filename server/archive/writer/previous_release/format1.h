@@ -14,7 +14,7 @@
 #include "server/archive/format/coverage.h"
 #include "server/replica/archive_feed.h"
 
-namespace pintle::server::archive::format1 {
+namespace pintle::server::archive::writer::previous_release {
 
 // Revisions up to this one belong to no epoch, so only format 1 can hold them.
 int64_t LastRevision(const replica::EpochChain& chain);
@@ -51,4 +51,4 @@ bool GoBackToHead(const FileName& head, const replica::ArchiveFeed& feed,
 // them.
 absl::Status WriteGuard(ArchiveFiles& files, const std::string& series, const Origin& origin);
 
-}  // namespace pintle::server::archive::format1
+}  // namespace pintle::server::archive::writer::previous_release

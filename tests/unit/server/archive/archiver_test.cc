@@ -477,6 +477,11 @@ TEST_F(ArchiverTest, ACloneLeavesTheOriginalsSeries) {
     Start(0);
     Work(0);
     EXPECT_EQ(report().series, series);
+    Start(0);
+    Work(0);
+    Start(0).bucket->unreadable = series;  // the clone's files too
+    Pass(absl::Minutes(3), absl::Seconds(5));
+    EXPECT_EQ(report().series, series);
     EXPECT_FALSE(has_reported_gap_);
   }
 }
@@ -488,7 +493,7 @@ TEST_F(ArchiverTest, KeepsWhatAStoppedCloneNeeds) {
   clone_ = original_;
   Start(kClone);
   Work(kClone);
-  Pass(absl::Seconds(5), absl::Seconds(5));
+  Pass(absl::Seconds(10), absl::Seconds(5));
   machines_.pop_back();
   clone_.writes = false;
   for (int starts = 0; starts < 2; ++starts, Start(0)) {
