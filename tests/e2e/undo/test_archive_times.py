@@ -44,7 +44,8 @@ class TimesTest(ArchiveTest):
     def boot(self, member: int) -> None:
         library = f"{BUILD}/libe2e_wrong_clock.so"
         self.assertTrue(os.path.exists(library))
-        self.cluster.members[member].start({**os.environ, "LD_PRELOAD": library, "PINTLE_CLOCK_LINK": f"{self.folder}/clock{member}"})
+        link = f"{self.folder}/clock{member}"
+        self.cluster.members[member].start({**os.environ, "LD_PRELOAD": library, "PINTLE_CLOCK_LINK": link})
 
     def reboot(self, seconds: int) -> None:
         self.cluster.stop()
