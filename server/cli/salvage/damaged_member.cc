@@ -10,8 +10,6 @@
 #include "server/cli/host/data_files.h"
 #include "server/conversion/leveldb_store.h"
 #include "server/replica/cluster/cluster.h"
-#include "server/replica/membership/member_codec.h"
-#include "server/replica/membership/member_list.h"
 #include "server/storage/log/wal.h"
 #include "server/storage/store/manifest.h"
 
@@ -35,11 +33,6 @@ absl::Status OpenStoreOf(DamagedMember& member) {
   if (!timeline.empty() && !DecodeTimeline(timeline, member.origin.timeline))
     return absl::DataLossError("the store's timeline is corrupt");
   PINTLE_ASSIGN_OR_RETURN(member.origin.epochs, replica::ReadEpochChain(*member.store));
-  if (const auto list = replica::ReadMemberList(*member.store); list.ok()) {
-    for (const replica::ClusterMember& each : list->members)
-      member.origin.data_dirs.push_back(each.data_dir.low);
-    member.removed_members = list->removed.size();
-  }
   return absl::OkStatus();
 }
 

@@ -39,7 +39,6 @@ struct DamagedMember {
   int64_t scheduled_compaction = -1;
   int64_t finished_compaction = -1;
   archive::Origin origin;
-  uint64_t removed_members = 0;
 
   std::string log_folder;
   storage::WalContents log;

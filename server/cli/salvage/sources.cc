@@ -22,11 +22,11 @@ absl::StatusOr<SharedPast> SharedWith(const DamagedMember& member, const archive
                                       bool is_backup, bool accepts_loss) {
   const replica::EpochChain& own = member.origin.epochs;
   const replica::Relation relation = Compare(own, source.epochs);
-  if (relation.common_epoch != 0) return SharedPast{relation.common.revision};
+  if (relation.common_epoch != 0) return SharedPast{relation.common.revision, true};
   if (relation.kind == replica::Relation::Kind::kFork)
     return absl::FailedPreconditionError("it is of another cluster, or of another history");
   if (!own.empty() && !source.epochs.empty()) {
-    if (accepts_loss) return SharedPast{.evidence = SharedPast::Evidence::kIds};
+    if (accepts_loss) return SharedPast();
     return absl::FailedPreconditionError(
         "too many elections lie between it and the store to tell whether it is of the same "
         "history; to use it regardless, add --accept-data-loss");
@@ -67,7 +67,6 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
   PINTLE_ASSIGN_OR_RETURN(archive::Replayed head,
                           past.Replay({moment.series, moment.base, 0}, /*skips_base=*/true,
                                       [](const auto&) { return absl::OkStatus(); }));
-  using Evidence = SharedPast::Evidence;
   archive::Origin& origin = head.origin;
   if (moment.series != nullptr) origin.epochs = moment.series->epochs();
   // A salvaged backup may end with a raised revision, which is compacted and names no write.
@@ -94,16 +93,13 @@ absl::Status SearchGeneration(const std::string& name, bool accepts_loss, const 
     return absl::FailedPreconditionError(
         absl::StrCat("it is of another history: revision ", *offer.conflict, " differs"));
   }
-  const bool is_compared = offer.agreeing > 0;
-  if (!is_compared && shared.evidence == Evidence::kNone)
-    return absl::FailedPreconditionError("it has neither IDs nor records in common with the store");
   if (!read.ok()) Warn(absl::StrCat("cannot read all of ", name, ": ", read.message()));
   if (!have_epochs) ends.push_back(end);
   if (!missing.any_lost()) return absl::OkStatus();
-  if (!is_compared && shared.evidence == Evidence::kIds && !accepts_loss) {
+  if (!shared.is_certain && offer.agreeing == 0 && !accepts_loss) {
     return absl::FailedPreconditionError(
-        "it matches by its IDs alone, which clusters with the same flags share; to use it "
-        "regardless, add --accept-data-loss");
+        "it has no record in common with the store, and may match by its IDs alone, which clusters "
+        "with the same flags share; to use it regardless, add --accept-data-loss");
   }
   int64_t last = read.ok() ? moment.revision : 0;
   if (head.first_readable <= last) last = LastRevisionWithStateOf(last, member.origin.timeline);

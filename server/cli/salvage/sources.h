@@ -21,12 +21,10 @@ struct SourceEnd {
 };
 using SourceEnds = std::vector<SourceEnd>;
 
-// Up to which revision a source can have the member's history, and what shows that.
+// Up to which revision a source can have the member's history.
 struct SharedPast {
-  enum class Evidence : uint8_t { kNone, kIds, kProof };  // the first two need a common record
-
   int64_t revision = INT64_MAX;
-  Evidence evidence = Evidence::kProof;
+  bool is_certain = false;  // otherwise it also needs a record in common with the store
 };
 
 // It has no values, but names the keys of unknown spans.

@@ -83,7 +83,8 @@ class Copies(ArchiveTest):
             self.pintle("snapshot", "restore", backup, member=i)
         self.cluster.start()
         self.assertEqual(len(pairs(self.cluster)), 1)
-        before, after = (re.findall(r"ID (\w+), (\w+)", run_pintle("inspect", "snapshot", file)) for file in (backups[0], self.backup()))
+        before, after = (re.findall(r"ID (\w+), (\w+)", run_pintle("inspect", "snapshot", file))
+                         for file in (backups[0], self.backup()))
         self.assertEqual((after[:len(before)], after[len(before)][1]), (before, "restore"))
 
     def test_the_archive_of_a_clone_is_not_ahead_of_the_original(self) -> None:

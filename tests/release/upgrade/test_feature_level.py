@@ -206,6 +206,8 @@ class FeatureLevelTest(ArchiveTest):
                         switch(cluster, previous())
                     self.assertEqual(cluster.gateway().get("key"), b"old")
                     cluster.stop()
+                    if level == 6 and source == str(self.archive):
+                        continue  # the previous release fails on it: test_archive.py
                     cluster = self.restored_from(source, previous())
                     switch(cluster, previous())
                     self.assertEqual(cluster.gateway().get("key"), b"old")

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "server/replica/membership/member_codec.h"
+
 namespace pintle::server::cli {
 namespace {
 
@@ -27,16 +29,18 @@ std::optional<int64_t> LastSharedRevision(const archive::Origin& own,
 
 absl::StatusOr<SharedPast> SharedByTimelines(const DamagedMember& member, archive::Origin source,
                                              bool is_backup) {
-  using Evidence = SharedPast::Evidence;
-  const archive::Origin& own = member.origin;
+  archive::Origin own = member.origin;
+  const auto list = replica::ReadMemberList(*member.store).value_or(replica::MemberList());
+  for (const replica::ClusterMember& each : list.members)
+    own.data_dirs.push_back(each.data_dir.low);
   const bool is_doubtful = is_backup && !own.SharesDataWith(source);
   // All of a backup's members may have been replaced since, and then only its records can tell.
-  if (is_doubtful && member.removed_members >= source.data_dirs.size()) source.data_dirs.clear();
+  if (is_doubtful && list.removed.size() >= source.data_dirs.size()) source.data_dirs.clear();
   if (const std::optional<int64_t> shared = LastSharedRevision(own, source))
-    return SharedPast{*shared, is_doubtful ? Evidence::kIds : Evidence::kProof};
+    return SharedPast{*shared, !is_doubtful};
   // etcd's backups have no IDs, and a restored store gets its timeline's from the WAL.
   if (source.cluster_id == 0 || (own.timeline.is_pending() && source.cluster_id == own.cluster_id))
-    return SharedPast{.evidence = Evidence::kNone};
+    return SharedPast();
   return absl::FailedPreconditionError("it is of another cluster or timeline");
 }
 
