@@ -46,7 +46,7 @@ class SalvageSources(DamagedMemberTest):
         self.put("b1")
         self.member.stop()
         self.lose("a1")
-        self.assertRegex(self.salvage(foreign, own), f"(?s)not using {foreign}.*Took 1 record")
+        self.assertRegex(self.salvage(foreign, own), f"(?s)Took 1 record from {own}.*not using {foreign}")
         self.flip("b1")
         self.assertRegex(self.salvage(clone, status=LOSSES), r'LOST: the values.*\n  .*"b"')
 
