@@ -30,6 +30,7 @@ pintle_sources(pintle_member
     leases/lease_expiry.cc
     leases/lease_leader.cc
     leases/lessor.cc
+    lineage/log_epochs.cc
     lineage/stamp.cc
     member/member.cc
     member/member_wiring.cc
@@ -83,7 +84,6 @@ pintle_sources(pintle_member
     time/cluster_clock.cc
     time/journal.cc
     timelines/history_guard.cc
-    timelines/log_epochs.cc
     timelines/meeting.cc
     timelines/refounding.cc
     timelines/standing.cc

@@ -50,6 +50,8 @@ pintle_process_test(sim_unreachable_rival LABELS e2e NEEDS pintle-sim COMMAND pi
 pintle_process_test(sim_election_after_trial LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9000691)
 # A snapshot covers the point where two histories part, and its receiver then leads.
 pintle_process_test(sim_fork_behind_snapshot LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9002849)
+# Rolled-back members win every election, but the others reject their log.
+pintle_process_test(sim_refuted_leader LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 71002474)
 # The last member of a history has a hanging disk.
 pintle_process_test(sim_hanging_history LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9100527)
 # The archive's checks excuse some answers, so a bug could leave nothing to compare.

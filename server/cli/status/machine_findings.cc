@@ -75,7 +75,8 @@ void AddDamagedKeys(const Survey& survey, const MemberReport& own, const std::st
 std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineReport& machine,
                                          absl::Time now) {
   Findings found = health::Diagnose(survey);
-  if (!health::DiagnoseOwnData(survey, {machine.identity, machine.yielded, machine.unmatched}, found))
+  if (!health::DiagnoseOwnData(survey, {machine.identity, machine.yielded, machine.unmatched},
+                               found))
     DiagnoseKeyring(survey, machine, found);
   const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
   if (own != nullptr) AddDamagedKeys(survey, *own, machine.damage_note, found);

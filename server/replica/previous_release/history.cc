@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
 #include "base/crc32c.h"
-#include "server/replica/timelines/log_epochs.h"
+#include "server/replica/lineage/log_epochs.h"
 
 namespace pintle::server::replica::previous_release {
 namespace {

@@ -69,6 +69,8 @@ void HistoryGuard::Summarize(const raft::RawNode& node) {
   if (!deps_.cluster.timeline()->is_pending())
     log_.epochs.Update(deps_.cluster.epochs(), node, committed_.index);
   log_.history.Extend(node);
+  log_.last_term = node.last_entry().term;
+  if (log_.refuted_term <= log_.last_term) log_.refuted_term = {};
   deps_.timelines.SetLog(log_);
 }
 
@@ -108,6 +110,7 @@ bool HistoryGuard::Admits(const raft::Message& message, const raft::RawNode& nod
     base::LogError("ignoring leader {:x} of term {}: its log conflicts with this member's history",
                    message.from.value(), message.term.value());
     rival_ = Rival{message.from, message.term, deps_.clock.Now()};
+    log_.refuted_term = message.term;
     in_dispute_ = true;
     return false;
   }

@@ -44,6 +44,11 @@ bool AreSiblings(const Standing& a, const Standing& b) {
   return Follows(a.timeline, b.timeline) == Follows(b.timeline, a.timeline);
 }
 
+// Such a log wins every election, and can never commit if it needs the other's member for that.
+bool EndsInRefutedTerm(const Standing& side, const Standing& other) {
+  return other.refuted_term != raft::Term{} && side.last_term == other.refuted_term;
+}
+
 // Without the members that the newer timeline has taken or stopped.
 bool KeepsMajority(const Standing& older, const Standing& newer, const Circumstances& known) {
   const auto left = std::ranges::count_if(older.voters, [&](uint64_t id) {
@@ -142,6 +147,8 @@ pintlepb::Standing ToProto(const Standing& standing) {
     added.set_term(term.value());
     added.set_epoch(epoch);
   }
+  out.set_last_term(standing.last_term.value());
+  out.set_refuted_term(standing.refuted_term.value());
   out.set_history(EncodeHistory(standing.history));
   for (size_t i = 0; i < std::min(standing.listed.size(), kMaxStandingVoters); ++i) {
     pintlepb::Standing::Listed& listed = *out.add_listed();
@@ -170,6 +177,8 @@ bool FromProto(const pintlepb::Standing& in, Standing& standing) {
               .rival = in.rival(),
               .round = in.round(),
               .age = millis(has(Message::HAS_AGE) ? in.age_ms() : in.run_ms())};
+  standing.last_term = raft::Term(in.last_term());
+  standing.refuted_term = raft::Term(in.refuted_term());
   if (!in.peer_url().empty())
     standing.member.peer_urls = {in.peer_url().substr(0, kMaxStandingText)};
   if (has(Message::HAS_RUN)) standing.run = ServingRun{millis(in.run_ms()), millis(in.pause_ms())};
@@ -212,6 +221,7 @@ bool ParseStandingLine(const std::string& line, Standing& standing) {
 }
 
 bool HaveForked(const Standing& a, const Standing& b) {
+  if (EndsInRefutedTerm(a, b) || EndsInRefutedTerm(b, a)) return true;
   if (a.epochs.chain.empty() || b.epochs.chain.empty()) return a.history.ConflictsWith(b.history);
   return Compare(a.epochs, b.epochs) == Relation::Kind::kFork;
 }

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/replica/lineage/log_epochs.h"
 #include "server/replica/membership/timeline.h"
 #include "server/replica/previous_release/history.h"
-#include "server/replica/timelines/log_epochs.h"
 
 namespace pintlepb {
 class Standing;
@@ -58,6 +58,8 @@ struct Standing {
   std::vector<uint64_t> apart{};  // the timelines that serve beside this one, oldest first
   LogEpochs epochs{};
   previous_release::History history{};
+  raft::Term last_term{};        // of the log's last entry
+  raft::Term refuted_term{};     // its leader lacked entries that this member has committed
   std::vector<Listed> listed{};  // release 1.2.0 sends none
   // Since the member started without data. Unlike `age`, it includes the time around reboots.
   // nullopt: an earlier release or another program has created the data, or a clock has gone back.

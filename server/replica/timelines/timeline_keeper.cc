@@ -162,7 +162,9 @@ Standing TimelineKeeper::StandingLocked() const {
                .age = Now() - began_by_,
                .apart = apart_,
                .epochs = log_.epochs,
-               .history = log_.history};
+               .history = log_.history,
+               .last_term = log_.last_term,
+               .refuted_term = log_.refuted_term};
   // The summary is a tick old, but the counts of writes should be exact.
   if (EpochChain& chain = own.epochs.chain;
       !chain.empty() && chain.epochs.back().id == deps_.cluster.epoch_id())

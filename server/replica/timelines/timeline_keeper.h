@@ -60,6 +60,8 @@ class TimelineKeeper {
   struct LogSummary {
     LogEpochs epochs{};
     previous_release::History history{};
+    raft::Term last_term{};
+    raft::Term refuted_term{};
     bool has_unsaved_commits = false;  // for longer than a tick
   };
   void SetLog(const LogSummary& log);

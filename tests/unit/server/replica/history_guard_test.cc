@@ -80,6 +80,15 @@ TEST_F(HistoryGuardTest, YieldsToALeaderWithAShorterLogOnlyIfThatKeepsItsQuorum)
   EXPECT_TRUE(follower().must_stop());
 }
 
+TEST_F(HistoryGuardTest, ALeaderThatItRejectsHasForkedEvenIfThatCommitsNothing) {
+  Standing leader = cluster_.member(leader_).whole().timelines().standing();
+  leader.last_term = last().term + 1;
+  EXPECT_FALSE(HaveForked(follower().whole().timelines().standing(), leader));
+  EXPECT_FALSE(Takes(leader.last_term, ShorterLog()));
+  follower().Tick();
+  EXPECT_TRUE(HaveForked(follower().whole().timelines().standing(), leader));
+}
+
 TEST_F(HistoryGuardTest, TheHashesOfAnotherHistoryStartNoRepair) {
   for (uint64_t i = 0; i < kCheckpointEvery; ++i) cluster_.Put(leader_);
   cluster_.Run(5);  // no time passes, so no report confirms the checkpoint

@@ -1,4 +1,4 @@
-#include "server/replica/timelines/log_epochs.h"
+#include "server/replica/lineage/log_epochs.h"
 
 #include <algorithm>
 #include <utility>
