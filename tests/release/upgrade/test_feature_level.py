@@ -208,6 +208,9 @@ class FeatureLevelTest(ArchiveTest):
                     cluster.stop()
                     if level == 6 and source == str(self.archive):
                         continue  # the previous release fails on it: test_archive.py
+                    if level == 6 and source == str(self.archive):
+                        self.assertRaisesRegex(AssertionError, "needs a later release", self.restored_from, source, previous())
+                        continue
                     cluster = self.restored_from(source, previous())
                     switch(cluster, previous())
                     self.assertEqual(cluster.gateway().get("key"), b"old")
