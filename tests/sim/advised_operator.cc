@@ -111,7 +111,8 @@ bool AdvisedOperator::Recover(const StatusOutput& output, const std::string& adv
   } else {  // only if they are lost for good
     for (const health::MemberReport& report : output.survey.members) {
       for (const Place place : NamedIn(report.label())) {
-        if (!report.responds && site_.machine(place).running()) return false;
+        if (!report.responds && site_.machine(place).running() && !site_.WasEmptied(place))
+          return false;
       }
     }
   }

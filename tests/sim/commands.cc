@@ -235,6 +235,7 @@ absl::Status Commands::Salvage(Place place) {
     site_.Stop(host);
     absl::Status restored = SaveOwnWrites(host, {});
     site_.Reinstall(host, raft::MemberId(host + 1));
+    site_.machine(host).MoveTo(UrlOf(host));  // the restore lists the first addresses
     restored.Update(site_.machine(host).Restore(backup, hosts));
     MustSucceed("restore", restored);
   }
