@@ -138,7 +138,7 @@ class LeafFinder {
     if (!is_trunk) {
       absl::StrAppend(&leaf.name, ".",
                       absl::Hex(chain.empty() ? 0 : chain.epochs.back().id, absl::kZeroPad16));
-    } else if (leaf.intervals.size() > 1 && IsKeptForClone(leaf.intervals)) {
+    } else if (leaf.intervals.size() > 1 && IsKeptForClone(leaf)) {
       const int64_t last = leaf.intervals.front().end.last;
       leaf.RemoveIf([&](const FileName& file) { return file.last <= last; });
     }
@@ -146,9 +146,13 @@ class LeafFinder {
   }
 
   // Retention keeps the files that another leaf needs. What follows them is no gap of the trunk.
-  bool IsKeptForClone(const std::vector<Interval>& intervals) const {
+  bool IsKeptForClone(const Series& trunk) const {
+    const FileName& end = trunk.intervals.front().end;
+    const std::vector<FileName> files = trunk.AllFiles();
     return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& each) {
-      return IsOnPath(intervals[0].end, each.epochs) && !IsOnPath(intervals[1].base, each.epochs);
+      return IsOnPath(end, each.epochs) && std::ranges::none_of(files, [&](const FileName& file) {
+               return file.last > end.last && IsOnPath(file, each.epochs);
+             });
     });
   }
 

@@ -316,7 +316,11 @@ std::vector<EpochChain> SeriesFinder::DependentClones(const EpochChain& chain) {
     if (newest.is_format1()) continue;
     const EpochChain continued = ChainOf(*other, newest).value_or(EpochChain());
     std::erase_if(clones, [&](const EpochChain& clone) {
-      return Compare(clone, continued).is_within() && !Compare(clone, chain).is_within();
+      // If the newest file is a part of a backlog, its index is too low to compare.
+      const bool is_passed = !clone.empty() && clone.epochs.back().id == newest.epoch_id &&
+                             clone.end.revision < newest.last;
+      return (is_passed || Compare(clone, continued).is_within()) &&
+             !Compare(clone, chain).is_within();
     });
   }
   return clones;
