@@ -93,8 +93,9 @@ absl::Status ArchiveChecks::CheckUnnamed(bool may_ask) {
   if (runs_.empty()) return absl::OkStatus();
   const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, "");
   if (catalog.ok()) return Violation("without --series", CheckLatest(*catalog));
-  // Nothing shows whose series it is if its files are corrupt.
-  if ((may_ask || is_damaged_) && absl::StrContains(base::AdviceOf(catalog.status()), "--series"))
+  // Nothing shows whose series it is if its files are corrupt, or of format 1.
+  if ((may_ask || is_damaged_ || deps_.location.HasRivalOfFormat1()) &&
+      absl::StrContains(base::AdviceOf(catalog.status()), "--series"))
     return absl::OkStatus();
   return Violation("the archive cannot be opened without --series", catalog.status());
 }
@@ -103,8 +104,8 @@ absl::Status ArchiveChecks::CheckLatest(const Catalog& catalog) {
   const int64_t last = runs_.back().last;
   const absl::StatusOr<Moment> moment = catalog.Find({});
   if (!moment.ok()) {
-    if (last < deps_.location.RunsOf(history_, /*ignores_damage=*/true).back().last)
-      return absl::OkStatus();
+    // Damage has taken later revisions, or the base for them was never finished.
+    if (last < deps_.location.LastRevisionOf(history_)) return absl::OkStatus();
     return Violation("the latest state exists, but is not found", moment.status());
   }
   if (moment->revision < last)
@@ -145,7 +146,8 @@ absl::Status ArchiveChecks::CheckRevision(const Catalog& catalog, int64_t revisi
   if (moment.ok() && moment->revision != revision)
     return absl::InternalError(absl::StrCat("revision ", revision, " gives ", moment->revision));
   // The writes that a recovery has left behind can be asked for too.
-  const bool is_left_behind = IsRecovered() && history_.Find(revision) == nullptr;
+  const bool is_left_behind = IsRecovered() && RunWith(runs_, revision) == nullptr &&
+                              history_.parent->Find(revision) != nullptr;
   if (moment.ok()) return CheckMoment(*moment, is_left_behind ? *history_.parent : history_);
   for (const Run& run : runs_) {
     if (run.Has(revision) && MustReach(run))
@@ -193,10 +195,13 @@ absl::Status ArchiveChecks::CheckMoment(const Moment& moment, const History& his
   if (!store.ok()) {
     const bool lacks_users = deps_.location.HasLostUsers(revision) &&
                              absl::StrContains(store.status().message(), "changed users");
-    if (is_damaged_ && (run == runs_.end() || lacks_users)) return absl::OkStatus();
+    const bool is_time =
+        absl::InfinitePast() < moment.until && moment.until < absl::InfiniteFuture();
+    // The lineage takes only a part of an earlier series. By its name, it has more bases.
+    if (is_damaged_ && (run == runs_.end() || lacks_users || (is_time && !MustReach(*run))))
+      return absl::OkStatus();
     // A wrong clock can also leave open which users a time means.
-    if (moment.is_time_doubtful && absl::IsFailedPrecondition(store.status()) &&
-        MayRefuse(moment.until))
+    if (is_time && absl::IsFailedPrecondition(store.status()) && MayRefuse(moment.until))
       return absl::OkStatus();
     return Violation(subject + " exists, but is not restored", store.status());
   }

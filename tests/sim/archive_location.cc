@@ -114,6 +114,19 @@ bool ArchiveLocation::IsShared(const std::string& series, const History& history
                              [&](const Upload* file) { return !history.Has(*file->end); });
 }
 
+bool ArchiveLocation::HasRivalOfFormat1() const {
+  std::map<uint64_t, std::map<std::string, bool>> timelines;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.end != nullptr && files_.contains(path))
+      timelines[*server::archive::TimelineOfSeries(upload.series)][upload.series] |=
+          upload.name.is_format1();
+  }
+  return std::ranges::any_of(timelines, [](const auto& timeline) {
+    return timeline.second.size() > 1 &&
+           std::ranges::any_of(timeline.second, [](const auto& each) { return each.second; });
+  });
+}
+
 absl::Time ArchiveLocation::LastUploadBy(const History& history) const {
   absl::Time last = absl::InfinitePast();
   for (const auto& [path, upload] : uploads_) {
@@ -122,10 +135,16 @@ absl::Time ArchiveLocation::LastUploadBy(const History& history) const {
   return last;
 }
 
-ArchiveLocation::Runs ArchiveLocation::RunsOf(const History& history, bool ignores_damage) const {
-  const auto is_intact = [&](const std::string& path) {
-    return IsIntact(path) || (ignores_damage && damaged_.contains(path));
-  };
+int64_t ArchiveLocation::LastRevisionOf(const History& history) const {
+  int64_t last = 0;
+  for (const auto& [path, upload] : uploads_) {
+    if (upload.end != nullptr && history.Has(*upload.end)) last = std::max(last, upload.name.last);
+  }
+  return last;
+}
+
+ArchiveLocation::Runs ArchiveLocation::RunsOf(const History& history) const {
+  const auto is_intact = [&](const std::string& path) { return IsIntact(path); };
   std::map<std::string, std::vector<const Upload*>> by_series;
   for (const auto& [path, upload] : uploads_) {
     if (upload.end != nullptr && history.Has(*upload.end) && is_intact(path) &&

@@ -64,11 +64,15 @@ class ArchiveLocation {
   std::string Damage(SimRandom& random, absl::Time since);
 
   // Ordered by their ends. They point into this location.
-  Runs RunsOf(const History& history, bool ignores_damage = false) const;
+  Runs RunsOf(const History& history) const;
+  // Of any file that was ever uploaded.
+  int64_t LastRevisionOf(const History& history) const;
   const Upload* Find(const std::string& path) const;
   // The bases and segments that are there, also corrupt ones.
   std::vector<const Upload*> FilesOf(const std::string& series) const;
   bool IsShared(const std::string& series, const History& history) const;
+  // Whether a timeline has several series, and one of them has files of format 1.
+  bool HasRivalOfFormat1() const;
   absl::Time LastUploadBy(const History& history) const;
   bool is_damaged() const { return !damaged_.empty(); }
   // Whether a file with users is damaged at or before this revision.

@@ -105,7 +105,12 @@ class ArchiveSimulation final : public ArchivingClusters {
 
   absl::Status InjectFault() {
     const std::vector<Cluster*> serving = Serving();
-    const Cluster& cluster = *serving[random_.Below(serving.size())];
+    // An original that stops within a minute after a recovery counts as replaced by it, and this
+    // retention is much shorter than that minute.
+    const bool spares_original = options_.retention > absl::ZeroDuration() &&
+                                 serving.back()->history.kind == History::Kind::kRecovered;
+    const Cluster& cluster =
+        *(spares_original ? serving.back() : serving[random_.Below(serving.size())]);
     if (random_.Below(wrong_clocks_ == Clocks::kAllWrong ? 6 : 3) == 0) SetClocksWrong(cluster);
     // Only new files: retention cannot know of damage after it has read a base back.
     if (has_damage_ && random_.Below(3) == 0) {
@@ -189,9 +194,11 @@ class ArchiveSimulation final : public ArchivingClusters {
     Pass(absl::Milliseconds(random_.Below(1500)));  // a leader appends what is never committed
     Kill(survivor, /*power=*/random_.Below(2) == 0);
     Heal();
+    if (random_.Below(2) == 0) Kill(std::exchange(original.places, {}), /*power=*/true);
+    if (!original.places.empty()) RepairBuckets();
     SimMember& machine = AddCloneElsewhere(*machines_[survivor.front()]);
     machine.RecoverAtNextStart();
-    if (random_.Below(2) == 0) Kill(std::exchange(original.places, {}), /*power=*/true);
+
     Boot(AddCluster(History::Kind::kRecovered, &original, {machine.place()}).places);
     return Await("the recovery", [&] { return machine.member().in_step(); });
   }
@@ -309,6 +316,10 @@ class ArchiveSimulation final : public ArchivingClusters {
     ArchiveLocation::Runs runs = location_.RunsOf(cluster.history);
     std::erase_if(runs, [&](const auto& run) { return run.series != report.series; });
     if (runs.empty()) return absl::InternalError("the leader's series has no base");
+    // What retention keeps for a clone is followed by no gap.
+    if (runs.size() > report.gaps.size() + 1 && options_.retention > absl::ZeroDuration() &&
+        location_.IsShared(report.series, cluster.history))
+      runs.erase(runs.begin());
     const size_t gaps = runs.size() - 1;
     if (is_gentle_ && gaps > 0)
       return absl::InternalError("elections and compactions have left a gap");
@@ -338,7 +349,8 @@ class ArchiveSimulation final : public ArchivingClusters {
     const bool is_replaced =
         last.history.kind == History::Kind::kRecovered && original.places.empty();
     if (&last == &original || is_replaced)
-      return ChecksOf(last, &location).CheckUnnamed(/*may_ask=*/false);
+      return ChecksOf(last, &location)
+          .CheckUnnamed(/*may_ask=*/is_replaced && clocks_.has_misdated());
     // For a minute after a recovery, the files of the others do not show that they go on.
     if (location.is_damaged() || last.history.kind != History::Kind::kCloned)
       return absl::OkStatus();

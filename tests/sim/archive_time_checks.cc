@@ -98,13 +98,20 @@ bool ArchiveChecks::MayMislead(absl::Time time) const {
                                  history_.Find(run->last)->first_applied);
 }
 
-// A leader's doubt concerns only the times up to the next exact ones.
+// A leader's doubt concerns only the times up to the next exact ones. At the start of a series, it
+// concerns all earlier ones too.
 bool ArchiveChecks::MayRefuse(absl::Time time) const {
   constexpr absl::Duration kLongestCommit = absl::Seconds(5);
   const Bounds bounds = BoundsAt(history_, time);
   const LogPoint* const before = history_.Find(LastWriteThrough(history_, bounds.first));
   const LogPoint* const after = history_.Find(history_.log[bounds.last]->revision + 1);
-  return deps_.clocks.has_misdated() ||
+  const bool begins_in_doubt = std::ranges::any_of(runs_, [&](const Run& run) {
+    return IsRecovered() && run.base->writer == &history_ && time < run.base->time &&
+           std::ranges::any_of(deps_.location.FilesOf(run.series), [](const auto* file) {
+             return file->name.error > absl::ZeroDuration();
+           });
+  });
+  return deps_.clocks.has_misdated() || begins_in_doubt ||
          deps_.clocks.HasDoubted(before->first_applied - kLongestCommit,
                                  after == nullptr ? absl::InfiniteFuture() : after->first_applied);
 }

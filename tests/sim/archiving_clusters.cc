@@ -159,9 +159,9 @@ void ArchivingClusters::Upload(Place place, ArchiveClient::Files written, const 
     for (const auto& [path, bytes] : written) {
       Tell(absl::StrCat("member ", place, " uploads ", path));
       const auto name = server::archive::ParseFileName(path.substr(path.rfind('/') + 1));
-      const bool is_newest = name && !name->is_base() && name->last == revision;
-      outcome_.violation.Update(location_.Add(
-          path, bytes, {writer, Now(), is_newest ? confirmed : absl::InfinitePast()}));
+      const bool is_idle = name && name->first == revision + 1;
+      outcome_.violation.Update(
+          location_.Add(path, bytes, {writer, Now(), is_idle ? confirmed : absl::InfinitePast()}));
       if (has_crashed) location_.NoteArrivalAfterCrash(path);
       for (WrongClocks::Episode& episode : clocks_.episodes)
         episode.dates_format1 |=
