@@ -82,6 +82,9 @@ absl::Status ArchiveChecks::CheckSample(bool owns_series) {
   for (const std::string& name : NamesOf(newest, deps_.location, history_)) {
     const absl::StatusOr<Catalog> catalog = Catalog::Open(files_, name);
     const absl::Status latest = catalog.ok() ? CheckLatest(*catalog) : catalog.status();
+    // If that is refused with good reason, nothing shows which history the name means.
+    if (latest.ok() && deps_.location.IsShared(newest.series, history_) && !catalog->Find({}).ok())
+      return absl::OkStatus();
     if (latest.ok()) return Violation("in " + name, CheckCatalog(*catalog));
     found.Update(Violation("in " + name, latest));
     if (owns_series && !is_damaged_) break;
@@ -210,6 +213,8 @@ absl::Status ArchiveChecks::CheckMoment(const Moment& moment, const History& his
     return absl::InternalError("the archive has another state at " + subject);
   // The first base may be from after the point.
   if (is_damaged_ || run == runs_.end() || revision <= run->first_format2) return absl::OkStatus();
+  // A longer history has this one's last revision too, with later users.
+  if (revision == history.end().revision && !history.end().next.empty()) return absl::OkStatus();
   ++deps_.outcome.faults["archived-users-compared"];
   const std::string unrevised = UnrevisedStateOf(*(*store)->view());
   const size_t first = std::max(bounds.first, written->index());

@@ -163,6 +163,15 @@ absl::Status ArchiveChecks::CheckRefusal(const absl::Status& refusal, absl::Time
         });
       });
   if (!is_format1 && !MayRefuse(time)) return violation("it is refused without a reason: ");
+  // An upper bound does not show that the time comes before a lost file.
+  if (is_format1 && absl::IsDataLoss(refusal) && (is_damaged_ || runs_.size() > 1))
+    return absl::OkStatus();
+  // A recovered cluster whose clock was behind claims the times before it.
+  const auto is_recovery = [&](const Run& run) {
+    return run.base->writer == &history_ && time < run.base->time &&
+           std::min(run.base->name.time, run.end->name.time) < time;
+  };
+  if (IsRecovered() && std::ranges::any_of(runs_, is_recovery)) return absl::OkStatus();
   auto [lowest, highest] = CandidatesIn(refusal);
   if (is_format1 && absl::StrContains(refusal.message(), "did not know their time"))
     highest = INT64_MAX;
