@@ -17,7 +17,7 @@ class Clock {
  public:
   virtual ~Clock() = default;
   virtual absl::Time Now() const = 0;
-  // The date and time, which may jump. Only timelines and the archive use it.
+  // The date and time, which may jump. Only stamps, timelines and the archive use it.
   virtual absl::Time WallTime() const { return Now(); }
   // Readings of Now() with the same boot ID are comparable between processes. Empty: unknown.
   virtual std::string BootId() const { return ""; }
@@ -30,7 +30,10 @@ class SteadyClock final : public Clock {
     return absl::UnixEpoch() +
            absl::FromChrono(std::chrono::steady_clock::now().time_since_epoch());
   }
-  absl::Time WallTime() const override { return absl::Now(); }
+  // absl::Now() interpolates between readings, so it would see a step up to two seconds late.
+  absl::Time WallTime() const override {
+    return absl::FromChrono(std::chrono::system_clock::now());
+  }
   std::string BootId() const override;
 };
 

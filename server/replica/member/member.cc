@@ -95,7 +95,7 @@ void Member::AskActivity(uint64_t peer, absl::Duration timeout, ActivityDone don
 }
 
 void Member::ProposeStamp() {
-  loop_mailbox_.Post([this](Replica& replica) { cluster_clock_.StampNow(replica.node()); });
+  loop_mailbox_.Post([this](Replica&) { cluster_clock_.StampNow(); });
 }
 
 bool Member::has_waiting_requests() const {

@@ -11,6 +11,10 @@ namespace pintle::server::replica {
 namespace {
 
 constexpr absl::Duration kClockRoundInterval = absl::Seconds(5);
+// For a member whose own clock is outvoted. It depends on its readings, and a stall may spoil one.
+constexpr absl::Duration kOutvotedRoundInterval = absl::Milliseconds(200);
+// Peers whose responses come too late would otherwise set off each other's retries without end.
+constexpr int kMaxClockRetries = 32;
 // Also how long a median outlasts its majority: the other readings may just be older.
 constexpr absl::Duration kClockTimeout = absl::Seconds(1);
 
@@ -41,7 +45,7 @@ raft::Payload ClusterClock::FirstStamp() {
 raft::Payload ClusterClock::NextStamp() {
   const absl::Time now = deps_.clock.Now();
   if (now < next_stamp_ && !deps_.cluster.AwaitsEpoch(epoch_)) return nullptr;
-  if (is_alone_) MeasureOwn();  // nothing outvotes a step, so it counts at once
+  if (node_->conf_state().voters.size() == 1) MeasureOwn();  // nothing outvotes a step
   return TakeStamp(now);
 }
 
@@ -52,8 +56,8 @@ raft::Payload ClusterClock::TakeStamp(absl::Time now) {
   return raft::Payload(EncodeStamp(leader_.At(now)));
 }
 
-void ClusterClock::Tick(raft::RawNode& node) {
-  const raft::SoftState state = node.soft_state();
+void ClusterClock::Tick() {
+  const raft::SoftState state = node_->soft_state();
   const bool leads = state.role == raft::Role::kLeader;
   {
     const base::MutexLock lock(mutex_);
@@ -66,18 +70,20 @@ void ClusterClock::Tick(raft::RawNode& node) {
     Ask(state.leader.value());
   }
   // After the level's rise or a restore, even an idle cluster needs the leader's epoch.
-  if (leads && deps_.cluster.AwaitsEpoch(epoch_) &&
-      node.commit_index() == node.last_entry().index && now >= next_stamp_)
-    StampNow(node);
+  if (leads && deps_.cluster.AwaitsEpoch(epoch_) && now >= next_stamp_ &&
+      node_->GetStatus().applied_index == node_->last_entry().index)
+    StampNow();
 }
 
-void ClusterClock::StampNow(raft::RawNode& node) {
-  if (node.soft_state().role == raft::Role::kLeader) node.AppendNoOp(TakeStamp(deps_.clock.Now()));
+void ClusterClock::StampNow() {
+  if (node_->soft_state().role == raft::Role::kLeader)
+    node_->AppendNoOp(TakeStamp(deps_.clock.Now()));
 }
 
 void ClusterClock::AskAll() {
   next_round_ = deps_.clock.Now() + kClockRoundInterval;
-  for (const raft::MemberId voter : deps_.cluster.voters()) {
+  retries_ = 0;
+  for (const raft::MemberId voter : node_->conf_state().voters) {
     if (voter.value() != deps_.self) Ask(voter.value());
   }
 }
@@ -94,8 +100,9 @@ void ClusterClock::Ask(uint64_t peer) {
 
 // A response travels on the responder's connection, which may have been missing at the last try.
 void ClusterClock::AskUnmeasured() {
-  for (const raft::MemberId voter : deps_.cluster.voters()) {
-    if (voter.value() != deps_.self && !measured_.contains(voter.value())) Ask(voter.value());
+  for (const raft::MemberId voter : node_->conf_state().voters) {
+    if (voter.value() == deps_.self || measured_.contains(voter.value())) continue;
+    if (retries_++ < kMaxClockRetries) Ask(voter.value());
   }
 }
 
@@ -139,15 +146,18 @@ bool ClusterClock::Note(uint64_t member, const ClockOffset& offset) {
 }
 
 void ClusterClock::UpdateMedian() {
-  const std::vector<raft::MemberId> voters = deps_.cluster.voters();
+  // Raft's, because a recovered member leads before it has applied the removal of the others.
+  const std::vector<raft::MemberId>& voters = node_->conf_state().voters;
   std::vector<ClockOffset> offsets;
   for (const raft::MemberId voter : voters) {
     if (const auto found = measured_.find(voter.value()); found != measured_.end())
       offsets.push_back(found->second.offset);
   }
-  is_alone_ = voters.size() == 1;
-  const MedianOffset median = MedianOf(measured_.at(deps_.self).offset, offsets, voters.size());
+  const ClockOffset own = measured_.at(deps_.self).offset;
+  const MedianOffset median = MedianOf(own, offsets, voters.size());
   const absl::Time now = deps_.clock.Now();
+  if (!own.Overlaps({median.offset, median.offset}, kClockTolerance))
+    next_round_ = std::min(next_round_, now + kOutvotedRoundInterval);
   if (median.has_majority) {
     majority_lost_.reset();
   } else if (median_ && median_->has_majority) {

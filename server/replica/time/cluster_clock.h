@@ -36,13 +36,15 @@ class ClusterClock final : public raft::Stamper {
     const Cluster& cluster;
   };
   explicit ClusterClock(const Dependencies& dependencies) : deps_(dependencies) {}
+  // Before all else. The node is made later, because it needs this stamper.
+  void SetNode(raft::RawNode& node) { node_ = &node; }
 
   raft::Payload FirstStamp() override;
   raft::Payload NextStamp() override;
 
-  void Tick(raft::RawNode& node);
+  void Tick();
   // A leader appends a stamp, although no proposal follows.
-  void StampNow(raft::RawNode& node);
+  void StampNow();
   // Measures a peer's clock.
   void Ask(uint64_t peer);
   void AskUnmeasured();
@@ -75,11 +77,12 @@ class ClusterClock final : public raft::Stamper {
   raft::Payload TakeStamp(absl::Time now);
 
   const Dependencies deps_;
+  raft::RawNode* node_ = nullptr;
   std::map<uint64_t, Measured> measured_;  // with this member; a peer that is down keeps its last
   std::optional<MedianOffset> median_;
   std::optional<absl::Time> majority_lost_;
   uint64_t epoch_ = 0;  // of its last stamp
-  bool is_alone_ = false;
+  int retries_ = 0;     // in this round
   absl::Time next_round_ = absl::InfinitePast();
   absl::Time next_stamp_ = absl::InfinitePast();
 

@@ -5,6 +5,18 @@
 #include "base/check.h"
 
 namespace pintle::server::replica {
+namespace {
+
+// A reading's upper end is too high by the request's delay, and never too low. A write is
+// acknowledged only after the shortest such delay, so the lowest upper end dates it before that,
+// however slow or uneven the links are.
+absl::Duration OffsetWithin(const ClockOffset& median, const std::vector<absl::Duration>& highs) {
+  constexpr absl::Duration kLeeway = absl::Milliseconds(3);  // with kStampInterval, below 10 ms
+  const absl::Duration high = *std::ranges::lower_bound(highs, median.low);
+  return std::max(median.low, high - kLeeway);
+}
+
+}  // namespace
 
 MedianOffset MedianOf(const ClockOffset& own, const std::vector<ClockOffset>& measured,
                       size_t voters) {
@@ -22,7 +34,7 @@ MedianOffset MedianOf(const ClockOffset& own, const std::vector<ClockOffset>& me
   const size_t first = (voters - 1) / 2 - (voters - measured.size());
   const size_t last = voters / 2;
   const ClockOffset median{lows[first], highs[last]};
-  const absl::Duration offset = median.Overlaps(own) ? own.middle() : median.middle();
+  const absl::Duration offset = median.Overlaps(own) ? own.middle() : OffsetWithin(median, highs);
   const auto agreeing = std::ranges::count_if(measured, [&](const ClockOffset& each) {
     return each.Overlaps({offset, offset}, kClockTolerance);
   });

@@ -46,6 +46,7 @@ Driver::Driver(const Dependencies& dependencies, std::unique_ptr<Replica> replic
   status_.term = replica_->node().term();
   status_.commit_index = replica_->node().commit_index();
   deps_.raft_status.Publish(status_);
+  deps_.cluster_clock.SetNode(replica_->node());
 }
 
 void Driver::TakeEvents() {
@@ -330,7 +331,7 @@ void Driver::Tick() {
   CountLateTick();
   if (!standby_) {
     replica_->node().Tick();
-    deps_.cluster_clock.Tick(replica_->node());
+    deps_.cluster_clock.Tick();
   }
   AnswerExpired();
   RetryUnsent();

@@ -35,6 +35,33 @@ TEST(ClusterOfReplicas, AWriteBeforeThereIsALeaderWaitsForOne) {
   EXPECT_EQ(cluster.writes()[0].state, State::kAcknowledged);
 }
 
+TEST(ClusterOfReplicas, AnIdleLeaderThatCannotApplyAddsNoStamps) {
+  VirtualCluster cluster(2);
+  const size_t first = cluster.RunUntilLeader();
+  cluster.RunFor(absl::Seconds(1));
+  const raft::Index before = cluster.member(first).replica().node().last_entry().index;
+  cluster.member(first).HandOver();
+  for (size_t step = 0; step < 100; ++step) {
+    VirtualMember& member = cluster.member(step % VirtualCluster::kMembers);
+    member.PassTime(absl::Milliseconds(100));
+    member.Tick();
+    member.WriteLog();
+    for (const raft::Message& message : member.TakeMessages())
+      cluster.member(message.to.value() - 1).Receive(message);
+  }
+  EXPECT_EQ(cluster.member(first).replica().node().commit_index(), before + 1);
+}
+
+TEST(ClusterOfReplicas, PeersRequestsForTheClockSetOffOnlyAFewOwnOnes) {
+  VirtualCluster cluster(2);
+  VirtualMember& member = cluster.member(0);
+  pintlepb::PeerRequest request;
+  request.mutable_clock();
+  for (int i = 0; i < 500; ++i) member.peer_handler().OnRequest(request, [](const auto&) {});
+  member.Tick();
+  EXPECT_THAT(member.clock_requests(), testing::AllOf(testing::Gt(2), testing::Lt(50)));
+}
+
 TEST(ClusterOfReplicas, NothingIsAcknowledgedBeforeAQuorumOfDisksHasIt) {
   VirtualCluster cluster(3);
   const size_t leader = cluster.RunUntilLeader();

@@ -1,6 +1,7 @@
 // --force-new-cluster: a member whose others are lost goes on alone with all that it has.
 #include <gtest/gtest.h>
 
+#include "server/replica/lineage/log_epochs.h"
 #include "tests/unit/server/replica/virtual_cluster.h"
 
 namespace pintle::server::replica {
@@ -46,6 +47,19 @@ TEST_F(ForceAloneTest, KeepsEverythingAndTakesWrites) {
   cluster_.Run(2);
   EXPECT_EQ(cluster_.writes()[write].state, VirtualCluster::Write::State::kAcknowledged);
   ExpectAllWritesAndOneMember();
+}
+
+TEST_F(ForceAloneTest, TrustsItsClockFromItsFirstStamp) {
+  LoseTheOthers();
+  member().Start();
+  cluster_.Run(60);
+  const raft::RawNode& node = member().replica().node();
+  const raft::Index first = FirstOfTerm(node, node.last_entry());
+  std::vector<raft::Entry> entries;
+  node.ReadLog({first, first}, entries);
+  Stamp stamp;
+  ASSERT_TRUE(DecodeStamp(entries.at(0).bytes(), stamp));
+  EXPECT_EQ(stamp.error, absl::ZeroDuration());
 }
 
 TEST_F(ForceAloneTest, DoesNothingMoreWhenTheFlagIsLeftOn) {

@@ -17,9 +17,23 @@ TEST(MedianClock, OneWrongClockOfThreeChangesNothing) {
     const ClockOffset own = OffsetOf(wrong, wrong);
     const MedianOffset of_leader = MedianOf(own, {own, OffsetOf(-1, 1), OffsetOf(-1, 1)}, 3);
     for (const MedianOffset& median : {of_follower, of_leader}) {
-      EXPECT_EQ(median.offset, absl::ZeroDuration());
+      EXPECT_LE(absl::AbsDuration(median.offset), absl::Milliseconds(1));
       EXPECT_EQ(median.error, absl::ZeroDuration());
       EXPECT_TRUE(median.has_majority);
+    }
+  }
+}
+
+TEST(MedianClock, SlowLinksDateNoWriteBeforeItsRequestOrAfterItsResponse) {
+  // The right offset is 0. A reading is [-response's delay, request's delay].
+  const ClockOffset near = OffsetOf(-1, 1);
+  for (const ClockOffset& far : {OffsetOf(-100, 100), OffsetOf(-900, 2), OffsetOf(-2, 900)}) {
+    for (const ClockOffset& own : {OffsetOf(-5000, -5000), OffsetOf(5000, 5000)}) {
+      for (const ClockOffset& nearest : {near, far}) {
+        const absl::Duration offset = MedianOf(own, {own, nearest, far}, 3).offset;
+        EXPECT_GE(offset, absl::Milliseconds(-3));
+        EXPECT_LE(offset, nearest.high);
+      }
     }
   }
 }

@@ -59,6 +59,7 @@ class Outbox final : public PeerTransport {
   void Ask(raft::MemberId to, const pintlepb::PeerRequest& request, absl::Duration,
            AskDone done) override {
     if (request.has_status() || request.has_check_notice()) reports_.push_back({to, request});
+    if (request.has_clock()) ++clock_requests;
     if (!request.has_standing()) return done(nullptr);
     // A snapshot waits for the exchange of standings. This peer has no timeline yet.
     pintlepb::PeerResponse response;
@@ -67,6 +68,7 @@ class Outbox final : public PeerTransport {
   }
   Stats stats() const override { return {.feature_levels = peer_levels}; }
   std::map<uint64_t, uint32_t> peer_levels;  // as if from handshakes
+  int clock_requests = 0;
   std::vector<raft::Message> TakeAll() { return std::exchange(messages_, {}); }
   struct Report {
     raft::MemberId to;
@@ -161,6 +163,7 @@ class VirtualMember {
 
   std::vector<raft::Message> TakeMessages() { return outbox_.TakeAll(); }
   std::vector<Outbox::Report> TakeReports() { return outbox_.TakeReports(); }
+  int clock_requests() const { return outbox_.clock_requests; }
   void HearReport(const pintlepb::PeerRequest& body);
   void PassTime(absl::Duration time) { clock_.Advance(time); }
 
