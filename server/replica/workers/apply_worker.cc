@@ -20,6 +20,13 @@ bool IsHashCheck(const raft::Entry& entry) {
   return DecodeProposal(entry.bytes(), proposal);
 }
 
+// The store is frozen after these. The archive needs the part of the journal that the next
+// compaction drops.
+bool EndsBatch(const raft::Entry& entry) {
+  return IsHashCheck(entry) || (entry.kind == raft::EntryKind::kNormal &&
+                                IsProposalOf(RequestKind::kCompaction, entry.bytes()));
+}
+
 // A larger batch is worth the hand-over: applying is half of the loop's work for a put, and the
 // loop can replicate the next batch meanwhile.
 constexpr size_t kMostHere = 32;
@@ -103,9 +110,8 @@ bool ApplyWorker::ApplyJobOf(ApplyJob& job) {
   base::FaultPoint("apply.before_batch");
   std::span<const raft::Entry> rest(job.entries);
   while (!rest.empty()) {
-    const auto check = std::find_if(rest.begin(), rest.end(), IsHashCheck);
-    const bool ends_with_check = check != rest.end();
-    const auto size = static_cast<size_t>(check - rest.begin()) + (ends_with_check ? 1 : 0);
+    const auto last = std::find_if(rest.begin(), rest.end() - 1, EndsBatch);
+    const auto size = static_cast<size_t>(last - rest.begin()) + 1;
     const size_t applied = ApplyBatch(rest.first(size), Applier::Pace::kAll);
     if (deps_.apply_progress.stopped()) break;
     rest = rest.subspan(applied);
@@ -113,7 +119,7 @@ bool ApplyWorker::ApplyJobOf(ApplyJob& job) {
       job.entries.erase(job.entries.begin(), job.entries.end() - std::ssize(rest));
       return false;
     }
-    if (ends_with_check) deps_.freezer.BeginContentCheck(check->id.index);
+    if (IsHashCheck(*last)) deps_.freezer.BeginContentCheck(last->id.index);
   }
   return true;
 }

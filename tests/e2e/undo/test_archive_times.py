@@ -39,7 +39,7 @@ class TimesTest(ArchiveTest):
 
     def step_clock(self, member: int, seconds: int) -> None:
         self.set_clock(member, seconds)
-        time.sleep(2.5)  # Abseil extrapolates the wall clock for up to two seconds
+        time.sleep(0.5)  # a member looks at its clock once a heartbeat
 
     def boot(self, member: int) -> None:
         library = f"{BUILD}/libe2e_wrong_clock.so"
@@ -128,6 +128,20 @@ class ThreeClocks(TimesTest):
 
 
 class LoneClock(TimesTest):
+    def test_compactions_that_are_applied_together_lose_no_time(self) -> None:
+        self.start_with_clocks(0)
+        with self.outage():
+            points = self.write()
+            for i in range(3):
+                for j in range(3):  # each fills a chunk of the journal
+                    self.cluster.gateway().must("auth/role/add", {"name": f"{i}{j}" * 1024})
+                compact(self.cluster, put(self.cluster, "other"))
+            self.cluster.kill(0)
+            self.boot(0)  # it replays its log in one batch
+            self.cluster.wait_ready(0)
+        self.settle()
+        self.assert_exact(points)
+
     def test_a_step_that_is_undone_leaves_only_its_own_times_ambiguous(self) -> None:
         self.start_with_clocks(0)
         before = self.write()
