@@ -103,6 +103,18 @@ constexpr char kUsedMark[] = "/used";
 constexpr char kUnmatchedPrefix[] = "set-aside-unmatched-";
 constexpr size_t kMaxUnmatched = 4;
 
+absl::Status CopyWal(FileSystem& files, const std::string& from, const std::string& to) {
+  PINTLE_RETURN_IF_ERROR(files.RemoveFolder(to));
+  PINTLE_RETURN_IF_ERROR(MakeFolders(files, to));
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(from));
+  for (const std::string& name : names) {
+    if (!name.ends_with(".wal")) continue;
+    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, files.ReadWhole(from + "/" + name));
+    PINTLE_RETURN_IF_ERROR(WriteDurably(files, absl::StrCat(to, "/", name), bytes));
+  }
+  return absl::OkStatus();
+}
+
 // Tells a store that an outdated pointer precedes from an unfinished one. None precedes the first.
 // After a failure, the next start tries again.
 void MarkUsed(FileSystem& files, const std::string& folder, uint64_t number) {
@@ -399,18 +411,15 @@ absl::StatusOr<std::string> DataDir::SetAsideUnmatched() {
                                                      "*"));
   }
   const std::string member = target + "/member";
-  PINTLE_RETURN_IF_ERROR(files_.RemoveFolder(member + "/log"));
-  PINTLE_RETURN_IF_ERROR(MakeFolders(files_, member + "/log"));
-  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(log_folder()));
-  for (const std::string& name : names) {
-    if (!name.ends_with(".wal")) continue;
-    PINTLE_ASSIGN_OR_RETURN(const std::string bytes, files_.ReadWhole(log_folder() + "/" + name));
-    PINTLE_RETURN_IF_ERROR(WriteDurably(files_, absl::StrCat(member, "/log/", name), bytes));
-  }
-  PINTLE_RETURN_IF_ERROR(WriteDurably(files_, member + "/store", PointerText(store)));
-  PINTLE_RETURN_IF_ERROR(
-      WriteDurably(files_, member + "/identity", IdentityText(format_, identity_, id_)));
-  return target;
+  const bool is_new = !files_.Exists(member + "/identity");
+  absl::Status written = CopyWal(files_, log_folder(), member + "/log");
+  if (written.ok()) written = WriteDurably(files_, member + "/store", PointerText(store));
+  if (written.ok())
+    written = WriteDurably(files_, member + "/identity", IdentityText(format_, identity_, id_));
+  if (written.ok()) return target;
+  // A partial copy would keep the disk full, and `pintle status` would report it as a whole one.
+  if (is_new) files_.RemoveFolder(target).IgnoreError();
+  return written;
 }
 
 absl::Status DataDir::RemoveStores(bool newer) {

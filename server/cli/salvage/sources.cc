@@ -25,14 +25,15 @@ absl::StatusOr<SharedPast> SharedWith(const DamagedMember& member, const archive
   if (relation.common_epoch != 0) return SharedPast{relation.common.revision, true};
   if (relation.kind == replica::Relation::Kind::kFork)
     return absl::FailedPreconditionError("it is of another cluster, or of another history");
+  // Timelines cannot show that two histories are the same, but they can show that they differ.
+  PINTLE_ASSIGN_OR_RETURN(SharedPast shared, SharedByTimelines(member, source, is_backup));
   if (!own.empty() && !source.epochs.empty()) {
-    if (accepts_loss) return SharedPast();
+    if (accepts_loss) return shared;
     return absl::FailedPreconditionError(
         "too many elections lie between it and the store to tell whether it is of the same "
         "history; to use it regardless, add --accept-data-loss");
   }
   // A copy without epochs has none of the writes since the other's epochs began.
-  PINTLE_ASSIGN_OR_RETURN(SharedPast shared, SharedByTimelines(member, source, is_backup));
   const replica::EpochChain& chain = own.empty() ? source.epochs : own;
   if (!chain.empty())
     shared.revision = std::min(shared.revision, chain.epochs.front().parent_end.revision);

@@ -34,8 +34,13 @@ class Epochs(ArchiveTest):
         cluster.start_member(0)
         wait_for("m1 to reach the limit", lambda: "takes no snapshot until it can set" in cluster.members[0].log())
         self.assertNotIn("installed a snapshot", cluster.members[0].log())
+        unreadable = Path(cluster.data_dir(0), "member/log/unreadable.wal")
+        unreadable.mkdir()
         for path in earlier:
             path.rmdir()
+        wait_for("the copy to fail", lambda: unreadable.name in cluster.members[0].log())
+        self.assertEqual(histories.set_aside(cluster), [])
+        unreadable.rmdir()
         cluster.wait_ready(0)
         self.assertEqual([cluster.gateway(0).get(key) for key in ("forgotten", "instead")], [None, b"v"])
         kept, = histories.set_aside(cluster)
@@ -51,6 +56,22 @@ class Epochs(ArchiveTest):
         self.assertEqual(histories.set_aside(cluster), [kept])
         shutil.rmtree(kept)
         self.assertNotIn("aside", histories.command(cluster, "status").stdout)
+
+    def test_salvage_needs_consent_for_a_source_that_cannot_be_compared(self) -> None:
+        other = self.new_cluster()
+        other.start()
+        other.stop()
+        self.cluster.members[0].stop()
+        histories.hold_elections(self.cluster, histories.CHAIN_EPOCHS + 2)
+        late = f"{self.folder}/late.db"
+        self.pintle("snapshot", "save", late, member=1)
+        self.cluster.stop()
+        said = self.pintle("salvage", f"{self.folder}/refused.db", f"--from={late}", status=3)
+        self.assertIn(f"not using {late}: too many elections", said)
+        accepted = (f"--from={late}", "--accept-data-loss")
+        self.assertNotIn("not using", self.pintle("salvage", f"{self.folder}/own.db", *accepted, status=3))
+        said = self.pintle("salvage", f"{self.folder}/foreign.db", *accepted, cluster=other)
+        self.assertIn(f"not using {late}: it is of another cluster", said)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,5 @@
-// What a source shares with a damaged member, by timelines and data directories, while one of them
-// has no epochs. Without this, such a source is like one of etcd's: only common records count.
-// Pure.
+// What a source shares with a damaged member, by timelines and data directories, if their epochs
+// cannot tell. Without this, such a source is like one of etcd's: only common records count. Pure.
 #pragma once
 
 #include "absl/status/statusor.h"
