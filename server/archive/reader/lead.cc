@@ -62,8 +62,8 @@ absl::StatusOr<std::vector<Series>> LeavesNear(const ArchiveFiles& files, const 
   return leaves;
 }
 
-// A clone parts from the survivor's history earlier than the series that has more of it.
-bool IsOfClone(const Series& leaf, const std::vector<Series>& all, const Survivor& survivor) {
+// Whether it parts from the survivor's history earlier than another series, as a clone does.
+bool ForksEarlier(const Series& leaf, const std::vector<Series>& all, const Survivor& survivor) {
   const replica::Relation relation = Compare(leaf.epochs(), survivor.epochs);
   if (relation.kind != replica::Relation::Kind::kFork ||
       HasEpochAfter(relation, leaf.epochs(), EpochReason::kRecovery))
@@ -100,13 +100,20 @@ absl::StatusOr<Lead> FindLead(const ArchiveFiles& files, const Survivor& survivo
     if (!found.ok() && TimelineOfSeries(name) == survivor.timeline.id) failure = found.status();
   }
   std::vector<Lead> leads;
+  std::vector<std::string> forks;
   for (const Series& leaf : leaves) {
-    if (!IsOfClone(leaf, leaves, survivor)) leads.push_back(LeadOfLeaf(files, leaf, survivor));
+    if (!ForksEarlier(leaf, leaves, survivor)) {
+      leads.push_back(LeadOfLeaf(files, leaf, survivor));
+    } else if (WritesAhead(*leaf.origin, leaf.newest().last, survivor).value().writes > 0) {
+      forks.push_back(leaf.name);
+    }
   }
   if (leads.empty()) return failure;
-  return std::ranges::max(leads, {}, [](const Lead& lead) {
+  Lead largest = std::ranges::max(leads, {}, [](const Lead& lead) {
     return std::tuple(lead.count.writes, lead.unrestorable_revision, lead.has_later_users);
   });
+  largest.forks = std::move(forks);
+  return largest;
 }
 
 }  // namespace pintle::server::archive

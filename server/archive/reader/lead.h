@@ -27,6 +27,9 @@ struct Lead {
   // The last revision, if it follows a missing file and the survivor lacks it. Otherwise 0.
   int64_t unrestorable_revision = 0;
   bool has_later_users = false;  // their changes take no revision, so `count` misses them
+  // Series with writes of a history that forks earlier: a clone's, or that of a majority whose
+  // disks were rolled back. No chain tells those apart.
+  std::vector<std::string> forks{};
 };
 
 // The largest among the series that share the most with the survivor, and later recoveries of it.

@@ -14,7 +14,7 @@ namespace {
 // Whether the series has writes after a restore of that state. It has reached `revision`.
 bool HasGoneOnFrom(const BackupState& backup, const Origin& series, int64_t revision) {
   const replica::Relation relation = Compare(series.epochs, backup.epochs);
-  if (relation.kind != replica::Relation::Kind::kUnknown) {
+  if (relation.common_epoch != 0) {
     const replica::Epoch* const next = series.epochs.Find(relation.common_epoch + 1);
     return relation.common.revision == backup.epochs.end.revision && next != nullptr &&
            next->reason == replica::Epoch::Reason::kRestore &&

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/mutex.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
@@ -138,6 +139,18 @@ std::string MissingFileAdvice(const archive::Lead& lead) {
                       lead.series, "` names.");
 }
 
+std::optional<ArchiveLead> DiagnoseForks(const archive::Lead& lead, const std::string& name) {
+  if (lead.forks.empty()) return std::nullopt;
+  return ArchiveLead{
+      ArchiveLead::Kind::kForked,
+      health::Warning(health::kinds::kArchiveAhead,
+                      absl::StrCat("a history that has forked from ", name, "'s has writes in ",
+                                   "the series ", absl::StrJoin(lead.forks, ", ")),
+                      "If that is a copy of this cluster, do nothing. If the lost members' disks "
+                      "were rolled back, they have acknowledged those writes: `pintle snapshot "
+                      "restore --series NAME` continues with them instead.")};
+}
+
 }  // namespace
 
 std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
@@ -160,7 +173,7 @@ std::optional<ArchiveLead> DiagnoseArchiveLead(const Installation& installation,
   }
   const std::string missing = MissingFileAdvice(*lead);
   if (lead->count.writes == 0 && !lead->has_later_users) {
-    if (missing.empty()) return std::nullopt;
+    if (missing.empty()) return DiagnoseForks(*lead, name);
     return ArchiveLead{
         ArchiveLead::Kind::kAhead,
         health::Warning(health::kinds::kArchiveAhead,

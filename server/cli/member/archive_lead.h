@@ -15,6 +15,7 @@ struct ArchiveLead {
   enum class Kind : uint8_t {
     kAhead,
     kUnread,  // it is missing, or could not be read within ten seconds, so it may be ahead
+    kForked,  // it has writes of another history, which may be a clone's
   };
 
   Kind kind = Kind::kAhead;

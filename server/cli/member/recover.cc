@@ -145,7 +145,10 @@ void WarnOfSurvivors(const Survey& survey, uint64_t self, Plan& plan) {
 void CheckArchive(const Installation& installation, const Survey& survey, uint64_t self,
                   Plan& plan) {
   const auto lead = DiagnoseArchiveLead(installation, survey, survey.Find(self));
-  if (lead) plan.losses.push_back({lead->finding.text, lead->finding.advice});
+  if (!lead) return;
+  if (lead->kind == ArchiveLead::Kind::kForked)
+    return plan.warnings.push_back(absl::StrCat(lead->finding.text, ". ", lead->finding.advice));
+  plan.losses.push_back({lead->finding.text, lead->finding.advice});
 }
 
 absl::StatusOr<Installation> StartingInstallation(const Config& config) {

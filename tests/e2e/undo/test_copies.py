@@ -96,7 +96,14 @@ class Copies(ArchiveTest):
         self.roll_back(fork)
         self.wait_archived(self.start_and_write(7, "clone"))
         self.roll_back(own)
-        self.assertNotIn("the archive", self.pintle("member", "recover", status=1))
+        said = self.pintle("member", "recover", status=1)
+        self.assertNotIn("the archive", said)
+        # It could also be the history of a majority that was rolled back.
+        self.assertIn("a history that has forked from m1's has writes in the series", said)
+        self.cluster.start_member(0)
+        wait_for("m1 to respond", lambda: any(each["topic"] == "archive" and "forked" in each["message"]
+                                              for each in self.status()["findings"]))
+        self.assertIn("warning: a history that has forked", self.pintle("member", "recover", "--dry-run"))
 
     def test_the_archive_is_ahead_of_a_clone_whose_revision_is_higher(self) -> None:
         self.start(members=3)
