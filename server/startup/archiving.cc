@@ -101,8 +101,10 @@ absl::StatusOr<Archiving> PrepareArchiving(const Config& config,
         location);
   }
   archiving.thread = std::make_shared<archive::ArchiverThread>(
-      archive::ArchiverOptions{
-          .location = location, .retention = own.retention, .settings_ids = SettingsIdsOf(config)},
+      archive::ArchiverOptions{.location = location,
+                               .retention = own.retention,
+                               .settings_ids = SettingsIdsOf(config),
+                               .lists_for_free = archive::DirectoryOf(own.url).has_value()},
       std::move(open), archiving.feed);
   return archiving;
 }

@@ -111,11 +111,16 @@ absl::Status Archiver::TakeStep(const Capture& capture) {
   }
   if (writes) PINTLE_RETURN_IF_ERROR(GuardSeries(capture));
   if (continues) {
+    // Until an idle original notices a clone, the series' name means the clone.
+    if (options_.lists_for_free && capture.status.is_leader && is_due &&
+        end->last == capture.store.revision && finder_.own()->HasUnlistedSegments())
+      looked_ = next_look_ = absl::InfinitePast();
     // The segments up to a base come before it, or the archive would seem to have a gap.
     const std::vector<Interval> intervals = Intervals(/*has_planned_base=*/true);
     const bool fills_gap = !intervals.empty() && end->last < intervals.back().base.last;
     if (fills_gap || (writes && is_due)) PINTLE_RETURN_IF_ERROR(WriteSegment(capture, *end));
   }
+  if (wants_stamp_) next_segment_ = clock_.Now() + options_.segment_interval / 20;
   if (base_) PINTLE_RETURN_IF_ERROR(ContinueBase(capture));
   if (!writes) indexer_.Reset();
   indexer_.Step();
@@ -144,7 +149,15 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
   stands_in_ = MustStandIn(capture);
   revision_at_last_look_ = capture.store.revision;
   const SeriesIndex* const index = finder_.own();
-  if (index == nullptr || index->series() != before || IsBaseOutdated()) base_.reset();
+  const bool has_changed = index == nullptr || index->series() != before;
+  if (has_changed || IsBaseOutdated()) base_.reset();
+  if (has_changed) {
+    // A clone needs three looks to learn what it is: the original's, its own, and one to spare. An
+    // original with other settings may look less often.
+    const bool may_be_slower =
+        !options_.lists_for_free && index != nullptr && finder_.HadOtherSettings(capture.origin);
+    next_retention_ = started_ + 3 * (may_be_slower ? ArchiverOptions() : options_).look_interval;
+  }
   // A clone that leaves the original's series has lost nothing.
   const bool has_left =
       std::ranges::count(finder_.others(), before, &SeriesFinder::Other::series) > 0 &&

@@ -46,6 +46,7 @@ struct ArchiverOptions {
   size_t file_bytes = size_t{8} << 20;  // before compression
   IndexerOptions index{};
   std::vector<uint64_t> settings_ids{};  // for Origin
+  bool lists_for_free = false;           // an idle leader then looks for clones between its looks
 
   // The longest time between two segments of a running cluster, with some for the upload.
   absl::Duration max_step() const { return 1.5 * look_interval + 2 * segment_interval; }
@@ -123,8 +124,7 @@ class Archiver {
   absl::Time base_written_ = absl::InfinitePast();  // of dated_base_
   absl::Time series_wanted_ = absl::InfiniteFuture();
   absl::Time lost_ = absl::InfinitePast();  // when last nothing could be restored
-  // A clone needs three looks to learn what it is: the original's, its own, and one to spare.
-  absl::Time next_retention_ = started_ + 3 * options_.look_interval;
+  absl::Time next_retention_ = absl::InfinitePast();
   absl::Time stall_began_ = started_;
 
   bool has_chosen_ = false;  // since the last look

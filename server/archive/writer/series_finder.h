@@ -57,6 +57,10 @@ class SeriesFinder {
   const std::vector<Other>& others() const { return others_; }
   // Whether a clone in that series has as good a claim to it as `chain`.
   bool IsContested(const replica::EpochChain& chain) const;
+  // Whether the last file that was read there comes from a member with other settings.
+  bool HadOtherSettings(const Origin& own) const {
+    return !own_->origin.settings_ids.empty() && own_->origin.settings_ids != own.settings_ids;
+  }
   // The clones in that series that no other series continues. They need some of its files.
   std::vector<replica::EpochChain> DependentClones(const replica::EpochChain& chain);
   // The newest file, if it has format 1 and a compaction has removed the evidence for it.

@@ -52,6 +52,13 @@ absl::Status SeriesIndex::List(absl::Time now, Depth depth) {
   return absl::OkStatus();
 }
 
+bool SeriesIndex::HasUnlistedSegments() const {
+  const std::string open = NameOfCounter(OpenDirectory());
+  const auto known = directories_.find(open);
+  return ListSegments(bucket_, series_, open).value_or(ListedFiles()).files.size() >
+         (known == directories_.end() ? 0 : known->second.files);
+}
+
 absl::StatusOr<std::optional<FileName>> SeriesIndex::ListOnce(const std::string& directory,
                                                               Listed& listed) {
   if (!listed.segments.contains(directory)) {

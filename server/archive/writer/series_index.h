@@ -42,6 +42,8 @@ class SeriesIndex {
 
   // Lists the bases and some directories. Only Classify changes the summary.
   absl::Status List(absl::Time now, Depth depth);
+  // Whether another writer has appended since the last listing. It takes one request.
+  bool HasUnlistedSegments() const;
   // With a chain from after the listing. False: a file continues the chain, so only a state that a
   // quorum has confirmed can tell whose it is.
   bool Classify(const replica::EpochChain& chain, bool is_current);

@@ -73,6 +73,16 @@ class Clones(ArchiveTest):
     def test_a_clone_of_a_busy_cluster(self) -> None:
         self.run_beside_a_clone(is_busy=True)
 
+    def test_a_clone_with_a_shorter_retention_removes_nothing_of_an_idle_original(self) -> None:
+        series = self.start()["series"]
+        self.wait_archived(put(self.cluster, "shared"))
+        files = set(self.archive.glob(f"{series}/**/0*"))
+        clone = self.image()
+        clone.start()
+        wait_for("the clone to leave", lambda: put(clone, "only in the clone") and len(list(self.archive.glob("*-*"))) > 1)
+        self.assertEqual([path for path in files if not path.exists()], [])
+        self.assert_restores(series, pairs(self.cluster))
+
     def test_a_rolled_back_disk_removes_nothing_of_the_future_that_it_lost(self) -> None:
         series = self.start(RETENTION)["series"]
         self.wait_archived(put(self.cluster, "shared"))

@@ -138,6 +138,7 @@ class ArchiverTest : public testing::Test {
                     .time = machine.WallTime(),
                     .is_current = true};
     capture.status.raft_term = term_;
+    capture.origin.settings_ids = {machine.history == &clone_ ? clone_settings_ : 1};
     if (history.chain.empty()) return capture;
     capture.origin.epochs = {history.chain.epochs, history.end};
     capture.clock = {history.chain.epochs.back().id, now_ - history.began, capture.time};
@@ -222,6 +223,7 @@ class ArchiverTest : public testing::Test {
   bool& writes_ = original_.writes;
   bool has_reported_gap_ = false;
   uint64_t term_ = 1;
+  uint64_t clone_settings_ = 1;
   std::vector<uint64_t> data_dirs_ = {7, 8};
   replica::Timeline timeline_ = replica::FirstTimeline(1);
   ArchiverOptions options_;
@@ -483,6 +485,29 @@ TEST_F(ArchiverTest, ACloneLeavesTheOriginalsSeries) {
     Pass(absl::Minutes(3), absl::Seconds(5));
     EXPECT_EQ(report().series, series);
     EXPECT_FALSE(has_reported_gap_);
+  }
+}
+
+TEST_F(ArchiverTest, ACloneWithAShortRetentionRemovesNothingOfAnIdleOriginal) {
+  for (const bool lists_for_free : {false, true}) {
+    SCOPED_TRACE(lists_for_free);
+    stored_.clear();
+    machines_.clear();
+    options_ = {.lists_for_free = lists_for_free};
+    clone_settings_ = lists_for_free ? 1 : 2;
+    writes_ = true;
+    Start(0);
+    Pass(absl::Seconds(75), absl::Seconds(1));
+    clone_ = original_;
+    writes_ = false;
+    const MemoryBucket::Files before = stored_;
+    options_.retention = absl::Seconds(2);
+    Start(kClone);
+    Pass(absl::Seconds(lists_for_free ? 12 : 70), absl::Seconds(1));
+    EXPECT_NE(report(kClone).series, report().series);
+    Pass(absl::Seconds(30), absl::Seconds(1));
+    for (const auto& [path, bytes] : before) EXPECT_TRUE(stored_.contains(path)) << path;
+    EXPECT_LE(ListBases(bucket_, report(kClone).series)->files.size(), 8U);
   }
 }
 
