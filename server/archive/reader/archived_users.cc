@@ -1,5 +1,7 @@
 #include "server/archive/reader/archived_users.h"
 
+#include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -51,6 +53,13 @@ void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& c
     fault_ = contents.status();
     return;
   }
+  // A missing segment without records leaves no hole in the revisions. Only the next one names it.
+  const std::string& path = contents->previous_path;
+  const std::optional<FileName> previous = ParseFileName(path.substr(path.rfind('/') + 1));
+  if (previous && !previous->is_format1() && !previous->is_base() && !previous->has_records() &&
+      AuthRevisionOf(contents->auth) != AuthRevisionOf(newest_.auth) &&
+      !std::ranges::binary_search(moment_.series->segments, *previous, EndsBefore))
+    Take(*previous, CorruptFile(path, "is missing"));
   for (const replica::StateChange& change : contents->changes) TakeChange(change);
   const bool is_nearest_copy = !contents->has_all_changes && name.has_records() &&
                                name.last == moment_.revision &&

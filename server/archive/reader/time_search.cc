@@ -107,8 +107,8 @@ void WidenToMatchingJumps(std::vector<DatedReading>& readings) {
       if (absl::AbsDuration(jump) > (each.has_offset() ? kHarmlessStep : kLongestPause))
         jumps[i] = jump;
     } else if (previous != nullptr && each.corrected == each.time &&
-               previous->corrected < previous->time) {
-      jumps[i] = previous->corrected - previous->time;  // a step back that its epoch does not undo
+               previous->corrected != previous->time) {
+      jumps[i] = previous->corrected - previous->time;  // a step that its epoch does not undo
     }
     previous = &each;
   }
@@ -129,21 +129,29 @@ void WidenToMatchingJumps(std::vector<DatedReading>& readings) {
   }
 }
 
-// A clock that has stepped back may have been right before. That matters if it showed `time` then,
-// and its epoch has ended before it showed that again.
-void WidenAfterStepBack(std::vector<DatedReading>& readings, absl::Time time) {
-  const auto shown = std::ranges::adjacent_find(readings, [&](const auto& a, const auto& b) {
-    return a.corrected < a.time && a.SharesEpochWith(b) && a.time <= time &&
-           time < a.time + (b.elapsed - a.elapsed);
-  });
-  const auto is_after = [&](const auto& each) {
-    return each.SharesEpochWith(*shown) && each.earliest >= time;
-  };
-  if (shown == readings.end() || std::any_of(shown, readings.end(), is_after)) return;
-  for (auto each = std::next(shown); each != readings.end(); ++each) {
-    if (each->latest > time) continue;
-    each->latest = absl::InfiniteFuture();
-    each->is_doubtful = true;
+// A step that its epoch does not undo may have spoiled a right clock. So an earlier offset counts
+// for the times that it has shown, for those that the step has skipped, and for a while after it.
+void WidenAfterLastingSteps(std::vector<DatedReading>& readings, absl::Time time) {
+  std::map<uint64_t, bool> is_undone;  // by epoch: its first offset is also its last
+  absl::Duration ahead;                // how far the later readings may be
+  absl::Duration behind;
+  for (size_t i = 1; i < readings.size(); ++i) {
+    const DatedReading& last = readings[i - 1];
+    DatedReading& each = readings[i];
+    const absl::Duration step = last.corrected - last.time;
+    if (last.has_offset() && last.SharesEpochWith(each) &&
+        !is_undone.emplace(last.epoch_number, step == absl::ZeroDuration()).first->second) {
+      absl::Time until = last.time + (each.elapsed - last.elapsed);
+      if (each.corrected - each.time != step) until = std::max(until + kLongestPause, each.time);
+      if (last.time <= time && time < until) {
+        ahead = std::max(ahead, step);
+        behind = std::max(behind, -step);
+      }
+    }
+    if (ahead + behind == absl::ZeroDuration()) continue;
+    each.earliest = std::min(each.earliest, each.corrected - ahead);
+    each.latest = std::max(each.latest, each.corrected + behind);
+    each.is_doubtful = true;
   }
 }
 
@@ -234,7 +242,7 @@ Placement PlaceTime(std::vector<Reading> unsorted, absl::Time time, absl::Time n
   for (DatedReading& each : readings) SetInterval(each, future);
   WidenContradictions(readings);
   WidenToMatchingJumps(readings);
-  WidenAfterStepBack(readings, time);
+  WidenAfterLastingSteps(readings, time);
 
   const auto before = std::find_if(readings.rbegin(), readings.rend(),
                                    [&](const auto& each) { return each.latest <= time; });

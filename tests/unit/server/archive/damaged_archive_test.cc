@@ -296,6 +296,21 @@ TEST(DamagedArchive, TakesNewerUsersFromASegmentOfABasesRevisionUnlessItIsACopys
   }
 }
 
+TEST(DamagedArchive, NoticesAMissingSegmentThatChangedOnlyUsers) {
+  ModelArchive archive;
+  archive.BeginEpoch(1, 1);
+  archive.Base(3, 1, WithOnlyUser("early", ModelArchive::IndexOf(3)));
+  const Contents late = WithOnlyUser("late", ModelArchive::IndexOf(3) + 1);
+  const std::string idle = archive.Segment(4, 3, late);
+  archive.Segment(4, 5,
+                  {.index = ModelArchive::IndexOf(5), .auth = late.auth, .previous_path = idle});
+  for (const bool is_missing : {false, true}) {
+    ASSERT_EQ(archive.Outcome({.time = ModelArchive::TrueTime(3) + absl::Seconds(5)}), "3");
+    EXPECT_EQ(archive.replayed.auth_may_be_outdated, is_missing);
+    archive.stored.erase(idle);
+  }
+}
+
 TEST(DamagedArchive, TakesOnlyTheKeysFromALaterBase) {
   ModelArchive archive;
   archive.Damage(archive.Base(1, 1, WithOnlyUser("early", 1)).front());

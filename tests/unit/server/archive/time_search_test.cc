@@ -138,6 +138,41 @@ TEST(PlaceTime, DistrustsAWholeRunThatIsLongerThanItsClocksError) {
   }
 }
 
+// The clock may have been right before the step, or after it.
+TEST(PlaceTime, KeepsTheTruthWithinItsBoundsAroundAStepThatLasts) {
+  for (const int seconds : {-3600, -5, 5, 100}) {
+    for (const bool was_right : {true, false}) {
+      SCOPED_TRACE(absl::StrCat(seconds, " ", was_right));
+      ClockModel model(4);
+      const absl::Time start = model.now + absl::Microseconds(400'500);
+      model.clock_error = absl::Seconds(was_right ? 0 : -seconds);
+      model.Run(50);
+      model.clock_error += absl::Seconds(seconds);
+      model.Run(100);
+      for (absl::Time time = start; time < model.now; time += absl::Milliseconds(300))
+        model.Check(time);
+    }
+  }
+}
+
+TEST(PlaceTime, TrustsAClockAWhileAfterItsStepUnlessARestartTakesTheStepBack) {
+  for (const int seconds : {-5, 5}) {
+    for (const bool was_right : {true, false}) {
+      ClockModel model(5);
+      model.clock_error = absl::Seconds(was_right ? 0 : -seconds);
+      model.Run(50);
+      model.clock_error += absl::Seconds(seconds);
+      model.Run(1500);
+      const absl::Time time = model.now + absl::Microseconds(500);
+      model.Run(200);
+      model.BeginEpoch();
+      model.clock_error = {};
+      model.Run(10);
+      EXPECT_TRUE(model.Check(time).is_exact() || was_right) << seconds;
+    }
+  }
+}
+
 TEST(PlaceTime, RefusesTheTimesOfAClockThatNoMajorityConfirms) {
   ClockModel model(1);
   model.Run(10);
