@@ -68,6 +68,8 @@ class Copies(ArchiveTest):
         self.cluster.members[2].stop()
         self.cluster.wait_ready(0)
         self.cluster.members[2].arguments.append("--initial-cluster-state=existing")
+        # The others report their logs as of their last heartbeat interval.
+        wait_for("a plan without a backup", lambda: "lacks" not in self.pintle("member", "replace", "m3", "--dry-run", member=2))
         self.assertNotIn("lacks", self.pintle("member", "replace", "m3", "--yes", member=2))
 
     def test_backups_of_one_revision_from_different_epochs_form_a_cluster(self) -> None:

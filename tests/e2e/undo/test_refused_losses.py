@@ -1,13 +1,12 @@
-"""A person is asked wherever the output goes, and a time gives all earlier writes or fails."""
+"""A person is asked wherever the output goes, and a time gives all earlier writes."""
 
 import os
 import pty
 import shlex
 import subprocess
 import threading
-from pathlib import Path
 
-from tests.e2e.undo.archived_cluster import ArchiveTest, now, pairs, put, run_pintle
+from tests.e2e.undo.archived_cluster import ArchiveTest, now, put
 from tests.lib.deadline import DEADLINE, wait_for
 from tests.lib.processes import BINARY, main
 
@@ -45,7 +44,7 @@ class RefusedLosses(ArchiveTest):
         self.assertEqual(typed(f"{undo} >/dev/null", b"y\n").count("/config/db"), 1)
         self.assertEqual(self.cluster.gateway().get("/config/db"), b"old")
 
-    def test_a_time_among_writes_that_a_member_caught_up_with_is_refused(self) -> None:
+    def test_a_time_among_writes_that_a_member_caught_up_with_is_exact(self) -> None:
         self.cluster = self.new_cluster(3)
         late = self.cluster.members[0]
         for i, member in enumerate(self.cluster.members):
@@ -65,16 +64,7 @@ class RefusedLosses(ArchiveTest):
         last = put(self.cluster, "later")
         wait_for("its archive", lambda: self.pintle("archive", "list").count(f"revision {last}") or has(last))
 
-        export = Path(self.folder, "export.db")
-        for command in (["archive", "export", str(export)], ["archive", "serve"], ["undo", "--prefix=order/", "--yes"],
-                        ["snapshot", "restore", "--yes"]):
-            with self.subTest(command[:2]):
-                said = self.pintle(*command, f"--at={time}", status=1)
-                self.assertRegex(said, "revisions from 2 on may be older than .*\n.*--accept-data-loss")
-        self.assertFalse(export.exists())
-        self.assertEqual(len(pairs(self.cluster)), 6)
-        self.assertIn("revision 1 ", run_pintle("archive", "export", str(export), f"--from={self.archive}", f"--at={time}",
-                                                "--accept-data-loss"))
+        self.assertIn(f"revision {last - 1} ", self.export(f"--at={time}"))
 
 
 if __name__ == "__main__":
