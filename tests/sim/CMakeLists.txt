@@ -54,6 +54,10 @@ pintle_process_test(sim_fork_behind_snapshot LABELS e2e NEEDS pintle-sim COMMAND
 pintle_process_test(sim_refuted_leader LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 71002474)
 # The last member of a history has a hanging disk.
 pintle_process_test(sim_hanging_history LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 9100527)
+# An emptied member waits for ever, because all its peers have moved.
+pintle_process_test(sim_unreached_empty_member LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 954000817)
+# A restored member is lost before it has published its name.
+pintle_process_test(sim_lost_before_start LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --diagnosis --seeds 1 --from 954005678)
 # The archive's checks excuse some answers, so a bug could leave nothing to compare.
 pintle_process_test(sim_archive_compares LABELS e2e NEEDS pintle-sim COMMAND pintle-sim --archive --seeds 4)
 set_tests_properties(sim_archive_compares PROPERTIES PASS_REGULAR_EXPRESSION

@@ -158,6 +158,11 @@ bool AdvisedOperator::RunCommand(const StatusOutput& output, const health::Findi
     return !Says(advice, "once the cluster has a quorum") &&
            commands_.UpdateUrl(output.place, id, WordAfter(advice, "--peer-urls=")).ok();
   }
+  if (uint64_t id = 0;
+      absl::SimpleHexAtoi(WordAfter(advice, "or drop it with `pintle member remove "), &id)) {
+    const Places named = NamedIn(finding.text);
+    return !named.empty() && site_.IsLost(named.front()) && commands_.Remove(output.place, id).ok();
+  }
   if (Replace(advice)) return true;
   if (!Says(advice, "`pintle member add`")) return false;
   Places joining{output.place};

@@ -191,6 +191,12 @@ absl::Status Commands::UpdateUrl(Place place, uint64_t id, const std::string& ur
   return Change(place, survey, {.kind = MemberChange::Kind::kUpdate, .id = id, .peer_urls = {url}});
 }
 
+absl::Status Commands::Remove(Place place, uint64_t id) {
+  site_.Tell(absl::StrCat("pintle member remove ", absl::Hex(id)));
+  PINTLE_ASSIGN_OR_RETURN(const Survey survey, SurveyOwnCluster(place));
+  return Change(place, survey, {.kind = MemberChange::Kind::kRemove, .id = id});
+}
+
 absl::Status Commands::SaveOwnWrites(Place place, const health::Successor& successor) {
   using server::offline::StoppedMember;
   if (!DataOf(place).identity) return absl::OkStatus();

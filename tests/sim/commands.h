@@ -42,6 +42,7 @@ class Commands {
   absl::Status SalvageSetAside(Place place, const std::string& path);
   // `etcdctl member update`, which checks nothing beforehand.
   absl::Status UpdateUrl(Place place, uint64_t id, const std::string& url);
+  absl::Status Remove(Place place, uint64_t id);
 
  private:
   using Result = std::shared_ptr<std::optional<absl::Status>>;

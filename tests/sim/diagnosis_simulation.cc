@@ -366,7 +366,13 @@ class DiagnosisSimulation final : public Site {
     Mix(output.findings.size());
     if (says_healthy && !fault.empty())
       return absl::InternalError("the diagnosis is healthy, but " + fault);
-    if (serving.empty() && output.survey.Commits() && output.survey.write &&
+    // A leader may step down just after it has acknowledged the trial's write.
+    const bool has_seen_loss =
+        output.survey.write && output.survey.write->passed() &&
+        std::ranges::any_of(output.survey.members, [](const health::MemberReport& each) {
+          return each.facts && !each.facts->has_leader;
+        });
+    if (serving.empty() && output.survey.Commits() && output.survey.write && !has_seen_loss &&
         output.survey.write->outcome != health::Trial::Outcome::kNoOwnRoute && !CommitsBy(deadline))
       return absl::InternalError("the diagnosis sees a quorum, but no write commits");
     // A machine that a recovery has left behind is rightly reported, if it can be reached.

@@ -54,6 +54,12 @@ std::vector<std::string> Site::ConfiguredUrls() const {
   return urls;
 }
 
+bool Site::HasLostData(Place place) {
+  const SimMember& emptied = machine(place);
+  const bool waits = emptied.up() && emptied.member().timelines().standing().timeline.id == 0;
+  return WasEmptied(place) && (HasExited(place) || waits);
+}
+
 bool Site::Start(Place place) {
   if (machine(place).running() || IsLost(place) || HasExited(place)) return false;
   machine(place).Boot();

@@ -30,8 +30,8 @@ class Site : public ScriptedCluster {
   Places Clones() const;
   bool IsLost(Place place) const { return lost_.contains(place); }
   bool WasEmptied(Place place) const { return emptied_.contains(place); }
-  // It has started with an empty disk, and was rejected for that.
-  bool HasLostData(Place place) const { return WasEmptied(place) && HasExited(place); }
+  // It has started with an empty disk, and was rejected for that, or still waits for its peers.
+  bool HasLostData(Place place);
   // It has exited with an error, which it would do again.
   bool HasExited(Place place) const { return exited_.contains(place); }
 
