@@ -58,8 +58,12 @@ void Retention::PlanBefore(const FileName& kept, const SeriesIndex& index,
   }
   for (const std::string& name : index.DirectoriesBefore(kept))
     tasks_.emplace_back([=, this] { return RemoveSegments(series, name, is_expired); });
-  for (const std::string& name : ended)
-    tasks_.emplace_back([this, name] { return RemoveSeries(name); });
+  for (const std::string& name : ended) {
+    // A clone may join an ended series of this timeline before its turn has come.
+    const bool is_earlier = TimelineOfSeries(name) != TimelineOfSeries(series);
+    const Filter is_past = [=](const auto& file) { return is_earlier || IsOwnFile(file, chain); };
+    tasks_.emplace_back([=, this] { return RemoveSeries(name, is_past); });
+  }
   if (!has_work()) return;
   tasks_.emplace_front([=, this] { return RemoveIndexes(series, is_expired); });
   tasks_.emplace_front([this, series, kept] { return ReadBack(series, kept); });
@@ -119,18 +123,21 @@ absl::Status Retention::RemoveBase(const std::string& series, const FileName& ba
 }
 
 // The last directory goes last: without segments, a later attempt would not find the series.
-absl::Status Retention::RemoveSeries(const std::string& series) {
+absl::Status Retention::RemoveSeries(const std::string& series, const Filter& filter) {
   PINTLE_ASSIGN_OR_RETURN(std::vector<std::string> log,
                           ListLogDirectories(files_.bucket(), series));
   PINTLE_ASSIGN_OR_RETURN(const ListedFiles bases, ListBases(files_.bucket(), series));
-  const Filter all = [](const FileName&) { return true; };
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<FileName> newest,
+                          FindNewestSegment(files_.bucket(), series));
+  if ((newest && !filter(*newest)) || !std::ranges::all_of(bases.with_pieces, filter))
+    return absl::OkStatus();
   for (; !log.empty(); log.pop_back())
     tasks_.emplace_front(
-        [=, this, name = log.back()] { return RemoveSegments(series, name, all); });
+        [=, this, name = log.back()] { return RemoveSegments(series, name, filter); });
   if (bases.has_guard) tasks_.emplace_front([=, this] { return Remove({GuardPath(series)}); });
   for (const FileName& base : bases.with_pieces)
     tasks_.emplace_front([this, series, base] { return RemoveBase(series, base); });
-  return RemoveIndexes(series, all);
+  return RemoveIndexes(series, filter);
 }
 
 absl::Status Retention::RemoveIndexes(const std::string& series, const Filter& filter) {

@@ -47,7 +47,7 @@ class Retention {
                               const Filter& filter);
   absl::Status RemoveBase(const std::string& series, const FileName& base);
   absl::Status RemoveIndexes(const std::string& series, const Filter& filter);
-  absl::Status RemoveSeries(const std::string& series);
+  absl::Status RemoveSeries(const std::string& series, const Filter& filter);
   absl::Status Remove(std::vector<std::string> paths);
 
   const ArchiveFiles& files_;

@@ -89,6 +89,18 @@ TEST_F(RetentionOfFiles, RemovesSupersededSeriesButNoOtherCluster) {
   EXPECT_EQ(FilesOf("3-"), 7);
 }
 
+TEST_F(RetentionOfFiles, KeepsAnEndedSeriesThatACloneHasJoinedSinceItWasListed) {
+  Fill("1-00000001", 1);
+  for (const char* series : {"1-00000002", "1-00000003"}) Fill(series, 0);
+  const FileName of_clone{
+      .first = 8, .last = 8, .time = Day(9), .epoch_number = 1, .epoch_id = 9, .directory = 1};
+  stored_[PathOf("1-00000002", of_clone)];
+  ASSERT_EQ(Prune({{"1-00000002", Day(0), true, true}, {"1-00000003", Day(0), true, true}}),
+            absl::OkStatus());
+  EXPECT_EQ(FilesOf("1-00000002"), 8);
+  EXPECT_EQ(FilesOf("1-00000003"), 0);
+}
+
 TEST_F(RetentionOfFiles, RemovesNothingIfTheKeptBaseIsCorrupt) {
   Fill("1-00000001", 1);
   stored_[PiecePath("1-00000001", {0, 5, Day(1) + absl::Seconds(5), 1}, 0)].pop_back();
