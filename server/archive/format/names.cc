@@ -35,23 +35,15 @@ std::string NameOf(const FileName& file) {
   return name;
 }
 
-bool ParseMilliseconds(const std::string& text, absl::Duration& duration) {
-  int64_t milliseconds = 0;
-  if (!absl::SimpleAtoi(text, &milliseconds)) return false;
-  duration = absl::Milliseconds(milliseconds);
-  return true;
+// These give 0 for any other text. Their callers compare the name of the result with their input.
+template <typename Number>
+Number DecimalInName(const std::string& text) {
+  Number number = 0;
+  return absl::SimpleAtoi(text, &number) ? number : 0;
 }
-
-// The parts that format 2 adds to a name.
-bool ParseEpochParts(const std::vector<std::string>& parts, FileName& file) {
-  if (parts.size() < 7) return false;
-  const std::pair<std::string, std::string> epoch = absl::StrSplit(parts[4], '.');
-  file.is_late = parts[6] == kLate;
-  return absl::SimpleAtoi(epoch.first, &file.epoch_number) &&
-         absl::SimpleHexAtoi(epoch.second, &file.epoch_id) && file.epoch_id != 0 &&
-         absl::SimpleAtoi(parts[5], &file.index) &&
-         (file.is_late || ParseMilliseconds(parts[6], file.elapsed)) &&
-         (parts.size() == 7 || ParseMilliseconds(parts[7], file.error));
+uint64_t HexInName(const std::string& text) {
+  uint64_t number = 0;
+  return absl::SimpleHexAtoi(text, &number) ? number : 0;
 }
 
 // absl::ParseTime's %Y would take the digits of the month and day too.
@@ -82,11 +74,8 @@ std::string SeriesName(uint64_t timeline, uint32_t suffix) {
 
 std::optional<uint64_t> TimelineOfSeries(const std::string& name) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(name, '-');
-  uint64_t timeline = 0;
-  uint32_t suffix = 0;
-  if (!absl::SimpleHexAtoi(parts.first, &timeline) || !absl::SimpleHexAtoi(parts.second, &suffix) ||
-      SeriesName(timeline, suffix) != name)
-    return std::nullopt;
+  const uint64_t timeline = HexInName(parts.first);
+  if (SeriesName(timeline, HexInName(parts.second)) != name) return std::nullopt;
   return timeline;
 }
 
@@ -119,10 +108,8 @@ std::string GuardPath(const std::string& series) {
 }
 
 std::optional<uint32_t> ParseCounter(const std::string& directory) {
-  uint32_t counter = 0;
-  if (directory.size() != 8 || !absl::SimpleAtoi(directory, &counter) ||
-      absl::StrFormat("%08d", counter) != directory)
-    return std::nullopt;
+  const auto counter = DecimalInName<uint32_t>(directory);
+  if (directory.size() != 8 || absl::StrFormat("%08d", counter) != directory) return std::nullopt;
   return counter;
 }
 
@@ -132,12 +119,21 @@ bool IsHour(const std::string& name) {
 }
 
 std::optional<FileName> ParseFileName(const std::string& name) {
-  const std::vector<std::string> parts = absl::StrSplit(name, '-');
-  FileName file;
-  if (parts.size() < 4 || !absl::SimpleAtoi(parts[0], &file.first) ||
-      !absl::SimpleAtoi(parts[1], &file.last) || !ParseTimeInName(parts[2], file.time) ||
-      !absl::SimpleHexAtoi(parts[3], &file.writer) || file.last > kMaxNamedRevision ||
-      file.first > file.last + 1 || (parts.size() > 4 && !ParseEpochParts(parts, file)) ||
+  std::vector<std::string> parts = absl::StrSplit(name, '-');
+  parts.resize(8);  // format 1 has four
+  const std::pair<std::string, std::string> epoch = absl::StrSplit(parts[4], '.');
+  FileName file{.first = DecimalInName<int64_t>(parts[0]),
+                .last = DecimalInName<int64_t>(parts[1]),
+                .time = absl::UnixEpoch(),
+                .writer = HexInName(parts[3]),
+                .epoch_number = DecimalInName<uint64_t>(epoch.first),
+                .epoch_id = HexInName(epoch.second),
+                .index = DecimalInName<uint64_t>(parts[5]),
+                .elapsed = absl::Milliseconds(DecimalInName<int64_t>(parts[6])),
+                .error = absl::Milliseconds(DecimalInName<int64_t>(parts[7])),
+                .is_late = parts[6] == kLate};
+  if (!ParseTimeInName(parts[2], file.time) || file.last > kMaxNamedRevision ||
+      file.first > file.last + 1 || file.is_format1() != (file.epoch_id == 0) ||
       NameOf(file) != name)
     return std::nullopt;
   return file;

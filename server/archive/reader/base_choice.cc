@@ -49,10 +49,7 @@ class BaseChooser {
       return reached >= last;
     };
     if (!is_covered()) return false;
-    std::vector<std::string> paths;
-    paths.reserve(segments.size());
-    for (const FileName& segment : segments) paths.push_back(series_.Path(segment));
-    PINTLE_ASSIGN_OR_RETURN(results, CheckFiles(files_, paths, threads_));
+    PINTLE_ASSIGN_OR_RETURN(results, CheckFiles(files_, series_.Paths(segments), threads_));
     if (is_covered()) return true;
     for (const absl::Status& result : results) fault_.Update(result);
     return false;

@@ -121,8 +121,10 @@ class ClusterFinder {
     return absl::OkStatus();
   }
 
-  bool IsContinued(const Series& series) const {
-    return std::ranges::any_of(all_, [&](const Series& each) { return Continues(each, series); });
+  bool IsContinued(const Series& series, bool needs_base = false) const {
+    return std::ranges::any_of(all_, [&](const Series& each) {
+      return !(needs_base && each.bases.empty()) && Continues(each, series);
+    });
   }
 
   absl::StatusOr<const Series*> Choose() const {
@@ -182,11 +184,9 @@ class ClusterFinder {
     std::vector<const Series*> known;
     std::vector<const Series*> possible;
     for (const Series& each : all_) {
-      if (each.timeline() != ancestor.id || each.bases.empty()) continue;
-      const auto has_taken_over = [&](const Series& later) {
-        return !later.bases.empty() && Continues(later, each);
-      };
-      if (std::ranges::any_of(all_, has_taken_over)) continue;
+      if (each.timeline() != ancestor.id || each.bases.empty() ||
+          IsContinued(each, /*needs_base=*/true))
+        continue;
       const replica::Relation relation = Compare(each.epochs(), successor.epochs());
       if (relation.common_epoch != 0) known.push_back(&each);
       // A state of format 1 has no chain, so only its timeline's ID and its revision are left.

@@ -62,11 +62,20 @@ class LeafFinder {
 
   // `names`: the files of an epoch that no later one continues to its end.
   absl::Status AddLeaf(std::vector<FileName>& names) {
-    PINTLE_RETURN_IF_ERROR(DisownForeignEnd(names));
+    constexpr size_t kMaxForeignFiles = 1000;
+    absl::StatusOr<Origin> origin;
+    // A file that was copied from another series must not pass for the end of this one.
+    for (; !names.empty(); names.pop_back()) {
+      origin = ReadOrigin(files_, all_.name, {names.back()});
+      if (!IsForeignFile(origin.status()) || all_.strays.size() >= kMaxForeignFiles) break;
+      all_.strays.insert(all_.Path(names.back()));
+      all_.RemoveIf([&](const FileName& file) {
+        return !EndsBefore(file, names.back()) && !EndsBefore(names.back(), file);
+      });
+    }
     if (names.empty() || (names.front().is_format1() && IsPlaced(names.back())))
-      return absl::OkStatus();
-    absl::StatusOr<Origin> origin =
-        last_read_.ok() ? std::move(last_read_) : ReadOrigin(files_, all_.name, names);
+      return FailureOfLocation(origin.status());
+    if (IsUnusableFile(origin.status())) origin = ReadOrigin(files_, all_.name, names);
     PINTLE_RETURN_IF_ERROR(FailureOfLocation(origin.status()));
     if (!origin.ok()) {
       fault_.Update(origin.status());
@@ -80,20 +89,6 @@ class LeafFinder {
     PINTLE_RETURN_IF_ERROR(ExtendBackward(chain));
     origins_.push_back(*std::move(origin));
     return absl::OkStatus();
-  }
-
-  // A file that was copied from another series must not pass for the end of this one.
-  absl::Status DisownForeignEnd(std::vector<FileName>& names) {
-    constexpr size_t kMaxForeignFiles = 1000;
-    for (; !names.empty(); names.pop_back()) {
-      last_read_ = ReadOrigin(files_, all_.name, {names.back()});
-      if (!IsForeignFile(last_read_.status()) || all_.strays.size() >= kMaxForeignFiles) break;
-      all_.strays.insert(all_.Path(names.back()));
-      all_.RemoveIf([&](const FileName& file) {
-        return !EndsBefore(file, names.back()) && !EndsBefore(names.back(), file);
-      });
-    }
-    return FailureOfLocation(last_read_.status());
   }
 
   // A file has only the newest epochs. The oldest file in those has the ones before.
@@ -159,7 +154,6 @@ class LeafFinder {
   const ArchiveFiles& files_;
   Series all_;
   FilesByEpoch by_epoch_;
-  absl::StatusOr<Origin> last_read_;
   std::vector<Origin> origins_;  // of the leaves
   std::vector<const std::vector<FileName>*> unreadable_;
   absl::Status fault_;  // the first

@@ -40,6 +40,22 @@ std::vector<FileName> SegmentsAfterBase(const FileName& base, const Moment& mome
   return found;
 }
 
+// An idle cluster names the same log position once a minute, and only the first such segment can
+// have changes. The last one stays too, since it stands in for a first one that is corrupt.
+std::vector<FileName> WithoutRepetitions(const FileName& base, const std::vector<FileName>& all) {
+  const auto repeats = [](const FileName& a, const FileName& b) {
+    return !b.is_format1() && !b.has_records() && a.epoch_id == b.epoch_id && a.end() == b.end() &&
+           a.writer == b.writer;
+  };
+  std::vector<FileName> kept;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const bool is_between =
+        i > 0 && i + 1 < all.size() && repeats(all[i - 1], all[i]) && repeats(all[i], all[i + 1]);
+    if (!is_between && !repeats(base, all[i])) kept.push_back(all[i]);
+  }
+  return kept;
+}
+
 // For a segment that does not come after a base. The base may have been written to leave out the
 // segments of a copy of the cluster.
 bool HasHistoryOfBase(const FileName& name, uint64_t witness, uint64_t base_witness) {
@@ -81,7 +97,7 @@ class Replayer {
                              [&](const FileName& each) { return each.last >= moment_.revision; }))
       return false;
     uint64_t base_witness = 0;
-    ReadAhead reads(files_, PathsOf(names), options_.parallel_reads);
+    ReadAhead reads(files_, series_.Paths(names), options_.parallel_reads);
     for (const FileName& name : names) {
       absl::StatusOr<Contents> contents = reads.Next();
       PINTLE_RETURN_IF_ERROR(FailureOfLocation(contents.status()));
@@ -103,13 +119,6 @@ class Replayer {
     if (!finished.ok() || earlier.auth.empty()) return false;
     replayed_ = std::move(earlier);
     return true;
-  }
-
-  std::vector<std::string> PathsOf(const std::vector<FileName>& names) const {
-    std::vector<std::string> paths;
-    paths.reserve(names.size());
-    for (const FileName& name : names) paths.push_back(series_.Path(name));
-    return paths;
   }
 
   absl::Status ReadBase(const FileName& name) {
@@ -135,8 +144,8 @@ class Replayer {
   }
 
   absl::Status ReadSegmentsAfter(const FileName& base) {
-    const std::vector<FileName> names = SegmentsAfterBase(base, moment_);
-    const std::vector<std::string> paths = PathsOf(names);
+    const std::vector<FileName> names = WithoutRepetitions(base, SegmentsAfterBase(base, moment_));
+    const std::vector<std::string> paths = series_.Paths(names);
     const uint64_t base_witness = witness_;
     ReadAhead segments(files_, paths, options_.parallel_reads);
     for (size_t i = 0; i < names.size(); ++i) {

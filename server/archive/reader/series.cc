@@ -40,6 +40,13 @@ std::vector<FileName> Series::AllFiles() const {
   return all;
 }
 
+std::vector<std::string> Series::Paths(const std::vector<FileName>& files) const {
+  std::vector<std::string> paths;
+  paths.reserve(files.size());
+  for (const FileName& file : files) paths.push_back(Path(file));
+  return paths;
+}
+
 std::vector<FileName> Series::SegmentsOf(int64_t after, int64_t last) const {
   std::vector<FileName> found;
   if (after >= last) return found;

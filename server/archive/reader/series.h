@@ -43,6 +43,7 @@ struct Series {
   std::vector<FileName> AllFiles() const;  // ordered by EndsBefore
 
   std::string Path(const FileName& file) const { return PathOf(directory(), file); }
+  std::vector<std::string> Paths(const std::vector<FileName>& files) const;
   // The segments with records in (after, last], by their first revision. They may overlap.
   std::vector<FileName> SegmentsOf(int64_t after, int64_t last) const;
 

@@ -106,9 +106,7 @@ absl::Status VerifySegments(const archive::ArchiveFiles& files, const archive::S
                             ArchiveFaults& faults) {
   for (const std::string& path : series.strays)
     faults.Add(base::WithAdvice(archive::StrayFile(path), "Move it out of the archive."));
-  std::vector<std::string> paths;
-  paths.reserve(series.segments.size());
-  for (const archive::FileName& segment : series.segments) paths.push_back(series.Path(segment));
+  const std::vector<std::string> paths = series.Paths(series.segments);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<absl::Status> results,
                           CheckFiles(files, paths, archive::kParallelRequests));
   for (size_t i = 0; i < paths.size(); ++i) {
