@@ -140,13 +140,15 @@ class LeafFinder {
     return leaf;
   }
 
-  // Retention keeps the files that another leaf needs. What follows them is no gap of the trunk.
+  // Retention keeps the files that another leaf needs, and none from there to the next base. That
+  // is no gap of the trunk.
   bool IsKeptForClone(const Series& trunk) const {
     const FileName& end = trunk.intervals.front().end;
     const std::vector<FileName> files = trunk.AllFiles();
     return std::any_of(std::next(origins_.begin()), origins_.end(), [&](const Origin& each) {
       return IsOnPath(end, each.epochs) && std::ranges::none_of(files, [&](const FileName& file) {
-               return file.last > end.last && IsOnPath(file, each.epochs);
+               return file.last > end.last &&
+                      (file.last < trunk.intervals[1].base.last || IsOnPath(file, each.epochs));
              });
     });
   }

@@ -220,6 +220,8 @@ void AddOpenedFile(const FileName& file, const absl::StatusOr<Contents>& content
 // Whether the file has a candidate or the write after it. The name of an idle one says all, unless
 // it is of format 1, where only the contents show that it is another series'.
 bool MayDecide(const FileName& file, const Placement& placement) {
+  // Such a name may have a late mark, which bounds no later revision from above.
+  if (file.is_format1() && file.has_records() && file.time == placement.high_time) return true;
   const auto candidate = placement.candidates.lower_bound(file.first - 1);
   if (candidate == placement.candidates.end() || candidate->first > file.last) return false;
   return file.has_records() || (file.is_format1() && (file.time == placement.low_time ||

@@ -241,6 +241,19 @@ TEST(Leaves, ACloneChangesNothingThatTheOriginalsNameRestores) {
   }
 }
 
+TEST(Leaves, AMissingFileJustBeforeAForkHidesNoEarlierState) {
+  ModelArchive archive;
+  archive.BeginEpoch(1, 1);
+  archive.Chain(1, 5);
+  const Origin shared = archive.origin;
+  for (const int64_t revision : {7, 8}) archive.Segment(revision, revision);
+  archive.Base(9, 9);
+  archive.origin = shared;
+  archive.BeginEpoch(2, 6);
+  archive.Segment(7, 7);
+  EXPECT_EQ(archive.Outcome({.revision = 3}, ModelArchive::kOne), "3");
+}
+
 TEST(Leaves, AnUnreadableLastEpochFailsAndGivesNoOlderState) {
   ModelArchive archive;
   archive.BeginEpoch(1, 1);
@@ -530,6 +543,18 @@ TEST(LateMarks, HideNoExactTimeOfAnotherSegment) {
           << "seed " << seed;
     }
   }
+}
+
+TEST(LateMarks, OfARewrittenFileDoNotShowThatALaterRevisionHasLasted) {
+  ModelArchive archive;
+  archive.Chain(1, 9);
+  archive.Base(10);
+  archive.lag = 1;
+  archive.Segment(11, 11);
+  archive.clock_errors[10] = absl::Milliseconds(1800);
+  archive.Segment(9, 9);
+  EXPECT_THAT(archive.Outcome({.time = ModelArchive::TrueTime(10) + absl::Milliseconds(1400)}),
+              HasSubstr("may be older"));
 }
 
 TEST(LateMarks, AreRefusedAlsoBesideAClockThatIsAhead) {
