@@ -75,8 +75,11 @@ absl::Status ArchiveChecks::CheckSample(bool owns_series) {
   const auto continues = [&](const ArchiveLocation::Upload* file) {
     return !history_.Has(*file->end) && file->writer->Has(*newest.end->end);
   };
-  if ((!owns_series || is_damaged_) &&
-      std::ranges::any_of(deps_.location.FilesOf(newest.series), continues))
+  // If a clone has lost its own series, the name of the shared one still means the original.
+  const bool is_originals = is_damaged_ && history_.kind == History::Kind::kCloned &&
+                            deps_.location.IsShared(newest.series, history_);
+  if (is_originals || ((!owns_series || is_damaged_) &&
+                       std::ranges::any_of(deps_.location.FilesOf(newest.series), continues)))
     return CheckInOwnSeries(newest, newest.last);
   absl::Status found;
   for (const std::string& name : NamesOf(newest, deps_.location, history_)) {
@@ -140,6 +143,8 @@ absl::Status ArchiveChecks::CheckCatalog(const Catalog& catalog) {
 bool ArchiveChecks::MustReach(const Run& run) const {
   if (run.series == runs_.back().series) return true;
   if (!IsRecovered() || is_damaged_ || runs_.back().end->writer != &history_) return false;
+  // Nothing in the files says which of several such series the recovery continues.
+  if (deps_.location.HasRivalOfFormat1()) return false;
   const ArchiveLocation::Runs earlier = deps_.location.RunsOf(*history_.parent);
   return !earlier.empty() && run.series == earlier.back().series;
 }
