@@ -403,6 +403,7 @@ absl::Status Server::Impl::StartFaces(const Config& config) {
   options.disk_full = [this] { return node->member().disk_is_full(); };
   options.is_stopping = [this] { return is_draining.load(); };
   options.name = config.name;
+  options.records_authors = archiving.thread != nullptr;
   options.activity = activity;
   options.top = [this](bool with_keys, auto done) {
     overview->top().Get(with_keys, std::move(done));

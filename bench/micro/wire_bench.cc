@@ -45,7 +45,8 @@ void ParseTxnGenerated(benchmark::State& state) {
 
 void AuthorByHand(benchmark::State& state) {
   const std::string bytes = kube::EncodeTxn(Update(), "alice");
-  const replica::DecodedProposal proposal{.caller = kv::auth::Caller::Cluster(), .body = bytes};
+  const replica::DecodedProposal proposal{
+      .request_id = 1, .caller = kv::auth::Caller::Cluster(), .body = bytes};
   while (state.KeepRunning()) benchmark::DoNotOptimize(replica::AuthorOf(proposal));
 }
 

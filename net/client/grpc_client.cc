@@ -52,6 +52,7 @@ struct GrpcChannel::Impl : std::enable_shared_from_this<GrpcChannel::Impl> {
   const std::string authority;
   const std::shared_ptr<TlsPolicy> tls;  // null: plain
   std::string socket_path;               // dialed instead of the host, unless empty
+  Headers metadata;
 
   std::unique_ptr<DialAttempt> dialing;
   std::deque<std::shared_ptr<GrpcClientCall>> waiting;  // for dialing
@@ -144,9 +145,14 @@ GrpcChannel::GrpcChannel(Executor& executor, std::string host, uint16_t port,
 
 GrpcChannel::~GrpcChannel() { impl_->Close(); }
 
+void GrpcChannel::AddMetadata(std::string name, std::string value) {
+  impl_->metadata.Add(std::move(name), std::move(value));
+}
+
 void GrpcChannel::Unary(std::string path, std::string request, absl::Duration timeout, Done done,
                         std::string token) {
   auto call = std::make_shared<GrpcClientCall>(std::move(path), timeout, std::move(token));
+  call->metadata = impl_->metadata;
   call->done = std::move(done);
   call->Send(std::move(request));
   call->HalfClose();

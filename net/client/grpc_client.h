@@ -25,6 +25,9 @@ class GrpcChannel {
               std::shared_ptr<TlsPolicy> tls = nullptr, std::string socket_path = {});
   ~GrpcChannel();  // calls under way end with CANCELLED
 
+  // It goes along with every later unary call. `name` is in lower case.
+  void AddMetadata(std::string name, std::string value);
+
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;  // status code and message as
                                                                        // the server sent them
   // `token`, when there is one, goes along as etcd's metadata of that name.

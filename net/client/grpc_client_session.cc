@@ -197,6 +197,7 @@ void GrpcClientSession::Open(const std::shared_ptr<GrpcClientCall>& call) {
   };
   if (!call->timeout_.empty()) head.emplace_back("grpc-timeout", call->timeout_);
   if (!call->token_.empty()) head.emplace_back("token", call->token_);
+  for (const auto& [name, value] : call->metadata.fields()) head.emplace_back(name, value);
   Http2Connection::Stream* stream = connection_.Open(std::make_unique<CallStream>(call), head);
   if (stream == nullptr) {  // a new connection has new numbers
     draining_ = true;

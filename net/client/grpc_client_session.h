@@ -15,6 +15,7 @@
 
 #include "net/client/grpc_client.h"
 #include "net/grpc/grpc_framing.h"
+#include "net/http/http.h"
 #include "net/http2/connection.h"
 #include "net/io/byte_queue.h"
 #include "net/io/session.h"
@@ -43,6 +44,7 @@ class GrpcClientCall : public std::enable_shared_from_this<GrpcClientCall> {
   GrpcChannel::Done done;
   GrpcChannel::StreamCallbacks callbacks;
 
+  Headers metadata;
   std::unique_ptr<Executor::Timer> deadline;
 
  private:

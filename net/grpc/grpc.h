@@ -36,6 +36,8 @@ class GrpcCall : public Room {
   virtual std::string_view peer() const = 0;
   // Of the client's verified certificate; empty: it showed none, or none was asked for.
   virtual std::string_view common_name() const { return {}; }
+  // The same for records, so also where a gateway keeps the certificate from being a login.
+  virtual std::string_view certificate_name() const { return common_name(); }
 
   // Queues one response message. False when the call has ended.
   virtual bool Send(std::string message) = 0;

@@ -73,9 +73,9 @@ pintle_sources(pintle_server
     past/archive_command.cc
     past/archive_listing.cc
     past/archive_past.cc
-    past/author_roles.cc
     past/backup_past.cc
     past/cause_finder.cc
+    past/change_author.cc
     past/differences.cc
     past/downloads.cc
     past/export.cc
@@ -114,6 +114,7 @@ pintle_sources(pintle_server
     top/top_screen.cc
     undo/apply/backends.cc
     undo/apply/blockers.cc
+    undo/apply/guards.cc
     undo/apply/kubectl_advice.cc
     undo/apply/object_check.cc
     undo/apply/object_order.cc
@@ -127,18 +128,20 @@ pintle_sources(pintle_server
     undo/member_api.cc
     undo/object_plan.cc
     undo/object_rules.cc
+    undo/packed_object.cc
+    undo/past_objects.cc
+    undo/plan/cascade.cc
+    undo/plan/field_reversal.cc
+    undo/plan/lives.cc
+    undo/plan/narrowing.cc
+    undo/plan/planner.cc
+    undo/plan/selector.cc
+    undo/plan/undo_scope.cc
     undo/undo_command.cc
     undo/undo_keys.cc
     undo/undo_objects.cc
+    undo/undo_report.cc
     undo/undo_request.cc
-    undo/versions/choices.cc
-    undo/versions/dependencies.cc
-    undo/versions/lives.cc
-    undo/versions/mistake.cc
-    undo/versions/narrowing.cc
-    undo/versions/past_objects.cc
-    undo/versions/undo_scope.cc
-    undo/versions/undo_start.cc
     upgrade/differences.cc
     upgrade/level_command.cc
     upgrade/member_check.cc

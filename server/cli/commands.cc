@@ -105,8 +105,8 @@ constexpr Command kCommands[] = {
      "each.",
      "0 success, 1 nothing found or failure, 2 usage error"},
     {"undo", UndoCommand, kFindsMember | kAsClient | kMakesChanges | kMayLoseData,
-     "Bring back deleted objects or keys, or reverse a user's changes",
-     "namespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
+     "Reverse a command or a user's changes, or bring back deleted objects or keys",
+     "3f9a1c2e\nnamespace/shop\n--by alice --since 10m\n--prefix /config/ --at 40m --overwrite",
      "It leaves all other writes alone, prints its plan first, and can be repeated after an\n"
      "interruption. KUBECONFIG and ETCDCTL_ENDPOINTS take precedence over this machine's member."},
     {"salvage", SalvageCommand, kOnFiles | kMayLoseData,

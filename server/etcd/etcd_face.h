@@ -70,6 +70,7 @@ struct EtcdFaceOptions {
   std::function<void(absl::Time)> on_backup = [](absl::Time) {};
   int read_threads = 0;  // for reads of many keys; 0: they are read where they are asked for
   AuthOptions auth;
+  bool records_authors = false;               // in the log, for the archive
   std::function<std::string()> metrics_text;  // body of /metrics; absent: 404
   std::shared_ptr<activity::Activity> activity = std::make_shared<activity::Activity>();
   // `done` on any thread. Absent: the RPC does not exist.

@@ -5,7 +5,9 @@
 #include "net/http/http.h"
 #include "server/etcd/auth/auth_caller.h"
 #include "server/etcd/cluster/backup_receipt.h"
+#include "server/replica/author.h"
 #include "server/replica/errors.h"
+#include "server/replica/feature_level.h"
 
 namespace pintle::server::etcd {
 namespace {
@@ -34,6 +36,29 @@ bool IsUtf8(std::string_view text) {
     i += more + 1;
   }
   return true;
+}
+
+// Empty: there is nothing to record.
+std::string AuthorNoteOf(const Service& service, const kv::auth::Caller& caller,
+                         replica::RequestKind kind, const net::GrpcCall& call) {
+  using enum replica::RequestKind;
+  using Source = replica::Author::Source;
+  if (kind != kPut && kind != kDeleteRange && kind != kTxn && kind != kLeaseRevoke) return "";
+  const net::Headers& metadata = call.metadata();
+  replica::Author author{
+      .user = caller.user,
+      .certificate = call.certificate_name(),
+      .session = metadata.Get(replica::kSessionHeader),
+      .source = kind == kLeaseRevoke ? Source::kLeaseRevocation : Source::kEtcdApi};
+  const std::string_view name = author.user.empty() ? author.certificate : author.user;
+  if ((name.empty() && author.session.empty() && kind != kLeaseRevoke) ||
+      service.member.feature_level() < replica::kEpochsLevel)
+    return "";
+  author.agent = metadata.Get("user-agent");
+  author.command = metadata.Get(replica::kCommandHeader);
+  // Nothing proves that name, so a client with a name of its own must not blame another.
+  if (name.empty() || name == "root") author.impersonator = metadata.Get(replica::kOperatorHeader);
+  return EncodeAuthor(author);
 }
 
 class AppliedWrite final : public Continuation, public base::Pooled<AppliedWrite> {
@@ -132,6 +157,12 @@ void ProposeThen(const Service& service, replica::RequestKind kind, std::string_
 void ProposeAs(const Service& service, const kv::auth::Caller& caller, replica::RequestKind kind,
                std::string_view body, std::shared_ptr<net::GrpcCall> call, UseApplied use) {
   call->trace().waits_for_cluster = call->trace().writes = true;
+  const std::string note =
+      service.options.records_authors ? AuthorNoteOf(service, caller, kind, *call) : "";
+  std::string noted;
+  // An empty note keeps a field of the client's from passing for one.
+  if (std::string_view sent = body; !note.empty() || !replica::TakeAuthorNote(sent).empty())
+    body = noted = replica::WithAuthorNote(note, body);
   auto write = std::make_unique<AppliedWrite>(std::move(call), std::move(use));
   service.member.ProposeFor(
       caller, kind, body,

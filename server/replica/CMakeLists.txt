@@ -4,6 +4,7 @@ pintle_sources(pintle_member
     apply/simple_tokens.cc
     apply/store_installer.cc
     archive_feed.cc
+    author.cc
     clock.cc
     cluster/cluster.cc
     cluster/peer_directory.cc

@@ -24,7 +24,7 @@ struct TimeMark {
 struct Authorship {
   int64_t first_revision = 0;
   int64_t last_revision = 0;
-  std::string user;
+  std::string user;  // as EncodeAuthor has it
 
   friend bool operator==(const Authorship&, const Authorship&) = default;
 };

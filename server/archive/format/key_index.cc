@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/byte_codec.h"
 #include "base/status_macros.h"
 #include "server/archive/format/contents.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -100,9 +102,18 @@ std::string EncodeKeyList(std::vector<ListedKey> keys) {
   return list;
 }
 
-std::string KeyListOf(const std::vector<StoredRecord>& records) {
+std::string CommandKey(std::string_view id) { return std::string("\0command/", 9).append(id); }
+
+std::string KeyListOf(const std::vector<StoredRecord>& records,
+                      const std::vector<replica::Authorship>& authors) {
+  std::set<std::string> commands;
+  for (const replica::Authorship& each : authors) {
+    if (const std::string id = CommandIdOf(replica::DecodeAuthor(each.user)); !id.empty())
+      commands.insert(CommandKey(id));
+  }
   std::vector<ListedKey> keys;
-  keys.reserve(records.size());
+  keys.reserve(commands.size() + records.size());
+  for (const std::string& command : commands) keys.push_back({command});
   for (const StoredRecord& record : records) keys.push_back({record.pair.key, record.id.tombstone});
   return EncodeKeyList(std::move(keys));
 }

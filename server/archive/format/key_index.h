@@ -16,6 +16,7 @@
 #include "kv/record/record.h"
 #include "server/archive/bucket/bucket.h"
 #include "server/archive/format/names.h"
+#include "server/replica/time_marks.h"
 
 namespace pintle::server::archive {
 
@@ -55,10 +56,14 @@ std::optional<std::vector<StoredRecord>> RecordsOf(std::string_view entries);
 struct ListedKey {
   std::string_view key;
   bool has_deletion = false;
+  std::string_view author{};  // only where a reader has the record itself
 };
+// What a list has for a command (replica::CommandIdOf) that wrote one of the part's records.
+std::string CommandKey(std::string_view id);
 // In any order. Keys may repeat.
 std::string EncodeKeyList(std::vector<ListedKey> keys);
-std::string KeyListOf(const std::vector<StoredRecord>& records);
+std::string KeyListOf(const std::vector<StoredRecord>& records,
+                      const std::vector<replica::Authorship>& authors = {});
 // False: the list is malformed, or `visit` has returned false.
 bool ForEachListedKey(std::string_view list, absl::FunctionRef<bool(const ListedKey&)> visit);
 

@@ -9,13 +9,20 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "server/archive/format/envelope.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::archive {
 namespace {
 
-SeriesWalk ForwardWalk(SeriesWalk::Dependencies deps, const KeyFilter& keys, VisitChange visit) {
-  return {deps, SeriesWalk::Order::kForward,
-          [&keys](const ListedKey& listed) { return keys(listed.key); },
+SeriesWalk ForwardWalk(SeriesWalk::Dependencies deps, const KeyFilter& keys, VisitChange visit,
+                       const std::string& command = "") {
+  const auto wants = [&keys, command, key = CommandKey(command)](const ListedKey& listed) {
+    return keys(listed.key) ||
+           (!command.empty() &&
+            (listed.author.empty() ? listed.key == key
+                                   : CommandIdOf(replica::DecodeAuthor(listed.author)) == command));
+  };
+  return {deps, SeriesWalk::Order::kForward, wants,
           [visit = std::move(visit)](const Change& change) -> absl::StatusOr<bool> {
             PINTLE_RETURN_IF_ERROR(visit(change));
             return true;
@@ -67,7 +74,7 @@ absl::StatusOr<Extent> ArchivedChanges::ReadChanges(const ChangeQuery& query,
           CrossToBase(previous, each, {query.keys, reached, query.through}, visit, extent));
       reached = each.base.last;
     }
-    SeriesWalk walk = ForwardWalk(Of(*each.series), query.keys, visit);
+    SeriesWalk walk = ForwardWalk(Of(*each.series), query.keys, visit, query.command);
     const int64_t last = std::min(each.revision, query.through);
     PINTLE_ASSIGN_OR_RETURN(const Revisions hole, walk.ReadLog({reached, last}));
     extent.rest = walk.damage();

@@ -29,6 +29,7 @@ struct ChangeQuery {
   KeyFilter keys;
   int64_t after = 0;  // 0: also the versions that the oldest base has, without their times
   int64_t through = INT64_MAX;
+  std::string command{};  // for ReadChanges: also the writes of the command with this ID
 };
 
 // What a read has passed.

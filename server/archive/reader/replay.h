@@ -25,7 +25,7 @@ struct Change {
   std::string_view encoded;  // the pair
   absl::Time time;
   bool is_time_known = false;  // otherwise it happened before `time`
-  std::string_view author{};   // empty: unknown
+  std::string_view author{};   // as replica::EncodeAuthor has it; empty: unknown
 };
 using VisitChange = std::function<absl::Status(const Change&)>;
 // From the file that has the change. False: that has no time for it.

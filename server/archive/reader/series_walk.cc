@@ -193,10 +193,10 @@ absl::Status SeriesWalk::Visit(const Contents& file, const std::vector<StoredRec
                                Revisions range, absl::Time time) {
   for (size_t i = 0; i < records.size() && !is_stopped_; ++i) {
     const StoredRecord& record = records[is_forward() ? i : records.size() - 1 - i];
-    if (!range.Contains(record.id.revision.main) || !wants_({record.pair.key, record.id.tombstone}))
-      continue;
+    if (!range.Contains(record.id.revision.main)) continue;
     Change change{.id = record.id, .pair = record.pair, .encoded = record.encoded, .time = time};
     SetTimeAndAuthor(file, change);
+    if (!wants_({record.pair.key, record.id.tombstone, change.author})) continue;
     PINTLE_ASSIGN_OR_RETURN(const bool goes_on, visit_(change));
     is_stopped_ = !goes_on;
   }

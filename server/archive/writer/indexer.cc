@@ -127,7 +127,7 @@ void Indexer::Add(const FileName& name, const Contents& segment) {
   const std::optional<std::vector<StoredRecord>> records = RecordsOf(segment.entries);
   if (!records) return;
   if (!run_.AgreesWith(name, segment, *records)) run_ = {};
-  run_.AddPart(name, segment, KeyListOf(*records));
+  run_.AddPart(name, segment, KeyListOf(*records, segment.authors));
   run_.AddValues(*records);
   run_end_ = name.last;
   ++segments_;

@@ -71,6 +71,12 @@ void Client::OnThread(absl::FunctionRef<void()> work) {
   done.future().wait();
 }
 
+void Client::AddMetadata(const net::Headers& metadata) {
+  OnThread([&] {
+    for (const auto& [name, value] : metadata.fields()) grpc_->AddMetadata(name, value);
+  });
+}
+
 absl::StatusOr<etcdserverpb::StatusResponse> Client::MemberStatus(absl::Duration timeout) {
   return Call<etcdserverpb::StatusResponse>("Maintenance/Status", etcdserverpb::StatusRequest(),
                                             timeout);

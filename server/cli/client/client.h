@@ -47,6 +47,9 @@ class Client {
   const std::string& token() const { return token_; }
   void set_token(const std::string& token) { token_ = token; }
 
+  // For all later unary calls.
+  void AddMetadata(const net::Headers& metadata);
+
   // `method`: as in "Lease/LeaseGrant", or a whole path. Logs in whenever etcd asks for it.
   template <typename Response, typename Request>
   absl::StatusOr<Response> Call(const std::string& method, const Request& request,

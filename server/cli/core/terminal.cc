@@ -14,8 +14,11 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/mutex.h"
+#include "object/text.h"
 #include "server/backup/status_text.h"
 #include "server/storage/descriptor.h"
 
@@ -53,9 +56,14 @@ class UnseenLines {
   std::string text_ ABSL_GUARDED_BY(mutex_);
 };
 
+bool is_output_reserved = false;
+
 }  // namespace
 
+void ReserveOutput() { is_output_reserved = true; }
+
 void Say(const std::string& text) {
+  if (is_output_reserved) return Note(text);
   UnseenLines::OfProcess().Add(STDOUT_FILENO, text);
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
 }
@@ -81,6 +89,19 @@ std::string Aligned(const TableRows& rows) {
     text.erase(text.find_last_not_of(' ') + 1).push_back('\n');
   }
   return text;
+}
+
+std::string ShellWord(std::string_view text) {
+  const auto is_plain = [](char each) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(each)) ||
+           Contains("+,-./:=@_", {&each, 1});
+  };
+  std::string word(text);
+  if (!word.empty() && std::ranges::all_of(word, is_plain)) return word;
+  // A key may hold a terminal's escape sequences.
+  if (!std::ranges::all_of(word, absl::ascii_isprint))
+    return StrCat("$'", absl::CEscape(word), "'");
+  return StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 // The cursor stays at the start of the line, so that the next message replaces an unfinished bar.

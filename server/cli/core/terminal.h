@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/backup/progress.h"
@@ -10,6 +11,8 @@ namespace pintle::server::cli {
 
 // A line on the standard output.
 void Say(const std::string& text);
+// From now on, Say writes to the standard error, because the output is for a program.
+void ReserveOutput();
 // A line on the standard error.
 void Note(const std::string& text);
 void Warn(const std::string& text);
@@ -19,6 +22,9 @@ backup::Progress TerminalProgress();
 // Columns, with a line break after each row. No row is empty.
 using TableRows = std::vector<std::vector<std::string>>;
 std::string Aligned(const TableRows& rows);
+
+// Quoted for a shell, if it needs that.
+std::string ShellWord(std::string_view text);
 
 // Writes to the terminal that is the standard input, wherever the output goes. False: it cannot.
 bool Prompt(const std::string& text);

@@ -28,7 +28,7 @@ class ArchivePast final : public Past {
               bool accepts_loss)
       : files_(std::move(files)), catalog_(std::move(catalog)), accepts_loss_(accepts_loss) {}
 
-  bool is_backup() const override { return false; }
+  std::string name() const override { return "archive"; }
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
     archive::When wanted = when;

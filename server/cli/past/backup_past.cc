@@ -15,13 +15,21 @@
 #include "server/backup/etcd_schema.h"
 #include "server/backup/origin.h"
 #include "server/backup/store_filler.h"
+#include "server/cli/client/download.h"
 #include "server/cli/core/terminal.h"
+#include "server/cli/past/scratch.h"
 
 namespace pintle::server::cli {
 namespace {
 
 class BackupPast final : public Past {
  public:
+  absl::Status Download(Client& store) {
+    PINTLE_ASSIGN_OR_RETURN(download_, Scratch::Create());
+    PINTLE_RETURN_IF_ERROR(DownloadSnapshot(store, download_->PathOf("store"), TerminalProgress()));
+    return Load(download_->PathOf("store"));
+  }
+
   absl::Status Load(const std::string& path) {
     path_ = path;
     PINTLE_ASSIGN_OR_RETURN(snapshot_,
@@ -50,15 +58,15 @@ class BackupPast final : public Past {
     return absl::OkStatus();
   }
 
-  bool is_backup() const override { return true; }
+  std::string name() const override { return download_ == nullptr ? "backup" : "store's history"; }
 
   absl::StatusOr<archive::Moment> Find(const archive::When& when) const override {
     const int64_t revision = when.revision.value_or(revision_);
     if (!when.time && revision >= state_.first_readable && revision <= revision_)
       return archive::Moment{.revision = revision};
-    return absl::OutOfRangeError(absl::StrCat(path_, " is a backup of the revisions ",
-                                              state_.first_readable, " to ", revision_,
-                                              ", without their times"));
+    return absl::OutOfRangeError(absl::StrCat(
+        is_backup() ? path_ + " is a backup of" : "the member has no archive, and its store has",
+        " the revisions ", state_.first_readable, " to ", revision_, ", without their times"));
   }
 
   const archive::ChangeSource& changes() const override { return changes_; }
@@ -71,6 +79,7 @@ class BackupPast final : public Past {
   std::vector<DroppedWrites> Dropped() const override { return {}; }
 
   absl::StatusOr<int64_t> RevisionAt(const archive::When& when) const override {
+    if (when.time && !is_backup()) return Find(when).status();
     if (when.time) return *when.time < state_.time ? 0 : revision_;
     return std::min(when.revision.value_or(revision_), revision_);
   }
@@ -113,6 +122,7 @@ class BackupPast final : public Past {
   absl::StatusOr<bool> AwaitRevision(int64_t /*revision*/) override { return true; }
 
  private:
+  std::unique_ptr<Scratch> download_;
   const std::unique_ptr<storage::FileSystem> files_ = storage::MakePosixFileSystem();
   std::string path_;
   std::unique_ptr<backup::EtcdSnapshot> snapshot_;
@@ -130,6 +140,12 @@ class BackupPast final : public Past {
 absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path) {
   auto past = std::make_unique<BackupPast>();
   PINTLE_RETURN_IF_ERROR(past->Load(path));
+  return past;
+}
+
+absl::StatusOr<std::unique_ptr<Past>> OpenStorePast(Client& store) {
+  auto past = std::make_unique<BackupPast>();
+  PINTLE_RETURN_IF_ERROR(past->Download(store));
   return past;
 }
 

@@ -11,5 +11,7 @@
 namespace pintle::server::cli {
 
 absl::StatusOr<std::unique_ptr<Past>> OpenBackupPast(const std::string& path);
+// A snapshot of the running store, in scratch space.
+absl::StatusOr<std::unique_ptr<Past>> OpenStorePast(Client& store);
 
 }  // namespace pintle::server::cli

@@ -53,18 +53,18 @@ bool IsDoneFromOutside(const CauseFinder::Step& step) {
 
 void CauseFinder::Link(const Step& step) {
   ObjectChange& change = step.change;
+  const bool is_person = change.author.role() == AuthorRole::kPerson;
   Chain chain = DeletionBehind(step);
   if (chain.first == nullptr) {
     chain = TriggerBehind(step);
-  } else if (change.author != chain.first->author && roles_.RoleOf(change) == AuthorRole::kPerson) {
+  } else if (is_person && !change.author.SharesCommandWith(chain.first->author)) {
     chain = {};
   }
   change.cause = chain.first;
   if (chain.first == nullptr) chain.first = std::make_shared<const ChangeHeader>(change);
   chain.is_in_scope |= selection_.MatchesKey(change.key);
   change.is_in_scope = chain.is_in_scope;
-  change.is_routine = change.cause == nullptr && !step.after.owners.empty() &&
-                      roles_.RoleOf(change) != AuthorRole::kPerson;
+  change.is_routine = change.cause == nullptr && !step.after.owners.empty() && !is_person;
   Remember(step, chain);
 }
 
@@ -120,7 +120,7 @@ CauseFinder::Chain CauseFinder::DeletionOfOwners(const Step& step) {
     const Deletion* const deletion = deletions_.Find(owner);
     if (deletion == nullptr || deletion->orphans_dependents) {
       // The garbage collector knows of owners that went before the window.
-      if (!IsComponentUser(step.change.author)) return {};
+      if (step.change.author.role() != AuthorRole::kComponent) return {};
     } else if (latest.first == nullptr || latest.first->id < deletion->chain.first->id) {
       latest = deletion->chain;
     }
@@ -148,20 +148,16 @@ bool CauseFinder::IsReaction(const Step& step, const Trigger& trigger) {
   const ObjectChange& change = step.change;
   if (change.time > trigger.time + kMaxPauseInRollout) return false;
   if (change.kind == ChangeKind::kDeleted && trigger.deletions_left <= 0) return false;
-  const bool is_created = change.kind == ChangeKind::kCreated;
-  // An operator that has not yet written a status.
-  if (is_created && trigger.is_custom && IsServiceAccountUser(change.author)) return true;
-  const AuthorRole role = roles_.RoleOf(change);
-  if (role != AuthorRole::kEither) return role == AuthorRole::kController;
-  return is_created || BindsPod(step) || (trigger.is_edit && IsStepOfRollout(step));
+  const AuthorRole role = change.author.role();
+  if (role != AuthorRole::kUnknown) return role != AuthorRole::kPerson;
+  return change.kind == ChangeKind::kCreated || BindsPod(step) ||
+         (trigger.is_edit && IsStepOfRollout(step));
 }
 
 void CauseFinder::RememberTrigger(const Step& step, const Chain& chain, const std::string& id) {
-  Trigger trigger{.chain = chain,
-                  .time = step.change.time,
-                  .is_edit = step.change.kind == ChangeKind::kEdited,
-                  .is_custom = !step.object.CrdName().empty()};
-  if (!trigger.is_custom && EditsOnlyMetadata(step)) {
+  Trigger trigger{
+      .chain = chain, .time = step.change.time, .is_edit = step.change.kind == ChangeKind::kEdited};
+  if (step.object.CrdName().empty() && EditsOnlyMetadata(step)) {
     metadata_edits_.Put(id, trigger);
     return;
   }

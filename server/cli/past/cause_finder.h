@@ -1,7 +1,7 @@
 // CauseFinder: links each change of an object to the earlier one that made a controller act.
 //
 // The evidence is owner references, the namespace and the CRD. In doubt, a change has no cause:
-// a wrong link would hide it in `pintle history`, and have `pintle undo` reverse it.
+// a wrong link would hide it. This only folds the rows of `pintle history`; no undo depends on it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "server/cli/past/author_roles.h"
 #include "server/cli/past/object_changes.h"
 #include "server/cli/past/object_facts.h"
 #include "server/cli/past/recent_map.h"
@@ -27,8 +26,7 @@ class CauseFinder {
     const ObjectFacts& after;
   };
 
-  CauseFinder(const Selection& selection, AuthorRoles& roles)
-      : selection_(selection), roles_(roles) {}
+  explicit CauseFinder(const Selection& selection) : selection_(selection) {}
 
   // Sets `cause`, `is_routine` and `is_in_scope`. Call it in order, for all changes but noise.
   void Link(const Step& step);
@@ -47,7 +45,6 @@ class CauseFinder {
     Chain chain;
     absl::Time time;
     bool is_edit = false;
-    bool is_custom = false;  // the owner is a custom resource
     int64_t deletions_left = 0;
   };
 
@@ -56,12 +53,11 @@ class CauseFinder {
   Chain DeletionBehind(const Step& step);
   Chain DeletionOfOwners(const Step& step);
   Chain TriggerBehind(const Step& step);
-  bool IsReaction(const Step& step, const Trigger& trigger);
+  static bool IsReaction(const Step& step, const Trigger& trigger);
   void RememberTrigger(const Step& step, const Chain& chain, const std::string& id);
   void Remember(const Step& step, const Chain& chain);
 
   const Selection& selection_;
-  AuthorRoles& roles_;
   // Both by UID. What others refer to by name is also there by its key.
   RecentMap<Deletion> deletions_;
   RecentMap<Trigger> triggers_;

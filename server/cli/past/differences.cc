@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "object/dotted_path.h"
 
@@ -40,6 +41,18 @@ std::string ExcerptOfValue(const std::string& value, const std::string& other) {
 }
 
 }  // namespace
+
+std::string FieldDifference::Text() const {
+  return absl::StrCat(absl::CHexEscape(path), ": ", before.value_or("(none)"), " -> ",
+                      after.value_or("(none)"));
+}
+
+nlohmann::json FieldDifference::ToJson() const {
+  nlohmann::json json = {{"path", path}};
+  if (before) json["before"] = *before;
+  if (after) json["after"] = *after;
+  return json;
+}
 
 std::vector<FieldDifference> ObjectDifferences(const nlohmann::json& before,
                                                const nlohmann::json& after, bool shows_all) {

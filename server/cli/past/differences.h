@@ -13,6 +13,12 @@ struct FieldDifference {
   // JSON text in ASCII, which may be cut, or "(hidden)". nullopt: the field is absent.
   std::optional<std::string> before;
   std::optional<std::string> after;
+
+  bool repeats_others() const {
+    return path == "metadata.generation" || path.ends_with("/last-applied-configuration");
+  }
+  std::string Text() const;  // for a terminal
+  nlohmann::json ToJson() const;
 };
 
 // Without resourceVersion and managedFields. `shows_all`: also long values, and a Secret's.

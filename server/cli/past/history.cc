@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<std::string>> SkipToNewestVersions(const Past& past, 
   size_t count = 0;
   const auto visit = [&](const archive::Change& change) -> absl::StatusOr<bool> {
     first = change.is_time_known ? change.id.revision.main : 0;  // else it may be of a base
-    if (selection.MatchesAuthor(change.author)) ++count;
+    if (selection.MatchesAuthor(ChangeAuthor(change.author))) ++count;
     return count <= limit;
   };
   PINTLE_ASSIGN_OR_RETURN(const archive::Extent extent,
@@ -104,6 +104,10 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
   if (of_versions) {
     PINTLE_ASSIGN_OR_RETURN(missing, SkipToNewestVersions(past, options.limit, narrowed));
   }
+  if (!selection.command.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery window, FindCommand(past, selection));
+    narrowed.since = archive::When{.revision = window.after + 1};
+  }
   HistoryRows rows(form, selection, decoder, options);
   bool has_matched = false;
   int64_t without_author = 0;
@@ -113,7 +117,8 @@ absl::StatusOr<History> ReadHistory(const Past& past, const Selection& selection
     has_matched |= change.is_in_scope;
     if (change.is_selected) {
       rows.Add(change);
-    } else if (change.is_in_scope && change.author.empty() && change.cause == nullptr) {
+    } else if (change.is_in_scope && change.author.role() == AuthorRole::kUnknown &&
+               change.cause == nullptr && selection.command.empty()) {
       ++without_author;
     }
     return absl::OkStatus();

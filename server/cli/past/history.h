@@ -22,8 +22,18 @@ struct HistoryOptions {
   bool unfolds = false;
 };
 
+// The changes of one command. Without a session, their times only suggest that they are.
+struct ChangeGroup {
+  ChangeHeader first;
+  int64_t last_revision = 0;
+  absl::Time last_time{};
+  bool has_edits = false;
+  std::string helm_record{};  // the key of a release's record, until Helm has written it again
+};
+
 struct HistoryRow {
   ChangeHeader change;
+  std::shared_ptr<const ChangeGroup> group;  // null: a controller's, or a consequence
   bool is_terminating = false;
   std::shared_ptr<const ChangeHeader> cause;
   std::string field_manager;  // only if the author is unknown

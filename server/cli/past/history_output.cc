@@ -32,36 +32,69 @@ std::string SubjectOfChange(const ChangeHeader& change, const ObjectKeys& keys) 
                 : "key " + inspect::Printable(change.key);
 }
 
+std::string UndoCommandOf(const ChangeGroup& group, const ObjectKeys& keys) {
+  const ChangeAuthor& author = group.first.author;
+  if (!author.session.empty()) return "pintle undo " + CommandIdOf(author);
+  return StrCat("pintle undo --since ", group.first.revision, " --until ", group.last_revision,
+                author.name().empty() ? "" : " --by " + ShellWord(author.name()),
+                group.has_edits ? " --overwrite" : "",
+                keys.is_default() ? "" : " --etcd-prefix " + ShellWord(keys.prefix()));
+}
+
+// Empty unless a lease has taken the key along.
+std::string_view WordForLeaseEnd(const ChangeAuthor& author) {
+  if (author.source == ChangeAuthor::Source::kLeaseExpiry) return "expired";
+  return author.source == ChangeAuthor::Source::kLeaseRevocation ? "revoked" : "";
+}
+
 class HistoryTable {
  public:
   HistoryTable(History::Form form, const ObjectKeys& keys, bool shows_values)
       : form_(form), keys_(keys), shows_values_(shows_values) {}
 
-  std::string Text(const std::vector<const HistoryRow*>& rows) const {
+  std::string Text(std::vector<const HistoryRow*> rows) const {
+    std::ranges::stable_sort(rows, {}, [](const HistoryRow* row) {
+      return row->group == nullptr ? row->change.id : row->group->first.id;
+    });
     TableRows cells = {{"REVISION", "TIME", "CHANGE", "BY"}};
     if (form_ == History::Form::kLastChanges)
       cells[0] = {"REVISION", "TIME", "LAST CHANGE", "BY", "KEY"};
     if (form_ == History::Form::kChanges) cells[0].insert(cells[0].end(), {"NAMESPACE", "OBJECT"});
-    for (const HistoryRow* const row : rows) cells.push_back(Cells(*row));
+    const size_t columns = cells[0].size();
+    for (const HistoryRow* const row : rows) {
+      cells.push_back(Cells(*row));
+      if (row->change.author.session.empty()) continue;
+      cells.back().push_back(CommandIdOf(row->change.author));
+      cells[0].resize(columns + 1, "COMMAND");
+    }
+    for (auto& row : cells) row.resize(cells[0].size());
     const std::string aligned = Aligned(cells);
     const std::vector<std::string_view> lines = object::Split(aligned, '\n');
     std::string text = StrCat(lines[0], "\n");
     for (size_t i = 0; i < rows.size(); ++i) {
       StrAppend(&text, lines[i + 1], "\n");
       for (const std::string& detail : Details(*rows[i])) StrAppend(&text, "    ", detail, "\n");
+      const ChangeGroup* const group = rows[i]->group.get();
+      if (group == nullptr || (i + 1 < rows.size() && rows[i + 1]->group.get() == group)) continue;
+      const std::string name = inspect::Printable(group->first.author.command);
+      StrAppend(&text, "    to reverse ", name.empty() ? "that" : "this " + name, ": ",
+                UndoCommandOf(*group, keys_), "\n");
     }
     return text;
   }
 
  private:
   std::string AuthorCell(const HistoryRow& row) const {
-    if (!row.change.author.empty()) return inspect::Printable(row.change.author);
+    if (!row.change.author.name().empty()) return row.change.author.Text();
+    if (row.change.author.source == ChangeAuthor::Source::kLeaseExpiry) return "-";
     if (form_ == History::Form::kChanges) return "unknown";
     return row.field_manager.empty() ? "-"
                                      : "field manager " + inspect::Printable(row.field_manager);
   }
 
   std::string ChangeCell(const HistoryRow& row) const {
+    if (const std::string_view end = WordForLeaseEnd(row.change.author); !end.empty())
+      return StrCat("lease ", end);
     if (form_ == History::Form::kVersions && row.is_terminating) return "deleting";
     if (form_ != History::Form::kChanges && row.change.kind == ChangeKind::kRemoved)
       return "deleted";
@@ -88,14 +121,11 @@ class HistoryTable {
     std::vector<std::string> lines;
     size_t of_status = 0;
     for (const FieldDifference& field : row.differences) {
-      const bool repeats_others = field.path == "metadata.generation" ||
-                                  field.path.ends_with("/last-applied-configuration");
       // Controllers change the status all the time, which would bury what people did.
       if (!shows_values_ && field.path.starts_with("status.")) {
         ++of_status;
-      } else if (!is_brief || !repeats_others) {
-        lines.push_back(StrCat(absl::CHexEscape(field.path), ": ", field.before.value_or("(none)"),
-                               " -> ", field.after.value_or("(none)")));
+      } else if (!is_brief || !field.repeats_others()) {
+        lines.push_back(field.Text());
       }
     }
     if (is_brief && lines.size() > kMaxBriefLines + 1) {
@@ -118,10 +148,10 @@ class HistoryTable {
         row.change.kind == ChangeKind::kEdited)
       lines.push_back("field manager: " + inspect::Printable(row.field_manager));
     if (const auto& cause = row.cause) {
-      lines.push_back(
-          StrCat("because ", SubjectOfChange(*cause, keys_), " was ", WordForChange(cause->kind),
-                 cause->author.empty() ? "" : " by " + inspect::Printable(cause->author),
-                 " in revision ", cause->revision));
+      lines.push_back(StrCat("because ", SubjectOfChange(*cause, keys_), " was ",
+                             WordForChange(cause->kind),
+                             cause->author.name().empty() ? "" : " by " + cause->author.Text(),
+                             " in revision ", cause->revision));
     }
     std::map<ChangeKind, std::vector<std::string>> counts;
     for (const auto& [what, count] : row.consequence_counts)
@@ -150,13 +180,17 @@ nlohmann::json JsonOfChange(const ChangeHeader& change, const ObjectKeys& keys) 
                          {"by", nullptr}};
   if (change.time != absl::InfiniteFuture())
     json[change.is_time_known ? "time" : "notAfter"] = archive::TimeText(change.time);
-  if (!change.author.empty()) json["by"] = change.author;
-  SetBytesField(json, "key", change.key);
-  if (const std::optional<ObjectKey> object = keys.Parse(change.key)) {
-    json["kind"] = object->Type();
-    json["name"] = object->name;
-    if (!object->name_space.empty()) json["namespace"] = object->name_space;
+  const ChangeAuthor& author = change.author;
+  const std::string command = CommandIdOf(author);
+  const std::map<const char*, std::string_view> texts = {
+      {"by", author.name()},       {"impersonatedBy", author.impersonator},
+      {"userAgent", author.agent}, {"certificate", author.certificate},
+      {"session", author.session}, {"commandName", author.command},
+      {"command", command},        {"lease", WordForLeaseEnd(author)}};
+  for (const auto& [field, text] : texts) {
+    if (!text.empty()) json[field] = text;
   }
+  json.update(JsonOfKey(change.key, keys));
   return json;
 }
 
@@ -166,12 +200,8 @@ nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
   if (!row.field_manager.empty()) json["fieldManager"] = row.field_manager;
   if (!row.problem.empty()) json["error"] = row.problem;
   if (row.cause != nullptr) json["cause"] = JsonOfChange(*row.cause, keys);
-  for (const FieldDifference& each : row.differences) {
-    nlohmann::json& field = json["fields"].emplace_back();
-    field["path"] = each.path;
-    if (each.before) field["before"] = *each.before;
-    if (each.after) field["after"] = *each.after;
-  }
+  if (row.group != nullptr) json["undo"] = UndoCommandOf(*row.group, keys);
+  for (const FieldDifference& each : row.differences) json["fields"].push_back(each.ToJson());
   for (const ChangeHeader& each : row.consequences)
     json["consequences"].push_back(JsonOfChange(each, keys));
   int64_t total = 0;
@@ -181,6 +211,17 @@ nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
 }
 
 }  // namespace
+
+nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys) {
+  nlohmann::json json;
+  SetBytesField(json, "key", key);
+  if (const std::optional<ObjectKey> object = keys.Parse(key)) {
+    json["kind"] = object->Type();
+    json["name"] = object->name;
+    if (!object->name_space.empty()) json["namespace"] = object->name_space;
+  }
+  return json;
+}
 
 std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values) {
   // Custom resources of several groups may match one name.

@@ -1,11 +1,11 @@
 #include "server/cli/past/history_rows.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "object/text.h"
-#include "server/cli/past/author_roles.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -35,9 +35,43 @@ void HistoryRows::Add(const ObjectChange& change) {
   row.is_terminating = change.is_terminating;
   row.cause = change.cause;
   if (form_ != History::Form::kLastChanges) AddDetails(change, row);
-  if (form_ == History::Form::kChanges && (change.is_routine || IsComponentUser(change.author)))
+  const bool is_automatic = change.is_routine || change.author.role() == AuthorRole::kComponent;
+  if (form_ == History::Form::kChanges && is_automatic) {
     rows_of_components_.push_back(change.id);
+  } else if (form_ == History::Form::kChanges && change.cause == nullptr && !change.is_noise) {
+    AddToGroup(row);
+  }
   if (rows_.size() > options_.limit) DropOne();
+}
+
+void HistoryRows::AddToGroup(HistoryRow& row) {
+  constexpr absl::Duration kMaxPauseInHelm = absl::Minutes(5);  // its default --timeout
+  const ChangeHeader& change = row.change;
+  const ChangeAuthor& author = change.author;
+  // Helm writes a release's record first and last.
+  const auto uninstalls = [](const FieldDifference& each) {
+    return each.after == "\"uninstalling\"";
+  };
+  const bool begins_helm =
+      Contains(change.key, "/sh.helm.release.") &&
+      (change.kind == ChangeKind::kCreated || std::ranges::any_of(row.differences, uninstalls));
+  const std::string who = StrCat(author.Text(), "\n", author.agent, "\n", author.session);
+  std::shared_ptr<ChangeGroup>* last = groups_.Find(who);
+  const auto continues = [&](const ChangeGroup& group) {
+    if (!author.session.empty() || change.revision == group.last_revision) return true;
+    return !begins_helm && change.is_time_known &&
+           change.time <=
+               group.last_time + (group.helm_record.empty() ? kMaxPauseInCommand : kMaxPauseInHelm);
+  };
+  if (last == nullptr || !continues(**last))
+    last = groups_.Put(who, std::make_shared<ChangeGroup>(ChangeGroup{change}));
+  ChangeGroup& group = **last;
+  if (begins_helm || group.helm_record == change.key)
+    group.helm_record = begins_helm ? change.key : "";
+  group.last_revision = change.revision;
+  group.last_time = change.time;
+  group.has_edits |= change.kind == ChangeKind::kEdited && !begins_helm;
+  row.group = *last;
 }
 
 // False: the selection leaves out the cause.
@@ -84,13 +118,14 @@ void HistoryRows::AddDetails(const ObjectChange& change, HistoryRow& row) const 
   const bool shows_fields =
       options_.shows_values ||
       (of_versions ? change.before.has_value() : change.kind == ChangeKind::kEdited);
-  if (!shows_fields && !change.author.empty() && change.problem.ok()) return;
+  const bool has_author = !change.author.name().empty();
+  if (!shows_fields && has_author && change.problem.ok()) return;
   const nlohmann::json before = decode(change.before);
   const nlohmann::json after = decode(change.after);
   if (after.is_null()) return;
   if (options_.shows_values || (shows_fields && !before.is_null()))
     row.differences = ObjectDifferences(before, after, options_.shows_values);
-  if (change.author.empty() && (!before.is_null() || change.kind == ChangeKind::kCreated))
+  if (!has_author && (!before.is_null() || change.kind == ChangeKind::kCreated))
     row.field_manager = ManagerOfChange(before, after);
 }
 

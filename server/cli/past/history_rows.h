@@ -1,4 +1,5 @@
-// HistoryRows: keeps the newest rows of `pintle history`, and folds consequences into them.
+// HistoryRows: keeps the newest rows of `pintle history`, folds consequences into them, and groups
+// them by command.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <string>
 
 #include "server/cli/past/history.h"
+#include "server/cli/past/recent_map.h"
 
 namespace pintle::server::cli {
 
@@ -25,14 +27,16 @@ class HistoryRows {
  private:
   bool FoldIntoCause(const ObjectChange& change);
   void DropOne();
+  void AddToGroup(HistoryRow& row);
   void AddDetails(const ObjectChange& change, HistoryRow& row) const;
 
   const History::Form form_;
   const Selection& selection_;
   const ObjectDecoder& decoder_;
   const HistoryOptions& options_;
-  std::map<int64_t, HistoryRow> rows_;         // by the change's ID
-  std::map<std::string, int64_t> row_of_key_;  // for kLastChanges
+  std::map<int64_t, HistoryRow> rows_;              // by the change's ID
+  std::map<std::string, int64_t> row_of_key_;       // for kLastChanges
+  RecentMap<std::shared_ptr<ChangeGroup>> groups_;  // each author's last
   // They are cut first, or a CronJob would push out what people did.
   std::deque<int64_t> rows_of_components_;
   int64_t cut_of_components_ = 0;

@@ -11,10 +11,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/advice.h"
 #include "base/status_macros.h"
 #include "object/text.h"
+#include "server/cli/core/plan.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/past/author_roles.h"
 #include "server/cli/past/cause_finder.h"
 #include "server/cli/past/object_facts.h"
 #include "server/cli/past/recent_map.h"
@@ -37,7 +38,7 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
   change.time = write.time;
   change.is_time_known = write.is_time_known;
   change.key = write.pair.key;
-  change.author = write.author;
+  change.author = ChangeAuthor(write.author);
   change.kind = ChangeKind::kDeleted;
   if (before != nullptr) change.before = before->value;
   if (write.id.tombstone) return change;
@@ -48,13 +49,9 @@ ObjectChange UndecodedChange(const archive::Change& write, const kv::KeyValue* b
 
 class ObjectChangeReader {
  public:
-  ObjectChangeReader(const Past& past, const Selection& selection, const ObjectDecoder& decoder,
+  ObjectChangeReader(const Selection& selection, const ObjectDecoder& decoder,
                      const ChangeReading& reading)
-      : selection_(selection),
-        decoder_(decoder),
-        reading_(reading),
-        roles_(past, selection.keys),
-        causes_(selection, roles_) {}
+      : selection_(selection), decoder_(decoder), reading_(reading), causes_(selection) {}
 
   bool Wants(std::string_view key) const {
     const bool has_targets = !selection_.targets.empty();
@@ -118,21 +115,16 @@ class ObjectChangeReader {
     change.is_terminating = after && after->is_terminating;
     if (change.is_terminating && !was_terminating) change.kind = ChangeKind::kDeleted;
     if (!change.after && was_terminating) change.kind = ChangeKind::kRemoved;
-    // Pintle's own API server has no other prefix.
-    const bool may_be_foreign =
-        facts.is_from_kube_apiserver || (!before && !after && change.kind != ChangeKind::kCreated);
     if (!selection_.keys.is_default() ||
-        (!change.author.empty() && may_be_foreign && roles_.IsApiServer(change)))
-      change.author.clear();
+        MayBeFromKubeApiserver(change.after.value_or(change.before.value_or("k8s"))))
+      change.author.NoteForeignObject(!selection_.keys.is_default());
 
     change.is_noise = IsNoiseByKey(object);
     if (change.kind == ChangeKind::kEdited && before && after) {
-      const bool is_same = before->content_hash == after->content_hash;
-      if (is_same && before->status_hash != after->status_hash)
-        roles_.NoteStatusWrite(change.author, object);
       // Endpoints repeat the status of pods.
-      change.is_noise |= is_same || ((before->lists_endpoints || after->lists_endpoints) &&
-                                     roles_.RoleOf(change) != AuthorRole::kPerson);
+      change.is_noise |= before->content_hash == after->content_hash ||
+                         ((before->lists_endpoints || after->lists_endpoints) &&
+                          change.author.role() != AuthorRole::kPerson);
     }
     if (reading_.finds_causes && !change.is_noise)
       causes_.Link({change, object, before ? *before : facts, facts});
@@ -141,7 +133,6 @@ class ObjectChangeReader {
   const Selection& selection_;
   const ObjectDecoder& decoder_;
   const ChangeReading& reading_;
-  AuthorRoles roles_;
   CauseFinder causes_;
   RecentMap<ObjectFacts> last_facts_;  // by key; it saves decoding each version twice
   std::set<std::string> other_prefixes_;
@@ -161,7 +152,7 @@ std::vector<std::string> NotesOnWindow(const Past& past, const Selection& select
                            inspect::Printable(dropped.series), "."));
   }
   if (reaches_end) {
-    notes.push_back(StrCat("The ", past.is_backup() ? "backup" : "archive", " ends with ",
+    notes.push_back(StrCat("The ", past.name(), " ends with ",
                            DescribeState(extent.last_revision, extent.last_time), "."));
   }
   return notes;
@@ -184,6 +175,31 @@ absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& 
   return query;
 }
 
+absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past, const Selection& selection) {
+  PINTLE_ASSIGN_OR_RETURN(archive::ChangeQuery query, QueryOf(past, selection));
+  const archive::ChangeQuery search{[](std::string_view) { return false; }, query.after,
+                                    query.through, selection.command};
+  std::optional<ChangeAuthor> first;
+  const auto note = [&](const archive::Change& change) {
+    const ChangeAuthor author(change.author);
+    const int64_t revision = change.id.revision.main;
+    if (!selection.MatchesAuthor(author)) return absl::OkStatus();
+    if (first && !first->SharesCommandWith(author)) {
+      return Obstacle(
+          StrCat("two commands have that ID, in revisions ", query.through, " and ", revision),
+          "Choose one with --since, --until or --by.");
+    }
+    if (!std::exchange(first, author)) query.after = revision - 1;
+    query.through = revision;
+    return absl::OkStatus();
+  };
+  PINTLE_RETURN_IF_ERROR(past.changes().ReadChanges(search, note).status());
+  if (first) return query;
+  return base::WithAdvice(
+      absl::NotFoundError(StrCat("the ", past.name(), " has no command ", selection.command)),
+      "To see the commands' IDs, run: pintle history --since 1h");
+}
+
 std::vector<std::string> NotesOnMissingChanges(const archive::Extent& extent) {
   std::vector<std::string> notes;
   notes.reserve(extent.gaps.size() + 1);
@@ -203,7 +219,7 @@ absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection&
                                               const ChangeReading& reading,
                                               const VisitObjectChange& visit) {
   PINTLE_ASSIGN_OR_RETURN(archive::ChangeQuery query, QueryOf(past, selection));
-  ObjectChangeReader reader(past, selection, decoder, reading);
+  ObjectChangeReader reader(selection, decoder, reading);
   query.keys = [&reader](std::string_view key) { return reader.Wants(key); };
   const auto explain = [&](const archive::Change& write, const kv::KeyValue* before = nullptr) {
     ObjectChange change = UndecodedChange(write, before);

@@ -1,4 +1,4 @@
-// The changes of objects and plain keys in a window, each with what it did and what caused it.
+// The changes that `pintle history` shows, each with what it did and what seems to have caused it.
 // Blocks. It keeps one value for each changed key, and no changes: the visitor copies what it
 // needs.
 #pragma once
@@ -34,8 +34,8 @@ struct ChangeHeader {
   absl::Time time;
   bool is_time_known = false;  // otherwise it happened before `time`
   ChangeKind kind = ChangeKind::kEdited;
-  std::string key;     // as stored; ObjectKeys::Parse tells whether it is an object's
-  std::string author;  // empty: unknown. Never a field manager, or an API server's etcd user.
+  std::string key;  // as stored; ObjectKeys::Parse tells whether it is an object's
+  ChangeAuthor author;
 };
 
 struct ObjectChange : ChangeHeader {
@@ -83,6 +83,8 @@ absl::StatusOr<ChangesRead> ReadObjectChanges(const Past& past, const Selection&
 
 // The selection's own keys and window. It refers to `selection`.
 absl::StatusOr<archive::ChangeQuery> QueryOf(const Past& past, const Selection& selection);
+// The same, from the first to the last write of the selection's command.
+absl::StatusOr<archive::ChangeQuery> FindCommand(const Past& past, const Selection& selection);
 std::vector<std::string> NotesOnMissingChanges(const archive::Extent& extent);
 // The keys of the newest state and some deleted ones, in any order and repeatedly.
 absl::Status VisitRecentKeys(const Past& past, const std::function<void(std::string_view)>& visit);

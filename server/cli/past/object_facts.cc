@@ -74,8 +74,6 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
   if (!decoded.ok() || !kube::At(decoded->object, {"metadata"}).is_object())
     return absl::DataLossError(StrCat(key, " cannot be decoded"));
   kube::Json& content = decoded->object;
-  const bool is_busy = object.resource == "pods" || object.resource == "minions";
-  const uint64_t status_hash = is_busy ? 0 : HashOfContent(kube::At(content, {"status"}));
   const bool is_evicted = object.resource == "pods" && IsEvictedPod(content);
   const bool counts_pods =
       (object.resource == "replicasets" || object.resource == "statefulsets") &&
@@ -85,7 +83,6 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
   ObjectFacts facts{
       .uid = kube::StringAt(metadata, {"uid"}),
       .content_hash = HashOfContent(metadata),
-      .status_hash = status_hash,
       .replicas =
           counts_pods ? static_cast<int32_t>(kube::IntAt(content, {"spec", "replicas"})) : 0,
       .is_terminating = !kube::At(metadata, {"deletionTimestamp"}).is_null(),
@@ -93,8 +90,7 @@ absl::StatusOr<ObjectFacts> ReadObjectFacts(const ObjectDecoder& decoder, const 
       .is_manual_job = kube::StringAt(metadata, {"annotations",
                                                  "cronjob.kubernetes.io/instantiate"}) == "manual",
       .has_node = !kube::StringAt(content, {"spec", "nodeName"}).empty(),
-      .lists_endpoints = ListsEndpoints(object, content),
-      .is_from_kube_apiserver = plaintext.starts_with("k8s") || plaintext.ends_with('\n')};
+      .lists_endpoints = ListsEndpoints(object, content)};
   for (const kube::Json& owner : kube::At(metadata, {"ownerReferences"}))
     facts.owners.push_back(kube::StringAt(owner, {"uid"}));
   for (const kube::Json& finalizer : kube::At(metadata, {"finalizers"}))

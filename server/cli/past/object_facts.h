@@ -16,7 +16,6 @@ struct ObjectFacts {
   std::vector<std::string> owners;  // UIDs
   uint64_t content_hash = 0;        // without the status, and what else only reports a state
   uint64_t spec_hash = 0;           // also without the metadata and `replicas`
-  uint64_t status_hash = 0;         // not of pods and Nodes
   int64_t replicas = 0;             // of a ReplicaSet or StatefulSet
   bool is_terminating = false;
   bool orphans_dependents = false;
@@ -24,7 +23,6 @@ struct ObjectFacts {
   bool is_manual_job = false;  // kubectl create job --from
   bool has_node = false;
   bool lists_endpoints = false;  // Endpoints or an EndpointSlice that a controller maintains
-  bool is_from_kube_apiserver = false;
 };
 
 // Errors: those of `decoder`.

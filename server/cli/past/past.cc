@@ -93,6 +93,7 @@ absl::StatusOr<archive::When> ParseWhen(const std::string& text, absl::Time now)
 }
 
 absl::StatusOr<std::unique_ptr<Past>> Past::Open(const PastSource& source) {
+  if (source.store != nullptr) return OpenStorePast(*source.store);
   if (!IsArchive(source.from)) return OpenBackupPast(source.from);
   PINTLE_ASSIGN_OR_RETURN(std::unique_ptr<archive::ArchiveFiles> files, OpenArchiveFiles(source));
   absl::StatusOr<archive::Catalog> catalog = archive::Catalog::Open(*files, source.series);

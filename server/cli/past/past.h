@@ -1,4 +1,4 @@
-// Past: earlier states of a cluster, from its archive or from one backup file. Blocks.
+// Past: earlier states of a cluster, from its archive, a backup file or its store. Blocks.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,11 @@
 
 namespace pintle::server::cli {
 
+class Client;
+
 struct PastSource {
-  std::string from{};  // an archive's URL, or a backup file
+  std::string from{};               // an archive's URL, or a backup file
+  std::shared_ptr<Client> store{};  // instead: the history that a running member has not compacted
   std::string series{};
   std::string key_file{};
   std::string credentials_file{};
@@ -46,7 +49,10 @@ class Past {
   static absl::StatusOr<std::unique_ptr<Past>> Open(const PastSource& source);
   virtual ~Past() = default;
 
-  virtual bool is_backup() const = 0;
+  // "archive", "backup" or "store's history"
+  virtual std::string name() const = 0;
+  // Its end may be long ago, and it knows nothing of later changes.
+  bool is_backup() const { return name() == "backup"; }
   // Prints the moment's warning, if it has one. A Moment of a backup has only its revision.
   virtual absl::StatusOr<archive::Moment> Find(const archive::When& when) const = 0;
   // Its reads fail after a signal (Interrupted).

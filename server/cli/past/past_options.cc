@@ -1,5 +1,6 @@
 #include "server/cli/past/past_options.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -69,6 +71,13 @@ void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
       ->capture_default_str();
 }
 
+void AddOutputOption(CLI::App& app, PastOptions& past) {
+  AddOption(app, "-o,--output table|json", past.output, "Output format")
+      ->check(CLI::IsMember({"table", "json"}).description(""));
+  app.add_flag_callback(
+      "--json", [&past] { past.output = "json"; }, "The same as -o json");
+}
+
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {
   const CLI::Option* const object =
       AddOption(app, "object OBJECT", past.object, about_object)->check(NotEmpty());
@@ -97,7 +106,7 @@ void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& ab
   AddEtcdPrefixOption(app, past);
 }
 
-absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
+absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past, bool may_be_store) {
   PastSource& source = past.source;
   QuietenLog();  // what a member would say about its files
   source.environment = base::ProcessEnvironment();
@@ -111,8 +120,12 @@ absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past) {
                             base::AdviceOf(member.status()) + " Or name an archive or a backup.");
   const Config& config = member->config;
   if (past.encryption_file.empty()) past.encryption_file = config.api.encryption_provider_config;
-  if (source.from.empty() && !config.archive.is_enabled())
-    return Obstacle("this machine's member has no archive", "Name an archive or a backup.");
+  if (source.from.empty() && !config.archive.is_enabled()) {
+    if (!may_be_store)
+      return Obstacle("this machine's member has no archive", "Name an archive or a backup.");
+    PINTLE_ASSIGN_OR_RETURN(source.store, ConnectToMember(*member, past.context.client));
+    return *std::move(member);
+  }
   const bool is_own = source.from.empty() || source.from == config.archive.url;
   if (source.from.empty()) source.from = config.archive.url;
   if (!is_own && !is_named) return *std::move(member);
@@ -139,6 +152,10 @@ absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now) {
   }
   if (past.key || past.prefix)
     selection.targets = {Target::OfKey(past.key.value_or(past.prefix.value_or("")), !past.key)};
+  if (past.object.size() == 8 && std::ranges::all_of(past.object, absl::ascii_isxdigit)) {
+    selection.command = absl::AsciiStrToLower(past.object);
+    return selection;
+  }
   const std::string types = past.kinds.empty() ? past.object : absl::StrJoin(past.kinds, ",");
   if (types.empty()) return selection;
   std::vector<std::string> texts = {types};
@@ -162,11 +179,16 @@ absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
   std::string url = context.endpoint;
   if (url.empty() && !is_named) url = VariableOrEmpty("ETCDCTL_ENDPOINTS");
   if (url.empty() && !member) return nullptr;
-  const bool as_member = url.empty() || is_named;
-  PINTLE_ASSIGN_OR_RETURN(const Connector connector,
-                          as_member ? Connector::ForMember(*member, context.client)
-                                    : Connector::ForFlags(context.client));
-  return connector.Connect(url.empty() ? LocalClientUrl(member->config) : url);
+  if (url.empty() || is_named) return ConnectToMember(*member, context.client, url);
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForFlags(context.client));
+  return connector.Connect(url);
+}
+
+absl::StatusOr<std::shared_ptr<Client>> ConnectToMember(const Installation& member,
+                                                        const ClientFlags& flags,
+                                                        const std::string& url) {
+  PINTLE_ASSIGN_OR_RETURN(const Connector connector, Connector::ForMember(member, flags));
+  return connector.Connect(url.empty() ? LocalClientUrl(member.config) : url);
 }
 
 }  // namespace pintle::server::cli

@@ -21,6 +21,7 @@ struct PastOptions {
   std::string at;
   std::string encryption_file;
   std::string etcd_prefix = "/registry";
+  std::string output = "table";
   // The selection.
   std::string object;
   std::string name_space;
@@ -39,15 +40,21 @@ void AddSourceOptions(CLI::App& app, PastOptions& past);
 void AddAtOption(CLI::App& app, PastOptions& past, const std::string& by_default);
 void AddEncryptionOption(CLI::App& app, PastOptions& past);
 void AddEtcdPrefixOption(CLI::App& app, PastOptions& past);
+void AddOutputOption(CLI::App& app, PastOptions& past);
 // OBJECT, -n, --etcd-key, --prefix, --kind, --by, --since, --until and --etcd-prefix.
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object);
 
 // Fills in what the member's settings say, and returns the member; nullopt if none is found.
-absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past);
+// `may_be_store`: without an archive, the source is the member's store.
+absl::StatusOr<std::optional<Installation>> CompleteSource(PastOptions& past,
+                                                           bool may_be_store = false);
 // It may be empty, and then selects everything.
 absl::StatusOr<Selection> SelectionOf(const PastOptions& past, absl::Time now);
 // Null: neither a flag nor a member says where it is.
 absl::StatusOr<std::shared_ptr<Client>> ConnectToLiveStore(
     const PastOptions& past, const std::optional<Installation>& member);
+absl::StatusOr<std::shared_ptr<Client>> ConnectToMember(const Installation& member,
+                                                        const ClientFlags& flags,
+                                                        const std::string& url = "");
 
 }  // namespace pintle::server::cli

@@ -8,10 +8,15 @@
 #include <vector>
 
 #include "server/archive/reader/catalog.h"
+#include "server/cli/past/change_author.h"
 #include "server/cli/past/object_keys.h"
 #include "server/cli/past/target.h"
 
 namespace pintle::server::cli {
+
+// Without a session, changes that are closer than this seem to be one command's, as from
+// `xargs etcdctl del`. That only suggests a selection.
+inline constexpr absl::Duration kMaxPauseInCommand = absl::Seconds(2);
 
 // What is empty selects everything.
 struct Selection {
@@ -21,7 +26,10 @@ struct Selection {
   std::string name_space{};       // its objects, and the Namespace itself
   std::vector<Target> targets{};  // one object, key or prefix; or any of several kinds
   std::vector<std::string> authors{};
+  std::string command{};  // its ID
 
+  bool has_window() const { return since || !command.empty(); }
+  bool names_authors() const { return !authors.empty() || !command.empty(); }
   // With --etcd-key or --prefix, even an object counts as a plain key.
   bool names_keys() const { return !targets.empty() && !targets.front().is_objects(); }
   bool IsInNamespace(const ObjectKey& object) const {
@@ -37,8 +45,10 @@ struct Selection {
     return name_space.empty() && (keys.is_default() || key.starts_with(keys.prefix()));
   }
   // An unknown author matches no name.
-  bool MatchesAuthor(std::string_view author) const {
-    return authors.empty() || (!author.empty() && std::ranges::count(authors, author) > 0);
+  bool MatchesAuthor(const ChangeAuthor& author) const {
+    const auto is_author = [&](const std::string& name) { return author.IsNamed(name); };
+    return (authors.empty() || std::ranges::any_of(authors, is_author)) &&
+           (command.empty() || CommandIdOf(author) == command);
   }
 };
 

@@ -16,6 +16,7 @@
 #include "object/dotted_path.h"
 #include "object/text.h"
 #include "server/cli/core/plan.h"
+#include "server/cli/past/change_author.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {
@@ -101,6 +102,7 @@ absl::StatusOr<net::HttpClientResponse> LiveApi::SendAsUser(const net::HttpClien
 absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::string& target,
                                              const nlohmann::json& body) {
   net::HttpClientRequest request{.method = method, .target = target};
+  request.headers = headers_;
   request.headers.Add("accept", "application/json");
   request.headers.Add("user-agent", kUndoManager);
   if (!body.is_null()) {
@@ -113,7 +115,8 @@ absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::stri
   nlohmann::json document = base::ParseJson(response->body);
   if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
   if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
-  if (body.contains("kind")) PrintServerWarnings(body, response->headers);
+  if (body.contains("kind") && !target.ends_with("?dryRun=All"))
+    PrintServerWarnings(body, response->headers);
   return document;
 }
 
@@ -174,11 +177,12 @@ absl::Status LiveApi::PatchStatus(const ObjectReference& reference, const nlohma
 }
 
 absl::StatusOr<nlohmann::json> LiveApi::Write(const char* method, const ObjectReference& reference,
-                                              const nlohmann::json& body) {
+                                              const nlohmann::json& body, const char* query) {
   absl::StatusOr<std::string> path = CollectionPath(reference);
   if (path.ok() && std::string_view(method) != "POST")
     absl::StrAppend(&*path, "/", base::PercentEncode(reference.name));
-  absl::StatusOr<nlohmann::json> written = path.ok() ? Send(method, *path, body) : path.status();
+  absl::StatusOr<nlohmann::json> written =
+      path.ok() ? Send(method, *path + query, body) : path.status();
   // A CRD or a namespace that was just created takes a moment to be known.
   return absl::IsNotFound(written.status()) ? absl::UnavailableError(written.status().message())
                                             : written;
@@ -188,8 +192,15 @@ absl::StatusOr<nlohmann::json> LiveApi::Create(const nlohmann::json& object) {
   return Write("POST", ReferenceTo(object), object);
 }
 
-absl::StatusOr<nlohmann::json> LiveApi::Replace(const nlohmann::json& object) {
-  return Write("PUT", ReferenceTo(object), object);
+absl::StatusOr<nlohmann::json> LiveApi::Replace(const nlohmann::json& object, bool is_dry_run) {
+  return Write("PUT", ReferenceTo(object), object, is_dry_run ? "?dryRun=All" : "");
+}
+
+absl::Status LiveApi::Delete(const nlohmann::json& object) {
+  return Write("DELETE", ReferenceTo(object),
+               {{"propagationPolicy", "Background"},
+                {"preconditions", {{"uid", At(object, "metadata.uid")}}}})
+      .status();
 }
 
 absl::StatusOr<nlohmann::json> LiveApi::MergePatch(const ObjectReference& reference,

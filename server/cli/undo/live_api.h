@@ -40,6 +40,9 @@ class LiveApi {
   // The file of OfKubeconfig, for advice. May be empty.
   const std::string& kubeconfig() const { return kubeconfig_; }
 
+  // For all later requests.
+  void set_headers(net::Headers headers) { headers_ = std::move(headers); }
+
   bool Serves(const ObjectReference& kind) { return CollectionPath(kind).ok(); }
   // A null: the object or its kind does not exist.
   absl::StatusOr<nlohmann::json> Get(const ObjectReference& reference);
@@ -51,7 +54,9 @@ class LiveApi {
   }
   // Create and Replace print the server's warnings.
   absl::StatusOr<nlohmann::json> Create(const nlohmann::json& object);
-  absl::StatusOr<nlohmann::json> Replace(const nlohmann::json& object);
+  absl::StatusOr<nlohmann::json> Replace(const nlohmann::json& object, bool is_dry_run = false);
+  // Only the object with that UID, and its dependents after it.
+  absl::Status Delete(const nlohmann::json& object);
   absl::StatusOr<nlohmann::json> MergePatch(const ObjectReference& reference,
                                             const nlohmann::json& patch);
   // NOT_FOUND: the kind has no such subresource.
@@ -72,7 +77,7 @@ class LiveApi {
 
   absl::StatusOr<std::string> CollectionPath(const ObjectReference& reference);
   absl::StatusOr<nlohmann::json> Write(const char* method, const ObjectReference& reference,
-                                       const nlohmann::json& body);
+                                       const nlohmann::json& body, const char* query = "");
   // NOT_FOUND too.
   absl::StatusOr<nlohmann::json> Send(const char* method, const std::string& target,
                                       const nlohmann::json& body);
@@ -82,6 +87,7 @@ class LiveApi {
   std::function<absl::StatusOr<Session>()> log_in_;  // null: the session cannot be renewed
   absl::Status login_failure_;                       // final: a plugin may prompt at each attempt
   std::string kubeconfig_;
+  net::Headers headers_;
   std::map<std::string, ServedKind> kinds_;  // by "apiVersion kind"
 };
 

@@ -1,37 +1,39 @@
 #include "server/cli/undo/object_plan.h"
 
-#include <array>
 #include <utility>
 
 #include "object/dotted_path.h"
 #include "object/text.h"
-#include "server/cli/core/terminal.h"
+#include "server/cli/inspect/printable.h"
 #include "server/cli/undo/object_rules.h"
 
 namespace pintle::server::cli {
 
-bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past) {
-  const nlohmann::json& annotations = At(live, "metadata.annotations");
-  return annotations.contains(kUndoPending) &&
-         annotations[kUndoPending] == At(past, "metadata.uid");
+nlohmann::json PlannedObject::Wanted() const {
+  nlohmann::json wanted = ForCreation(past.Unpack());
+  if (!adjustments.is_null()) wanted.merge_patch(adjustments);
+  return wanted;
 }
 
 bool PlannedObject::is_replaced() const {
   return should_exist() && !is_unread &&
-         (action == UndoAction::kCreate || At(live, "metadata.uid") != At(past, "metadata.uid"));
+         (action == UndoAction::kCreate ||
+          At(live, "metadata.uid") != At(outline(), "metadata.uid"));
 }
 
-PlannedObject& ObjectPlan::Add(nlohmann::json past) {
-  objects.push_back({.past = std::move(past)});
-  PlannedObject& added = objects.back();
-  const nlohmann::json& object = added.past;
+PlannedObject& ObjectPlan::Add(PlannedObject planned) {
+  PlannedObject& added = objects.emplace_back(std::move(planned));
+  if (!added.should_exist()) return added;
+  const nlohmann::json& object = added.outline();
   by_uid_[std::string(Str(object, "metadata.uid"))] = &added;
   if (IsBuiltInObject(object)) {
     by_name_[StrCat(Str(object, "kind"), "/", Str(object, "metadata.namespace"), "/",
                     Str(object, "metadata.name"))] = &added;
   }
-  if (IsKind(object, "CustomResourceDefinition"))
-    definitions_[StrCat(Str(object, "spec.group"), "/", Str(object, "spec.names.kind"))] = &added;
+  if (IsKind(object, "CustomResourceDefinition")) {
+    const nlohmann::json crd = added.past.Unpack();
+    by_defined_kind_[StrCat(Str(crd, "spec.group"), "/", Str(crd, "spec.names.kind"))] = &added;
+  }
   return added;
 }
 
@@ -40,7 +42,7 @@ PlannedObject* ObjectPlan::Lookup(const Index& index, std::string_view key) {
   return found == index.end() ? nullptr : found->second;
 }
 
-const PlannedObject* ObjectPlan::OwnerOf(const nlohmann::json& reference) const {
+PlannedObject* ObjectPlan::OwnerOf(const nlohmann::json& reference) const {
   return Lookup(by_uid_, Str(reference, "uid"));
 }
 
@@ -52,7 +54,7 @@ PlannedObject* ObjectPlan::Find(std::string_view kind, std::string_view name_spa
 std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const nlohmann::json& object) const {
   std::vector<const PlannedObject*> containers = {
       Find("Namespace", "", Str(object, "metadata.namespace")),
-      Lookup(definitions_, StrCat(ApiGroupOf(object), "/", Str(object, "kind")))};
+      Lookup(by_defined_kind_, StrCat(ApiGroupOf(object), "/", Str(object, "kind")))};
   std::erase(containers, nullptr);
   return containers;
 }
@@ -60,26 +62,7 @@ std::vector<const PlannedObject*> ObjectPlan::ContainersOf(const nlohmann::json&
 std::string ObjectPlan::Label(const nlohmann::json& object) const {
   const std::string_view name_space = Str(object, "metadata.namespace");
   if (!spans_namespaces || name_space.empty()) return LabelOf(object);
-  return StrCat(LabelOf(object), " in ", name_space);
-}
-
-std::string ObjectPlan::Table() const {
-  constexpr std::array kActions = {"create", "finish", "overwrite", "adopt",
-                                   "keep",   "leave",  "fail"};
-  TableRows rows = {{"ACTION", "OBJECT", "NOTE"}};
-  std::map<std::pair<std::string, std::string>, int> skipped;
-  for (const PlannedObject& each : objects) {
-    if (each.action != UndoAction::kSkip) {
-      rows.push_back({kActions[static_cast<size_t>(each.action)], Label(each.past), each.note});
-    } else if (!each.wanted.is_null()) {  // it would have returned, but for what happened since
-      rows.push_back({"skip", Label(each.past), each.note});
-    } else {
-      ++skipped[{std::string(Str(each.past, "kind")), each.note}];
-    }
-  }
-  for (const auto& [what, count] : skipped)
-    rows.push_back({"skip", StrCat(what.first, " (", count, ")"), what.second});
-  return Aligned(rows);
+  return StrCat(LabelOf(object), " in ", inspect::Printable(name_space));
 }
 
 }  // namespace pintle::server::cli

@@ -9,23 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "server/cli/undo/packed_object.h"
+#include "server/cli/undo/undo_report.h"
+
 namespace pintle::server::cli {
-
-// On an object from its creation until it has its owners and field managers, with its old UID.
-inline constexpr char kUndoPending[] = "pintle.dev/undo-pending";
-bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past);
-
-// kAdopt: it exists, and gets an owner back. kLeave: it is only named. kFail: it cannot return.
-enum class UndoAction : uint8_t {
-  kCreate,
-  kFinish,
-  kOverwrite,
-  kAdopt,
-  kKeep,
-  kLeave,
-  kFail,
-  kSkip
-};
 
 // In the order of creation.
 enum class UndoStage : uint8_t {
@@ -48,28 +35,36 @@ enum class UndoStage : uint8_t {
   kWorkload,
   kLateApiService,  // the backends of these two are not ready
   kLateWebhook,
+  kDeletion,
 };
 
-struct PlannedObject {
-  nlohmann::json past;
-  nlohmann::json wanted{};  // ForCreation
-  nlohmann::json live{};    // null: it does not exist. With kCreate, it is still being deleted.
-  UndoAction action = UndoAction::kCreate;  // kKeep once it is written
+// Its action is kKeep once it is written, and kSkip once it is deleted.
+struct PlannedObject : UndoRow {
+  PackedObject past{};
+  PackedObject last{};        // its last known version
+  PackedObject basis{};       // as in UndoChoice
+  PackedObject definition{};  // its CRD, for the keys of its lists
+  bool may_create = true;
+  nlohmann::json adjustments{};  // a merge patch for Wanted()
+  // Null: it does not exist. With kCreate, it is still being deleted. For most kinds it is only an
+  // outline, except while it is being decided on or written.
+  nlohmann::json live{};
   UndoStage stage = UndoStage::kOther;
-  std::string note{};
-  bool is_unread = false;          // `live` is unknown
-  bool needs_adoption = false;     // after it is overwritten
-  bool expects_volume = false;     // a claim that returns with its data
-  bool is_pinned = false;          // a claim that takes no other volume
-  nlohmann::json final_status{};   // of a custom resource that looks finished
-  nlohmann::json held_revision{};  // of a StatefulSet's pods below its partition
-  std::string rebinding_advice{};  // for a claim, in case an empty one takes its name
+  bool is_unread = false;         // `live` is unknown
+  bool is_unchanged = false;      // it existed as wanted
+  bool needs_adoption = false;    // after it is overwritten
+  bool has_replica_sets = false;  // a paused Deployment
+  bool expects_volume = false;    // a claim that returns with its data
+  bool is_pinned = false;         // a claim that takes no other volume
+  nlohmann::json final_status{};  // of a custom resource that looks finished
+  PackedObject held_revision{};   // of a StatefulSet's pods below its partition
 
-  bool needs_write() const { return action < UndoAction::kKeep; }
-  bool should_exist() const { return action <= UndoAction::kKeep; }
+  const nlohmann::json& outline() const { return past.outline(); }
+  // ForCreation, with the adjustments.
+  nlohmann::json Wanted() const;
+  bool should_exist() const { return action <= UndoAction::kKeep && action != UndoAction::kDelete; }
   // The object with its old UID is gone, or about to go.
   bool is_replaced() const;
-  void AddNote(const std::string& text) { note += (note.empty() ? "" : "; ") + text; }
 };
 
 // Its storage is deleted after its claim, unless its reclaim policy becomes Retain.
@@ -81,13 +76,13 @@ struct EndangeredVolume {
 
 class ObjectPlan {
  public:
-  ObjectPlan() = default;
-  ObjectPlan(ObjectPlan&&) = default;
+  explicit ObjectPlan(const UndoRequest& undo_request) : request(undo_request) {}
+  ObjectPlan(const ObjectPlan&) = delete;
 
-  PlannedObject& Add(nlohmann::json past);
+  PlannedObject& Add(PlannedObject planned);
 
-  // These find only objects that were given to Add. `kind`: a built-in one.
-  const PlannedObject* OwnerOf(const nlohmann::json& reference) const;
+  // These do not find what was to be left alone or deleted when it was added. `kind`: built-in.
+  PlannedObject* OwnerOf(const nlohmann::json& reference) const;
   PlannedObject* Find(std::string_view kind, std::string_view name_space,
                       std::string_view name) const;
   // Its namespace and its CRD.
@@ -95,14 +90,18 @@ class ObjectPlan {
 
   // "Secret/db", with " in shop" if the plan spans namespaces.
   std::string Label(const nlohmann::json& object) const;
-  std::string Table() const;
 
+  const UndoRequest& request;
   std::list<PlannedObject> objects;  // in the order of creation
+  // What they may need, by name: the CRDs of their kinds, and the volumes of their claims.
+  std::map<std::string, PackedObject> definitions;
+  std::map<std::string, PackedObject> volumes;
   // The live namespaces that are concerned, by name. Null: it is gone. Absent: it is unreadable.
   std::map<std::string, nlohmann::json, std::less<>> namespaces;
   bool spans_namespaces = false;
   std::map<std::string, EndangeredVolume> endangered_volumes;  // by name
   std::vector<std::string> warnings;
+  absl::Status unreadable;  // not OK: the undo fails, after it has restored the others
 
  private:
   using Index = std::map<std::string, PlannedObject*, std::less<>>;
@@ -110,7 +109,7 @@ class ObjectPlan {
 
   Index by_uid_;
   Index by_name_;
-  Index definitions_;  // by group and kind
+  Index by_defined_kind_;  // with its group
 };
 
 }  // namespace pintle::server::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -98,6 +99,12 @@ void ForgetJobUid(nlohmann::json& job) {
 
 }  // namespace
 
+bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past) {
+  const nlohmann::json& annotations = At(live, "metadata.annotations");
+  return annotations.contains(kUndoPending) &&
+         annotations[kUndoPending] == At(past, "metadata.uid");
+}
+
 std::string_view ApiGroupOf(const nlohmann::json& object) {
   const std::string_view api_version = Str(object, "apiVersion");
   const size_t slash = api_version.find('/');
@@ -122,7 +129,7 @@ bool IsKind(const nlohmann::json& object, std::string_view kind) {
 }
 
 std::string LabelOf(const nlohmann::json& object) {
-  return std::string(Str(object, "kind")).append("/").append(Str(object, "metadata.name"));
+  return absl::CHexEscape(StrCat(Str(object, "kind"), "/", Str(object, "metadata.name")));
 }
 
 bool IsBeingDeleted(const nlohmann::json& object) {
@@ -198,11 +205,47 @@ bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data) {
           Contains(At(object, "spec").dump(), Quoted(name)));
 }
 
-bool IsolatesPods(std::string_view type) {
-  // Network plugins and service meshes name theirs alike, such as CiliumNetworkPolicy.
+bool IsGuard(std::string_view type) {
+  // Network plugins, service meshes and policy engines name theirs alike.
   const std::string name = Lower(type.substr(0, type.find('.')));
-  return Contains(name, "networkpolic") || name.starts_with("authorizationpolic") ||
-         name.starts_with("peerauthentication");
+  return Contains(name, "polic") || Contains(name, "quota") || name == "limitrange" ||
+         name.starts_with("peerauthentication") || name.ends_with("webhookconfiguration");
+}
+
+bool RulesCover(const nlohmann::json& rules, std::string_view group, std::string_view plural) {
+  return std::ranges::any_of(rules, [&](const nlohmann::json& rule) {
+    const auto lists = [&](const char* field, std::string_view value) {
+      return std::ranges::any_of(Array(rule, field), [&](const nlohmann::json& each) {
+        return Str(each, "") == value || Str(each, "").starts_with('*');
+      });
+    };
+    return (lists("operations", "CREATE") || lists("operations", "UPDATE")) &&
+           lists("apiGroups", group) && (plural.empty() || lists("resources", plural));
+  });
+}
+
+bool GrantsAccess(const nlohmann::json& object) {
+  const std::string_view kind = Str(object, "kind");
+  const std::string_view name = Str(object, "metadata.name");
+  if (!IsBuiltInObject(object)) {
+    // As Rancher, OpenShift, Gateway API and others name theirs.
+    return kind.ends_with("Binding") || kind.ends_with("Role") || kind.ends_with("Token") ||
+           kind.ends_with("Grant") || kind.ends_with("User");
+  }
+  const std::string_view type = kind == "Secret" ? Str(object, "type") : "";
+  return ApiGroupOf(object) == "rbac.authorization.k8s.io" || kind == "CertificateSigningRequest" ||
+         (kind == "ServiceAccount" && name != "default") ||
+         type == "kubernetes.io/service-account-token" || type == "bootstrap.kubernetes.io/token" ||
+         (kind == "ConfigMap" && name == "aws-auth" &&
+          Str(object, "metadata.namespace") == "kube-system");
+}
+
+bool IsBound(const nlohmann::json& object) {
+  const auto has = [&](const char* kind, std::string_view field) {
+    return !Str(object, field).empty() && IsKind(object, kind);
+  };
+  return has("PersistentVolumeClaim", "spec.volumeName") ||
+         has("PersistentVolume", "spec.claimRef.uid") || has("Pod", "spec.nodeName");
 }
 
 bool IsImmutable(const nlohmann::json& object) {
@@ -220,6 +263,7 @@ nlohmann::json ForCreation(nlohmann::json object) {
   EraseMembers(object, "metadata",
                {"deletionTimestamp", "deletionGracePeriodSeconds", "uid", "resourceVersion",
                 "generation", "creationTimestamp", "selfLink", "ownerReferences", "managedFields"});
+  EraseMembers(object, "metadata.annotations", {kUndoPending});
   if (!IsKind(object, "ReplicaSet"))
     EraseMembers(object, "metadata.annotations",
                  {"deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"});

@@ -9,8 +9,11 @@
 
 namespace pintle::server::cli {
 
-// The user agent, and so the field manager by which undo recognizes its own writes.
-inline constexpr char kUndoManager[] = "pintle-undo";
+// On an object from its creation until it has its owners and field managers, with its old UID.
+inline constexpr char kUndoPending[] = "pintle.dev/undo-pending";
+bool IsPendingUndoOf(const nlohmann::json& live, const nlohmann::json& past);
+
+inline constexpr std::string_view kReclaimPolicy = "spec.persistentVolumeReclaimPolicy";
 
 std::string_view ApiGroupOf(const nlohmann::json& object);
 // Empty for a custom resource.
@@ -19,7 +22,7 @@ bool IsBuiltInObject(const nlohmann::json& object);
 // Of a built-in kind: a custom resource may have the same kind in another group.
 bool IsKind(const nlohmann::json& object, std::string_view kind);
 bool IsAnyKind(const nlohmann::json& object, std::initializer_list<std::string_view> kinds);
-// "Deployment/web"
+// "Deployment/web", escaped for a terminal.
 std::string LabelOf(const nlohmann::json& object);
 
 bool IsBeingDeleted(const nlohmann::json& object);
@@ -39,8 +42,14 @@ std::string WhySkipped(const nlohmann::json& object);
 bool IsClaimOf(const nlohmann::json& object, const nlohmann::json& claim);
 // It might do so with `data`: a claim, Secret or ConfigMap.
 bool MayGenerate(const nlohmann::json& object, const nlohmann::json& data);
-// Objects of this kind, or of the CRD with this name, restrict which traffic reaches pods.
-bool IsolatesPods(std::string_view type);
+// Objects of this kind, or of the CRD with this name, restrict what others may be or do.
+bool IsGuard(std::string_view type);
+// Admission rules. `plural` is empty for a custom resource, which any rule for its group may mean.
+bool RulesCover(const nlohmann::json& rules, std::string_view group, std::string_view plural);
+// Its deletion may have been meant to lock somebody out.
+bool GrantsAccess(const nlohmann::json& object);
+// A claim has its volume, a volume its claim, or a pod its node.
+bool IsBound(const nlohmann::json& object);
 // Its spec cannot be changed.
 bool IsImmutable(const nlohmann::json& object);
 

@@ -1,9 +1,13 @@
+#include <pwd.h>
+#include <unistd.h>
+
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/random/random.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -15,6 +19,7 @@
 #include "server/cli/command/functions.h"
 #include "server/cli/past/past_options.h"
 #include "server/cli/undo/member_api.h"
+#include "server/cli/undo/past_objects.h"
 #include "server/cli/undo/undo_keys.h"
 #include "server/cli/undo/undo_objects.h"
 #include "server/config/flag_setters.h"
@@ -27,6 +32,8 @@ struct UndoArguments {
   std::string kubeconfig;
   std::string timeout = "2m";
   bool overwrites = false;
+  bool forces = false;
+  bool deletes_created = false;
   std::vector<std::string> only{};
   std::vector<std::string> excluded{};
 };
@@ -50,7 +57,7 @@ std::vector<UndoRequest::Argument> ArgumentsToRepeat(const CLI::App& app, absl::
   std::vector<UndoRequest::Argument> repeated;
   for (const CLI::Option* option : app.get_options()) {
     const std::string name = option->get_name();
-    if (name == "--yes" || name == "--password") continue;
+    if (name == "--yes" || name == "--json" || name == "--output" || name == "--password") continue;
     for (const std::string& value : option->results()) {
       const std::string& variable = option->get_envname();
       if (!variable.empty() && VariableOrEmpty(variable.c_str()) == value) continue;
@@ -80,11 +87,17 @@ absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments, const 
   const absl::Time now = absl::Now();
   UndoRequest request{.only = arguments.only,
                       .excluded = arguments.excluded,
-                      .overwrites = arguments.overwrites,
+                      .forces = arguments.forces,
+                      .deletes_created = arguments.deletes_created,
                       .arguments = ArgumentsToRepeat(app, now),
                       .member_flags = arguments.past.context.member.member_flags};
   PINTLE_ASSIGN_OR_RETURN(request.selection, SelectionOf(arguments.past, now));
   const Selection& selection = request.selection;
+  request.overwrites = arguments.overwrites || !selection.command.empty();
+  if (!selection.command.empty() && !arguments.past.at.empty())
+    return absl::InvalidArgumentError("a command's ID takes no --at");
+  if (!selection.has_window() && !arguments.past.until.empty())
+    return absl::InvalidArgumentError("--until needs --since");
   if (!arguments.past.at.empty()) {
     PINTLE_ASSIGN_OR_RETURN(request.at, ParseWhen(arguments.past.at, now));
   }
@@ -92,26 +105,44 @@ absl::StatusOr<UndoRequest> UndoRequestOf(const UndoArguments& arguments, const 
     PINTLE_RETURN_IF_ERROR(SplitObjectPatterns(request.only));
     PINTLE_RETURN_IF_ERROR(SplitObjectPatterns(request.excluded));
   }
-  if (selection.since) return request;
+  if (selection.has_window()) return request;
   if (!selection.authors.empty() && !request.at)
     return absl::InvalidArgumentError("--by needs --since, as in --since 10m");
   if (selection.targets.empty() ||
       (request.target().is_objects() && !request.target().is_single())) {
     return absl::InvalidArgumentError(
-        "name one object (TYPE/NAME), --etcd-key or --prefix, or select changes with --since");
+        "name a command's ID, one object (TYPE/NAME), --etcd-key or --prefix, or select changes "
+        "with --since");
   }
   return request;
 }
 
+// The person behind a member's own credentials.
+std::string NameOfOperator() {
+  const passwd* const user = getpwuid(getuid());
+  const std::string name = getuid() == 0 ? VariableOrEmpty("SUDO_USER") : "";
+  return !name.empty() ? name : user != nullptr ? user->pw_name : absl::StrCat("uid-", getuid());
+}
+
+// An undo is a command like kubectl's, which `pintle history` shows and `pintle undo` takes.
+net::Headers HeadersOfCommand() {
+  net::Headers headers;
+  headers.Add(replica::kSessionHeader,
+              absl::StrCat(absl::Hex(absl::Uniform<uint64_t>(absl::BitGen()))));
+  headers.Add(replica::kCommandHeader, "pintle undo");
+  return headers;
+}
+
 class UndoRun {
  public:
-  UndoRun(const UndoArguments& arguments, UndoRequest request,
-          const std::optional<Installation>& member, Past& past)
+  UndoRun(const UndoArguments& arguments, UndoRequest& request,
+          const std::optional<Installation>& member, Past& past, UndoReport& report)
       : arguments_(arguments),
         options_(arguments.past),
-        request_(std::move(request)),
+        request_(request),
         member_(member),
-        past_(past) {}
+        past_(past),
+        report_(report) {}
 
   absl::Status Run(absl::Duration patience) {
     const Selection& selection = request_.selection;
@@ -124,7 +155,7 @@ class UndoRun {
     const bool reaches_member =
         ChooseCluster(arguments_.kubeconfig, "KUBECONFIG", member_ && HasUsableApi(*member_));
     absl::StatusOr<LiveApi> api = reaches_member && member_
-                                      ? ApiOfMember(*member_, "pintle-undo")
+                                      ? ApiOfMember(*member_, NameOfOperator())
                                       : LiveApi::OfKubeconfig(arguments_.kubeconfig);
     if (absl::IsUnauthenticated(api.status())) return api.status();
     if (!api.ok())
@@ -135,20 +166,25 @@ class UndoRun {
       return OfKeys();
     PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
                             ObjectDecoder::Open(options_.encryption_file, selection.keys));
-    PINTLE_ASSIGN_OR_RETURN(const PastObjects objects,
-                            FindPastObjects(past_, request_, decoder, *api));
-    if (objects.selects_only_keys && may_be_keys) return OfKeys();
-    PINTLE_ASSIGN_OR_RETURN(Plan plan,
-                            PlanObjectUndo(objects, {request_.overwrites, patience}, *api));
-    if (!objects.unreadable.ok()) plan.notes.clear();
-    if (const size_t left = objects.left_alone.size(); left > 0)
-      plan.notes.push_back(absl::StrCat(left, left == 1 ? " object was" : " objects were",
-                                        " left alone, as listed above."));
-    PINTLE_RETURN_IF_ERROR(Execute(plan, options_.context.run));
-    return objects.unreadable;
+    api->set_headers(HeadersOfCommand());
+    const auto objects = std::make_shared<ObjectPlan>(request_);
+    PINTLE_ASSIGN_OR_RETURN(const bool has_objects,
+                            AddPastObjects(past_, decoder, *api, *objects, report_));
+    if (!has_objects && may_be_keys) return OfKeys();
+    PINTLE_RETURN_IF_ERROR(PlanObjectUndo(objects, patience, *api, report_));
+    return CarryOut("The controllers now start what these objects describe.", objects->unreadable);
   }
 
  private:
+  absl::Status CarryOut(const std::string& after_writes, const absl::Status& unreadable) {
+    report_.plan.is_dangerous = !report_.plan.steps.empty();
+    PINTLE_RETURN_IF_ERROR(Execute(report_.plan, options_.context.run));
+    PINTLE_RETURN_IF_ERROR(unreadable);
+    if (!options_.context.run.dry_run || report_.plan.steps.empty())
+      Say(report_.Summary(after_writes));
+    return absl::OkStatus();
+  }
+
   // True: this machine's member.
   bool ChooseCluster(const std::string& flag, const char* variable, bool member_serves) {
     const bool is_named = options_.context.member.names_one();
@@ -169,26 +205,45 @@ class UndoRun {
     if (live == nullptr)
       return absl::InvalidArgumentError(
           "name the cluster with --endpoint, or for objects with --kubeconfig");
-    PINTLE_ASSIGN_OR_RETURN(const Plan plan, PlanKeyUndo(past_, request_, *live));
-    return Execute(plan, options_.context.run);
+    net::Headers metadata = HeadersOfCommand();
+    metadata.Add(replica::kOperatorHeader, NameOfOperator());
+    live->AddMetadata(metadata);
+    PINTLE_RETURN_IF_ERROR(PlanKeyUndo(past_, request_, *live, report_));
+    return CarryOut("The keys have new revisions.", absl::OkStatus());
   }
 
   const UndoArguments& arguments_;
   const PastOptions& options_;
-  UndoRequest request_;
+  UndoRequest& request_;
   const std::optional<Installation>& member_;
   Past& past_;
+  UndoReport& report_;
 };
+
+absl::Status RunUndo(UndoArguments& arguments, UndoRequest& request, UndoReport& report) {
+  PastOptions& past = arguments.past;
+  PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
+  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
+  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
+  absl::Status done = UndoRun(arguments, request, member, *source, report).Run(patience);
+  const bool has_age =
+      IsAgeArgument(past.since) || IsAgeArgument(past.until) || IsAgeArgument(past.at);
+  if (!absl::IsAborted(done) || !has_age) return done;
+  return base::WithAdvice(
+      done, absl::StrCat(base::AdviceOf(done),
+                         "\nAn age moves with the clock. For the same selection, run: ",
+                         request.Again({}, "")));
+}
 
 }  // namespace
 
 absl::Status UndoCommand(CLI::App& app, Context& context) {
   UndoArguments arguments{.past = {context}};
   PastOptions& past = arguments.past;
-  AddSelectionOptions(app, past, "TYPE/NAME, as for kubectl: namespace/shop, deployment/web");
+  AddSelectionOptions(app, past,
+                      "A command's ID from `pintle history`, or TYPE/NAME as for kubectl");
   AddAtOption(app, past, "just before the deletion began");
   app.get_option("--at")->excludes("--since");
-  app.get_option("--until")->needs("--since");
   AddOption(app, "--only TYPE[/NAME]", arguments.only,
             "Only these objects of the plan, with their dependents; for keys, a prefix")
       ->allow_extra_args(false)
@@ -199,27 +254,26 @@ absl::Status UndoCommand(CLI::App& app, Context& context) {
       ->check(NotEmpty());
   app.add_flag("--overwrite", arguments.overwrites,
                "Also reverse edits, and replace what exists and differs");
+  app.add_flag("--force-conflicts", arguments.forces,
+               "Also reverse the fields that others have changed since");
+  app.add_flag("--delete-created", arguments.deletes_created,
+               "Delete what the selected changes have created");
   AddOption(app, "--kubeconfig FILE", arguments.kubeconfig,
             "The cluster to restore objects into (default: KUBECONFIG, or this machine's member)")
       ->check(NotEmpty());
   AddOption(app, "--timeout DURATION", arguments.timeout,
             "How long to wait for webhooks, and for a deletion to end")
       ->capture_default_str();
+  AddOutputOption(app, past);
   AddEncryptionOption(app, past);
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments, app));
-  PINTLE_ASSIGN_OR_RETURN(const absl::Duration patience, ParseGoDuration(arguments.timeout));
-  PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past));
-  PINTLE_ASSIGN_OR_RETURN(const std::unique_ptr<Past> source, Past::Open(past.source));
-  absl::Status done = UndoRun(arguments, request, member, *source).Run(patience);
-  const bool has_age =
-      IsAgeArgument(past.since) || IsAgeArgument(past.until) || IsAgeArgument(past.at);
-  if (!absl::IsAborted(done) || !has_age) return done;
-  return base::WithAdvice(
-      done, absl::StrCat(base::AdviceOf(done),
-                         "\nAn age moves with the clock. For the same selection, run: ",
-                         request.Again({}, "")));
+  if (past.output == "json") ReserveOutput();
+  UndoReport report(request);
+  absl::Status done = RunUndo(arguments, request, report);
+  if (past.output == "json") report.PrintJson(context.run.dry_run, done);
+  return done;
 }
 
 }  // namespace pintle::server::cli

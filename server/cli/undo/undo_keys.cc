@@ -1,142 +1,155 @@
 #include "server/cli/undo/undo_keys.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "object/dotted_path.h"
+#include "object/text.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/client/live_keys.h"
-#include "server/cli/core/terminal.h"
 #include "server/cli/inspect/printable.h"
-#include "server/cli/undo/versions/choices.h"
 
 namespace pintle::server::cli {
 namespace {
 
-struct PastKey {
-  enum class Action : uint8_t {
-    kCreate,
-    kOverwrite,
-    kKeepEqual,
-    kKeepDifferent,
-    kLeaseEnded,
-    kLeave
-  };
-
-  std::string value;
-  kv::LeaseId lease;
-  Action action = Action::kCreate;
-  std::string why_left{};
+struct PlannedKey : UndoRow {
+  VersionPtr version;
+  VersionPtr basis;
+  bool may_create = true;
   int64_t live_revision = 0;
-
-  bool is_written() const { return action == Action::kCreate || action == Action::kOverwrite; }
 };
-using PastKeys = std::map<std::string, PastKey>;
+using PlannedKeys = std::map<std::string, PlannedKey, std::less<>>;
 
-// Without its lease, a lock or a registration would stay for ever.
-absl::Status SkipEndedLeases(Client& live, PastKeys& keys) {
-  std::map<kv::LeaseId, bool> is_alive;
-  for (auto& [key, past] : keys) {
-    if (!past.lease || !past.is_written()) continue;
-    if (!is_alive.contains(past.lease)) {
-      etcdserverpb::LeaseTimeToLiveRequest request;
-      request.set_id(past.lease.value());
-      PINTLE_ASSIGN_OR_RETURN(const auto response, live.Call<etcdserverpb::LeaseTimeToLiveResponse>(
-                                                       "Lease/LeaseTimeToLive", request));
-      is_alive[past.lease] = response.ttl() > 0;
-    }
-    if (!is_alive[past.lease]) past.action = PastKey::Action::kLeaseEnded;
-  }
-  return absl::OkStatus();
+std::string ValueOfVersion(const LifeVersion& version) {
+  return std::string(Str(version.object.Unpack(), "value"));
 }
 
-absl::Status DecideKeys(const UndoRequest& request, Client& live, PastKeys& keys) {
+void DecideExistingKey(const UndoRequest& request, const kv::KeyValueView& live, PlannedKey& key) {
+  key.live_revision = live.mod_revision;
+  const bool is_same = ValueOfVersion(*key.version) == live.value;
+  if (key.action == UndoAction::kCreate && is_same) {
+    key.action = key.is_partial && !key.conflicts.empty() ? UndoAction::kLeave : UndoAction::kKeep;
+    if (key.action == UndoAction::kKeep) key.AddNote("exists, with the same value");
+  } else if (const VersionPtr& known = key.action == UndoAction::kDelete ? key.version : key.basis;
+             known != nullptr && ValueOfVersion(*known) != live.value && !request.forces) {
+    key.action = UndoAction::kLeave;
+    key.AddNote("changed since; --force-conflicts reverses it anyway");
+  } else if (key.action == UndoAction::kCreate) {
+    key.action = request.overwrites ? UndoAction::kOverwrite : UndoAction::kKeep;
+    key.is_partial |= !request.overwrites;
+    if (!request.overwrites) key.AddNote("exists, with another value; --overwrite replaces it");
+  }
+}
+
+absl::Status DecideKeys(const UndoRequest& request, Client& live, PlannedKeys& keys) {
   if (keys.empty()) return absl::OkStatus();
   const kv::KeyRange range{keys.begin()->first,
                            keys.size() == 1 ? "" : keys.rbegin()->first + '\0'};
   const auto compare = [&](const kv::KeyValueView& pair) {
-    const auto known = keys.find(std::string(pair.key));
-    if (known == keys.end() || !known->second.why_left.empty()) return;
-    using enum PastKey::Action;
-    PastKey& key = known->second;
-    key.action = key.value == pair.value ? kKeepEqual
-                 : request.overwrites    ? kOverwrite
-                                         : kKeepDifferent;
-    key.live_revision = pair.mod_revision;
+    const auto known = keys.find(pair.key);
+    if (known != keys.end() && known->second.needs_write())
+      DecideExistingKey(request, pair, known->second);
   };
   PINTLE_RETURN_IF_ERROR(ForEachLiveKey(live, range, compare).status());
-  return SkipEndedLeases(live, keys);
-}
-
-std::string KeyPlanTable(const PastKeys& keys) {
-  constexpr int64_t kMaxRowsPerAction = 20;
-  constexpr std::array<std::array<const char*, 2>, 6> kTexts = {
-      {{"create", ""},
-       {"overwrite", ""},
-       {"keep", "exists, with the same value"},
-       {"keep", "exists, with another value; --overwrite replaces it"},
-       {"skip", "cannot return: its lease has ended"},
-       {"leave", ""}}};
-  TableRows rows = {{"ACTION", "KEY", "NOTE"}};
-  for (size_t action = 0; action < kTexts.size(); ++action) {
-    int64_t count = 0;
-    for (const auto& [key, past] : keys) {
-      if (static_cast<size_t>(past.action) == action && ++count <= kMaxRowsPerAction)
-        rows.push_back(
-            {kTexts[action][0], inspect::Printable(key), kTexts[action][1] + past.why_left});
+  std::map<kv::LeaseId, bool> is_alive;
+  for (auto& [name, key] : keys) {
+    const kv::LeaseId lease = key.version->lease;
+    if (key.needs_write() && key.live_revision == 0 &&
+        (key.action == UndoAction::kDelete || !key.may_create)) {
+      key.action = key.action == UndoAction::kDelete ? UndoAction::kSkip : UndoAction::kLeave;
+      key.AddNote("deleted since");
     }
-    if (count > kMaxRowsPerAction)
-      rows.push_back(
-          {kTexts[action][0], absl::StrCat("(", count - kMaxRowsPerAction, " more)"), ""});
+    if (!lease || !key.needs_write() || key.action == UndoAction::kDelete) continue;
+    if (!is_alive.contains(lease)) {
+      etcdserverpb::LeaseTimeToLiveRequest ask;
+      ask.set_id(lease.value());
+      PINTLE_ASSIGN_OR_RETURN(const auto response, live.Call<etcdserverpb::LeaseTimeToLiveResponse>(
+                                                       "Lease/LeaseTimeToLive", ask));
+      is_alive[lease] = response.ttl() > 0;
+    }
+    if (is_alive[lease]) continue;
+    // Without its lease, a lock or a registration would stay for ever.
+    key.action = UndoAction::kSkip;
+    key.is_partial = true;
+    key.AddNote("cannot return: its lease has ended");
   }
-  return Aligned(rows);
+  return absl::OkStatus();
 }
 
-void AddGuardedPut(const std::string& key, const PastKey& past, etcdserverpb::TxnRequest& batch) {
-  etcdserverpb::TxnRequest& txn = *batch.add_success()->mutable_request_txn();
+void AddGuardedWrite(const PlannedKey& key, etcdserverpb::TxnRequest& txn) {
   etcdserverpb::Compare& unchanged = *txn.add_compare();
-  unchanged.set_key(key);
+  unchanged.set_key(key.key);
   unchanged.set_target(etcdserverpb::Compare::MOD);
-  unchanged.set_mod_revision(past.live_revision);
+  unchanged.set_mod_revision(key.live_revision);
+  if (key.action == UndoAction::kDelete)
+    return txn.add_success()->mutable_request_delete_range()->set_key(key.key);
   etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
-  put.set_key(key);
-  put.set_value(past.value);
-  put.set_lease(past.lease.value());
+  put.set_key(key.key);
+  put.set_value(ValueOfVersion(*key.version));
+  put.set_lease(key.version->lease.value());
 }
 
-absl::Status PutPastKeys(Client& live, const PastKeys& keys) {
-  constexpr int kMaxPutsPerBatch = 16;  // below any sensible --max-txn-ops
+absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys) {
+  constexpr int kMaxWritesPerBatch = 16;  // below any sensible --max-txn-ops
   constexpr size_t kMaxBatchBytes = size_t{256} << 10;
   int64_t changed = 0;
-  for (auto next = keys.begin(); next != keys.end();) {
+  for (size_t next = 0; next < keys.size();) {
     if (Interrupted()) return absl::CancelledError("interrupted");
     etcdserverpb::TxnRequest batch;
-    for (size_t bytes = 0; next != keys.end() && batch.success_size() < kMaxPutsPerBatch; ++next) {
-      if (!next->second.is_written()) continue;
-      bytes += next->first.size() + next->second.value.size();
-      if (bytes > kMaxBatchBytes && batch.success_size() > 0) break;
-      AddGuardedPut(next->first, next->second, batch);
+    for (size_t end = next; end < keys.size() && batch.success_size() < kMaxWritesPerBatch; ++end) {
+      AddGuardedWrite(*keys[end], *batch.add_success()->mutable_request_txn());
+      if (batch.ByteSizeLong() <= kMaxBatchBytes) continue;
+      if (end > next) batch.mutable_success()->RemoveLast();
+      break;
     }
     PINTLE_ASSIGN_OR_RETURN(const auto response, live.Call<etcdserverpb::TxnResponse>(
                                                      "KV/Txn", batch, absl::Seconds(30)));
-    changed += std::ranges::count_if(
-        response.responses(), [](const auto& each) { return !each.response_txn().succeeded(); });
+    if (response.responses_size() != batch.success_size())
+      return absl::DataLossError("invalid response to KV/Txn");
+    for (const etcdserverpb::ResponseOp& each : response.responses()) {
+      PlannedKey& key = *keys[next++];
+      if (each.response_txn().succeeded()) {
+        key.action = UndoAction::kKeep;
+      } else {
+        key.result = absl::AbortedError("it was written meanwhile");
+        ++changed;
+      }
+    }
   }
   if (changed == 0) return absl::OkStatus();
-  return absl::AbortedError(
-      absl::StrCat(changed, " keys were written meanwhile, and were left alone"));
+  return absl::AbortedError(StrCat(changed, " keys were written meanwhile, and were left alone"));
+}
+
+void ReportKeys(const std::shared_ptr<PlannedKeys>& keys, Client& live, UndoReport& report) {
+  constexpr int kMaxRowsPerAction = 20;
+  std::vector<const UndoRow*> rows;
+  std::map<std::string, std::vector<PlannedKey*>, std::greater<>> writes;  // "put" comes first
+  std::map<UndoAction, int> counts;
+  for (auto& [name, key] : *keys) {
+    key.label = inspect::Printable(name);
+    if (++counts[key.action] > kMaxRowsPerAction && key.action != UndoAction::kLeave)
+      key.group = "other keys";
+    rows.push_back(&key);
+    if (key.needs_write())
+      writes[key.action == UndoAction::kDelete ? "delete " : "put "].push_back(&key);
+  }
+  std::ranges::stable_sort(rows, {}, &UndoRow::action);
+  report.SetRows(std::move(rows), keys);
+  report.PrintPlan();
+  for (const auto& [verb, each] : writes) {
+    report.plan.steps.push_back({StrCat(verb, each.size(), each.size() == 1 ? " key" : " keys"),
+                                 [&live, written = each] { return WriteKeys(live, written); }});
+  }
 }
 
 }  // namespace
 
-absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client& live) {
+absl::Status PlanKeyUndo(Past& past, const UndoRequest& request, Client& live, UndoReport& report) {
   const Target& target = request.target();
   if (target.key().starts_with(kObjectsPrefix) ||
       target.key().starts_with(request.selection.keys.prefix())) {
@@ -146,45 +159,40 @@ absl::StatusOr<Plan> PlanKeyUndo(Past& past, const UndoRequest& request, Client&
   }
   uint64_t cluster_id = 0;
   const auto live_revision = [&]() -> absl::StatusOr<int64_t> {
-    PINTLE_ASSIGN_OR_RETURN(const LiveState now,
-                            ForEachLiveKey(live, {target.key().empty() ? "-" : target.key(), ""},
-                                           [](const kv::KeyValueView&) {}));
-    cluster_id = now.cluster_id;
-    return now.revision;
+    // It reads no key, because the user may be allowed only a few.
+    PINTLE_ASSIGN_OR_RETURN(
+        const auto now, live.Call<etcdserverpb::TxnResponse>("KV/Txn", etcdserverpb::TxnRequest()));
+    cluster_id = now.header().cluster_id();
+    return now.header().revision();
   };
-  PINTLE_ASSIGN_OR_RETURN(UndoStart start, FindUndoStart(past, request, nullptr, live_revision));
+  PINTLE_ASSIGN_OR_RETURN(Selector selector, FindSelector(past, request, nullptr, live_revision));
   PINTLE_ASSIGN_OR_RETURN(const uint64_t past_id, past.ClusterId());
   if (past_id != 0 && past_id != cluster_id) {
-    start.doubt = "the keys come from a cluster with another ID";
-    if (start.moment) start.has_later_changes = false;  // a copy takes the whole state
+    selector.doubt = "the keys come from a cluster with another ID";
+    if (selector.moment) selector.has_later_changes = false;  // a copy takes the whole state
   }
-  PINTLE_ASSIGN_OR_RETURN(const UndoScope scope, ReadUndoScope(past, request, start, nullptr));
-  PINTLE_ASSIGN_OR_RETURN(const UndoChoices choices, ChooseVersions(request, scope));
-  Plan plan{.warnings = choices.warnings};
+  PINTLE_ASSIGN_OR_RETURN(const UndoScope scope,
+                          ReadUndoScope(past, request, selector, nullptr, nullptr));
+  std::vector<std::string>& warnings = report.plan.warnings = scope.warnings;
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<UndoChoice> choices,
+                          PlanUndo(request, scope, warnings));
+  const auto keys = std::make_shared<PlannedKeys>();
+  for (const UndoChoice& choice : choices) {
+    if (!scope.left_out.contains(choice.life->key))
+      (*keys)[choice.life->key] = {UndoRow::Of(choice), choice.version, choice.basis,
+                                   choice.may_create};
+  }
   if (!scope.left_out.empty()) {
     const std::string advice = "For those, pass --kubeconfig, and no --prefix.";
-    if (choices.all.empty()) return Obstacle("the selection has only Kubernetes objects", advice);
-    plan.warnings.push_back("Kubernetes objects are left out. " + advice);
+    if (keys->empty()) return Obstacle("the selection has only Kubernetes objects", advice);
+    warnings.push_back("Kubernetes objects are left out. " + advice);
   }
-  PINTLE_RETURN_IF_ERROR(CheckDoubt(start.doubt, request, "--endpoint", plan.warnings));
-  const auto keys = std::make_shared<PastKeys>();
-  for (const UndoChoice& choice : choices.all) {
-    const auto action =
-        choice.why_left.empty() ? PastKey::Action::kCreate : PastKey::Action::kLeave;
-    (*keys)[choice.life->key] = {choice.version->value, choice.version->lease, action,
-                                 choice.why_left};
-  }
+  PINTLE_RETURN_IF_ERROR(CheckDoubt(selector.doubt, request, "--endpoint", warnings));
   PINTLE_RETURN_IF_ERROR(DecideKeys(request, live, *keys));
-  Say(absl::StrCat(start.Heading(request), "\n\n", KeyPlanTable(*keys)));
-
-  const auto count =
-      std::ranges::count_if(*keys, [](const auto& each) { return each.second.is_written(); });
-  plan.notes = {count == 0 ? "There is nothing to restore." : "Done. The keys have new revisions."};
-  if (count == 0) return plan;
-  plan.is_dangerous = true;
-  plan.steps.push_back({absl::StrCat("put ", count, count == 1 ? " key" : " keys"),
-                        [&live, keys] { return PutPastKeys(live, *keys); }});
-  return plan;
+  report.heading = selector.Heading(request);
+  report.misses_changes = scope.misses_changes || !scope.left_out.empty();
+  ReportKeys(keys, live, report);
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

@@ -42,30 +42,29 @@ Step RetainStep(const std::string& name, const std::string& old_policy, LiveApi&
 
 }  // namespace
 
-absl::StatusOr<Plan> PlanObjectUndo(const PastObjects& past, const ApplyOptions& options,
-                                    LiveApi& api) {
-  PINTLE_ASSIGN_OR_RETURN(ObjectPlan planned, PlanObjects(past, api, options.overwrites));
-  const auto objects = std::make_shared<ObjectPlan>(std::move(planned));
+absl::Status PlanObjectUndo(const std::shared_ptr<ObjectPlan>& objects, absl::Duration patience,
+                            LiveApi& api, UndoReport& report) {
+  PINTLE_RETURN_IF_ERROR(PlanObjects(*objects, api));
   WarnOfEndangeredVolumes(*objects, api);
-  Say(past.heading + "\n");
-  if (!objects->objects.empty()) Say(objects->Table());
-  Plan plan{.warnings = past.warnings};
-  plan.warnings.insert(plan.warnings.end(), objects->warnings.begin(), objects->warnings.end());
-  const auto write = [objects, &api, options] {
-    return WriteObjects(*objects, api, options.patience);
-  };
+  std::vector<const UndoRow*> rows;
+  for (PlannedObject& each : objects->objects) {
+    each.label = objects->Label(each.outline());
+    rows.push_back(&each);
+  }
+  report.SetRows(std::move(rows), objects);
+  report.PrintPlan();
+  Plan& plan = report.plan;
+  plan.warnings = objects->warnings;
+  const auto write = [objects, &api, patience] { return WriteObjects(*objects, api, patience); };
 
   const auto count = std::ranges::count_if(objects->objects, &PlannedObject::needs_write);
-  if (count == 0) {
-    PINTLE_RETURN_IF_ERROR(write());  // which only checks
-    plan.notes.emplace_back("There is nothing to restore.");
-    return plan;
-  }
+  if (count == 0) return write();  // which only checks
   if (const std::string blockers = DescribeBlockers(*objects, api); !blockers.empty())
     Say(blockers + "\n");
-  Say("What cannot return: UIDs, status, Events, ServiceAccount tokens, and whatever controllers\n"
-      "have deleted outside the cluster.\n");
-  plan.is_dangerous = true;
+  if (std::ranges::count(objects->objects, UndoAction::kCreate, &PlannedObject::action) > 0)
+    Say("What cannot return: UIDs, status, Events, ServiceAccount tokens, and whatever "
+        "controllers\n"
+        "have deleted outside the cluster.\n");
   const auto unsaved = std::make_shared<std::string>();
   for (const auto& [name, volume] : objects->endangered_volumes) {
     if (volume.is_planned) plan.steps.push_back(RetainStep(name, volume.policy, api, unsaved));
@@ -77,8 +76,7 @@ absl::StatusOr<Plan> PlanObjectUndo(const PastObjects& past, const ApplyOptions&
          return Obstacle("the objects are written, but a volume's data may still be deleted",
                          "Set its reclaim policy now:" + *unsaved);
        }});
-  plan.notes.emplace_back("Done. The controllers now start what these objects describe.");
-  return plan;
+  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

@@ -3,21 +3,18 @@
 // deleted ServiceAccount would work again.
 #pragma once
 
-#include "absl/status/statusor.h"
+#include <memory>
+
+#include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/cli/core/plan.h"
 #include "server/cli/undo/live_api.h"
-#include "server/cli/undo/versions/past_objects.h"
+#include "server/cli/undo/object_plan.h"
 
 namespace pintle::server::cli {
 
-struct ApplyOptions {
-  bool overwrites = false;
-  absl::Duration patience;  // for webhooks, and for a deletion to end
-};
-
-// Prints the plan, and waits for nothing. Its steps refer to `api`.
-absl::StatusOr<Plan> PlanObjectUndo(const PastObjects& past, const ApplyOptions& options,
-                                    LiveApi& api);
+// Prints the plan, and waits for nothing. Its steps refer to `api`. `patience`: for webhooks, and
+// for a deletion to end.
+absl::Status PlanObjectUndo(const std::shared_ptr<ObjectPlan>& objects, absl::Duration patience,
+                            LiveApi& api, UndoReport& report);
 
 }  // namespace pintle::server::cli

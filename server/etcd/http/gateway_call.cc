@@ -116,7 +116,7 @@ void GatewayCall::Begin(const net::GrpcRouter& router, const net::HttpRequest& r
     return RespondError(
         *exchange_, absl::InvalidArgumentError("invalid grpc-timeout: " + std::string(timeout)));
   }
-  Open(router, MetadataOf(request), request.peer);
+  Open(router, MetadataOf(request), request);
   if (*limit != absl::InfiniteDuration()) {
     deadline_ = exchange_->executor().After(*limit, [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->OnTimeout();
@@ -140,7 +140,7 @@ void GatewayCall::BeginWebSocket(const net::GrpcRouter& router, const net::HttpR
   if (const std::string token = SocketToken(request.headers); !token.empty()) {
     metadata.Add("token", token);
   }
-  Open(router, std::move(metadata), request.peer);
+  Open(router, std::move(metadata), request);
 }
 
 void GatewayCall::TakeFromSocket(std::string_view text) {
@@ -169,13 +169,15 @@ absl::Status GatewayCall::TakePiece(std::string_view text) {
 }
 
 void GatewayCall::Open(const net::GrpcRouter& router, net::Headers metadata,
-                       const std::string& peer) {
+                       const net::HttpRequest& request) {
   exchange_->OnClose([self = shared_from_this()] { self->Close(); });
   exchange_->OnDrain([weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self != nullptr && self->call_ != nullptr) self->call_->Drained();
   });
-  LocalCallOptions options{.metadata = std::move(metadata), .peer = peer};
+  LocalCallOptions options{.metadata = std::move(metadata), .peer = request.peer};
+  if (request.certificate != nullptr && request.certificate->refusal.empty())
+    options.certificate_name = request.certificate->common_name;
   options.counted = true;
   options.on_message = [self = shared_from_this()](const std::string& bytes) {
     self->OnMessage(bytes);

@@ -45,7 +45,7 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
  private:
   absl::StatusOr<std::vector<std::string>> ReadMessages(std::string_view body) const;
   absl::StatusOr<std::string> ReadMessage(std::string_view json) const;
-  void Open(const net::GrpcRouter& router, net::Headers metadata, const std::string& peer);
+  void Open(const net::GrpcRouter& router, net::Headers metadata, const net::HttpRequest& request);
   void TakeFromSocket(std::string_view text);
   absl::Status TakePiece(std::string_view text);
   void OnMessage(const std::string& bytes);

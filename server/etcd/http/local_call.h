@@ -28,6 +28,7 @@ struct LocalCallOptions {
   net::Headers metadata{};
   std::string peer{};
   std::string common_name{};
+  std::string certificate_name{};
   absl::AnyInvocable<void(std::string)> on_message;
   absl::AnyInvocable<void(absl::Status)> on_end;  // once; not after Cancel()
   std::shared_ptr<net::Room> outer;  // who is told what on_message hears; null: there is room
@@ -56,6 +57,7 @@ class LocalCall final : public net::GrpcCall, public std::enable_shared_from_thi
   const net::Headers& metadata() const override { return options_.metadata; }
   std::string_view peer() const override { return options_.peer; }
   std::string_view common_name() const override { return options_.common_name; }
+  std::string_view certificate_name() const override { return options_.certificate_name; }
   bool Send(std::string message) override;
   bool SendFramed(std::string messages, size_t count) override;
   void Finish(const absl::Status& status) override;

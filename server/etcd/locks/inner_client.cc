@@ -15,7 +15,8 @@ absl::Status PassedOn(const absl::Status& status) {
 LocalCallOptions OnBehalfOf(const net::GrpcCall& outer) {
   return {.metadata = outer.metadata(),
           .peer = std::string(outer.peer()),
-          .common_name = std::string(outer.common_name())};
+          .common_name = std::string(outer.common_name()),
+          .certificate_name = std::string(outer.certificate_name())};
 }
 
 }  // namespace

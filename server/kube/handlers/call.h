@@ -66,7 +66,8 @@ struct Call {
   std::shared_ptr<const RemoteApi> remote{};
   std::optional<StatusError> refusal{};  // sent once it is authorized
   Attributes attributes{};
-  Needs routing{};  // the CRDs and APIServices that could not be read
+  UserPtr impersonator{};  // null: the user acts as itself
+  Needs routing{};         // the CRDs and APIServices that could not be read
 
   ResponseForm form{};
   TicketPtr ticket{};
@@ -91,6 +92,18 @@ struct Call {
   }
 };
 using CallPtr = std::shared_ptr<Call>;
+
+// It refers to the call.
+inline replica::Author AuthorOf(const Call& call) {
+  if (call.info.user == nullptr) return {};
+  const net::Headers& headers = call.request.headers;
+  return {
+      .user = call.info.user->name,
+      .impersonator = call.impersonator == nullptr ? std::string_view() : call.impersonator->name,
+      .agent = headers.Get("user-agent"),
+      .session = headers.Get(replica::kSessionHeader),
+      .command = headers.Get(replica::kCommandHeader)};
+}
 
 // A load balancer or a port scan must not make a store the members' own (storage/store_owner.h).
 inline bool IsProbeOfUnclaimedStore(const Call& call) {

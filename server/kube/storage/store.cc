@@ -8,6 +8,7 @@
 #include "server/kube/meta/random.h"
 #include "server/kube/storage/encryption/encryption.h"
 #include "server/kube/storage/encryption/sealed.h"
+#include "server/replica/feature_level.h"
 #include "server/replica/local_member.h"
 
 namespace pintle::server::kube {
@@ -55,7 +56,7 @@ std::unique_ptr<watch::Subscription> Store::Watch(watch::SubscribeOptions option
                             on_pending);
 }
 
-void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_view author) {
+void Store::Commit(const StoreTxn& txn, Callback<Committed> done, const replica::Author& author) {
   if (done == nullptr) done = [](const absl::StatusOr<Committed>&) {};
   if (IsForeign()) return done(absl::UnavailableError(kForeignStoreMessage));
   const Encryption::RulesPtr rules = encryption_ == nullptr ? nullptr : encryption_->rules();
@@ -64,8 +65,12 @@ void Store::Commit(const StoreTxn& txn, Callback<Committed> done, std::string_vi
     const absl::Status allowed = plaintext_guard_.Check(put.key, [this] { return member_.view(); });
     if (!allowed.ok()) return done(allowed);
   }
+  // Release 1.2.0 would take all of it for the user's name.
+  const bool has_details = !author.user.empty() && member_.feature_level() >= replica::kEpochsLevel;
+  const std::string note =
+      replica::EncodeAuthor(has_details ? author : replica::Author{.user = author.user});
   const absl::StatusOr<std::string> encoded =
-      rules == nullptr ? EncodeTxn(txn, author) : EncodeEncrypted(txn, author, *rules);
+      rules == nullptr ? EncodeTxn(txn, note) : EncodeEncrypted(txn, note, *rules);
   if (!encoded.ok()) return done(encoded.status());
   member_.Propose(
       replica::RequestKind::kTxn, *encoded,

@@ -21,6 +21,7 @@
 #include "server/kube/storage/store_owner.h"
 #include "server/kube/storage/store_txn.h"
 #include "server/kube/storage/store_view.h"
+#include "server/replica/author.h"
 #include "server/replica/member_state.h"
 #include "watch/hub.h"
 
@@ -61,7 +62,7 @@ class Store {
                                              OnPendingKey on_pending = OnPendingKey::kDeliver);
   // After an error it may still take effect. `done` may be null. An empty author is not recorded.
   void Commit(const StoreTxn& txn, Callback<Committed> done,
-              std::string_view author = "system:apiserver");
+              const replica::Author& author = {.user = "system:apiserver"});
 
   // It lasts at least `ttl`.
   void GrantLease(absl::Duration ttl, Callback<kv::LeaseId> done);

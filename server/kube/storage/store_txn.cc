@@ -6,8 +6,7 @@
 
 #include "base/byte_codec.h"
 #include "proto/etcd/rpc.pb.h"
-#include "proto/pintle/state.pb.h"
-#include "server/replica/author_field.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::kube {
 namespace {
@@ -46,9 +45,7 @@ std::string EncodeTxn(const StoreTxn& txn, std::string_view author) {
     compare.set_mod_revision(guard.mod_revision);
   }
   // The author comes first, where apply finds it without parsing the rest.
-  pintlepb::RequestNotes notes;
-  notes.set_author(std::string(author.substr(0, replica::kMaxAuthorBytes)));
-  std::string out = notes.SerializeAsString();
+  std::string out = author.empty() ? "" : replica::WithAuthorNote(author, {});
   request.AppendToString(&out);
   for (const StoreTxn::Put& put : txn.puts) AppendPutOperation(put, out);
   etcdserverpb::TxnRequest deletions;

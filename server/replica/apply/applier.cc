@@ -15,7 +15,6 @@
 #include "kv/errors.h"
 #include "kv/record/record.h"
 #include "raft/membership.h"
-#include "server/replica/author_field.h"
 #include "server/replica/codec/command_codec.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/thread_role.h"
@@ -211,10 +210,10 @@ bool Applier::ApplyCommand(const DecodedProposal& proposal, raft::EntryId id, Pa
   }
   const bool has_written = events_.size() > earlier_events;
   if (has_written) {
-    const std::string_view author = AuthorOf(proposal).substr(0, kMaxAuthorBytes);
+    const std::string_view author = AuthorOf(proposal);
     deps_.journal.AddAuthor(events_.back().revision.main - 1, author);
-    if (deps_.archive_feed != nullptr && !author.empty())
-      deps_.archive_feed->local_marks().NoteAuthor(events_.back().revision.main, author);
+    if (deps_.archive_feed != nullptr)
+      deps_.archive_feed->local_marks().NoteAuthor(events_.back().revision.main, UserOf(proposal));
   }
   if (proposal.kind == RequestKind::kLeaseGrant || proposal.kind == RequestKind::kLeaseRevoke ||
       std::holds_alternative<kv::auth::Request>(*command))

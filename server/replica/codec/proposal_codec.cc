@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/byte_codec.h"
-#include "server/replica/author_field.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::replica {
 namespace {
@@ -71,11 +71,24 @@ bool DecodeProposal(std::string_view payload, DecodedProposal& proposal) {
 }
 
 std::string_view AuthorOf(const DecodedProposal& proposal) {
-  // A client's request may have any field.
-  if (proposal.caller.origin != Caller::Origin::kCluster) return proposal.caller.user;
-  base::ByteReader reader(proposal.body);
-  base::WireField field;
-  return base::NextField(reader, field) && field.number == kAuthorField ? field.bytes : "";
+  static const auto* const kExpiry =
+      new std::string(EncodeAuthor({.source = Author::Source::kLeaseExpiry}));
+  // With a zero byte, a name could pass for a whole author.
+  std::string_view user = std::string_view(proposal.caller.user).substr(0, kMaxNameBytes);
+  if (user.find('\0') != std::string_view::npos) user = {};
+  // The etcd port keeps a client's own field from passing for the note, but etcd does not.
+  if (proposal.request_id == 0) return user;
+  if (proposal.kind == RequestKind::kLeaseRevoke &&
+      proposal.caller.origin == Caller::Origin::kCluster)
+    return *kExpiry;
+  std::string_view body = proposal.body;
+  const std::string_view noted = TakeAuthorNote(body);
+  return noted.empty() ? user : noted;
+}
+
+std::string_view UserOf(const DecodedProposal& proposal) {
+  return proposal.caller.origin == Caller::Origin::kCluster ? DecodeAuthor(AuthorOf(proposal)).user
+                                                            : proposal.caller.user;
 }
 
 }  // namespace pintle::server::replica

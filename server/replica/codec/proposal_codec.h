@@ -34,7 +34,9 @@ raft::Payload EncodeProposal(uint64_t request_id, RequestKind kind, std::string_
 bool IsProposalOf(RequestKind kind, std::string_view payload);
 // False: not a proposal.
 bool DecodeProposal(std::string_view payload, DecodedProposal& proposal);
-// The etcd or Kubernetes user; empty: unknown.
+// As EncodeAuthor has it; empty: unknown.
 std::string_view AuthorOf(const DecodedProposal& proposal);
+// The etcd or Kubernetes user alone. Before feature level 6, only that can be trusted.
+std::string_view UserOf(const DecodedProposal& proposal);
 
 }  // namespace pintle::server::replica

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/replica/author_field.h"
+#include "server/replica/author.h"
 
 namespace pintle::server::replica {
 
@@ -20,7 +20,8 @@ void LocalMarks::NoteTime(int64_t previous, TimeMark mark) {
 }
 
 void LocalMarks::NoteAuthor(int64_t revision, std::string_view user) {
-  user = user.substr(0, kMaxAuthorBytes);
+  if (user.empty()) return;
+  user = user.substr(0, kMaxNameBytes);
   const base::MutexLock lock(mutex_);
   if (!authors_.empty()) {
     Authorship& newest = authors_.back();

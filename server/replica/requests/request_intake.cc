@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/replica/author.h"
 #include "server/replica/errors.h"
 
 namespace pintle::server::replica {
@@ -11,8 +12,11 @@ void RequestIntake::Propose(const kv::auth::Caller& caller, RequestKind kind, st
                             ProposeDone done) {
   if (deps_.lifecycle.stopping()) return done(ErrStopped());
   if (deps_.lifecycle.repairing()) return done(ErrStoreUnderRepair());
-  if (const absl::Status full = deps_.disk_space.Check(kind, body); !full.ok()) return done(full);
-  if (body.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
+  // The limits are for what the client has sent.
+  std::string_view sent = body;
+  TakeAuthorNote(sent);
+  if (const absl::Status full = deps_.disk_space.Check(kind, sent); !full.ok()) return done(full);
+  if (sent.size() > deps_.options.max_request_bytes) return done(ErrRequestTooLarge());
   if (deps_.space_control.left_behind()) return done(ErrRetryElsewhere());
   if (deps_.space_control.backlogged()) return done(ErrTooManyRequests());
   if (deps_.value_check.Concerns(kind, body))

@@ -1,6 +1,7 @@
 """An UndoTest in which several users write, and the objects of a small application."""
 
 import concurrent.futures
+import json
 import re
 import shlex
 from typing import Any
@@ -18,8 +19,9 @@ def binding(kind: str, name: str, subject: Object) -> Object:
 
 
 class SeveralUsersTest(UndoTest):
-    def act(self, user: str, method: str, path: str, body: Object | None = None) -> Object:
-        return self.api.must(method, path, body, {"Impersonate-User": user, "Impersonate-Group": "system:masters"})
+    def act(self, user: str, method: str, path: str, body: Object | None = None, session: str = "") -> Object:
+        return self.api.must(method, path, body, {"Impersonate-User": user, "Impersonate-Group": "system:masters",
+                                                  **({"Kubectl-Session": session} if session else {})})
 
     def revision(self) -> int:
         return put(self.cluster, "compact_rev_key")  # no selection has this key
@@ -59,6 +61,20 @@ class SeveralUsersTest(UndoTest):
 
     def undo(self, *arguments: str, status: int = 0) -> str:
         return self.run_while_archiving(["undo", *arguments, "--", *self.cluster.members[0].arguments[1:]], status)
+
+    def undo_json(self, *arguments: str) -> Object:
+        output = self.undo(*arguments, "--json")
+        return json.loads(output[output.index('{"objects"'):])  # the plan for people comes first
+
+    def history(self, *arguments: str) -> str:
+        return self.run_while_archiving(["history", *arguments, "--", *self.cluster.members[0].arguments[1:]], 0)
+
+    def changes(self, *arguments: str) -> list[Object]:
+        return json.loads(self.history(*arguments, "--json"))["changes"]
+
+    def command_of(self, namespace: str | None, name: str) -> str:
+        """The ID of the last command that has changed it."""
+        return [row["command"] for row in self.changes(name, "-n", namespace or "") if "command" in row][-1]
 
     def run_while_archiving(self, arguments: list[str], status: int) -> str:
         """Otherwise, the command waits five seconds for a controller's last write."""

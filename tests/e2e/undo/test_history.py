@@ -68,8 +68,8 @@ class WithControllers(HistoryTest):
                                          f"carol deleted {pod}", "dave deleted shop"])
         self.assertEqual([(folded(row)["created Pod"], folded(row)["deleted Pod"]) for row in rows[2:]],
                          [(2, 0), (2, 2), (1, 0), (0, 2)])
-        self.assertRegex(self.history("deployments"), r'(?s)bob +shop +Deployment/web\n[^\n]*"nginx" -> "web:2".*then created'
-                                                      r".*because Namespace/shop was deleted by dave[^\n]*\nThe archive")
+        self.assertRegex(self.history("deployments"), r'(?s)as bob +shop +Deployment/web\n[^\n]*"nginx" -> "web:2".*then created'
+                                                      r".*because Namespace/shop was deleted by tests as dave[^\n]*\nThe archive")
         self.assertEqual(briefly(self.rows("--by=bob", "--by=dave")), ["bob changed web", "dave deleted shop"])
         self.assertEqual(briefly(self.rows("--kind=ns,svc", "-n", "shop", f"--until={rows[1]['revision']}")), briefly(rows[:2]))
         self.assertIn("Pod/", self.history("--by=bob", "--unfold"))
@@ -101,10 +101,8 @@ class WithoutControllers(HistoryTest):
         self.api.create(LEASES, {"metadata": {"name": "leader"}})
         self.begin()
         self.write("alice", "DELETE", path_of("default", "ConfigMap/held"))
-        for user, name in ((COLLECTOR, "a"), ("bob", "b"), ("robot", "c")):
+        for user, name in ((COLLECTOR, "a"), ("bob", "b"), ("system:serviceaccount:default:robot", "c")):
             self.write(user, "DELETE", path_of("default", f"Secret/{name}"))
-        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"renewTime": "2026-05-01T09:00:00.000000Z"}})
-        self.write("robot", "PATCH", LEASES + "/leader", {"spec": {"renewTime": "2026-05-01T09:00:02.000000Z"}})
         self.write("bob", "PATCH", LEASES + "/leader", {"spec": {"holderIdentity": "nobody"}})
         self.write("bob", "PATCH", path_of("default", "ConfigMap/held"), {"metadata": {"finalizers": None}})
         rows = self.rows("-n", "default")
@@ -138,12 +136,12 @@ class WithoutControllers(HistoryTest):
                 self.assertNotRegex(self.history(*form, "-o", output), "b2xk|bmV3|k8s:enc")
         self.assertIn('"b2xk" -> "bmV3"', self.history("--full"))
         self.assertRegex(run_pintle("history", f"--since={self.since}", "--", f"--archive={self.folder}/archive"),
-                         r"changed +bob +default +Secret/db\n.*is encrypted")
+                         r"changed +tests as bob +default +Secret/db\n.*is encrypted")
 
     def test_controllers_are_cut_before_people(self) -> None:
         for i, user in enumerate(("alice", COLLECTOR, COLLECTOR, COLLECTOR)):
             self.write(user, "POST", path_of("default", "ConfigMap"), item("ConfigMap", f"cut{i}"))
-        self.assertRegex(self.history("cm", "-n", "default", "--limit=2"), r"cut0\n.*cut3\n2 changes by controllers")
+        self.assertRegex(self.history("cm", "-n", "default", "--limit=2"), r"cut0\n.*\n.*cut3\n2 changes by controllers")
 
 
 class PlainKeys(ArchiveTest):

@@ -50,7 +50,8 @@ class Tenant(ArchivedClusterTest):
         self.assertEqual((edit["by"], edit["fieldManager"], deletion["by"]), (None, "kubectl-patch", None))
         self.assertEqual([each["name"] for each in deletion["consequences"]], ["db"])
         self.assertRegex(self.pintle(*window, *self.flags, "--by=kubectl-patch"), "No changes match.\n.*unknown: 2")
-        self.assertRegex(self.pintle(*window, "--etcd-prefix=tenant-b/"), r"OBJECT\n.*unknown +shop +Secret/theirs\nThe archive")
+        self.assertRegex(self.pintle(*window, "--etcd-prefix=tenant-b/"),
+                         r"OBJECT\n.*unknown +shop +Secret/theirs\n.*\nThe archive")
         self.assertNotIn("bmV3", self.pintle("history", "--etcd-key=/tenant-b/secrets/shop/theirs"))
         for command, status in (("history --since=1h", 0), ("history ns/shop", 1), ("archive serve --etcd-prefix=/x", 1)):
             self.assertIn("objects under /tenant, /tenant-b.", self.pintle(*command.split(), status=status))

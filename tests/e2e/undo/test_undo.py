@@ -171,7 +171,7 @@ class Undo(UndoTest):
                       {"Impersonate-User": "alice", "Impersonate-Group": "system:masters"})
         self.assertIn("found no deletion", self.undo("secret/db", status=1))
         history = self.pintle("history", "secret/db")
-        self.assertRegex(history, r'created +tests\n\d+ +\S+Z +changed +alice\n +data.a: \(hidden\) -> \(hidden\)\n'
+        self.assertRegex(history, r'created +tests\n\d+ +\S+Z +changed +tests as alice\n +data.a: \(hidden\) -> \(hidden\)\n'
                                   r' +metadata.labels.x: \(none\) -> "y"')
         self.assertIn('data.a: "b2xk" -> "bmV3"', self.pintle("history", "secret/db", "--full"))
         self.assertIn("--overwrite replaces it", self.undo("secret/db", f"--at={before}"))

@@ -1,15 +1,16 @@
-"""Alice deletes and edits parts of applications at random, between Bob's changes. Undoing hers must leave exactly his.
+"""Several users and controllers change applications at random. An undo must reverse its selection, and leave the rest.
 
 PINTLE_SEEDS=FIRST-LAST runs other seeds.
 """
 
+import copy
 import os
 import random
 
 from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
 from tests.e2e.undo.undo_cluster import POD, item, path_of
 from tests.lib.deadline import wait_for
-from tests.lib.processes import main
+from tests.lib.processes import BUILD, main
 
 State = dict[str, Object]  # by path
 STEPS = 16
@@ -121,6 +122,153 @@ class Round:
             self.expected.update({path: each for path, each in self.live.items() if each != before.get(path)})
             for path in before.keys() - self.live.keys():
                 del self.expected[path]
+
+
+class CommandModel:
+    """Objects are sets of independent fields. It knows which command has changed which, and so what an undo must leave."""
+
+    def __init__(self, test: SeveralUsersTest, seed: int) -> None:
+        self.test, self.random, self.namespace = test, random.Random(seed), f"commands{seed}"
+        self.state: dict[str, dict[str, str]] = {}  # by Kind/name
+        self.log: list[tuple[str, str, str, Object | None, Object | None]] = []  # command, name, field, before, after
+        test.new_namespace(self.namespace)
+        for i, kind in enumerate(("Deployment", "ConfigMap", "RoleBinding") * 2):
+            self.create("setup", f"{kind}/old{i}")
+        self.log.clear()
+
+    def send(self, command: str, method: str, name: str, body: Object | None = None) -> None:
+        headers = {"Impersonate-User": command.split("#")[0], "Impersonate-Group": "system:masters"}
+        if not command.startswith("system:"):
+            headers["Kubectl-Session"] = f"{self.namespace} {command}"
+        if method == "PATCH":
+            headers["Content-Type"] = "application/strategic-merge-patch+json"
+        self.test.api.must(method, path_of(self.namespace, name), body, headers)
+
+    def create(self, command: str, name: str) -> None:
+        kind, own = name.split("/")
+        labels = {"app": own}
+        content = {"ConfigMap": item(kind, own), "RoleBinding": binding(kind, own, {"kind": "User", "name": "eve"}),
+                   "Deployment": item(kind, own, spec={"replicas": 0, "selector": {"matchLabels": labels},
+                                                       "template": {"metadata": {"labels": labels}, "spec": POD}})}[kind]
+        self.send(command, "POST", kind, content)
+        self.state[name] = {}
+        self.log.append((command, name, "", None, {}))
+
+    def edit(self, command: str, name: str, field: str) -> None:
+        before = self.state[name].get(field)
+        value = self.random.choice([each for each in ("1", "2", None) if each != before])
+        if field == "minReadySeconds":
+            patch: Object = {"spec": {field: value and int(value)}}
+        elif field.startswith("ENV"):
+            entry = {"name": field, **({"value": value} if value else {"$patch": "delete"})}
+            patch = {"spec": {"template": {"spec": {"containers": [{"name": "main", "env": [entry]}]}}}}
+        else:
+            patch = {"metadata": {"labels": {field: value}}}
+        self.send(command, "PATCH", name, patch)
+        self.assign(self.state[name], field, value)
+        self.log.append((command, name, field, {"value": before}, {"value": value}))
+
+    @staticmethod
+    def assign(fields: dict[str, str], field: str, value: str | None) -> None:
+        fields.pop(field, None)
+        if value:
+            fields[field] = value
+
+    def step(self, command: str) -> None:
+        name, chance = self.random.choice(sorted(self.state)), self.random.random()
+        if chance < 0.1 or len(self.state) < 3:
+            self.create(command, f"{self.random.choice(['ConfigMap', 'RoleBinding'])}/new{len(self.log)}")
+        elif chance < 0.25:
+            self.send(command, "DELETE", name)
+            self.log.append((command, name, "", self.state.pop(name), None))
+        elif not name.startswith("Deployment"):
+            self.edit(command, name, self.random.choice("ab"))
+        elif chance < 0.4:
+            self.edit("system:kube-controller-manager", name, "minReadySeconds")
+        else:
+            self.edit(command, name, self.random.choice(["a", "ENV1", "ENV2", "minReadySeconds"]))
+
+    def read(self) -> dict[str, dict[str, str]]:
+        found = {}
+        for kind in ("Deployment", "ConfigMap", "RoleBinding"):
+            for each in self.test.api.items(path_of(self.namespace, kind)):
+                spec = each.get("spec", {})
+                variables = spec["template"]["spec"]["containers"][0].get("env", []) if spec else []
+                found[f"{kind}/{each['metadata']['name']}"] = {
+                    **each["metadata"].get("labels", {}), **{entry["name"]: entry["value"] for entry in variables},
+                    **({"minReadySeconds": str(spec["minReadySeconds"])} if spec.get("minReadySeconds") else {})}
+        found.pop("ConfigMap/kube-root-ca.crt", None)
+        return found
+
+    def after_undo(self, selected: set[str], with_access: bool) -> dict[str, dict[str, str]]:
+        """With --overwrite, and with what the commands created left in place."""
+        state = copy.deepcopy(self.state)
+        runs: list[list] = []  # one command's consecutive edits of an object count as one
+        for command, name, field, before, after in self.log:
+            last = next((run for run in reversed(runs) if run[1] == name), None)
+            if not (field and last and last[2] is not None and last[0] and command in selected):
+                last = [command in selected, name, {} if field else None, before, after]
+                runs.append(last)
+            if field:
+                last[2][field] = (last[2].get(field, (before["value"],))[0], after["value"])
+        taken = set()
+        for is_selected, name, fields, before, after in reversed(runs):
+            if name.startswith("RoleBinding") and not with_access:
+                continue
+            if not is_selected:
+                taken |= {(name, field) for field in fields or ()}
+            elif fields is None and after is None:
+                state[name] = dict(before)
+            elif fields is None and with_access and name not in self.state:
+                state.pop(name, None)  # the same command has created and deleted it
+            for field, (old, new) in (fields or {}).items() if is_selected and name in state else ():
+                if old != new and (name, field) not in taken:
+                    self.assign(state[name], field, old)
+        return state
+
+
+class RandomCommands(SeveralUsersTest):
+    maxDiff = None
+    controllers = False
+
+    def new_namespace(self, name: str, *_: Object) -> None:
+        self.create(None, item("Namespace", name))
+
+    def set_clock(self, seconds: int) -> None:
+        os.symlink(str(seconds), f"{self.folder}/next")
+        os.replace(f"{self.folder}/next", f"{self.folder}/clock")
+
+    def run_seed(self, seed: int) -> None:
+        model, since = CommandModel(self, seed), self.revision()
+        commands = [f"{user}#{i}" for user in ("alice", "bob") for i in range(2)]
+        for _ in range(30):
+            self.offset += model.random.choice([0, 0, 30, -3])  # the member's clock runs fast, or slowly
+            self.set_clock(self.offset)
+            model.step(model.random.choice(commands))
+        self.assertEqual(model.read(), model.state)
+        if seed % 3 == 0:
+            selection, expected = ["-n", model.namespace, f"--since={since}", "--overwrite"], model.after_undo({*commands}, False)
+            selection.append(f"--until={self.revision()}")
+        else:
+            command = next(each[0] for each in model.log if each[0] in commands)
+            rows = self.changes("-n", model.namespace, f"--since={since}")
+            selection = [next(row["command"] for row in rows if row.get("session", "").endswith(command))]
+            expected = model.after_undo({command}, True)
+        for _ in range(2):
+            output = self.undo(*selection)
+            self.assertEqual(model.read(), expected, "\n".join([*map(str, model.log), output]))
+
+    def test_an_undo_reverses_exactly_its_commands_whatever_the_clock_does(self) -> None:
+        self.offset = 0
+        self.set_clock(0)
+        self.cluster.members[0].stop()
+        self.cluster.members[0].start({**os.environ, "LD_PRELOAD": f"{BUILD}/libe2e_wrong_clock.so",
+                                       "PINTLE_CLOCK_LINK": f"{self.folder}/clock"})
+        self.cluster.wait_ready(0)
+        first, last = map(int, os.environ.get("PINTLE_SEEDS", "1-6").split("-"))
+        for seed in range(first, last + 1):
+            with self.subTest(seed=seed):
+                self.run_seed(seed)
 
 
 class RandomUndo(SeveralUsersTest):

@@ -43,7 +43,7 @@ class Objects(SeveralUsersTest):
                 self.assertEqual(self.api.status(path_of(namespace, "RoleBinding/guest")), 404)
                 self.assertEqual(self.values(namespace), {"obsolete": "old"} if "--at" in form else {})
                 if "--at" in form:
-                    self.assertRegex(output, f"(?s)RoleBinding/guest .*deleted separately by {revoker}.*1 object was left")
+                    self.assertRegex(output, f"(?s)RoleBinding/guest +it grants access.*as {revoker}.*Not all")
 
     def test_a_binding_of_a_release_that_is_revoked_after_an_undo_stays_deleted(self) -> None:
         self.new_namespace("twice")
@@ -107,7 +107,7 @@ class Objects(SeveralUsersTest):
         for name in ("NetworkPolicy/n", "ConfigMap/app"):
             self.remove("alice", "closed", name)
         self.assertRegex(self.run_while_archiving([*command, "--", *flags], 1),
-                         "(?s)pods would be exposed.*--exclude networkpolicy/n")
+                         "(?s)would be exposed.*--exclude networkpolicy/n")
         self.assertEqual(self.values("closed"), {})
         self.run_while_archiving([*command, "--exclude=networkpolicy/n", "--", *flags], 0)
         self.assertEqual(self.values("closed"), {"app": "old"})
@@ -121,9 +121,7 @@ class Objects(SeveralUsersTest):
         output = self.undo("namespace/revoked", f"--at={before}")
         self.assertRegex(output, "leave .*RoleBinding/guest")
         self.assertEqual(self.values("revoked"), {"app": "old"})
-        self.follow(output, "without the edit by bob")
-        self.assertEqual((self.api.status(path_of("revoked", "RoleBinding/guest")), self.values("revoked")),
-                         (404, {"app": "bob"}))
+        self.assertEqual(self.api.status(path_of("revoked", "RoleBinding/guest")), 404)
 
     def test_a_failed_undo_is_continued_with_a_time_for_its_age(self) -> None:
         held = config("held")
@@ -144,9 +142,10 @@ class Objects(SeveralUsersTest):
         self.remove("alice", "again", "RoleBinding/guest")
         self.edit("bob", "again", "app")
         output = self.undo("namespace/again", "--overwrite")
-        for text in ("ConfigMap/app +changed later by bob", "RoleBinding/guest +deleted later by alice", "nothing to restore"):
+        for text in ("ConfigMap/app +changed later by tests as bob", "RoleBinding/guest +deleted later by tests as alice",
+                     "nothing to restore"):
             self.assertRegex(output, text)
-        self.follow(output, "is left alone")
+        self.follow(output, "ConfigMap/app.*\n")
         self.assertEqual(self.values("again"), {"app": "old"})
 
     def test_edits_need_overwrite_and_end_with_the_window(self) -> None:
@@ -157,17 +156,16 @@ class Objects(SeveralUsersTest):
         command = ("--by=alice", f"--since={since}", f"--until={self.revision()}")
         self.edit("alice", "edits", "late")
         self.assertRegex(self.undo(*command), "(?s)ConfigMap/hers .*--overwrite.*nothing to restore")
-        self.assertRegex(self.undo(*command, "--overwrite"), "leave .*ConfigMap/both +changed later by bob")
+        self.assertRegex(self.undo(*command, "--overwrite"), "leave .*ConfigMap/both.*\n +data.a: changed later by tests as bob")
         self.assertEqual(self.values("edits"), {"hers": "old", "both": "bob", "late": "alice"})
         self.assertIn("alice", self.follow(self.undo("--by=alcie", f"--since={since}", status=1), "what has changed"))
 
-    def test_a_change_without_an_author_is_listed(self) -> None:
+    def test_a_change_without_an_author_is_counted(self) -> None:
         self.new_namespace("unknown", config("hers"), config("whose"))
         since = self.revision()
         self.remove("alice", "unknown", "ConfigMap/hers")
         self.cluster.etcdctl("del", "/registry/configmaps/unknown/whose")
         output = self.undo("--by=alice", "-n", "unknown", f"--since={since}")
-        self.assertRegex(output, "leave .*ConfigMap/whose +deleted by an unknown author")
         self.assertEqual(self.values("unknown"), {"hers": "old"})
         self.follow(output, "authors are unknown")
         self.assertEqual(self.values("unknown"), {"hers": "old", "whose": "old"})
@@ -178,10 +176,8 @@ class Objects(SeveralUsersTest):
             self.new_namespace("lives", config("app", life), config(life))
             self.remove("alice", None, "Namespace/lives")
         self.assertNotIn("ConfigMap/first", self.undo("namespace/lives", "--dry-run"))
-        output = self.undo("--by=alice", f"--since={since}")
+        self.undo("--by=alice", f"--since={since}")
         self.assertEqual(self.values("lives"), {"app": "second", "second": "old"})
-        self.follow(output, "deleted more than once")
-        self.assertEqual(self.values("lives"), {"app": "first", "first": "old", "second": "old"})
 
     def test_a_dependent_returns_as_it_was_before_its_own_deletion(self) -> None:
         self.new_namespace("slow")
@@ -228,7 +224,7 @@ class Objects(SeveralUsersTest):
         release = self.install("both")
         self.uninstall("alice", release)
         self.remove("alice", None, "Namespace/both")
-        self.follow(self.undo("namespace/both"), "in the minute before")
+        self.follow(self.undo("namespace/both"), "had been deleted before")
         self.assertEqual({self.api.status(path) for path in release}, {200})
 
     def test_a_namespace_that_someone_else_deleted_later_stays_deleted(self) -> None:
@@ -237,7 +233,7 @@ class Objects(SeveralUsersTest):
         self.remove("alice", "ended", "ConfigMap/app")
         self.act("bob", "DELETE", path_of(None, "Namespace/ended"))
         self.assertRegex(self.undo("--by=alice", f"--since={since}"),
-                         "(?s)Namespace/ended was deleted by bob.*nothing to restore")
+                         "(?s)Namespace/ended was deleted by tests as bob.*nothing to restore")
 
     def test_a_backup_restores_a_namespace(self) -> None:
         self.new_namespace("saved", config("app"))

@@ -14,18 +14,9 @@
 namespace pintle::server::cli {
 namespace {
 
-// `plural` is empty for a custom resource, which any rule for its group may mean.
 bool FailsWritesOf(const nlohmann::json& webhook, std::string_view group, std::string_view plural) {
-  if (Str(webhook, "failurePolicy") == "Ignore") return false;
-  return std::ranges::any_of(Array(webhook, "rules"), [&](const nlohmann::json& rule) {
-    const auto lists = [&](const char* field, std::string_view value) {
-      return std::ranges::any_of(Array(rule, field), [&](const nlohmann::json& each) {
-        return Str(each, "") == value || Str(each, "").starts_with('*');
-      });
-    };
-    return (lists("operations", "CREATE") || lists("operations", "UPDATE")) &&
-           lists("apiGroups", group) && (plural.empty() || lists("resources", plural));
-  });
+  return Str(webhook, "failurePolicy") != "Ignore" &&
+         RulesCover(Array(webhook, "rules"), group, plural);
 }
 
 ObjectReference BackendPart(const char* kind, const nlohmann::json& service_reference) {
@@ -43,9 +34,11 @@ const PlannedObject* WorkloadBehind(const nlohmann::json& service, const ObjectP
   const nlohmann::json& selector = At(service, "spec.selector");
   if (selector.empty()) return nullptr;
   for (const PlannedObject& each : plan.objects) {
-    if (each.should_exist() &&
-        At(each.past, "metadata.namespace") == At(service, "metadata.namespace") &&
-        Int(each.past, "spec.replicas", 1) > 0 && MatchesMap(selector, PodLabelsOf(each.past)))
+    if (!each.should_exist() ||
+        At(each.outline(), "metadata.namespace") != At(service, "metadata.namespace"))
+      continue;
+    const nlohmann::json workload = each.past.Unpack();
+    if (Int(workload, "spec.replicas", 1) > 0 && MatchesMap(selector, PodLabelsOf(workload)))
       return &each;
   }
   return nullptr;
@@ -83,7 +76,7 @@ absl::Status CheckWebhookSparesBackend(const nlohmann::json& webhook, const Obje
                           api.Get({"v1", "Namespace", "", name.name_space}));
   const PlannedObject* workload = WorkloadBehind(service, plan);
   if (workload == nullptr ||
-      !SelectorMatches(At(webhook, "objectSelector"), PodLabelsOf(workload->past)) ||
+      !SelectorMatches(At(webhook, "objectSelector"), PodLabelsOf(workload->past.Unpack())) ||
       !SelectorMatches(At(webhook, "namespaceSelector"), At(name_space, "metadata.labels")))
     return absl::OkStatus();
   // Not until one is ready: a server may need its configuration for that.
@@ -94,7 +87,7 @@ absl::Status CheckWebhookSparesBackend(const nlohmann::json& webhook, const Obje
       return absl::OkStatus();
   }
   return absl::UnavailableError(StrCat("it would reject the pods of its own backend ",
-                                       plan.Label(workload->past), ", which has none yet"));
+                                       workload->label, ", which has none yet"));
 }
 
 }  // namespace
@@ -110,7 +103,7 @@ bool MayBlockPlan(const nlohmann::json& object, const ObjectPlan& plan, LiveApi&
     // The cluster does not show whether a URL responds.
     return std::ranges::any_of(plan.objects, [&](const PlannedObject& each) {
       return each.needs_write() &&
-             FailsWritesOf(webhook, ApiGroupOf(each.past), BuiltInPluralOf(each.past));
+             FailsWritesOf(webhook, ApiGroupOf(each.outline()), BuiltInPluralOf(each.outline()));
     });
   });
 }

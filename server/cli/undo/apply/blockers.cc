@@ -31,8 +31,8 @@ class BlockerList {
     }
     for (const PlannedObject& each : plan_.objects) {
       if (each.action != UndoAction::kCreate || each.live.is_null()) continue;
-      if (stuck_namespaces_.contains(Str(each.past, "metadata.namespace"))) continue;
-      const nlohmann::json live = api_.Get(ReferenceTo(each.past)).value_or(nlohmann::json());
+      if (stuck_namespaces_.contains(Str(each.outline(), "metadata.namespace"))) continue;
+      const nlohmann::json live = api_.Get(ReferenceTo(each.outline())).value_or(nlohmann::json());
       AddObject(live);
       if (std::ranges::count(Array(live, "metadata.finalizers"),
                              nlohmann::json("foregroundDeletion")) > 0)
@@ -73,8 +73,8 @@ class BlockerList {
     std::set<std::pair<std::string, std::string>> kinds = {{"v1", "PersistentVolumeClaim"},
                                                            {"v1", "Pod"}};
     for (const PlannedObject& each : plan_.objects) {
-      if (Str(each.past, "metadata.namespace") == name_space)
-        kinds.emplace(Str(each.past, "apiVersion"), Str(each.past, "kind"));
+      if (Str(each.outline(), "metadata.namespace") == name_space)
+        kinds.emplace(Str(each.outline(), "apiVersion"), Str(each.outline(), "kind"));
     }
     std::vector<nlohmann::json> others;
     for (const auto& [api_version, kind] : kinds) {

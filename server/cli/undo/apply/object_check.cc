@@ -16,7 +16,7 @@ const absl::StatusOr<nlohmann::json>& ObjectCheck::Read(const ObjectReference& r
   absl::StatusOr<nlohmann::json>& object = entry->second;
   if (!is_new) return object;
   object = api_.Get(reference);
-  if (object.ok() && !object->is_null()) *object = {{"metadata", At(*object, "metadata")}};
+  if (object.ok()) *object = OutlineOf(*object);
   return object;
 }
 
@@ -43,16 +43,16 @@ bool ObjectCheck::IsGarbage(const nlohmann::json& live) {
 }
 
 absl::Status ObjectCheck::Verify(const PlannedObject& planned) {
-  const ObjectReference reference = ReferenceTo(planned.past);
+  const ObjectReference reference = ReferenceTo(planned.outline());
   const absl::StatusOr<nlohmann::json>& live = Read(reference);
   PINTLE_RETURN_IF_ERROR(live.status());
-  if (WasBeingDeletedAllAlong(*live, planned.past)) return absl::OkStatus();
+  if (WasBeingDeletedAllAlong(*live, planned.outline())) return absl::OkStatus();
   if (IsGoneOrGoing(reference)) return absl::NotFoundError("it was deleted meanwhile");
   if (!reference.name_space.empty() && IsGoneOrGoing({"v1", "Namespace", "", reference.name_space}))
     return absl::NotFoundError("its namespace is being deleted");
   if (IsGarbage(*live))
     return absl::NotFoundError("its owners are deleted, so the garbage collector will delete it");
-  const std::string volume(Str(planned.wanted, "spec.volumeName"));
+  const std::string volume(Str(planned.adjustments, "spec.volumeName"));
   if (planned.expects_volume && IsGoneOrGoing({"v1", "PersistentVolume", "", volume}))
     return absl::NotFoundError(StrCat("its volume ", volume, " is deleted"));
   return absl::OkStatus();

@@ -19,7 +19,7 @@ class ObjectCheck {
   absl::Status Verify(const PlannedObject& planned);
 
  private:
-  // The object with its metadata alone, or a null.
+  // The object's outline, or a null.
   const absl::StatusOr<nlohmann::json>& Read(const ObjectReference& reference);
   // False if that is unknown.
   bool IsGoneOrGoing(const ObjectReference& reference);

@@ -48,7 +48,8 @@ UndoStage StageOfKind(const nlohmann::json& object) {
 }
 
 bool IsParameterOf(const nlohmann::json& policy, const nlohmann::json& binding,
-                   const nlohmann::json& object) {
+                   const PackedObject& candidate) {
+  const nlohmann::json& object = candidate.outline();
   const nlohmann::json& kind = At(policy, "spec.paramKind");
   const nlohmann::json& reference = At(binding, "spec.paramRef");
   if (At(kind, "kind") != At(object, "kind") || ApiGroupOf(kind) != ApiGroupOf(object))
@@ -56,7 +57,8 @@ bool IsParameterOf(const nlohmann::json& policy, const nlohmann::json& binding,
   const std::string_view name_space = Str(reference, "namespace");
   return (name_space.empty() || name_space == Str(object, "metadata.namespace")) &&
          (At(reference, "name") == At(object, "metadata.name") ||
-          MatchesLabelSelector(At(reference, "selector"), At(object, "metadata.labels")));
+          MatchesLabelSelector(At(reference, "selector"),
+                               At(candidate.Unpack(), "metadata.labels")));
 }
 
 // Those that exist, as far as the user may see, and those that will.
@@ -65,7 +67,8 @@ std::vector<nlohmann::json> AdmissionObjects(const std::string& kind, const Obje
   std::vector<nlohmann::json> all = api.List({"admissionregistration.k8s.io/v1", kind, "", ""})
                                         .value_or(std::vector<nlohmann::json>());
   for (const PlannedObject& each : plan.objects) {
-    if (each.needs_write() && IsKind(each.past, kind)) all.push_back(each.past);
+    if (each.needs_write() && each.should_exist() && IsKind(each.outline(), kind))
+      all.push_back(each.past.Unpack());
   }
   return all;
 }
@@ -77,9 +80,10 @@ void MoveParametersFirst(const std::string& policy_kind, ObjectPlan& plan, LiveA
     for (const nlohmann::json& binding : bindings) {
       if (At(binding, "spec.policyName") != At(policy, "metadata.name")) continue;
       for (PlannedObject& each : plan.objects) {
-        if (!IsParameterOf(policy, binding, each.past)) continue;
+        if (!each.should_exist() || !IsParameterOf(policy, binding, each.past)) continue;
         each.stage = std::min(each.stage, UndoStage::kParameter);
-        if (PlannedObject* home = plan.Find("Namespace", "", Str(each.past, "metadata.namespace")))
+        if (PlannedObject* home =
+                plan.Find("Namespace", "", Str(each.outline(), "metadata.namespace")))
           home->stage = UndoStage::kParameterNamespace;
       }
     }
@@ -92,7 +96,7 @@ using OwnerDepths = std::map<const PlannedObject*, int>;
 int OwnerDepth(const PlannedObject& planned, const ObjectPlan& plan, OwnerDepths& depths) {
   const auto [entry, is_new] = depths.emplace(&planned, 0);
   if (!is_new) return entry->second;
-  for (const nlohmann::json& reference : Array(planned.past, "metadata.ownerReferences")) {
+  for (const nlohmann::json& reference : Array(planned.outline(), "metadata.ownerReferences")) {
     if (const PlannedObject* owner = plan.OwnerOf(reference))
       entry->second = std::max(entry->second, 1 + OwnerDepth(*owner, plan, depths));
   }
@@ -105,10 +109,13 @@ void OrderObjects(ObjectPlan& plan, LiveApi& api) {
   OwnerDepths depths;
   for (PlannedObject& each : plan.objects) {
     OwnerDepth(each, plan, depths);
-    each.stage = StageOfKind(each.past);
-    if (!each.needs_write() || !MayBlockPlan(each.past, plan, api)) continue;
+    const nlohmann::json object = each.past.Unpack();
+    each.stage = each.action == UndoAction::kDelete || each.action == UndoAction::kLeave
+                     ? UndoStage::kDeletion
+                     : StageOfKind(object);
+    if (!each.needs_write() || !each.should_exist() || !MayBlockPlan(object, plan, api)) continue;
     each.stage =
-        IsKind(each.past, "APIService") ? UndoStage::kLateApiService : UndoStage::kLateWebhook;
+        IsKind(object, "APIService") ? UndoStage::kLateApiService : UndoStage::kLateWebhook;
     each.AddNote("last, as its backend may not be ready");
     if (each.stage == UndoStage::kLateWebhook) each.AddNote("the others return without it");
   }

@@ -1,16 +1,20 @@
 #include "server/cli/undo/apply/object_planner.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
+#include "server/cli/inspect/printable.h"
 #include "server/cli/undo/apply/object_order.h"
+#include "server/cli/undo/apply/object_writer.h"
 #include "server/cli/undo/apply/volume_plan.h"
 #include "server/cli/undo/apply/workload_plan.h"
 #include "server/cli/undo/object_rules.h"
@@ -20,100 +24,118 @@ namespace {
 
 class ObjectPlanner {
  public:
-  ObjectPlanner(const PastObjects& past, LiveApi& api, bool overwrites)
-      : past_(past), api_(api), overwrites_(overwrites) {}
+  ObjectPlanner(ObjectPlan& plan, LiveApi& api) : plan_(plan), api_(api) {}
 
-  absl::StatusOr<ObjectPlan> Run() {
-    for (const nlohmann::json& object : past_.objects) plan_.Add(object);
+  absl::Status Run() {
     AddMissingDefinitions();
     ReadNamespaces();
-    for (PlannedObject& each : plan_.objects) {
-      each.note = WhySkippedHere(each.past);
-      each.action = UndoAction::kSkip;
-      if (each.note.empty()) PINTLE_RETURN_IF_ERROR(ReadLive(each));
+    // Namespaces and CRDs come first, because their objects go with them.
+    for (const bool are_containers : {true, false}) {
+      for (PlannedObject& each : plan_.objects) {
+        if (each.needs_write() &&
+            IsAnyKind(each.outline(), {"Namespace", "CustomResourceDefinition"}) ==
+                are_containers &&
+            !Skips(each))
+          PINTLE_RETURN_IF_ERROR(Decide(each));
+      }
     }
     for (PlannedObject& each : plan_.objects) {
-      if (each.should_exist()) Decide(each);
-    }
-    for (PlannedObject& each : plan_.objects) {
-      if (!IsNeededByPausedDeployment(each.past)) continue;
-      PINTLE_RETURN_IF_ERROR(ReadLive(each));
-      Decide(each);
+      if (each.action != UndoAction::kSkip || !IsNeededByPausedDeployment(each.outline())) continue;
+      each.action = UndoAction::kCreate;
+      each.group = each.note = "";
+      PINTLE_RETURN_IF_ERROR(Decide(each));
+      if (PlannedObject* owner = plan_.OwnerOf(ControllerReferenceOf(each.outline())))
+        owner->has_replica_sets |= each.should_exist();
     }
     while (SkipDependentsOfSkipped()) continue;
     for (PlannedObject& each : plan_.objects) {
       if (each.action == UndoAction::kCreate || each.action == UndoAction::kFinish)
-        PlanWorkload(each, LastVersionOf(each), plan_, api_);
+        PlanWorkload(each, plan_, api_);
       if (each.action == UndoAction::kKeep || each.action == UndoAction::kOverwrite)
         PlanAdoption(each);
     }
-    PlanVolumes(past_, plan_, api_);
+    PlanVolumes(plan_, api_);
     OrderObjects(plan_, api_);
-    for (const PastObjects::Named& each : past_.left_alone)
-      plan_.objects.push_back(
-          {.past = each.object, .action = UndoAction::kLeave, .note = each.note});
-    return std::move(plan_);
+    return absl::OkStatus();
   }
 
  private:
   void AddMissingDefinitions() {
-    for (const auto& [name, definition] : past_.definitions) {
+    for (const auto& [name, definition] : plan_.definitions) {
       if (plan_.Find("CustomResourceDefinition", "", name) != nullptr) continue;
       // A namespace's administrator may not read it, and could not create it either.
-      const absl::StatusOr<nlohmann::json> live = api_.Get(ReferenceTo(definition));
-      if (live.ok() &&
-          (live->is_null() || IsBeingDeleted(*live) || IsPendingUndoOf(*live, definition)))
-        plan_.Add(definition);
+      const absl::StatusOr<nlohmann::json> live = api_.Get(ReferenceTo(definition.outline()));
+      if (live.ok() && (live->is_null() || IsBeingDeleted(*live) ||
+                        IsPendingUndoOf(*live, definition.outline())))
+        plan_.Add({{.key = plan_.request.selection.keys.KeyOf({kCrdResource, "", name})},
+                   definition,
+                   definition});
     }
   }
 
   void ReadNamespaces() {
     std::set<std::string> names;
-    for (const nlohmann::json& each : past_.objects)
-      names.emplace(Str(each, IsKind(each, "Namespace") ? "metadata.name" : "metadata.namespace"));
-    names.erase("");
-    for (const std::string& name : names) {
-      if (auto live = api_.Get({"v1", "Namespace", "", name}); live.ok())
-        plan_.namespaces[name] = *std::move(live);
+    for (const PlannedObject& each : plan_.objects) {
+      const nlohmann::json& object = each.outline();
+      const std::string name(
+          Str(object, IsKind(object, "Namespace") ? "metadata.name" : "metadata.namespace"));
+      if (name.empty()) continue;
+      names.insert(name);
+      if (!each.should_exist() || !read_namespaces_.insert(name).second) continue;
+      if (const auto live = api_.Get({"v1", "Namespace", "", name}); live.ok())
+        plan_.namespaces[name] = OutlineOf(*live);
     }
-    for (const PastObjects::Named& each : past_.left_alone)
-      names.emplace(Str(each.object, "metadata.namespace"));
-    plan_.spans_namespaces = names.size() - names.count("") > 1;
+    plan_.spans_namespaces = names.size() > 1;
   }
 
-  std::string WhySkippedHere(const nlohmann::json& object) const {
+  static void Skip(PlannedObject& planned, std::string why) {
+    planned.action = UndoAction::kSkip;
+    planned.group = inspect::Printable(Str(planned.outline(), "kind"));
+    planned.note = std::move(why);
+    planned.is_partial = false;
+  }
+
+  bool Skips(PlannedObject& planned) const {
+    const nlohmann::json& object = planned.outline();
+    std::string why =
+        planned.action == UndoAction::kDelete ? "" : WhySkipped(planned.past.Unpack());
     // Older controllers do not label these.
     if (IsKind(object, "Endpoints")) {
       const PlannedObject* service =
           plan_.Find("Service", Str(object, "metadata.namespace"), Str(object, "metadata.name"));
-      if (service != nullptr && !At(service->past, "spec.selector").empty())
-        return "created again by controllers";
+      if (service != nullptr && !At(service->past.Unpack(), "spec.selector").empty())
+        why = "created again by controllers";
     }
-    return WhySkipped(object);
+    if (!why.empty()) Skip(planned, why);
+    return !why.empty();
   }
 
-  absl::Status ReadLive(PlannedObject& planned) {
-    planned.action = UndoAction::kCreate;
-    planned.wanted = ForCreation(planned.past);
-    planned.note.clear();
-    const ObjectReference reference = ReferenceTo(planned.past);
+  absl::Status Decide(PlannedObject& planned) {
+    const ObjectReference reference = ReferenceTo(planned.outline());
     // Each request may wait for a conversion webhook that is gone.
     absl::Status& outage = outages_[StrCat(reference.api_version, " ", reference.kind)];
     absl::StatusOr<nlohmann::json> live = outage.ok() ? api_.Get(reference) : outage;
     if (absl::IsUnauthenticated(live.status())) return live.status();
     if (absl::IsUnavailable(live.status())) outage = live.status();
     planned.is_unread = !live.ok();
-    if (live.ok()) {
-      planned.live = *std::move(live);
+    if (live.ok()) planned.live = *std::move(live);
+    if (!live.ok())
+      planned.AddNote(
+          (planned.may_create ? "if it is missing; it cannot be read: " : "it cannot be read: ") +
+          std::string(live.status().message()));
+    if (planned.action == UndoAction::kDelete) {
+      if (live.ok() && At(planned.live, "metadata.uid") != At(planned.outline(), "metadata.uid"))
+        Skip(planned, "deleted already");
+    } else if (!planned.live.is_null() && !LacksNamespace(planned.outline()) &&
+               !IsAboutToGo(planned)) {
+      DecideExisting(planned);
     } else {
-      planned.note = "if it is missing; it cannot be read: " + std::string(live.status().message());
+      DecideMissing(planned);
     }
+    if (!IsAnyKind(planned.live, {"PersistentVolume", "PersistentVolumeClaim"}) &&
+        !(IsKind(planned.live, "Job") && planned.needs_write()))
+      planned.live = OutlineOf(planned.live);
     return absl::OkStatus();
-  }
-
-  const nlohmann::json& LastVersionOf(const PlannedObject& planned) const {
-    const auto last = past_.last_versions.find(std::string(Str(planned.past, "metadata.uid")));
-    return last == past_.last_versions.end() ? planned.past : last->second;
   }
 
   bool LacksNamespace(const nlohmann::json& object) const {
@@ -125,45 +147,79 @@ class ObjectPlanner {
   }
 
   bool IsAboutToGo(const PlannedObject& planned) const {
-    for (const PlannedObject* container : plan_.ContainersOf(planned.past)) {
+    for (const PlannedObject* container : plan_.ContainersOf(planned.outline())) {
       if (IsBeingDeleted(container->live)) return true;
     }
-    return IsBeingDeleted(planned.live) && !WasBeingDeletedAllAlong(planned.live, planned.past);
+    return IsBeingDeleted(planned.live) &&
+           !WasBeingDeletedAllAlong(planned.live, planned.outline());
   }
 
-  void Decide(PlannedObject& planned) {
-    const bool lacks_namespace = LacksNamespace(planned.past);
-    if (!planned.live.is_null() && !lacks_namespace && !IsAboutToGo(planned)) {
-      DecideExisting(planned);
-    } else if (HasFinished(LastVersionOf(planned)) || HasFinished(planned.live)) {
+  void DecideMissing(PlannedObject& planned) {
+    const nlohmann::json& object = planned.outline();
+    if (!planned.may_create) {
+      planned.action = UndoAction::kLeave;
+      if (!planned.is_unread) planned.AddNote("deleted since");
+    } else if (IsAnyKind(object, {"Job", "Pod"}) &&
+               (HasFinished(planned.last.Unpack()) || HasFinished(planned.live))) {
       planned.action = UndoAction::kSkip;
       planned.note = "has finished since, and would run again";
-    } else if (lacks_namespace) {
+    } else if (LacksNamespace(object)) {
       planned.action = UndoAction::kFail;
-      planned.note =
-          StrCat("its namespace ", Str(planned.past, "metadata.namespace"), " is deleted");
+      planned.note = StrCat("its namespace ", Str(object, "metadata.namespace"), " is deleted");
     } else {
       if (!planned.live.is_null()) planned.AddNote("once its deletion has ended");
-      if (IsKind(planned.past, "Service") && Str(planned.past, "spec.type") == "LoadBalancer")
+      if (IsKind(object, "Service") && Str(planned.past.Unpack(), "spec.type") == "LoadBalancer")
         planned.AddNote("its load balancer is a new one, perhaps with another address");
     }
   }
 
   void DecideExisting(PlannedObject& planned) {
     planned.action = UndoAction::kKeep;
-    if (IsBeingDeleted(planned.live)) {
-      planned.note = "exists, and is still being deleted, as it was then";
-    } else if (IsPendingUndoOf(planned.live, planned.past)) {
+    if (IsBeingDeleted(planned.live))
+      return planned.AddNote("exists, and is still being deleted, as it was then");
+    if (IsPendingUndoOf(planned.live, planned.outline())) {
       planned.action = UndoAction::kFinish;
-      planned.note = "created by an earlier run";
-    } else if (ForCreation(planned.live) == planned.wanted) {
-      planned.note = "exists, unchanged";
-    } else if (IsImmutable(planned.past)) {
-      planned.note = "exists, and differs; this kind is never overwritten";
-    } else if (overwrites_ || (IsUntouchedDefaultAccount(planned.live) && planned.is_replaced())) {
-      planned.action = UndoAction::kOverwrite;
+      return planned.AddNote("created by an earlier run");
+    }
+    const bool is_whole = planned.basis.is_null();
+    if (is_whole) planned.basis = PackedObject(planned.live);
+    const nlohmann::json edited = WithEditsReversed(planned, planned.live, plan_.request);
+    planned.fields =
+        ObjectDifferences(ForCreation(planned.live), ForCreation(edited), /*shows_all=*/false);
+    planned.is_unchanged = planned.fields.empty();
+    std::erase_if(planned.fields, std::mem_fn(&FieldDifference::repeats_others));
+    if (planned.is_unchanged) {
+      planned.basis = {};
+      if (planned.is_partial && !planned.conflicts.empty()) planned.action = UndoAction::kLeave;
+      if (planned.action == UndoAction::kKeep) planned.AddNote("exists, unchanged");
+    } else if (is_whole && IsImmutable(planned.outline())) {
+      planned.AddNote("exists, and differs; this kind is never replaced");
+      planned.is_partial = true;
+    } else if (plan_.request.overwrites ||
+               (IsUntouchedDefaultAccount(planned.live) && planned.is_replaced())) {
+      PlanOverwrite(planned, edited);
     } else {
-      planned.note = "exists, and differs; --overwrite replaces it";
+      planned.AddNote("exists, and differs; --overwrite replaces it");
+      planned.is_partial = true;
+    }
+  }
+
+  // Only the server knows which fields are immutable.
+  void PlanOverwrite(PlannedObject& planned, const nlohmann::json& edited) {
+    planned.action = UndoAction::kOverwrite;
+    const absl::Status tried = api_.Replace(edited, /*is_dry_run=*/true).status();
+    const std::string problem(tried.message());
+    if (!absl::IsInvalidArgument(tried) ||
+        !(Contains(problem, "immutable") || Contains(problem, "Forbidden: ") ||
+          Contains(problem, "not change") || Contains(problem, "not be changed")))
+      return;
+    planned.action = UndoAction::kFail;
+    planned.AddNote(absl::CHexEscape(problem.substr(0, problem.find('\n'))));
+    if (IsAnyKind(edited, {"PersistentVolume", "PersistentVolumeClaim"})) {
+      planned.AddNote("to delete it may lose its data, so leave it out with --exclude");
+    } else {
+      planned.AddNote("it cannot be changed back, so delete it and run: " +
+                      plan_.request.Restore(planned.key, planned.revision));
     }
   }
 
@@ -174,9 +230,9 @@ class ObjectPlanner {
         IsBeingDeleted(object))
       return false;
     if (const PlannedObject* owner = plan_.OwnerOf(reference)) {
-      return Bool(owner->wanted, "spec.paused") &&
+      return Bool(owner->past.Unpack(), "spec.paused") &&
              (owner->action == UndoAction::kCreate || owner->action == UndoAction::kFinish ||
-              (owner->action == UndoAction::kKeep && ForCreation(owner->live) == owner->wanted));
+              owner->is_unchanged);
     }
     const nlohmann::json owner =
         api_.Get(ReferenceToOwner(reference, object)).value_or(nlohmann::json());
@@ -191,13 +247,10 @@ class ObjectPlanner {
     };
     bool has_skipped = false;
     for (PlannedObject& each : plan_.objects) {
-      const nlohmann::json& owners = Array(each.past, "metadata.ownerReferences");
-      if (each.action == UndoAction::kSkip || owners.empty() ||
-          !std::ranges::all_of(owners, is_skipped))
+      const nlohmann::json& owners = Array(each.outline(), "metadata.ownerReferences");
+      if (!each.should_exist() || owners.empty() || !std::ranges::all_of(owners, is_skipped))
         continue;
-      each.action = UndoAction::kSkip;
-      each.wanted = nullptr;
-      each.note = "their owners are skipped";
+      Skip(each, "their owners are skipped");
       has_skipped = true;
     }
     return has_skipped;
@@ -206,7 +259,7 @@ class ObjectPlanner {
   // It was orphaned, or has other owners, or the garbage collector has not reached it yet.
   void PlanAdoption(PlannedObject& planned) {
     if (IsBeingDeleted(planned.live)) return;
-    for (const nlohmann::json& reference : Array(planned.past, "metadata.ownerReferences")) {
+    for (const nlohmann::json& reference : Array(planned.outline(), "metadata.ownerReferences")) {
       const PlannedObject* owner = plan_.OwnerOf(reference);
       if (owner == nullptr || !owner->is_replaced()) continue;
       const bool has_new_controller =
@@ -220,17 +273,14 @@ class ObjectPlanner {
     planned.AddNote("gets its owner back");
   }
 
-  const PastObjects& past_;
+  ObjectPlan& plan_;
   LiveApi& api_;
-  const bool overwrites_;
-  ObjectPlan plan_;
+  std::set<std::string> read_namespaces_;
   std::map<std::string, absl::Status> outages_;  // by apiVersion and kind
 };
 
 }  // namespace
 
-absl::StatusOr<ObjectPlan> PlanObjects(const PastObjects& past, LiveApi& api, bool overwrites) {
-  return ObjectPlanner(past, api, overwrites).Run();
-}
+absl::Status PlanObjects(ObjectPlan& plan, LiveApi& api) { return ObjectPlanner(plan, api).Run(); }
 
 }  // namespace pintle::server::cli

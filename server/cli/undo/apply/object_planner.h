@@ -2,14 +2,13 @@
 // changes nothing.
 #pragma once
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "server/cli/undo/live_api.h"
 #include "server/cli/undo/object_plan.h"
-#include "server/cli/undo/versions/past_objects.h"
 
 namespace pintle::server::cli {
 
 // Trouble with one object is part of the plan, and no error.
-absl::StatusOr<ObjectPlan> PlanObjects(const PastObjects& past, LiveApi& api, bool overwrites);
+absl::Status PlanObjects(ObjectPlan& plan, LiveApi& api);
 
 }  // namespace pintle::server::cli

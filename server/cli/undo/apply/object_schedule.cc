@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/clock.h"
 #include "base/advice.h"
 #include "base/monotonic_clock.h"
@@ -17,6 +18,7 @@
 #include "server/cli/core/terminal.h"
 #include "server/cli/undo/apply/backends.h"
 #include "server/cli/undo/apply/blockers.h"
+#include "server/cli/undo/apply/guards.h"
 #include "server/cli/undo/apply/kubectl_advice.h"
 #include "server/cli/undo/apply/object_check.h"
 #include "server/cli/undo/apply/object_writer.h"
@@ -36,7 +38,7 @@ class ObjectSchedule {
  public:
   ObjectSchedule(ObjectPlan& plan, LiveApi& api) : plan_(plan), api_(api), writer_(plan, api) {
     for (PlannedObject& planned : plan.objects) {
-      if (planned.should_exist()) work_.push_back({&planned});
+      if (planned.should_exist() || planned.needs_write()) work_.push_back({&planned});
       if (planned.action == UndoAction::kFail)
         work_.push_back({&planned, absl::AbortedError(planned.note)});
     }
@@ -73,10 +75,11 @@ class ObjectSchedule {
   struct Pass {
     bool has_written = false;
     bool has_open_work = false;
+    bool has_failure = false;
     std::map<std::string_view, UndoStage> leading{};  // by namespace; "" stands for all
     std::set<std::string_view> denied_policies{};     // their namespaces, likewise
-    std::vector<const Work*> missing_data{};
-    std::map<std::string_view, const PlannedObject*> missing_isolation{};  // by namespace, likewise
+    std::map<std::string_view, std::vector<const Work*>> missing_data{};  // by namespace
+    MissingGuards guards{};
   };
 
   static bool IsLate(const PlannedObject& planned) {
@@ -112,15 +115,16 @@ class ObjectSchedule {
       }
       const bool governs_all = planned.stage == UndoStage::kParameter;
       if (Leads(work))
-        pass.leading.emplace(governs_all ? "" : Str(planned.past, "metadata.namespace"),
+        pass.leading.emplace(governs_all ? "" : Str(planned.outline(), "metadata.namespace"),
                              planned.stage);
       if (IsMissingPolicy(planned) && IsDenied(work) && MaySucceed(work))
-        pass.denied_policies.insert(Str(planned.past, "metadata.namespace"));
+        pass.denied_policies.insert(Str(planned.outline(), "metadata.namespace"));
       if (!IsLate(planned) && MaySucceed(work)) pass.has_open_work = true;
       if (planned.stage == UndoStage::kData && planned.action == UndoAction::kCreate)
-        pass.missing_data.push_back(&work);
-      if (planned.action == UndoAction::kCreate && IsolatesPods(Str(planned.past, "kind")))
-        pass.missing_isolation.emplace(Str(planned.past, "metadata.namespace"), &planned);
+        pass.missing_data[Str(planned.outline(), "metadata.namespace")].push_back(&work);
+      pass.guards.Add(planned, plan_);
+      pass.has_failure |=
+          planned.stage != UndoStage::kDeletion && planned.action != UndoAction::kKeep;
     }
     return pass.has_written;
   }
@@ -130,16 +134,29 @@ class ObjectSchedule {
     if (planned.action != UndoAction::kCreate && planned.action != UndoAction::kOverwrite)
       return false;
     for (const std::string_view scope :
-         {std::string_view(), Str(planned.past, "metadata.namespace")}) {
+         {std::string_view(), Str(planned.outline(), "metadata.namespace")}) {
       if (pass.leading.contains(scope) && pass.leading.at(scope) < planned.stage) return true;
       // Any other object may be what the policy lacks.
       if (planned.stage > UndoStage::kCustom && pass.denied_policies.contains(scope)) return true;
     }
     // An operator would make up a Secret that it does not find.
-    return planned.stage > UndoStage::kOther &&
-           std::ranges::any_of(pass.missing_data, [&](const Work* data) {
-             return MaySucceed(*data) && MayGenerate(planned.past, data->planned->past);
-           });
+    return FindMissingData(planned, pass, [&](const nlohmann::json& object, const Work& data) {
+             return MaySucceed(data) && MayGenerate(object, data.planned->outline());
+           }) != nullptr;
+  }
+
+  static const PlannedObject* FindMissingData(
+      const PlannedObject& planned, const Pass& pass,
+      absl::FunctionRef<bool(const nlohmann::json& object, const Work& data)> is_needed) {
+    const auto found = pass.missing_data.find(Str(planned.outline(), "metadata.namespace"));
+    if (planned.stage <= UndoStage::kOther || found == pass.missing_data.end() ||
+        (IsBuiltInObject(planned.outline()) && !IsKind(planned.outline(), "StatefulSet")))
+      return nullptr;
+    const nlohmann::json object = planned.past.Unpack();
+    for (const Work* data : found->second) {
+      if (is_needed(object, *data)) return data->planned;
+    }
+    return nullptr;
   }
 
   bool Leads(Work& work) {
@@ -147,13 +164,12 @@ class ObjectSchedule {
     const PlannedObject& planned = *work.planned;
     if (planned.action == UndoAction::kCreate) return absl::IsUnavailable(work.result);
     // kube-apiserver enforces a quota only once it is counted.
-    if (IsKind(planned.past, "ResourceQuota") &&
-        At(api_.Get(ReferenceTo(planned.past)).value_or(nlohmann::json()), "status.hard") ==
-            At(planned.live, "spec.hard")) {
-      work.leads_until = absl::InfinitePast();
-      return false;
-    }
-    return true;
+    if (!IsKind(planned.outline(), "ResourceQuota")) return true;
+    const nlohmann::json quota =
+        api_.Get(ReferenceTo(planned.outline())).value_or(nlohmann::json());
+    if (quota.is_null() || At(quota, "status.hard") != At(quota, "spec.hard")) return true;
+    work.leads_until = absl::InfinitePast();
+    return false;
   }
 
   void Try(Work& work, Pass& pass) {
@@ -162,46 +178,47 @@ class ObjectSchedule {
     work.tried_at = base::MonotonicNow();
     work.result = CheckPrerequisites(planned, pass);
     if (work.result.ok()) work.result = writer_.Advance(planned);
+    if (planned.action != UndoAction::kFinish) planned.live = OutlineOf(planned.live);
+    planned.result = work.result;
     const absl::Time now = base::MonotonicNow();
     if (planned.action != before) {
       pass.has_written = true;
       work.leads_until = last_write_ = now;
       if (planned.stage == UndoStage::kAdmission) work.leads_until += kAdmissionDelay;
-      if (IsKind(planned.past, "ResourceQuota")) work.leads_until += kOrderPatience;
+      if (IsKind(planned.outline(), "ResourceQuota")) work.leads_until += kOrderPatience;
     }
     if (!absl::IsUnavailable(work.result) || std::exchange(work.is_announced, true)) return;
-    PrintProgress(StrCat("Waiting for ", plan_.Label(planned.past), ": ",
+    PrintProgress(StrCat("Waiting for ", plan_.Label(planned.outline()), ": ",
                          std::string(work.result.message())));
     // These matter only to their own objects.
     if (planned.action == UndoAction::kCreate &&
-        !IsAnyKind(planned.past, {"Namespace", "CustomResourceDefinition", "PersistentVolume"}))
+        !IsAnyKind(planned.outline(),
+                   {"Namespace", "CustomResourceDefinition", "PersistentVolume"}))
       work.leads_until = now + kOrderPatience;
   }
 
   // Without these, it cannot return, or would do harm.
   absl::Status CheckPrerequisites(const PlannedObject& planned, const Pass& pass) {
+    if (planned.action == UndoAction::kDelete && pass.has_failure)
+      return absl::FailedPreconditionError("it is deleted only once the others have returned");
+    if (planned.action != UndoAction::kCreate && planned.action != UndoAction::kOverwrite)
+      return absl::OkStatus();
+    if (const PlannedObject* guard = pass.guards.Of(planned))
+      return absl::FailedPreconditionError(
+          StrCat("it waits for ", guard->label, ", which guards it"));
     if (planned.action != UndoAction::kCreate) return absl::OkStatus();
-    for (const PlannedObject* container : plan_.ContainersOf(planned.past)) {
+    for (const PlannedObject* container : plan_.ContainersOf(planned.outline())) {
       if (container->action == UndoAction::kCreate && !container->is_unread)
-        return absl::FailedPreconditionError("it waits for " + LabelOf(container->past));
+        return absl::FailedPreconditionError("it waits for " + LabelOf(container->outline()));
     }
-    for (const Work* data : pass.missing_data) {
-      if (planned.stage > UndoStage::kOther && data->planned->expects_volume &&
-          IsClaimOf(planned.past, data->planned->past)) {
-        return absl::FailedPreconditionError(StrCat("it waits for ", LabelOf(data->planned->past),
-                                                    ", which it would replace with an empty one"));
-      }
-    }
-    // An operator may start pods for a custom resource.
-    const bool starts_pods = planned.stage >= UndoStage::kCustom && !IsLate(planned);
-    for (const std::string_view scope :
-         {std::string_view(), Str(planned.past, "metadata.namespace")}) {
-      if (!starts_pods || !pass.missing_isolation.contains(scope)) continue;
-      return absl::FailedPreconditionError(StrCat("it waits for ",
-                                                  LabelOf(pass.missing_isolation.at(scope)->past),
-                                                  ", without which its pods would be exposed"));
-    }
-    return IsLate(planned) ? CheckBackendHasReturned(planned.past, plan_, api_) : absl::OkStatus();
+    const auto is_its_claim = [](const nlohmann::json& object, const Work& data) {
+      return data.planned->expects_volume && IsClaimOf(object, data.planned->outline());
+    };
+    if (const PlannedObject* claim = FindMissingData(planned, pass, is_its_claim))
+      return absl::FailedPreconditionError(
+          StrCat("it waits for ", claim->label, ", which it would replace with an empty one"));
+    return IsLate(planned) ? CheckBackendHasReturned(planned.past.Unpack(), plan_, api_)
+                           : absl::OkStatus();
   }
 
   // False: the garbage collector has come further since the plan was made, so there is new work.
@@ -218,7 +235,7 @@ class ObjectSchedule {
       work.result = check.Verify(planned);
       if (absl::IsNotFound(work.result) && !work.is_requeued &&
           last_write_ != absl::InfinitePast() &&
-          std::ranges::any_of(Array(planned.past, "metadata.ownerReferences"), is_replaced)) {
+          std::ranges::any_of(Array(planned.outline(), "metadata.ownerReferences"), is_replaced)) {
         planned.action = UndoAction::kAdopt;
         work = {.planned = &planned, .is_requeued = true};
         is_final = false;
@@ -232,12 +249,10 @@ class ObjectSchedule {
     std::set<std::string> missing_namespaces;
     for (const Work& work : work_) {
       if (work.result.ok()) continue;
-      const nlohmann::json& object = work.planned->past;
+      const nlohmann::json& object = work.planned->outline();
       StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
-      if (IsMissingPolicy(*work.planned) && !absl::IsFailedPrecondition(work.result) &&
-          !IsolatesPods(Str(object, "kind")))
-        failures += ". The other objects do not wait for it.";
-      if (work.planned->action == UndoAction::kFail)
+      work.planned->result = work.result;
+      if (work.planned->action == UndoAction::kFail && work.planned->fields.empty())
         missing_namespaces.emplace(Str(object, "metadata.namespace"));
     }
     if (failures.empty()) return absl::OkStatus();

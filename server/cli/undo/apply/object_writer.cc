@@ -13,7 +13,26 @@
 
 namespace pintle::server::cli {
 
+nlohmann::json WithEditsReversed(PlannedObject& planned, nlohmann::json live,
+                                 const UndoRequest& request) {
+  nlohmann::json before = planned.Wanted();
+  nlohmann::json after = ForCreation(planned.basis.Unpack());
+  for (nlohmann::json* each : {&before, &after}) {
+    // A Service keeps its address. Unless a person is named, finalizers are controllers' work.
+    if (IsKind(live, "Service")) ReleaseClusterIps(*each);
+    if (!request.selection.names_authors()) (*each)["metadata"].erase("finalizers");
+  }
+  const bool forces = request.forces && !GrantsAccess(live);
+  FieldNotes conflicts;
+  ReverseEdit({before, after, planned.definition.Unpack(), nullptr, forces}, live, conflicts);
+  for (const auto& [path, note] : conflicts)
+    planned.conflicts[path] = note + (forces ? "; overwritten" : "; left alone");
+  planned.is_partial |= !conflicts.empty() && !forces;
+  return live;
+}
+
 absl::Status ObjectWriter::Advance(PlannedObject& planned) {
+  if (planned.action == UndoAction::kDelete) return Delete(planned);
   if (planned.action == UndoAction::kCreate) PINTLE_RETURN_IF_ERROR(Create(planned));
   if (planned.action == UndoAction::kFinish) return Finish(planned);
   if (planned.action == UndoAction::kOverwrite) PINTLE_RETURN_IF_ERROR(Overwrite(planned));
@@ -23,22 +42,22 @@ absl::Status ObjectWriter::Advance(PlannedObject& planned) {
 absl::Status ObjectWriter::Create(PlannedObject& planned) {
   // Quotas and allocators reject a second object before the server sees that it exists, and the
   // volume of an existing claim must stay bound.
-  PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Get(ReferenceTo(planned.past)));
+  PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Get(ReferenceTo(planned.outline())));
   if (!planned.live.is_null()) return TakeExisting(planned);
   planned.is_unread = false;
   PINTLE_RETURN_IF_ERROR(PrepareVolumeOf(planned, plan_, api_));
-  nlohmann::json object = planned.wanted;
+  nlohmann::json object = planned.Wanted();
   if (!planned.held_revision.is_null()) {
     PINTLE_ASSIGN_OR_RETURN(object["spec"], SpecBeforeRollout(planned, api_));
   }
-  CopyCustomStatus(planned.past, object);
+  CopyCustomStatus(planned.past.Unpack(), object);
   if (!planned.final_status.is_null()) object["status"] = planned.final_status;
   // At once where that is possible: a controller may ignore or replace what is not its own.
   const absl::StatusOr<nlohmann::json> owners = LiveOwners(planned, /*reports=*/false);
   if (owners.ok() && !owners->empty()) object["metadata"]["ownerReferences"] = *owners;
   // A Deployment's annotations are copied to its ReplicaSet, where this one would stay.
   if (!IsKind(object, "Deployment") || !owners.ok())
-    object["metadata"]["annotations"][kUndoPending] = At(planned.past, "metadata.uid");
+    object["metadata"]["annotations"][kUndoPending] = At(planned.outline(), "metadata.uid");
   absl::StatusOr<nlohmann::json> created = api_.Create(object);
   while (!created.ok() && ReleaseTaken(object, created.status())) created = api_.Create(object);
   if (absl::IsAlreadyExists(created.status()))
@@ -60,22 +79,25 @@ bool ObjectWriter::ReleaseTaken(nlohmann::json& object, const absl::Status& erro
 
 absl::Status ObjectWriter::TakeExisting(PlannedObject& planned) {
   if (IsBeingDeleted(planned.live)) return absl::UnavailableError("it is still being deleted");
-  if (IsPendingUndoOf(planned.live, planned.past)) {  // by an attempt whose response was lost
+  const nlohmann::json wanted = planned.Wanted();
+  if (IsPendingUndoOf(planned.live, planned.outline())) {  // by an attempt whose response was lost
     planned.action = UndoAction::kFinish;
-  } else if (ForCreation(planned.live) == planned.wanted) {
+  } else if (ForCreation(planned.live) == wanted) {
     planned.action = UndoAction::kKeep;
   } else if (planned.is_unread) {
     return absl::AbortedError("it exists and differs, which the plan could not show");
   } else if (planned.expects_volume &&
-             At(planned.live, "spec.volumeName") != At(planned.wanted, "spec.volumeName")) {
+             At(planned.live, "spec.volumeName") != At(wanted, "spec.volumeName")) {
     return absl::AbortedError(StrCat("it was created again meanwhile, without its volume ",
-                                     Str(planned.wanted, "spec.volumeName"),
-                                     planned.rebinding_advice));
+                                     Str(wanted, "spec.volumeName"),
+                                     RebindingAdvice(planned, plan_)));
   } else if (IsUntouchedDefaultAccount(planned.live)) {
+    planned.basis = PackedObject(planned.live);
     planned.action = UndoAction::kOverwrite;
   } else {
-    PrintProgress(StrCat("warning: ", plan_.Label(planned.past),
+    PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()),
                          " was created by someone else meanwhile, and is kept"));
+    planned.is_partial = true;
     planned.action = UndoAction::kKeep;
   }
   planned.is_unread = false;
@@ -85,10 +107,11 @@ absl::Status ObjectWriter::TakeExisting(PlannedObject& planned) {
 absl::Status ObjectWriter::Finish(PlannedObject& planned) {
   if (!planned.held_revision.is_null()) PINTLE_RETURN_IF_ERROR(RepeatRollout(planned, api_));
   if (!planned.final_status.is_null() && At(planned.live, "status") != planned.final_status) {
-    const absl::Status patched = api_.PatchStatus(ReferenceTo(planned.past), planned.final_status);
+    const absl::Status patched =
+        api_.PatchStatus(ReferenceTo(planned.outline()), planned.final_status);
     if (absl::IsUnavailable(patched)) return patched;
     if (!patched.ok() && !absl::IsNotFound(patched))
-      PrintProgress(StrCat("warning: ", plan_.Label(planned.past),
+      PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()),
                            " loses its status: ", std::string(patched.message())));
     planned.final_status = nullptr;
   }
@@ -103,42 +126,51 @@ absl::Status ObjectWriter::Finish(PlannedObject& planned) {
 absl::Status ObjectWriter::PatchMetadata(PlannedObject& planned, nlohmann::json metadata) {
   metadata["uid"] = At(planned.live, "metadata.uid");
   // Or the next server-side apply would conflict with this command.
-  if (const nlohmann::json& managers = Array(planned.past, "metadata.managedFields");
+  if (const nlohmann::json managers = Array(planned.past.Unpack(), "metadata.managedFields");
       !managers.empty())
     metadata["managedFields"] = managers;
   absl::StatusOr<nlohmann::json> patched =
-      api_.MergePatch(ReferenceTo(planned.past), {{"metadata", metadata}});
-  if (!patched.ok() && api_.Get(ReferenceTo(planned.past)).value_or(planned.live).is_null())
+      api_.MergePatch(ReferenceTo(planned.outline()), {{"metadata", metadata}});
+  if (!patched.ok() && api_.Get(ReferenceTo(planned.outline())).value_or(planned.live).is_null())
     return absl::AbortedError("it was deleted meanwhile");
   PINTLE_ASSIGN_OR_RETURN(planned.live, std::move(patched));
   return absl::OkStatus();
 }
 
 absl::Status ObjectWriter::Overwrite(PlannedObject& planned) {
-  // Its status may have changed since the plan; nothing else may.
-  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json live, api_.Get(ReferenceTo(planned.past)));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json live, api_.Get(ReferenceTo(planned.outline())));
   if (planned.needs_adoption && (live.is_null() || IsBeingDeleted(live))) return Adopt(planned);
-  if (live.is_null() ||
-      (ForCreation(live) != ForCreation(planned.live) && ForCreation(live) != planned.wanted))
-    return absl::AbortedError("it has changed since the plan was made");
-  nlohmann::json object = planned.wanted;
-  CopyCustomStatus(live, object);
-  if (IsKind(object, "Service")) ReleaseClusterIps(object);  // it keeps those that it has
-  for (const char* field : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
-    object["metadata"].erase(field);
-    if (live["metadata"].contains(field)) object["metadata"][field] = live["metadata"][field];
-  }
-  PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Replace(object));
+  if (At(live, "metadata.uid") != At(planned.live, "metadata.uid"))
+    return absl::AbortedError("it was deleted meanwhile");
+  const size_t known = planned.conflicts.size();
+  // The resourceVersion of `live` keeps whatever is written meanwhile.
+  PINTLE_ASSIGN_OR_RETURN(planned.live,
+                          api_.Replace(WithEditsReversed(planned, live, plan_.request)));
+  if (planned.conflicts.size() > known)
+    PrintProgress(StrCat("warning: ", planned.label,
+                         " has fields that were changed since the plan was made"));
   PINTLE_RETURN_IF_ERROR(PatchMetadata(planned, nlohmann::json::object()));
   planned.action = planned.needs_adoption ? UndoAction::kAdopt : UndoAction::kKeep;
   return absl::OkStatus();
 }
 
+absl::Status ObjectWriter::Delete(PlannedObject& planned) {
+  for (bool has_asked = false;; has_asked = true) {
+    PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Get(ReferenceTo(planned.outline())));
+    if (At(planned.live, "metadata.uid") != At(planned.outline(), "metadata.uid")) break;
+    if (has_asked || IsBeingDeleted(planned.live))
+      return absl::UnavailableError("it is still being deleted");
+    PINTLE_RETURN_IF_ERROR(api_.Delete(planned.live));
+  }
+  planned.action = UndoAction::kSkip;
+  return absl::OkStatus();
+}
+
 absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
-  PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Get(ReferenceTo(planned.past)));
+  PINTLE_ASSIGN_OR_RETURN(planned.live, api_.Get(ReferenceTo(planned.outline())));
   if (planned.live.is_null() || IsBeingDeleted(planned.live)) {
     // A new plan has to say what becomes of its volume, or of its work.
-    if (IsImmutable(planned.past)) return absl::AbortedError("it was deleted meanwhile");
+    if (IsImmutable(planned.outline())) return absl::AbortedError("it was deleted meanwhile");
     planned.action = UndoAction::kCreate;
     return Advance(planned);
   }
@@ -147,11 +179,11 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
     const PlannedObject* owner = plan_.OwnerOf(reference);
     if (owner == nullptr || !owner->is_replaced()) owners.push_back(reference);
   }
-  for (nlohmann::json reference : Array(planned.past, "metadata.ownerReferences")) {
+  for (nlohmann::json reference : Array(planned.outline(), "metadata.ownerReferences")) {
     const PlannedObject* owner = plan_.OwnerOf(reference);
     if (owner == nullptr || !owner->is_replaced()) continue;
     if (owner->action == UndoAction::kCreate)
-      return absl::FailedPreconditionError("it waits for its owner " + LabelOf(owner->past));
+      return absl::FailedPreconditionError("it waits for its owner " + LabelOf(owner->outline()));
     reference["uid"] = At(owner->live, "metadata.uid");
     if (!HasOwnerWithUid(planned.live, Str(reference, "uid")))
       owners.push_back(std::move(reference));
@@ -159,8 +191,8 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
   const nlohmann::json metadata = {
       {"resourceVersion", At(planned.live, "metadata.resourceVersion")},
       {"ownerReferences", owners}};
-  PINTLE_ASSIGN_OR_RETURN(planned.live,
-                          api_.MergePatch(ReferenceTo(planned.past), {{"metadata", metadata}}));
+  PINTLE_ASSIGN_OR_RETURN(
+      planned.live, api_.MergePatch(ReferenceTo(planned.outline()), {{"metadata", metadata}}));
   planned.action = UndoAction::kKeep;
   return absl::OkStatus();
 }
@@ -169,14 +201,15 @@ absl::Status ObjectWriter::Adopt(PlannedObject& planned) {
 absl::StatusOr<nlohmann::json> ObjectWriter::LiveOwners(const PlannedObject& planned,
                                                         bool reports) {
   nlohmann::json owners = nlohmann::json::array();
-  for (nlohmann::json reference : Array(planned.past, "metadata.ownerReferences")) {
-    const ObjectReference name = ReferenceToOwner(reference, planned.past);
+  for (nlohmann::json reference : Array(planned.outline(), "metadata.ownerReferences")) {
+    const ObjectReference name = ReferenceToOwner(reference, planned.outline());
     const PlannedObject* restored = plan_.OwnerOf(reference);
     nlohmann::json owner;
     if (restored == nullptr || !restored->should_exist()) {
       PINTLE_ASSIGN_OR_RETURN(owner, api_.Get(name));
     } else if (restored->action == UndoAction::kCreate) {
-      return absl::FailedPreconditionError("it waits for its owner " + LabelOf(restored->past));
+      return absl::FailedPreconditionError("it waits for its owner " +
+                                           LabelOf(restored->outline()));
     } else {
       owner = restored->live;
       reference["apiVersion"] = At(owner, "apiVersion");  // the old one may no longer be served
@@ -185,8 +218,8 @@ absl::StatusOr<nlohmann::json> ObjectWriter::LiveOwners(const PlannedObject& pla
       reference["uid"] = At(owner, "metadata.uid");
       owners.push_back(std::move(reference));
     } else if (reports) {
-      PrintProgress(StrCat("warning: ", plan_.Label(planned.past), " loses its owner ", name.kind,
-                           "/", name.name, ", which is gone"));
+      PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()), " loses its owner ",
+                           name.kind, "/", name.name, ", which is gone"));
     }
   }
   return owners;

@@ -11,6 +11,11 @@
 
 namespace pintle::server::cli {
 
+// `live` with the fields reversed in which the planned object differs from its basis. It adds the
+// conflicts to `planned`.
+nlohmann::json WithEditsReversed(PlannedObject& planned, nlohmann::json live,
+                                 const UndoRequest& request);
+
 class ObjectWriter {
  public:
   ObjectWriter(const ObjectPlan& plan, LiveApi& api) : plan_(plan), api_(api) {}
@@ -25,6 +30,7 @@ class ObjectWriter {
   absl::Status Finish(PlannedObject& planned);
   absl::Status Overwrite(PlannedObject& planned);
   absl::Status Adopt(PlannedObject& planned);
+  absl::Status Delete(PlannedObject& planned);
   absl::Status PatchMetadata(PlannedObject& planned, nlohmann::json metadata);
   absl::StatusOr<nlohmann::json> LiveOwners(const PlannedObject& planned, bool reports);
   bool ReleaseTaken(nlohmann::json& object, const absl::Status& error);

@@ -18,7 +18,7 @@ constexpr absl::Duration kRevisionCacheDelay = absl::Milliseconds(500);
 
 // As the controller does, which may not be running. A namespace's administrator has to wait for it.
 absl::Status RecordHeldRevision(const PlannedObject& set, LiveApi& api) {
-  nlohmann::json revision = ForCreation(set.held_revision);
+  nlohmann::json revision = ForCreation(set.held_revision.Unpack());
   const nlohmann::json owner = {{"apiVersion", "apps/v1"},
                                 {"kind", "StatefulSet"},
                                 {"name", At(set.live, "metadata.name")},
@@ -26,12 +26,12 @@ absl::Status RecordHeldRevision(const PlannedObject& set, LiveApi& api) {
                                 {"controller", true}};
   revision["metadata"]["ownerReferences"].push_back(owner);
   PINTLE_RETURN_IF_ERROR(api.Create(revision).status());
-  return api.PatchStatus(ReferenceTo(set.past),
+  return api.PatchStatus(ReferenceTo(set.outline()),
                          {{"currentRevision", At(revision, "metadata.name")}});
 }
 
 absl::Status ReadSetAgain(PlannedObject& set, LiveApi& api) {
-  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json live, api.Get(ReferenceTo(set.past)));
+  PINTLE_ASSIGN_OR_RETURN(const nlohmann::json live, api.Get(ReferenceTo(set.outline())));
   if (At(live, "metadata.uid") != At(set.live, "metadata.uid"))
     return absl::AbortedError("it was deleted meanwhile");
   set.live = live;
@@ -42,11 +42,11 @@ absl::Status ReadSetAgain(PlannedObject& set, LiveApi& api) {
 
 absl::StatusOr<nlohmann::json> SpecBeforeRollout(const PlannedObject& set, LiveApi& api) {
   constexpr std::string_view kPartition = "updateStrategy.rollingUpdate.partition";
-  nlohmann::json spec = At(set.wanted, "spec");
-  spec["template"] = At(set.held_revision, "data.spec.template");
+  nlohmann::json spec = At(set.Wanted(), "spec");
+  spec["template"] = At(set.held_revision.Unpack(), "data.spec.template");
   spec["template"].erase("$patch");
   PINTLE_ASSIGN_OR_RETURN(const std::vector<nlohmann::json> pods,
-                          api.List({"v1", "Pod", ReferenceTo(set.past).name_space, ""}));
+                          api.List({"v1", "Pod", ReferenceTo(set.outline()).name_space, ""}));
   const bool adopts_pods = std::ranges::any_of(pods, [&](const nlohmann::json& pod) {
     return ControllerReferenceOf(pod).is_null() && !IsBeingDeleted(pod) &&
            MatchesLabelSelector(At(spec, "selector"), At(pod, "metadata.labels"));
@@ -67,9 +67,9 @@ absl::Status RepeatRollout(PlannedObject& set, LiveApi& api) {
   absl::SleepFor(kRevisionCacheDelay);
   PINTLE_RETURN_IF_ERROR(ReadSetAgain(set, api));
   nlohmann::json object = set.live;
-  object["spec"] = At(set.wanted, "spec");
+  object["spec"] = At(set.Wanted(), "spec");
   PINTLE_ASSIGN_OR_RETURN(set.live, api.Replace(object));
-  set.held_revision = nullptr;
+  set.held_revision = {};
   return absl::OkStatus();
 }
 

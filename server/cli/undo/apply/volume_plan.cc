@@ -13,8 +13,6 @@
 namespace pintle::server::cli {
 namespace {
 
-constexpr std::string_view kReclaimPolicy = "spec.persistentVolumeReclaimPolicy";
-
 ObjectReference VolumeNamed(std::string_view name) {
   return {"v1", "PersistentVolume", "", std::string(name)};
 }
@@ -46,33 +44,33 @@ std::string WhyVolumeIsLost(const nlohmann::json& volume, const nlohmann::json& 
 
 // Returns the warning.
 std::string GiveUpVolume(PlannedObject& claim, const std::string& why, const ObjectPlan& plan) {
-  const std::string name(Str(claim.wanted, "spec.volumeName"));
+  const std::string name(Str(claim.adjustments, "spec.volumeName"));
   claim.expects_volume = false;
-  if (!claim.is_pinned) claim.wanted["spec"].erase("volumeName");
+  claim.is_partial = true;
+  if (!claim.is_pinned) claim.adjustments["spec"]["volumeName"] = nullptr;
   claim.AddNote(claim.is_pinned ? "pending, until there is a volume " + name
                                 : "without its data, for another volume");
-  return StrCat("the data of ", plan.Label(claim.past), " cannot return: its volume ", name, " ",
-                why);
+  return StrCat("the data of ", plan.Label(claim.outline()), " cannot return: its volume ", name,
+                " ", why);
 }
 
 class VolumePlanner {
  public:
-  VolumePlanner(const PastObjects& past, ObjectPlan& plan, LiveApi& api)
-      : past_(past), plan_(plan), api_(api) {}
+  VolumePlanner(ObjectPlan& plan, LiveApi& api) : plan_(plan), api_(api) {}
 
   void Run() {
     for (PlannedObject& each : plan_.objects) {
-      if (each.action == UndoAction::kCreate && IsKind(each.past, "PersistentVolumeClaim"))
+      if (each.action == UndoAction::kCreate && IsKind(each.outline(), "PersistentVolumeClaim"))
         PlanClaim(each);
-      if (each.action == UndoAction::kKeep && IsKind(each.past, "PersistentVolumeClaim"))
+      if (each.action == UndoAction::kKeep && IsKind(each.outline(), "PersistentVolumeClaim"))
         WarnIfRebound(each);
       // The garbage collector may be faster than the adoption.
-      if (each.action == UndoAction::kAdopt && IsKind(each.past, "PersistentVolumeClaim") &&
+      if (each.action == UndoAction::kAdopt && IsKind(each.outline(), "PersistentVolumeClaim") &&
           !Array(each.live, "metadata.ownerReferences").empty())
         NoteVolumeOf(each.live, true);
     }
     for (PlannedObject& each : plan_.objects) {
-      if (each.action == UndoAction::kCreate && IsKind(each.past, "PersistentVolume"))
+      if (each.action == UndoAction::kCreate && IsKind(each.outline(), "PersistentVolume"))
         PlanVolume(each);
     }
     for (const auto& [name, live] : plan_.namespaces) {
@@ -83,24 +81,24 @@ class VolumePlanner {
  private:
   void PlanClaim(PlannedObject& claim) {
     // It may have been bound after the chosen moment.
-    const nlohmann::json& bound =
-        Str(claim.past, "spec.volumeName").empty() ? claim.live : claim.past;
+    const nlohmann::json past = claim.past.Unpack();
+    const nlohmann::json& bound = Str(past, "spec.volumeName").empty() ? claim.live : past;
     const std::string name(Str(bound, "spec.volumeName"));
     if (name.empty()) return;
-    claim.wanted["spec"]["volumeName"] = name;
+    claim.adjustments["spec"]["volumeName"] = name;
     claim.expects_volume = true;
-    claim.rebinding_advice = RebindingAdvice(claim);
     const absl::StatusOr<nlohmann::json> live = api_.Get(VolumeNamed(name));
     if (!live.ok()) {
       claim.AddNote("pending, until an administrator removes spec.claimRef.uid of its volume " +
                     name);
       const nlohmann::json release = {{"op", "remove"}, {"path", "/spec/claimRef/uid"}};
       plan_.warnings.push_back(
-          StrCat("cannot tell whether the volume of ", plan_.Label(claim.past),
+          StrCat("cannot tell whether the volume of ", plan_.Label(claim.outline()),
                  " still exists. If the claim stays Pending, an administrator has to run:",
                  "\n  kubectl patch persistentvolume ", ShellWord(name), " --type=json -p ",
                  ShellWord(nlohmann::json::array({release}).dump())));
-      if (!claim.live.is_null()) plan_.endangered_volumes[name] = {plan_.Label(claim.past), ""};
+      if (!claim.live.is_null())
+        plan_.endangered_volumes[name] = {plan_.Label(claim.outline()), ""};
       return;
     }
     const nlohmann::json last = live->is_null() ? LastVersionOf(name) : *live;
@@ -108,13 +106,13 @@ class VolumePlanner {
     claim.is_pinned =
         !WasProvisioned(last) &&
         !At(bound, "metadata.annotations").contains("pv.kubernetes.io/bound-by-controller");
-    const std::string why = WhyVolumeIsLost(*live, claim.past);
+    const std::string why = WhyVolumeIsLost(*live, claim.outline());
     if (why.empty()) {
       const bool is_reclaimed = GoesWithClaim(*live) && claim.live.is_null();
       claim.AddNote(
           StrCat("with its volume ", name, is_reclaimed ? ", unless that is reclaimed first" : ""));
       NoteIfEndangered(*live, true);
-    } else if (!last.is_null() && IsForClaim(last, claim.past) &&
+    } else if (!last.is_null() && IsForClaim(last, claim.outline()) &&
                (!GoesWithClaim(last) || (!live->is_null() && !claim.live.is_null()))) {
       claim.AddNote(StrCat("with its volume ", name, ", if the storage behind that still exists"));
       RestoreVolume(last, *live);
@@ -129,49 +127,45 @@ class VolumePlanner {
   }
 
   void WarnIfRebound(const PlannedObject& claim) {
-    const std::string name(Str(claim.past, "spec.volumeName"));
+    const std::string name(Str(claim.past.Unpack(), "spec.volumeName"));
     if (name.empty() || name == Str(claim.live, "spec.volumeName")) return;
-    plan_.warnings.push_back(StrCat(plan_.Label(claim.past), " no longer uses the volume ", name));
+    plan_.warnings.push_back(
+        StrCat(plan_.Label(claim.outline()), " no longer uses the volume ", name));
     const nlohmann::json volume = api_.Get(VolumeNamed(name)).value_or(nlohmann::json());
-    if (!WhyVolumeIsLost(volume, claim.past).empty()) return;
+    if (!WhyVolumeIsLost(volume, claim.outline()).empty()) return;
     NoteIfEndangered(volume, false);
-    plan_.warnings.back() += RebindingAdvice(claim);
-  }
-
-  std::string RebindingAdvice(const PlannedObject& claim) const {
-    const auto command = past_.claim_commands.find(std::string(Str(claim.past, "metadata.uid")));
-    return StrCat(
-        ". To get that back, stop its pods, delete the claim and run",
-        command == past_.claim_commands.end() ? " the command again." : ": " + command->second);
+    plan_.warnings.back() += RebindingAdvice(claim, plan_);
   }
 
   nlohmann::json LastVersionOf(const std::string& volume) const {
-    if (past_.volumes.contains(volume)) return past_.volumes.at(volume);
+    if (plan_.volumes.contains(volume)) return plan_.volumes.at(volume).Unpack();
     const PlannedObject* planned = plan_.Find("PersistentVolume", "", volume);
-    return planned == nullptr ? nlohmann::json() : planned->past;
+    return planned == nullptr ? nlohmann::json() : planned->past.Unpack();
   }
 
   void RestoreVolume(const nlohmann::json& last, const nlohmann::json& live) {
-    PlannedObject* volume = plan_.Find("PersistentVolume", "", Str(last, "metadata.name"));
-    if (volume == nullptr) volume = &plan_.Add(last);
-    *volume = {.past = last, .wanted = ForCreation(last), .live = live};
+    const std::string_view name = Str(last, "metadata.name");
+    PlannedObject planned{
+        {.key = plan_.request.selection.keys.KeyOf({"persistentvolumes", "", name})},
+        PackedObject(last)};
+    planned.live = live;
+    PlannedObject* volume = plan_.Find("PersistentVolume", "", name);
+    (volume == nullptr ? plan_.Add(planned) : *volume) = planned;
   }
 
   void PlanVolume(PlannedObject& volume) {
-    const auto last = past_.last_versions.find(std::string(Str(volume.past, "metadata.uid")));
-    if (IsRetained(volume.live) ||
-        (volume.live.is_null() && last != past_.last_versions.end() && IsRetained(last->second))) {
-      Set(volume.wanted, kReclaimPolicy, "Retain");
+    if (IsRetained(volume.live.is_null() ? volume.last.Unpack() : volume.live)) {
+      Set(volume.adjustments, kReclaimPolicy, "Retain");
       return;
     }
-    if (volume.live.is_null() && GoesWithClaim(volume.past)) {
+    if (volume.live.is_null() && GoesWithClaim(volume.past.Unpack())) {
       plan_.warnings.push_back(
-          LabelOf(volume.past) +
+          LabelOf(volume.outline()) +
           " did not have the reclaim policy Retain, so the storage behind it may be gone");
     }
     if (!GoesWithClaim(volume.live)) return;
     NoteIfEndangered(volume.live, true);
-    Set(volume.wanted, kReclaimPolicy, "Retain");
+    Set(volume.adjustments, kReclaimPolicy, "Retain");
   }
 
   void NoteOtherClaims(const std::string& name_space) {
@@ -195,15 +189,17 @@ class VolumePlanner {
         std::string(Str(volume, kReclaimPolicy)), is_planned};
   }
 
-  const PastObjects& past_;
   ObjectPlan& plan_;
   LiveApi& api_;
 };
 
 }  // namespace
 
-void PlanVolumes(const PastObjects& past, ObjectPlan& plan, LiveApi& api) {
-  VolumePlanner(past, plan, api).Run();
+void PlanVolumes(ObjectPlan& plan, LiveApi& api) { VolumePlanner(plan, api).Run(); }
+
+std::string RebindingAdvice(const PlannedObject& claim, const ObjectPlan& plan) {
+  return ". To get that back, stop its pods, delete the claim and run: " +
+         plan.request.Restore(claim.key, claim.revision);
 }
 
 std::string AdvisedRetain(const std::string& name, const LiveApi& api) {
@@ -216,14 +212,14 @@ absl::Status RetainVolume(const std::string& name, LiveApi& api) {
 
 absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveApi& api) {
   if (!claim.expects_volume) return absl::OkStatus();
-  const ObjectReference reference = VolumeNamed(Str(claim.wanted, "spec.volumeName"));
+  const ObjectReference reference = VolumeNamed(Str(claim.adjustments, "spec.volumeName"));
   const PlannedObject* planned = plan.Find("PersistentVolume", "", reference.name);
   if (planned != nullptr && planned->action == UndoAction::kCreate) return absl::OkStatus();
   const absl::StatusOr<nlohmann::json> live = api.Get(reference);
   if (absl::IsPermissionDenied(live.status())) return absl::OkStatus();  // as the plan has said
   PINTLE_RETURN_IF_ERROR(live.status());
   const nlohmann::json& volume = *live;
-  if (const std::string why = WhyVolumeIsLost(volume, claim.past); !why.empty()) {
+  if (const std::string why = WhyVolumeIsLost(volume, claim.outline()); !why.empty()) {
     PrintProgress("warning: " + GiveUpVolume(claim, why, plan));
     return absl::OkStatus();
   }

@@ -6,12 +6,14 @@
 #include "absl/status/status.h"
 #include "server/cli/undo/live_api.h"
 #include "server/cli/undo/object_plan.h"
-#include "server/cli/undo/versions/past_objects.h"
 
 namespace pintle::server::cli {
 
 // May add volumes to the plan. Changes nothing in the cluster.
-void PlanVolumes(const PastObjects& past, ObjectPlan& plan, LiveApi& api);
+void PlanVolumes(ObjectPlan& plan, LiveApi& api);
+
+// For a claim whose name an empty one has taken.
+std::string RebindingAdvice(const PlannedObject& claim, const ObjectPlan& plan);
 
 // A line with the command that does what RetainVolume does.
 std::string AdvisedRetain(const std::string& name, const LiveApi& api);

@@ -48,63 +48,59 @@ std::string WhyRolloutWasHeld(const nlohmann::json& set) {
   return partition > 0 ? StrCat("partition ", partition) : "";
 }
 
-void PlanHeldRollout(PlannedObject& set, ObjectPlan& plan) {
-  const std::string reason = WhyRolloutWasHeld(set.past);
+void PlanHeldRollout(PlannedObject& set, const nlohmann::json& object, ObjectPlan& plan) {
+  const std::string reason = WhyRolloutWasHeld(object);
   if (reason.empty()) return;
-  const PlannedObject* revision =
-      plan.Find("ControllerRevision", Str(set.past, "metadata.namespace"),
-                Str(set.past, "status.currentRevision"));
-  if (Str(set.past, "spec.updateStrategy.type") != "OnDelete" && revision != nullptr &&
-      At(revision->past, "data.spec.template").is_object()) {
+  const PlannedObject* revision = plan.Find("ControllerRevision", Str(object, "metadata.namespace"),
+                                            Str(object, "status.currentRevision"));
+  if (Str(object, "spec.updateStrategy.type") != "OnDelete" && revision != nullptr &&
+      At(revision->past.Unpack(), "data.spec.template").is_object()) {
     set.held_revision = revision->past;
     set.AddNote(StrCat("its pods below ", reason, " keep their older template"));
     return;
   }
   std::vector<std::string> images;
-  for (const nlohmann::json& container : Array(set.past, "spec.template.spec.containers"))
+  for (const nlohmann::json& container : Array(object, "spec.template.spec.containers"))
     images.emplace_back(Str(container, "image"));
   set.AddNote("all of its pods get the newest template");
-  plan.warnings.push_back(StrCat(plan.Label(set.past), " returns wholly upgraded, to ",
+  plan.warnings.push_back(StrCat(plan.Label(object), " returns wholly upgraded, to ",
                                  object::Join(images, ", "), ", although ", reason,
                                  " may have kept pods at an older revision"));
 }
 
 void PlanPausedDeployment(PlannedObject& deployment, ObjectPlan& plan, const LiveApi& api) {
-  const bool has_replica_set = std::ranges::any_of(plan.objects, [&](const PlannedObject& each) {
-    return each.should_exist() && plan.OwnerOf(ControllerReferenceOf(each.past)) == &deployment &&
-           IsKind(each.past, "ReplicaSet");
-  });
-  deployment.AddNote(has_replica_set ? "paused, with its ReplicaSets" : "paused, without pods");
-  if (has_replica_set) return;
-  plan.warnings.push_back(
-      StrCat(plan.Label(deployment.past), " is paused, and has no pods until you resume it:",
-             AdvisedPatch(api, ReferenceTo(deployment.past), {{"spec", {{"paused", false}}}})));
+  deployment.AddNote(deployment.has_replica_sets ? "paused, with its ReplicaSets"
+                                                 : "paused, without pods");
+  if (deployment.has_replica_sets) return;
+  plan.warnings.push_back(StrCat(
+      plan.Label(deployment.outline()), " is paused, and has no pods until you resume it:",
+      AdvisedPatch(api, ReferenceTo(deployment.outline()), {{"spec", {{"paused", false}}}})));
 }
 
-void PlanUnfinishedJob(PlannedObject& job, const nlohmann::json& last, ObjectPlan& plan,
+void PlanUnfinishedJob(PlannedObject& job, const nlohmann::json& object, ObjectPlan& plan,
                        const LiveApi& api) {
-  const int64_t succeeded = std::max(SucceededPodsOf(last), SucceededPodsOf(job.live));
-  if (succeeded == 0 && !IsHook(job.past)) {
-    job.AddNote(Bool(job.past, "spec.suspend") ? "suspended, as it was"
-                                               : "runs again from the start");
+  const int64_t succeeded = std::max(SucceededPodsOf(job.last.Unpack()), SucceededPodsOf(job.live));
+  if (succeeded == 0 && !IsHook(object)) {
+    job.AddNote(Bool(object, "spec.suspend") ? "suspended, as it was"
+                                             : "runs again from the start");
     return;
   }
-  job.wanted["spec"]["suspend"] = true;
+  job.adjustments["spec"]["suspend"] = true;
   job.AddNote("suspended");
   plan.warnings.push_back(
-      StrCat(plan.Label(job.past), " returns suspended, because ",
+      StrCat(plan.Label(object), " returns suspended, because ",
              succeeded > 0 ? StrCat(succeeded, " of its pods had succeeded") : "it is a hook",
              ". To run it again from the start:",
-             AdvisedPatch(api, ReferenceTo(job.past), {{"spec", {{"suspend", false}}}})));
+             AdvisedPatch(api, ReferenceTo(object), {{"spec", {{"suspend", false}}}})));
 }
 
 }  // namespace
 
-void PlanWorkload(PlannedObject& planned, const nlohmann::json& last, ObjectPlan& plan,
-                  const LiveApi& api) {
-  const nlohmann::json& object = planned.past;
+void PlanWorkload(PlannedObject& planned, ObjectPlan& plan, const LiveApi& api) {
+  const nlohmann::json object = planned.past.Unpack();
+  const nlohmann::json last = IsBuiltInObject(object) ? nlohmann::json() : planned.last.Unpack();
   if (IsKind(object, "Job")) {
-    PlanUnfinishedJob(planned, last, plan, api);
+    PlanUnfinishedJob(planned, object, plan, api);
   } else if (IsKind(object, "Pod") &&
              (IsHook(object) || Str(object, "spec.restartPolicy") != "Always")) {
     planned.AddNote("runs again from the start");
@@ -114,7 +110,7 @@ void PlanWorkload(PlannedObject& planned, const nlohmann::json& last, ObjectPlan
   } else if (IsKind(object, "Deployment") && Bool(object, "spec.paused")) {
     PlanPausedDeployment(planned, plan, api);
   } else if (IsAnyKind(object, {"StatefulSet", "DaemonSet"})) {
-    PlanHeldRollout(planned, plan);
+    PlanHeldRollout(planned, object, plan);
   } else if (!IsBuiltInObject(object) && (LooksFinished(last) || LooksFinished(object))) {
     planned.final_status = At(LooksFinished(last) ? last : object, "status");
     planned.AddNote("looks finished; with its status");

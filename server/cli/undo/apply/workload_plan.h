@@ -7,8 +7,7 @@
 namespace pintle::server::cli {
 
 // For an object that will be created: keeps it from repeating work or finishing a rollout, or says
-// that it will. `last`: its last known version.
-void PlanWorkload(PlannedObject& planned, const nlohmann::json& last, ObjectPlan& plan,
-                  const LiveApi& api);
+// that it will.
+void PlanWorkload(PlannedObject& planned, ObjectPlan& plan, const LiveApi& api);
 
 }  // namespace pintle::server::cli

@@ -82,6 +82,7 @@ void Impersonate(const PassPtr& pass) {
   Result<User> wanted = WantedUser(call.request);
   if (!wanted.ok()) return call.Fail(wanted.error());
   if (wanted->name.empty()) return Continue(pass);
+  call.impersonator = pass->user;
   if (call.face.authorizer != nullptr) return DecideImpersonation(pass, *std::move(wanted));
   const Attributes asked{
       .user = pass->user, .verb = "impersonate", .resource = "users", .name = wanted->name};

@@ -279,8 +279,8 @@ class WritePipeline : public std::enable_shared_from_this<WritePipeline> {
   }
 
   void Propose() {
-    std::string_view author;
-    if (face_.options.records_authors && info_.user != nullptr) author = info_.user->name;
+    const replica::Author author =
+        face_.options.records_authors ? AuthorOf(*call_) : replica::Author();
     Await<absl::StatusOr<Committed>>(
         call_, Wait::kCommit,
         [&](auto resume) { face_.store.Commit(attempt_->plan.txn, std::move(resume), author); },

@@ -18,6 +18,7 @@
 #include "server/archive/bucket/location.h"
 #include "server/archive/reader/archived_changes.h"
 #include "server/archive/reader/replayed_changes.h"
+#include "server/replica/author.h"
 #include "tests/unit/server/archive/memory_bucket.h"
 
 namespace pintle::server::archive {
@@ -143,7 +144,9 @@ class ChangesTest : public testing::TestWithParam<int> {
         writes.push_back({key});
         if (!member_.Has(key) || Below(4) > 0) writes.back().value = absl::StrCat(Below(1000));
       }
-      Apply(writes, absl::StrCat("user", Below(3)));
+      const std::string session = Below(4) == 0 ? absl::StrCat(Below(40)) : "";
+      Apply(writes,
+            replica::EncodeAuthor({.user = absl::StrCat("user", Below(3)), .session = session}));
     }
   }
 
@@ -173,6 +176,22 @@ class ChangesTest : public testing::TestWithParam<int> {
       ASSERT_EQ(EditsText(fast, query), EditsText(simple_, query));
       ASSERT_EQ(BackwardText(fast, query, i % 2 == 0, i * i),
                 BackwardText(simple_, query, i % 2 == 0, i * i));
+      const std::string command =
+          CommandIdOf(replica::Author{.user = "user1", .session = absl::StrCat(i)});
+      std::string found, expected;
+      const auto add = [&](std::string& text, bool filters) {
+        return [&text, &command, filters](const Change& change) {
+          if (!filters || CommandIdOf(replica::DecodeAuthor(change.author)) == command)
+            text += TextOfChange(change);
+          return absl::OkStatus();
+        };
+      };
+      ASSERT_TRUE(
+          fast.ReadChanges({KeysUnder("none"), after, query.through, command}, add(found, false))
+              .ok());
+      ASSERT_TRUE(
+          simple_.ReadChanges({KeysUnder(""), after, query.through}, add(expected, true)).ok());
+      ASSERT_EQ(found, expected);
       ASSERT_EQ(ValuesText(fast.ValuesAt(after, query.keys)),
                 ValuesText(simple_.ValuesAt(after, query.keys)));
     }

@@ -13,7 +13,7 @@
 #include "base/byte_codec.h"
 #include "kv/record/memory_backend.h"
 #include "server/replica/archive_feed.h"
-#include "server/replica/author_field.h"
+#include "server/replica/author.h"
 #include "server/replica/codec/proposal_codec.h"
 
 namespace pintle::server::replica {
@@ -81,12 +81,23 @@ TEST(ArchiveFeed, HoldsABoundedNumberOfStoresAndBytes) {
   EXPECT_FALSE(feed.NeedsHold(100));
 }
 
-TEST(AuthorOf, AClientCannotNameAnotherAuthor) {
-  std::string body;
-  base::AppendBytesField(body, kAuthorField, "alice");
-  EXPECT_EQ(AuthorOf({.caller = kv::auth::Caller::Cluster(), .body = body}), "alice");
-  EXPECT_EQ(AuthorOf({.caller = kv::auth::Caller::User("bob", 1), .body = body}), "bob");
-  EXPECT_EQ(AuthorOf({.body = body}), "");
+TEST(AuthorOf, TakesTheNoteExceptFromEtcdsLog) {
+  const std::string body = WithAuthorNote("alice", "");
+  const auto bob = kv::auth::Caller::User("bob", 1);
+  EXPECT_EQ(AuthorOf({.request_id = 1, .caller = bob, .body = body}), "alice");
+  EXPECT_EQ(AuthorOf({.request_id = 0, .caller = bob, .body = body}), "bob");
+  EXPECT_EQ(UserOf({.request_id = 1, .caller = bob, .body = body}), "bob");
+  EXPECT_EQ(AuthorOf({.request_id = 1, .caller = bob, .body = WithAuthorNote("", body)}), "bob");
+}
+
+TEST(Author, KeepsItsLayoutAndNoFieldPosesAsAnother) {
+  using std::string_literals::operator""s;
+  const Author author{"u", "i", "c", "a", "s", "k", Author::Source::kEtcdApi};
+  EXPECT_EQ(EncodeAuthor(author), "a\0u\0i\0c\0s\0k\0\1"s);
+  EXPECT_EQ(CommandIdOf(author), "00000000");
+  EXPECT_EQ(EncodeAuthor({.user = "u"}), "u");
+  const std::string posing = EncodeAuthor({.user = "eve", .agent = "a\0admin"s});
+  EXPECT_EQ(DecodeAuthor(posing).user, "eve");
 }
 
 }  // namespace

@@ -1,3 +1,3 @@
-pintle_test(inspect_test
-  SOURCES inspect_test.cc
+pintle_test(cli_test
+  SOURCES field_reversal_test.cc inspect_test.cc
   DEPS pintle_server)

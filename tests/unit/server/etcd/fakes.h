@@ -271,6 +271,7 @@ class FakeMember final : public replica::LocalMember {
   void ProposeFor(const kv::auth::Caller& caller, replica::RequestKind kind, std::string_view body,
                   ProposeDone done) override {
     ++proposals;
+    last_body = body;
     if (!refuse.ok()) {
       done(refuse);
       return;
@@ -409,6 +410,7 @@ class FakeMember final : public replica::LocalMember {
   bool is_unlisted = false;
   std::map<std::string, std::string, std::less<>> tokens;
   int proposals = 0;
+  std::string last_body;
   int reads = 0;
   bool hold_keep_alives = false;
   std::deque<std::pair<std::vector<kv::LeaseId>, RenewDone>> held_keep_alives;

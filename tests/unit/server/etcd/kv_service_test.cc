@@ -6,6 +6,9 @@
 
 #include "kv/errors.h"
 #include "server/etcd/kv/planned_read.h"
+#include "server/replica/author.h"
+#include "server/replica/codec/proposal_codec.h"
+#include "server/replica/feature_level.h"
 #include "tests/unit/server/etcd/harness.h"
 
 namespace pintle::server::etcd::testing {
@@ -51,6 +54,21 @@ TEST(KvServiceTest, AnswersAndRevisions) {
         R"(mod_revision: 4 version: 1 value: "1" })"},
        {"Compact", "revision: 4", "header { revision: 5 }"},
        {"Compact", "revision: 5 physical: true", "header { revision: 5 }"}});
+}
+
+TEST(KvServiceTest, AClientsOwnFieldDoesNotPassForTheAuthor) {
+  for (const bool records_authors : {false, true}) {
+    Harness harness({.records_authors = records_authors});
+    harness.member.level = replica::kFeatureLevel;
+    const std::string put = Encode(FindMethod("etcdserverpb.KV/Put")->input_type(), R"(key: "a")");
+    const auto call = std::make_shared<FakeCall>(harness.executor);
+    harness.router.unary()
+        .find("/etcdserverpb.KV/Put")
+        ->second(replica::WithAuthorNote("alice", put), call);
+    harness.executor.Run();
+    ASSERT_EQ(harness.member.proposals, 1);
+    EXPECT_EQ(replica::AuthorOf({.request_id = 1, .body = harness.member.last_body}), "");
+  }
 }
 
 // What is read while there is no room for it is read anew, as of then.

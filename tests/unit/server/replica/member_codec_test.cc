@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "proto/pintle/state.pb.h"
 #include "raft/membership.h"
+#include "server/replica/author.h"
 #include "server/replica/codec/downgrade_codec.h"
 #include "server/replica/codec/proposal_codec.h"
 #include "server/replica/core/cluster_requests.h"
@@ -202,7 +203,7 @@ TEST(ProposalCodec, ReadsTheNotesOfTheSchema) {
       0, RequestKind::kTxn, author.SerializeAsString() + unchecked.SerializeAsString());
   DecodedProposal proposal;
   ASSERT_TRUE(DecodeProposal(*payload, proposal));
-  EXPECT_EQ(AuthorOf(proposal), "alice\xff");
+  EXPECT_EQ(TakeAuthorNote(proposal.body), "alice\xff");
   EXPECT_EQ(proposal.caller.unchecked, 5);
 }
 

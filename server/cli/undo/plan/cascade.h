@@ -1,5 +1,5 @@
-// What an object is deleted with: its owners, its namespace, its CRD, and for Endpoints, the
-// Service.
+// What an object is deleted with: its owners, its namespace, its CRD, its Helm release, and for
+// Endpoints, the Service.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/past/object_keys.h"
-#include "server/cli/undo/versions/lives.h"
+#include "server/cli/undo/plan/lives.h"
 
 namespace pintle::server::cli {
 
@@ -28,26 +28,36 @@ absl::StatusOr<Dependents> ReadDependents(const std::vector<const Life*>& roots,
                                           const ObjectKeys& keys, const ObjectDecoder& decoder,
                                           const ReadValues& read);
 
-// Which deletion took which object along. Unlike the causes of `pintle history`, this includes what
-// controllers have yet to delete, and what a person deleted for them. `lives` must not change.
+// Which deletion took which object along, also if controllers have yet to delete it, or a person
+// deleted it for them. It follows from the order of revisions alone. `lives` must not change.
 class Cascade {
  public:
   Cascade(const Lives& lives, const ObjectKeys& keys);
 
   const Life* OfUid(std::string_view uid) const;
   // The life, and all that it depends on.
-  std::vector<const Life*> Ancestry(const Life& life) const;
-  // The life, the one that took it along, and so on. Only the last was deleted for its own sake,
-  // if at all.
-  std::vector<const Life*> Chain(const Life& life) const;
+  std::vector<const Life*> Ancestry(const Life& life, bool with_releases) const;
+  // Null: none has taken it along.
+  const Life* TakenBy(const Life& life) const { return FateOf(life).taken_by; }
+  // The one that was deleted for its own sake, or else the life itself.
+  const Life& Origin(const Life& life) const { return *FateOf(life).origin; }
 
  private:
-  std::vector<const Life*> ParentsOf(const Life& life) const;
+  struct Fate {
+    const Life* taken_by;
+    const Life* origin;
+  };
+
+  Fate FateOf(const Life& life) const {
+    return fates_.contains(&life) ? fates_.at(&life) : Fate{nullptr, &life};
+  }
+  std::vector<const Life*> ParentsOf(const Life& life, bool with_releases) const;
 
   const Lives& lives_;
   const ObjectKeys& keys_;
   std::map<std::string_view, const Life*> by_uid_;
-  std::map<const Life*, const Life*> taken_by_;  // null: by none
+  std::map<std::string_view, std::vector<const Life*>> uninstalls_;  // the records, by release
+  std::map<const Life*, Fate> fates_;
 };
 
 }  // namespace pintle::server::cli

@@ -1,4 +1,4 @@
-#include "server/cli/undo/versions/dependencies.h"
+#include "server/cli/undo/plan/cascade.h"
 
 #include <algorithm>
 #include <optional>
@@ -62,13 +62,14 @@ class DependentsReader {
 
  private:
   void Index(const kv::KeyValue& pair) {
-    const LifeVersion version(pair, &decoder_);
+    const VersionPtr stored = LifeVersion::Of(pair, &decoder_);
+    const LifeVersion& version = *stored;
     if (absl::IsPermissionDenied(version.problem)) sealed_[pair.key] = version.problem;
-    const Child child{pair.key, std::string(Str(version.object, "metadata.uid")),
-                      version.IsBeingDeleted()};
+    const Child child{pair.key, std::string(Str(version.outline(), "metadata.uid")),
+                      version.is_being_deleted};
     for (const std::string& container : ContainersOf(keys_, pair.key))
       children_[container].push_back(child);
-    for (const nlohmann::json& owner : Array(version.object, "metadata.ownerReferences"))
+    for (const nlohmann::json& owner : Array(version.outline(), "metadata.ownerReferences"))
       children_[std::string(Str(owner, "uid"))].push_back(child);
   }
 
@@ -115,7 +116,7 @@ absl::StatusOr<Dependents> ReadDependents(const std::vector<const Life*>& roots,
                                           const ReadValues& read) {
   DependentsReader reader(keys, decoder);
   for (const Life* root : roots)
-    reader.AddParent(root->key, Str(root->last->object, "metadata.uid"), /*by_name=*/true);
+    reader.AddParent(root->key, Str(root->last->outline(), "metadata.uid"), /*by_name=*/true);
   return reader.Run(read);
 }
 
@@ -125,22 +126,24 @@ Cascade::Cascade(const Lives& lives, const ObjectKeys& keys) : lives_(lives), ke
   for (const auto& [key, of_key] : lives.by_key()) {
     for (const Life& life : of_key) {
       all.push_back(&life);
-      by_uid_[Str(life.last->object, "metadata.uid")] = &life;
+      by_uid_[Str(life.last->outline(), "metadata.uid")] = &life;
       if (life.deletion) deletions.emplace(life.deletion->revision, &life);
+      if (life.deletion && life.uninstalled != 0) uninstalls_[life.last->release].push_back(&life);
     }
   }
   std::map<const Life*, std::vector<const Life*>> children;
   for (const Life* life : all) {
-    for (const Life* parent : ParentsOf(*life)) children[parent].push_back(life);
+    for (const Life* parent : ParentsOf(*life, /*with_releases=*/true))
+      children[parent].push_back(life);
   }
   // The earliest deletion that reaches an object has sealed its fate.
   for (const auto& [revision, root] : deletions) {
-    if (!taken_by_.emplace(root, nullptr).second) continue;
+    if (!fates_.emplace(root, Fate{nullptr, root}).second) continue;
     for (std::vector<const Life*> rest = {root}; !rest.empty();) {
       const Life* const parent = rest.back();
       rest.pop_back();
       for (const Life* child : children[parent]) {
-        if (taken_by_.emplace(child, parent).second) rest.push_back(child);
+        if (fates_.emplace(child, Fate{parent, root}).second) rest.push_back(child);
       }
     }
   }
@@ -151,9 +154,9 @@ const Life* Cascade::OfUid(std::string_view uid) const {
   return uid.empty() || found == by_uid_.end() ? nullptr : found->second;
 }
 
-std::vector<const Life*> Cascade::ParentsOf(const Life& life) const {
+std::vector<const Life*> Cascade::ParentsOf(const Life& life, bool with_releases) const {
   std::vector<const Life*> parents;
-  for (const nlohmann::json& reference : Array(life.last->object, "metadata.ownerReferences")) {
+  for (const nlohmann::json& reference : Array(life.last->outline(), "metadata.ownerReferences")) {
     if (const Life* const owner = OfUid(Str(reference, "uid"))) parents.push_back(owner);
   }
   const int64_t born = life.creation ? life.creation->revision : 0;
@@ -162,25 +165,24 @@ std::vector<const Life*> Cascade::ParentsOf(const Life& life) const {
     const auto found = std::ranges::lower_bound(containers, born, {}, &Life::removed);
     if (found != containers.end()) parents.push_back(&*found);
   }
+  if (!with_releases || !life.deletion || !uninstalls_.contains(life.last->release)) return parents;
+  for (const Life* record : uninstalls_.at(life.last->release)) {
+    const int64_t revision = life.deletion->revision;
+    if (record->deletion->revision < revision && revision <= record->uninstalled &&
+        record->deletion->author.SharesCommandWith(life.deletion->author))
+      parents.push_back(record);
+  }
   return parents;
 }
 
-std::vector<const Life*> Cascade::Ancestry(const Life& life) const {
+std::vector<const Life*> Cascade::Ancestry(const Life& life, bool with_releases) const {
   std::vector<const Life*> found = {&life};
   for (size_t next = 0; next < found.size();) {
-    for (const Life* parent : ParentsOf(*found[next++])) {
+    for (const Life* parent : ParentsOf(*found[next++], with_releases)) {
       if (std::ranges::count(found, parent) == 0) found.push_back(parent);
     }
   }
   return found;
-}
-
-std::vector<const Life*> Cascade::Chain(const Life& life) const {
-  std::vector<const Life*> chain = {&life};
-  for (auto next = taken_by_.find(&life); next != taken_by_.end() && next->second != nullptr;
-       next = taken_by_.find(next->second))
-    chain.push_back(next->second);
-  return chain;
 }
 
 }  // namespace pintle::server::cli

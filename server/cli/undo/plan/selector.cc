@@ -1,4 +1,4 @@
-#include "server/cli/undo/versions/undo_start.h"
+#include "server/cli/undo/plan/selector.h"
 
 #include <algorithm>
 #include <string_view>
@@ -9,7 +9,7 @@
 #include "object/text.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/past/object_changes.h"
-#include "server/cli/undo/versions/lives.h"
+#include "server/cli/undo/plan/lives.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -26,15 +26,15 @@ class LastLossFinder {
     archive::KeySet keys;
     for (const auto& [key, pair] : existing) keys.insert(key);
     if (target_.is_single()) PINTLE_RETURN_IF_ERROR(CheckOneMatches(keys));
-    if (!keys.empty() && LifeVersion(existing.begin()->second, decoder_).IsBeingDeleted())
+    if (!keys.empty() && LifeVersion::Of(existing.begin()->second, decoder_)->is_being_deleted)
       return BeforeTermination(keys, existing.begin()->second.mod_revision - 1);
     // The deletion to undo then came after the backup.
     if (past_.is_backup() && !keys.empty()) return newest;
 
     if (keys.empty()) PINTLE_RETURN_IF_ERROR(CheckWorthSearching(newest));
     const auto take = [&](const archive::Change& change) {
-      Take(change);
-      return false;
+      if (IsDeliberate(change)) Take(change);
+      return deleted_.empty();
     };
     PINTLE_ASSIGN_OR_RETURN(
         const archive::Extent extent,
@@ -52,6 +52,12 @@ class LastLossFinder {
     return [this](std::string_view key) { return target_.Matches(key); };
   }
 
+  // Registrations and locks under a prefix expire all the time.
+  bool IsDeliberate(const archive::Change& deletion) const {
+    return target_.is_single() ||
+           replica::DecodeAuthor(deletion.author).source != ChangeAuthor::Source::kLeaseExpiry;
+  }
+
   void Take(const archive::Change& deletion) {
     deleted_.emplace(deletion.pair.key);
     revision_ = deletion.id.revision.main;
@@ -62,7 +68,7 @@ class LastLossFinder {
     while (true) {
       PINTLE_ASSIGN_OR_RETURN(const archive::Values values,
                               past_.changes().ValuesOf(revision, key));
-      if (values.empty() || !LifeVersion(values.begin()->second, decoder_).IsBeingDeleted())
+      if (values.empty() || !LifeVersion::Of(values.begin()->second, decoder_)->is_being_deleted)
         return revision;
       revision = std::min(revision, values.begin()->second.mod_revision) - 1;
     }
@@ -73,9 +79,9 @@ class LastLossFinder {
     bool has_ended = false;
     const auto extend = [&](const archive::Change& change) {
       // Other keys may be written meanwhile. One that is then deleted must keep its last value.
-      has_ended = time_ > change.time + kMaxPauseInDeletion ||
+      has_ended = time_ > change.time + kMaxPauseInCommand ||
                   (!change.id.tombstone && deleted_.contains(change.pair.key));
-      if (!has_ended && change.id.tombstone) Take(change);
+      if (!has_ended && change.id.tombstone && IsDeliberate(change)) Take(change);
       return !has_ended;
     };
     for (int64_t through = 0; !has_ended && through != revision_;) {
@@ -138,68 +144,90 @@ class LastLossFinder {
   absl::Time time_;
 };
 
-absl::Status StartAt(const Past& past, const archive::When& when, UndoStart& start) {
+absl::Status StartAt(const Past& past, const archive::When& when, Selector& selector) {
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, past.Find(when));
-  start.moment = moment;
-  start.revision = moment.revision;
+  selector.moment = moment;
+  selector.after = moment.revision;
   const bool is_dropped = std::ranges::any_of(past.Dropped(), [&](const DroppedWrites& each) {
     return each.series == moment.series->name && moment.revision > each.after;
   });
-  start.has_later_changes = !is_dropped && !past.is_backup();
+  selector.has_later_changes = !is_dropped && !past.is_backup();
   if (is_dropped) return absl::OkStatus();
-  const auto extent = past.changes().ReadChanges(
-      {[](std::string_view) { return false; }, moment.revision - 1, moment.revision},
-      [](const archive::Change&) { return absl::OkStatus(); });
-  if (extent.ok()) start.time = extent->last_time;
+  const auto note = [&](const archive::Change& change) {
+    if (change.id.revision.main == moment.revision) selector.time = change.time;
+    if (selector.deleter) selector.deleter = ChangeAuthor(change.author).name();
+    return absl::OkStatus();
+  };
+  const int64_t through = moment.revision + (selector.deleter ? 1 : 0);
+  past.changes()
+      .ReadChanges({[](std::string_view) { return true; }, moment.revision - 1, through}, note)
+      .IgnoreError();
   return absl::OkStatus();
 }
 
 }  // namespace
 
-std::string UndoStart::Heading(const UndoRequest& request) const {
-  if (moment) {
-    return StrCat("Restoring ", request.target().text(), " as of ", DescribeState(revision, time),
-                  is_before_deletion ? ", the last moment before its deletion began." : ".");
-  }
-  const std::vector<std::string>& authors = request.selection.authors;
-  return StrCat("Reversing the deletions", request.overwrites ? " and edits" : "",
-                authors.empty() ? "" : " by " + object::Join(authors, " and "), " since revision ",
-                revision + 1, until == INT64_MAX ? "" : StrCat(", until ", until), ".");
+bool Selector::Selects(int64_t revision, const ChangeAuthor& author) const {
+  if (revision <= after || revision > until) return false;
+  // A write without an author cannot be told from the deleter's.
+  if (deleter) return author.name().empty() || author.name() == *deleter;
+  return selection.MatchesAuthor(author) &&
+         (moment || selection.names_authors() || author.role() != AuthorRole::kComponent);
 }
 
-absl::StatusOr<UndoStart> FindUndoStart(Past& past, const UndoRequest& request,
-                                        const ObjectDecoder* decoder, const LiveRevision& live) {
+std::string Selector::Heading(const UndoRequest& request) const {
+  if (moment) {
+    return StrCat("Restoring ", request.target().text(), " as of ", DescribeState(after, time),
+                  deleter ? ", the last moment before its deletion began." : ".");
+  }
+  const std::string what = selection.command.empty()
+                               ? StrCat("deletions", request.overwrites ? " and edits" : "")
+                               : "command " + selection.command;
+  return StrCat("Reversing the ", what,
+                selection.authors.empty() ? "" : " by " + object::Join(selection.authors, " and "),
+                " since revision ", after + 1, until == INT64_MAX ? "" : StrCat(", until ", until),
+                ".");
+}
+
+absl::StatusOr<Selector> FindSelector(Past& past, const UndoRequest& request,
+                                      const ObjectDecoder* decoder, const LiveRevision& live) {
   PINTLE_ASSIGN_OR_RETURN(const int64_t before, live());
   PINTLE_ASSIGN_OR_RETURN(const bool is_current, past.AwaitRevision(before));
   PINTLE_ASSIGN_OR_RETURN(const int64_t after, live());
   PINTLE_ASSIGN_OR_RETURN(const int64_t newest, past.RevisionAt({}));
-  // A restored copy of a cluster has the same UIDs, but other revisions.
-  UndoStart start;
-  if (!is_current)
-    start.doubt = StrCat("the archive does not reach the cluster's revision ", before);
-  if (newest > after)
-    start.doubt =
-        StrCat("the past is ahead of the cluster's revision ", after, ", so it is another's");
   const Selection& selection = request.selection;
+  // A restored copy of a cluster has the same UIDs, but other revisions.
+  Selector selector{selection};
+  if (!is_current)
+    selector.doubt = StrCat("the archive does not reach the cluster's revision ", before);
+  if (newest > after)
+    selector.doubt =
+        StrCat("the past is ahead of the cluster's revision ", after, ", so it is another's");
   if (!is_current && !request.at && !selection.until.time && !selection.until.revision) {
-    return Obstacle(start.doubt + ", so it may lack the deletion",
-                    selection.since ? "For what it has, run: " +
-                                          request.Again({"--until"}, StrCat("--until ", newest))
-                                    : "Choose the state with --at, which also takes `latest`.");
+    return Obstacle(
+        selector.doubt + ", so it may lack the deletion",
+        selection.has_window()
+            ? "For what it has, run: " + request.Again({"--until"}, StrCat("--until ", newest))
+            : "Choose the state with --at, which also takes `latest`.");
   }
-  if (selection.since) {
-    PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery window, QueryOf(past, selection));
-    start.revision = window.after;
-    start.until = window.through;
-    return start;
+  if (selection.has_window()) {
+    PINTLE_ASSIGN_OR_RETURN(const archive::ChangeQuery window, selection.command.empty()
+                                                                   ? QueryOf(past, selection)
+                                                                   : FindCommand(past, selection));
+    // A compaction has removed deletions, and the versions before edits.
+    if (past.name() != "archive" && selection.since && selection.since->revision)
+      PINTLE_RETURN_IF_ERROR(past.Find({.revision = std::max<int64_t>(window.after, 1)}).status());
+    selector.after = window.after;
+    selector.until = window.through;
+    return selector;
   }
   archive::When when = request.at.value_or(archive::When());
   if (!request.at) {
     PINTLE_ASSIGN_OR_RETURN(when.revision, LastLossFinder(past, request, decoder).Find(newest));
-    start.is_before_deletion = when.revision != newest;
+    if (when.revision != newest) selector.deleter = "";
   }
-  PINTLE_RETURN_IF_ERROR(StartAt(past, when, start));
-  return start;
+  PINTLE_RETURN_IF_ERROR(StartAt(past, when, selector));
+  return selector;
 }
 
 absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,

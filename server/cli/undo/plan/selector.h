@@ -1,4 +1,5 @@
-// UndoStart: the revision after which `pintle undo` looks for changes to reverse. Blocks.
+// Selector: the writes that an undo reverses. Each form of the command becomes one, and only here
+// may times play a part. Finding it blocks.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +17,30 @@
 
 namespace pintle::server::cli {
 
-// Deletions that are closer than this count as one, as from `xargs etcdctl del`.
-inline constexpr absl::Duration kMaxPauseInDeletion = absl::Seconds(2);
-
-struct UndoStart {
-  int64_t revision = 0;
+struct Selector {
+  const Selection& selection;
+  int64_t after = 0;
   int64_t until = INT64_MAX;
-  absl::Time time = absl::InfiniteFuture();  // unknown, and with --since
-  std::optional<archive::Moment> moment{};   // not with --since
-  bool is_before_deletion = false;           // the target's last one
+  // Without a window: the target returns to this state, which is that of `after`.
+  std::optional<archive::Moment> moment{};
+  absl::Time time = absl::InfiniteFuture();  // of that state, if it is known
+  // If that is the state before the target's last deletion, who began it. Empty: unknown.
+  std::optional<std::string> deleter{};
   // Those after a backup's state, or after writes that a restore dropped, are unknown.
   bool has_later_changes = true;
   std::string doubt{};  // that the past is that of the live cluster
 
+  // Whatever its key.
+  bool Selects(int64_t revision, const ChangeAuthor& author) const;
   // The plan's first line.
   std::string Heading(const UndoRequest& request) const;
 };
 
 // It first waits for the archive to reach the live cluster, or it might miss a deletion.
-// `decoder` is null for plain keys.
+// `decoder` is null for plain keys. The result refers to `request`.
 using LiveRevision = std::function<absl::StatusOr<int64_t>()>;
-absl::StatusOr<UndoStart> FindUndoStart(Past& past, const UndoRequest& request,
-                                        const ObjectDecoder* decoder, const LiveRevision& live);
+absl::StatusOr<Selector> FindSelector(Past& past, const UndoRequest& request,
+                                      const ObjectDecoder* decoder, const LiveRevision& live);
 
 // Variables in the environment may well be those of another cluster. `flag` names one.
 absl::Status CheckDoubt(const std::string& doubt, const UndoRequest& request,

@@ -1,0 +1,132 @@
+#include "server/cli/undo/undo_report.h"
+
+#include <algorithm>
+#include <array>
+#include <iostream>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/advice.h"
+#include "object/text.h"
+#include "server/cli/past/history_output.h"
+
+namespace pintle::server::cli {
+namespace {
+
+std::string WordForAction(UndoAction action) {
+  constexpr std::array kWords = {"create", "finish", "overwrite", "adopt", "delete",
+                                 "keep",   "leave",  "fail",      "skip"};
+  return kWords[static_cast<size_t>(action)];
+}
+
+bool IsReversed(const UndoRow& row) {
+  return !row.is_partial && row.result.ok() &&
+         (row.action == UndoAction::kKeep || row.action == UndoAction::kSkip);
+}
+
+}  // namespace
+
+UndoRow UndoRow::Of(const UndoChoice& choice) {
+  const bool is_left = !choice.why_left.empty();
+  return {.key = choice.life->key,
+          .revision = choice.revision,
+          .action = is_left              ? UndoAction::kLeave
+                    : choice.is_unwanted ? UndoAction::kDelete
+                                         : UndoAction::kCreate,
+          .note = is_left ? choice.why_left : choice.rest,
+          .conflicts = choice.conflicts,
+          .is_partial = !choice.rest.empty()};
+}
+
+void UndoReport::SetRows(std::vector<const UndoRow*> rows, std::shared_ptr<const void> storage) {
+  rows_ = std::move(rows);
+  storage_ = std::move(storage);
+  for (const UndoRow* row : rows_) planned_.push_back(row->action);
+}
+
+std::string UndoReport::Advice(const UndoRow& row, UndoAction action) const {
+  return action == UndoAction::kLeave && row.revision > 0 ? request_.Restore(row.key, row.revision)
+                                                          : "";
+}
+
+void UndoReport::PrintPlan() const {
+  TableRows cells = {{"ACTION", request_.selection.names_keys() ? "KEY" : "OBJECT", "NOTE"}};
+  std::vector<const UndoRow*> listed;
+  std::map<std::tuple<UndoAction, std::string, std::string>, int64_t> counts;
+  for (const UndoRow* row : rows_) {
+    if (!row->group.empty()) {
+      ++counts[{row->action, row->group, row->note}];
+      continue;
+    }
+    cells.push_back({WordForAction(row->action), row->label, row->note});
+    listed.push_back(row);
+  }
+  for (const auto& [what, count] : counts) {
+    const auto& [action, group, note] = what;
+    cells.push_back({WordForAction(action), StrCat(group, " (", count, ")"), note});
+  }
+  const std::string table = Aligned(cells);
+  std::string text = heading + "\n";
+  size_t line = 0;
+  for (const std::string_view each :
+       object::Split(rows_.empty() ? std::string_view() : table, '\n')) {
+    StrAppend(&text, "\n", each);
+    if (line++ == 0 || line - 2 >= listed.size()) continue;
+    const UndoRow& row = *listed[line - 2];
+    for (const FieldDifference& field : row.fields) StrAppend(&text, "\n    ", field.Text());
+    for (const auto& [path, note] : row.conflicts)
+      StrAppend(&text, "\n    ", absl::CHexEscape(path), ": ", note);
+    if (const std::string command = Advice(row, row.action); !command.empty())
+      StrAppend(&text, "\n    to restore it anyway, run: ", command);
+  }
+  Say(text);
+}
+
+int64_t UndoReport::CountUnreversed() const {
+  return std::ranges::count_if(rows_, [](const UndoRow* row) { return !IsReversed(*row); });
+}
+
+std::string UndoReport::Summary(const std::string& after_writes) const {
+  const std::string begin =
+      plan.steps.empty() ? "There is nothing to restore." : "The plan is carried out.";
+  if (const int64_t count = CountUnreversed(); count > 0)
+    return StrCat(begin, " Not all is reversed: the plan says what stays of ", count,
+                  count == 1 ? " change." : " changes.");
+  if (misses_changes) return begin + " Not all may be reversed: see the warnings.";
+  return plan.steps.empty() ? begin : "Done. " + after_writes;
+}
+
+// Row by row, because one document of a large plan would take more memory than the plan.
+void UndoReport::PrintJson(bool is_dry_run, const absl::Status& error) const {
+  const auto text = [](const nlohmann::json& json) {
+    return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+  };
+  bool has_changed = false;
+  std::cout << R"({"objects":[)";
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    const UndoRow& row = *rows_[i];
+    has_changed |= planned_[i] < UndoAction::kKeep && row.action != planned_[i];
+    nlohmann::json json = JsonOfKey(row.key, request_.selection.keys);
+    json.update({{"action", WordForAction(planned_[i])},
+                 {"note", row.note},
+                 {"reversed", IsReversed(row)}});
+    for (const FieldDifference& field : row.fields) json["fields"].push_back(field.ToJson());
+    if (!row.conflicts.empty()) json["conflicts"] = row.conflicts;
+    if (const std::string command = Advice(row, planned_[i]); !command.empty())
+      json["restore"] = command;
+    if (!row.result.ok()) json["error"] = std::string(row.result.message());
+    std::cout << (i == 0 ? "\n" : ",\n") << text(json);
+  }
+  nlohmann::json rest = {{"heading", heading},
+                         {"warnings", plan.warnings},
+                         {"dryRun", is_dry_run},
+                         {"changed", has_changed},
+                         {"done", error.ok() && !misses_changes && CountUnreversed() == 0}};
+  if (!error.ok())
+    rest.update({{"error", std::string(error.message())}, {"advice", base::AdviceOf(error)}});
+  std::cout << "\n]," << text(rest).substr(1) << '\n' << std::flush;
+}
+
+}  // namespace pintle::server::cli
