@@ -8,6 +8,7 @@
 #include "base/architecture.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/help.h"
 #include "server/cli/member/procedures.h"
 #include "server/config/flags.h"
@@ -33,7 +34,8 @@ std::string VersionText() {
 
 std::string ErrorLines(const absl::Status& status) {
   const std::string advice = base::AdviceOf(status);
-  return std::string(status.message()) + "\n" + (advice.empty() ? "" : advice + "\n");
+  return WithoutControls(std::string(status.message()) + "\n" +
+                         (advice.empty() ? "" : advice + "\n"));
 }
 
 int RunMember(const std::vector<std::string>& flags) {

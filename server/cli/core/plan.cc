@@ -52,4 +52,14 @@ absl::Status Execute(const Plan& plan, RunOptions options) {
 
 void PrintProgress(const std::string& text) { Say("      " + text); }
 
+void PrintWarning(const std::string& text) {
+  Say("warning: " + text);
+  if (PrintedWarnings().size() < 1000) PrintedWarnings().push_back(text);
+}
+
+std::vector<std::string>& PrintedWarnings() {
+  static auto* const warnings = new std::vector<std::string>;
+  return *warnings;
+}
+
 }  // namespace pintle::server::cli

@@ -43,6 +43,9 @@ absl::Status Execute(const Plan& plan, RunOptions options);
 
 // A line of progress within a step.
 void PrintProgress(const std::string& text);
+// A warning outside a Plan's own. The first thousand are kept for a report.
+void PrintWarning(const std::string& text);
+std::vector<std::string>& PrintedWarnings();
 
 using health::Obstacle;
 

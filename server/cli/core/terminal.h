@@ -9,12 +9,14 @@
 
 namespace pintle::server::cli {
 
-// A line on the standard output.
-void Say(const std::string& text);
+// Control characters are escaped, since a message may quote what a client has stored.
+std::string WithoutControls(std::string_view text);
+// A line on the standard output, without controls.
+void Say(const std::string& line);
 // From now on, Say writes to the standard error, because the output is for a program.
 void ReserveOutput();
 // A line on the standard error.
-void Note(const std::string& text);
+void Note(const std::string& line);
 void Warn(const std::string& text);
 // A bar on the standard error, if that is a terminal.
 backup::Progress TerminalProgress();

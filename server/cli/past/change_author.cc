@@ -30,20 +30,20 @@ void ChangeAuthor::NoteForeignObject(bool has_other_prefix) {
 
 std::string_view ChangeAuthor::name() const {
   if (is_api_server_) return {};
-  return !user.empty() ? user : !certificate.empty() ? certificate : impersonator;
+  return user.empty() ? certificate : user;
 }
 
 AuthorRole ChangeAuthor::role() const {
   if (!session.empty()) return AuthorRole::kPerson;
-  // Controllers may run as any user, even as an administrator.
+  if (source == Source::kLeaseExpiry || IsComponentUser(name())) return AuthorRole::kComponent;
+  // Controllers may run as any user. But anybody can send their agent, so that hides no change.
   const std::string_view program = agent.substr(0, agent.find('/'));
-  if (source == Source::kLeaseExpiry || IsComponentUser(name()) ||
-      program == "pintle-controllers" || program == "kube-controller-manager" ||
-      program == "kube-scheduler" || program == "kubelet")
-    return AuthorRole::kComponent;
+  if (program == "pintle-controllers" || program == "kube-controller-manager" ||
+      program == "kube-scheduler")
+    return AuthorRole::kProgram;
   if (name().empty()) return AuthorRole::kUnknown;
   return name().starts_with("system:serviceaccount:") && program != "Helm" && program != "kubectl"
-             ? AuthorRole::kServiceAccount
+             ? AuthorRole::kProgram
              : AuthorRole::kPerson;
 }
 
@@ -51,7 +51,7 @@ std::string ChangeAuthor::Text() const {
   const std::string text = inspect::Printable(name());
   return impersonator.empty() || impersonator == name()
              ? text
-             : inspect::Printable(impersonator) + " as " + text;
+             : inspect::Printable(impersonator) + " as " + (text.empty() ? "anonymous" : text);
 }
 
 }  // namespace pintle::server::cli

@@ -13,8 +13,8 @@ namespace pintle::server::cli {
 // The agent of `pintle undo`, and so its field manager.
 inline constexpr char kUndoManager[] = "pintle-undo";
 
-// A service account may be an operator's or a pipeline's.
-enum class AuthorRole : uint8_t { kUnknown, kPerson, kServiceAccount, kComponent };
+// kComponent: one of Kubernetes' own users. kProgram: an operator or a pipeline.
+enum class AuthorRole : uint8_t { kUnknown, kPerson, kProgram, kComponent };
 
 class ChangeAuthor : public replica::Author {
  public:

@@ -20,10 +20,14 @@ struct HistoryOptions {
   bool shows_values = false;
   bool includes_noise = false;
   bool unfolds = false;
+  // For the undo commands that it suggests, each with a space before it.
+  std::string source_flags{};
+  std::string filter_flags{};
 };
 
 // The changes of one command. Without a session, their times only suggest that they are.
 struct ChangeGroup {
+  const HistoryOptions& options;
   ChangeHeader first;
   int64_t last_revision = 0;
   absl::Time last_time{};

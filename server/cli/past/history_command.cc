@@ -5,8 +5,10 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "object/text.h"
 #include "proto/etcd/rpc.pb.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/core/terminal.h"
 #include "server/cli/past/history.h"
 #include "server/cli/past/history_output.h"
 #include "server/cli/past/past_options.h"
@@ -33,6 +35,15 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
   if (selection.targets.empty() && !selection.has_window())
     return absl::InvalidArgumentError(
         "add --since, as in --since 1h, or name an object, --etcd-key or --prefix");
+  const auto flag = [](const std::string& name, const std::string& value) {
+    return value.empty() ? "" : " " + name + " " + ShellWord(value);
+  };
+  options.source_flags = flag("--from", past.source.from) + flag("--series", past.source.series) +
+                         flag("--etcd-prefix", selection.keys.is_default() ? "" : past.etcd_prefix);
+  options.filter_flags = flag("-n", past.name_space) + flag("--prefix", past.prefix.value_or("")) +
+                         flag("--kind", past.kinds.empty() && selection.command.empty()
+                                            ? past.object
+                                            : object::Join(past.kinds, ","));
   PINTLE_ASSIGN_OR_RETURN(const auto member, CompleteSource(past, /*may_be_store=*/true));
   PINTLE_ASSIGN_OR_RETURN(const ObjectDecoder decoder,
                           ObjectDecoder::Open(past.encryption_file, selection.keys));

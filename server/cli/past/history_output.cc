@@ -32,13 +32,14 @@ std::string SubjectOfChange(const ChangeHeader& change, const ObjectKeys& keys) 
                 : "key " + inspect::Printable(change.key);
 }
 
-std::string UndoCommandOf(const ChangeGroup& group, const ObjectKeys& keys) {
+std::string UndoCommandOf(const ChangeGroup& group) {
   const ChangeAuthor& author = group.first.author;
-  if (!author.session.empty()) return "pintle undo " + CommandIdOf(author);
+  if (!author.session.empty())
+    return StrCat("pintle undo ", CommandIdOf(author), group.options.source_flags);
   return StrCat("pintle undo --since ", group.first.revision, " --until ", group.last_revision,
                 author.name().empty() ? "" : " --by " + ShellWord(author.name()),
-                group.has_edits ? " --overwrite" : "",
-                keys.is_default() ? "" : " --etcd-prefix " + ShellWord(keys.prefix()));
+                group.options.filter_flags, group.has_edits ? " --overwrite" : "",
+                group.options.source_flags);
 }
 
 // Empty unless a lease has taken the key along.
@@ -78,14 +79,14 @@ class HistoryTable {
       if (group == nullptr || (i + 1 < rows.size() && rows[i + 1]->group.get() == group)) continue;
       const std::string name = inspect::Printable(group->first.author.command);
       StrAppend(&text, "    to reverse ", name.empty() ? "that" : "this " + name, ": ",
-                UndoCommandOf(*group, keys_), "\n");
+                UndoCommandOf(*group), "\n");
     }
     return text;
   }
 
  private:
   std::string AuthorCell(const HistoryRow& row) const {
-    if (!row.change.author.name().empty()) return row.change.author.Text();
+    if (std::string text = row.change.author.Text(); !text.empty()) return text;
     if (row.change.author.source == ChangeAuthor::Source::kLeaseExpiry) return "-";
     if (form_ == History::Form::kChanges) return "unknown";
     return row.field_manager.empty() ? "-"
@@ -200,7 +201,7 @@ nlohmann::json JsonOfHistoryRow(const HistoryRow& row, const ObjectKeys& keys) {
   if (!row.field_manager.empty()) json["fieldManager"] = row.field_manager;
   if (!row.problem.empty()) json["error"] = row.problem;
   if (row.cause != nullptr) json["cause"] = JsonOfChange(*row.cause, keys);
-  if (row.group != nullptr) json["undo"] = UndoCommandOf(*row.group, keys);
+  if (row.group != nullptr) json["undo"] = UndoCommandOf(*row.group);
   for (const FieldDifference& each : row.differences) json["fields"].push_back(each.ToJson());
   for (const ChangeHeader& each : row.consequences)
     json["consequences"].push_back(JsonOfChange(each, keys));

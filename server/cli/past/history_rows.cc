@@ -55,16 +55,24 @@ void HistoryRows::AddToGroup(HistoryRow& row) {
   const bool begins_helm =
       Contains(change.key, "/sh.helm.release.") &&
       (change.kind == ChangeKind::kCreated || std::ranges::any_of(row.differences, uninstalls));
-  const std::string who = StrCat(author.Text(), "\n", author.agent, "\n", author.session);
+  const std::string who =
+      author.session.empty() ? StrCat("user ", author.name()) : CommandIdOf(author);
+  // The suggested revisions select by the user alone, so they end before its next command.
+  for (const std::string_view name : {author.name(), author.impersonator}) {
+    if (const std::string other = StrCat("user ", name); other != who && !name.empty())
+      groups_.Erase(other);
+  }
   std::shared_ptr<ChangeGroup>* last = groups_.Find(who);
   const auto continues = [&](const ChangeGroup& group) {
     if (!author.session.empty() || change.revision == group.last_revision) return true;
-    return !begins_helm && change.is_time_known &&
+    const ChangeAuthor& first = group.first.author;
+    return !begins_helm && first.agent == author.agent && first.SharesCommandWith(author) &&
+           change.is_time_known &&
            change.time <=
                group.last_time + (group.helm_record.empty() ? kMaxPauseInCommand : kMaxPauseInHelm);
   };
   if (last == nullptr || !continues(**last))
-    last = groups_.Put(who, std::make_shared<ChangeGroup>(ChangeGroup{change}));
+    last = groups_.Put(who, std::make_shared<ChangeGroup>(ChangeGroup{options_, change}));
   ChangeGroup& group = **last;
   if (begins_helm || group.helm_record == change.key)
     group.helm_record = begins_helm ? change.key : "";

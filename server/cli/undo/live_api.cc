@@ -3,7 +3,6 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -39,8 +38,7 @@ void PrintServerWarnings(const nlohmann::json& object, const net::Headers& heade
     if (name != "warning") continue;
     const std::string text =
         absl::StrReplaceAll(value.substr(value.find('"') + 1), {{"\\\"", ""}, {"\"", ""}});
-    PrintProgress(absl::StrCat("warning: ", LabelOf(object), ": ",
-                               absl::StrReplaceAll(absl::CHexEscape(text), {{"\\'", "'"}})));
+    PrintWarning(absl::StrCat(LabelOf(object), ": ", text));
   }
 }
 
@@ -115,8 +113,9 @@ absl::StatusOr<nlohmann::json> LiveApi::Send(const char* method, const std::stri
   nlohmann::json document = base::ParseJson(response->body);
   if (response->status / 100 != 2) return ErrorOfResponse(response->status, document);
   if (!document.is_object()) return absl::InvalidArgumentError(target + " returned no JSON object");
-  if (body.contains("kind") && !target.ends_with("?dryRun=All"))
-    PrintServerWarnings(body, response->headers);
+  if (body.is_null() || target.ends_with("?dryRun=All")) return document;
+  has_written_ = true;
+  if (body.contains("kind")) PrintServerWarnings(body, response->headers);
   return document;
 }
 
@@ -150,14 +149,16 @@ absl::StatusOr<nlohmann::json> LiveApi::Get(const ObjectReference& reference) {
   return absl::IsNotFound(object.status()) ? nlohmann::json() : object;
 }
 
-absl::StatusOr<std::vector<nlohmann::json>> LiveApi::List(const ObjectReference& collection) {
+absl::StatusOr<std::vector<nlohmann::json>> LiveApi::List(const ObjectReference& collection,
+                                                          const std::string& labels) {
   std::vector<nlohmann::json> items;
   const absl::StatusOr<std::string> path = CollectionPath(collection);
   if (absl::IsNotFound(path.status())) return items;
   PINTLE_RETURN_IF_ERROR(path.status());
   for (std::string next;;) {
-    PINTLE_ASSIGN_OR_RETURN(const nlohmann::json page,
-                            Read(absl::StrCat(*path, "?limit=500", next)));
+    PINTLE_ASSIGN_OR_RETURN(
+        const nlohmann::json page,
+        Read(absl::StrCat(*path, "?limit=500&labelSelector=", base::PercentEncode(labels), next)));
     for (nlohmann::json item : Array(page, "items")) {
       if (!item.is_object()) continue;
       item["apiVersion"] = collection.api_version;

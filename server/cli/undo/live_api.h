@@ -43,11 +43,13 @@ class LiveApi {
   // For all later requests.
   void set_headers(net::Headers headers) { headers_ = std::move(headers); }
 
+  bool has_written() const { return has_written_; }
   bool Serves(const ObjectReference& kind) { return CollectionPath(kind).ok(); }
   // A null: the object or its kind does not exist.
   absl::StatusOr<nlohmann::json> Get(const ObjectReference& reference);
   // The objects of a kind, in one namespace if it has those. `collection.name` is ignored.
-  absl::StatusOr<std::vector<nlohmann::json>> List(const ObjectReference& collection);
+  absl::StatusOr<std::vector<nlohmann::json>> List(const ObjectReference& collection,
+                                                   const std::string& labels = "");
   // NOT_FOUND too.
   absl::StatusOr<nlohmann::json> Read(const std::string& path) {
     return Send("GET", path, nullptr);
@@ -88,6 +90,7 @@ class LiveApi {
   absl::Status login_failure_;                       // final: a plugin may prompt at each attempt
   std::string kubeconfig_;
   net::Headers headers_;
+  bool has_written_ = false;
   std::map<std::string, ServedKind> kinds_;  // by "apiVersion kind"
 };
 

@@ -57,6 +57,16 @@ absl::Status CompareClusters(const Past& past, const ObjectKeys& keys, const Obj
   return absl::OkStatus();
 }
 
+// Helm also deletes the old records of a release that lives on.
+absl::StatusOr<nlohmann::json> ReadLiveOf(const LifeVersion& version, LiveApi& api) {
+  const ObjectReference reference = ReferenceTo(version.outline());
+  absl::StatusOr<nlohmann::json> live = api.Get(reference);
+  if (version.helm_status.empty() || !live.ok() || !live->is_null()) return live;
+  const std::string name = version.release.substr(version.release.find('/') + 1);
+  PINTLE_ASSIGN_OR_RETURN(const auto records, api.List(reference, "owner=helm,name=" + name));
+  return records.empty() ? nlohmann::json() : records.back();
+}
+
 absl::Status CheckNamedCanReturn(const Life& life, const UndoRequest& request, LiveApi& api) {
   PINTLE_RETURN_IF_ERROR(life.first->problem);
   const nlohmann::json object = life.first->object.Unpack();
@@ -172,7 +182,7 @@ absl::StatusOr<bool> AddPastObjects(Past& past, const ObjectDecoder& decoder, Li
   const auto live_revision = [&] {
     return api.Revision(name_space.empty() ? "default" : name_space);
   };
-  const auto read_live = [&](const nlohmann::json& object) { return api.Get(ReferenceTo(object)); };
+  const auto read_live = [&](const LifeVersion& version) { return ReadLiveOf(version, api); };
   PINTLE_ASSIGN_OR_RETURN(Selector selector, FindSelector(past, request, &decoder, live_revision));
   PINTLE_RETURN_IF_ERROR(CompareClusters(past, selection.keys, decoder, api, selector));
   PINTLE_ASSIGN_OR_RETURN(const UndoScope scope,

@@ -172,7 +172,10 @@ class UndoRun {
                             AddPastObjects(past_, decoder, *api, *objects, report_));
     if (!has_objects && may_be_keys) return OfKeys();
     PINTLE_RETURN_IF_ERROR(PlanObjectUndo(objects, patience, *api, report_));
-    return CarryOut("The controllers now start what these objects describe.", objects->unreadable);
+    absl::Status done =
+        CarryOut("The controllers now start what these objects describe.", objects->unreadable);
+    report_.has_written = api->has_written();
+    return done;
   }
 
  private:

@@ -94,7 +94,7 @@ void AddGuardedWrite(const PlannedKey& key, etcdserverpb::TxnRequest& txn) {
   put.set_lease(key.version->lease.value());
 }
 
-absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys) {
+absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys, UndoReport& report) {
   constexpr int kMaxWritesPerBatch = 16;  // below any sensible --max-txn-ops
   constexpr size_t kMaxBatchBytes = size_t{256} << 10;
   int64_t changed = 0;
@@ -115,6 +115,7 @@ absl::Status WriteKeys(Client& live, const std::vector<PlannedKey*>& keys) {
       PlannedKey& key = *keys[next++];
       if (each.response_txn().succeeded()) {
         key.action = UndoAction::kKeep;
+        report.has_written = true;
       } else {
         key.result = absl::AbortedError("it was written meanwhile");
         ++changed;
@@ -142,8 +143,9 @@ void ReportKeys(const std::shared_ptr<PlannedKeys>& keys, Client& live, UndoRepo
   report.SetRows(std::move(rows), keys);
   report.PrintPlan();
   for (const auto& [verb, each] : writes) {
-    report.plan.steps.push_back({StrCat(verb, each.size(), each.size() == 1 ? " key" : " keys"),
-                                 [&live, written = each] { return WriteKeys(live, written); }});
+    report.plan.steps.push_back(
+        {StrCat(verb, each.size(), each.size() == 1 ? " key" : " keys"),
+         [&live, &report, written = each] { return WriteKeys(live, written, report); }});
   }
 }
 

@@ -18,11 +18,11 @@ namespace {
 
 void WarnOfEndangeredVolumes(const ObjectPlan& objects, const LiveApi& api) {
   for (const auto& [name, volume] : objects.endangered_volumes) {
-    Say(StrCat(
-        "warning: the volume ", name, " can still be saved. Its data is deleted after ",
-        volume.claim, ", unless its reclaim policy is Retain.\n",
+    PrintWarning(StrCat(
+        "the volume ", name, " can still be saved. Its data is deleted after ", volume.claim,
+        ", unless its reclaim policy is Retain.\n",
         volume.is_planned ? "The undo begins by setting that. To set it now:" : "Set that now:",
-        AdvisedRetain(name, api), "\n"));
+        AdvisedRetain(name, api)));
   }
 }
 

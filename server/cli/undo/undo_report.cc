@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_replace.h"
 #include "base/advice.h"
 #include "object/text.h"
 #include "server/cli/past/history_output.h"
@@ -60,7 +61,8 @@ void UndoReport::PrintPlan() const {
       ++counts[{row->action, row->group, row->note}];
       continue;
     }
-    cells.push_back({WordForAction(row->action), row->label, row->note});
+    cells.push_back(
+        {WordForAction(row->action), row->label, absl::StrReplaceAll(row->note, {{"\n", " "}})});
     listed.push_back(row);
   }
   for (const auto& [what, count] : counts) {
@@ -103,11 +105,12 @@ void UndoReport::PrintJson(bool is_dry_run, const absl::Status& error) const {
   const auto text = [](const nlohmann::json& json) {
     return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
   };
-  bool has_changed = false;
+  std::vector<std::string> warnings = plan.warnings;
+  warnings.insert(warnings.end(), PrintedWarnings().begin(), PrintedWarnings().end());
   std::cout << R"({"objects":[)";
   for (size_t i = 0; i < rows_.size(); ++i) {
     const UndoRow& row = *rows_[i];
-    has_changed |= planned_[i] < UndoAction::kKeep && row.action != planned_[i];
+
     nlohmann::json json = JsonOfKey(row.key, request_.selection.keys);
     json.update({{"action", WordForAction(planned_[i])},
                  {"note", row.note},
@@ -120,9 +123,9 @@ void UndoReport::PrintJson(bool is_dry_run, const absl::Status& error) const {
     std::cout << (i == 0 ? "\n" : ",\n") << text(json);
   }
   nlohmann::json rest = {{"heading", heading},
-                         {"warnings", plan.warnings},
+                         {"warnings", warnings},
                          {"dryRun", is_dry_run},
-                         {"changed", has_changed},
+                         {"changed", has_written},
                          {"done", error.ok() && !misses_changes && CountUnreversed() == 0}};
   if (!error.ok())
     rest.update({{"error", std::string(error.message())}, {"advice", base::AdviceOf(error)}});

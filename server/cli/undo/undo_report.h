@@ -60,6 +60,7 @@ class UndoReport {
 
   std::string heading;
   Plan plan;
+  bool has_written = false;
   bool misses_changes = false;  // the selection may have more than the rows
 
  private:

@@ -35,11 +35,11 @@ std::string UndoRequest::Restore(std::string_view key, int64_t revision) const {
     words = StrCat(ShellWord(StrCat(Lower(object->Type()), "/", object->name)),
                    object->name_space.empty() ? "" : " -n " + ShellWord(object->name_space));
   }
-  return AdvisedCommand(
-      StrCat("pintle undo ", words, " --at ", revision, " --overwrite"), *this,
-      {"object", "--namespace", "--etcd-key", "--prefix", "--kind", "--by", "--since", "--until",
-       "--at", "--only", "--exclude", "--overwrite", "--force-conflicts", "--delete-created"},
-      "");
+  return AdvisedCommand(StrCat("pintle undo ", words, " --at ", revision, " --overwrite"), *this,
+                        {"object", "--namespace", "--etcd-key", "--prefix", "--kind", "--by",
+                         "--since", "--until", "--at", "--only", "--exclude", "--overwrite",
+                         "--force-conflicts", "--delete-created", "--dry-run"},
+                        "");
 }
 
 std::string UndoRequest::History() const {

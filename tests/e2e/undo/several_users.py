@@ -8,6 +8,7 @@ from typing import Any
 
 from tests.e2e.undo.archived_cluster import compact, put, run_pintle
 from tests.e2e.undo.undo_cluster import UndoTest, item, path_of
+from tests.lib.deadline import wait_for
 
 Object = dict[str, Any]
 ARCHIVE_EVERY_SECONDS = 0.4
@@ -52,6 +53,16 @@ class SeveralUsersTest(UndoTest):
         self.act(user, "PATCH", paths[-1], {"metadata": {"labels": {"status": "uninstalling"}}})
         for path in paths:
             self.act(user, "DELETE", path)
+
+    def deny(self, group: str, resource: str, probe_path: str, probe: Object) -> None:
+        name = f"no-{resource}"
+        self.create(None, item("ValidatingAdmissionPolicy", name, spec={
+            "validations": [{"expression": "false"}], "matchConstraints": {"resourceRules": [
+                {"operations": ["CREATE"], "apiGroups": [group], "apiVersions": ["v1"], "resources": [resource]}]}}))
+        self.create(None, item("ValidatingAdmissionPolicyBinding", name,
+                               spec={"policyName": name, "validationActions": ["Deny"]}))
+        self.addCleanup(self.delete, None, f"ValidatingAdmissionPolicyBinding/{name}")
+        wait_for("the policy", lambda: self.api.request("POST", probe_path + "?dryRun=All", probe)[0] != 201)
 
     def follow(self, output: str, lead: str) -> str:
         """Runs the command that is advised after the pattern `lead`, exactly as printed."""

@@ -9,7 +9,7 @@ import time
 
 from tests.e2e.undo.archived_cluster import ArchiveTest, compact, put, run_pintle
 from tests.e2e.undo.several_users import Object, SeveralUsersTest, binding
-from tests.e2e.undo.undo_cluster import NO_WAIT, POD, item, path_of
+from tests.e2e.undo.undo_cluster import NO_WAIT, POD, VERSION, item, path_of
 from tests.lib import pki
 from tests.lib.deadline import wait_for
 from tests.lib.etcd import Gateway, encoded
@@ -149,14 +149,7 @@ class Commands(SeveralUsersTest):
         names = ("ResourceQuota/q", "Secret/s", "Deployment/web", "ConfigMap/free")
         for name in names:
             self.act("bob", "DELETE", path_of("guarded", name), session="prune")
-        self.create(None, item("ValidatingAdmissionPolicy", "no-quotas", spec={
-            "validations": [{"expression": "false"}], "matchConstraints": {"resourceRules": [
-                {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["resourcequotas"]}]}}))
-        self.create(None, item("ValidatingAdmissionPolicyBinding", "no-quotas",
-                               spec={"policyName": "no-quotas", "validationActions": ["Deny"]}))
-        self.addCleanup(self.delete, None, "ValidatingAdmissionPolicyBinding/no-quotas")
-        dry_run = path_of("guarded", "ResourceQuota") + "?dryRun=All"
-        wait_for("the policy", lambda: self.api.request("POST", dry_run, quota)[0] != 201)
+        self.deny("", "resourcequotas", path_of("guarded", "ResourceQuota"), quota)
         command = self.command_of("guarded", "Secret/s")
         self.assertIn("ResourceQuota/q", self.undo(command, "--only=deployments", "--dry-run"))
         self.assertIn("Deployment/web: it waits for ResourceQuota/q", self.undo(command, NO_WAIT, status=1))
@@ -174,6 +167,111 @@ class Commands(SeveralUsersTest):
         self.assertEqual([(row["by"], row.get("impersonatedBy")) for row in rows], [("patroni", None)] * 2 + [("root", "alice")])
         self.undo(rows[-1]["command"], "--delete-created")
         self.assertIsNone(client.get("/service/config"))
+
+
+class Details(SeveralUsersTest):
+    def test_a_conflict_in_a_union_is_not_called_immutable(self) -> None:
+        web = deployment("web")
+        web["spec"]["strategy"] = {"type": "Recreate"}
+        self.new_namespace("union", web)
+        path = path_of("union", "Deployment/web")
+        self.act("bob", "PATCH", path, {"spec": {"strategy": {"type": "RollingUpdate"}}}, session="roll")
+        command = self.command_of("union", "Deployment/web")
+        self.act("carol", "PATCH", path, {"spec": {"strategy": {"rollingUpdate": {"maxSurge": 3}}}})
+        self.assertNotIn("delete it", self.undo(command, "--dry-run", status=1))
+        self.assertIn("Done", self.undo(command, "--force-conflicts"))
+
+    def test_the_plan_shows_an_edit_that_the_server_rejects(self) -> None:
+        self.new_namespace("port", item("Service", "s", spec={"ports": [{"name": "http", "port": 80, "targetPort": 1}]}))
+        path = path_of("port", "Service/s")
+        self.act("bob", "PATCH", path, {"spec": {"ports": [{"name": "http", "port": 81, "targetPort": 1}]}}, session="port")
+        command = self.command_of("port", "Service/s")
+        self.act("carol", "PATCH", path, {"spec": {"ports": [{"name": "http", "port": 81, "targetPort": 2}]}})
+        self.assertRegex(self.undo(command, "--dry-run", status=1), "Service/s .*Duplicate value")
+
+    def test_a_list_that_another_has_removed_is_not_written(self) -> None:
+        def env(value: str | None) -> Object:
+            return {"spec": {"template": {"spec": {"containers": [
+                {**POD["containers"][0], **({"env": [{"name": "A", "value": value}]} if value else {})}]}}}}
+        self.new_namespace("gone", deployment("web"))
+        path = path_of("gone", "Deployment/web")
+        self.act("ann", "PATCH", path, env("1"))
+        self.act("bob", "PATCH", path, env("2"), session="env")
+        command = self.command_of("gone", "Deployment/web")
+        self.act("carol", "PATCH", path, env(None))
+        self.assertRegex(self.undo(command), "leave +Deployment/web")
+
+    def test_an_edit_is_reversed_after_its_stored_version_is_retired(self) -> None:
+        crd = path_of(None, "CustomResourceDefinition/" + self.define("Site"))
+        self.new_namespace("versions", item("Site", "a", spec={"size": 1}))
+        self.api.must("PATCH", crd, {"spec": {"versions": [{**VERSION, "served": False, "storage": False},
+                                                           {**VERSION, "name": "v2"}]}})
+        path = path_of("versions", "Site/a").replace("/v1/", "/v2/")
+        self.api.wait_for(path)
+        self.act("bob", "PATCH", path, {"spec": {"size": 2}}, session="size")
+        output = self.undo(self.command_of("versions", "sites/a"))
+        self.assertEqual(self.api.get(path)["spec"], {"size": 1}, output)
+
+    def test_an_objects_text_stays_text_on_a_terminal(self) -> None:
+        self.new_namespace("escape", item("ConfigMap", "first"))
+        claim = item("PersistentVolumeClaim", "c", spec={"accessModes": ["ReadWriteOnce"], "volumeName": "\x1b[2Jvolume",
+                                                         "resources": {"requests": {"storage": "1Gi"}}})
+        orphan = item("ConfigMap", "o", {"apiVersion": "example.com/v1", "kind": "Unknown",
+                                         "metadata": {"name": "\x1b[2Jowner", "uid": "1"}})
+        for each in (claim, orphan):
+            self.create("escape", each)
+        for name in ("PersistentVolumeClaim/c", "ConfigMap/o"):
+            self.act("bob", "DELETE", path_of("escape", name), session="escape")
+            self.api.wait_gone(path_of("escape", name))
+        self.assertNotIn("\x1b", self.undo(self.command_of("escape", "ConfigMap/o")))
+
+    def test_json_has_the_warnings_of_the_run(self) -> None:
+        self.new_namespace("taken", item("Service", "s", spec={"ports": [{"port": 80}]}))
+        address = self.get("taken", "Service/s")["spec"]["clusterIP"]
+        self.act("bob", "DELETE", path_of("taken", "Service/s"), session="taken")
+        self.create("taken", item("Service", "other", spec={"ports": [{"port": 80}], "clusterIP": address}))
+        self.assertIn("another cluster IP", json.dumps(self.undo_json(self.command_of("taken", "Service/s"))))
+
+    def test_suggested_revisions_leave_out_another_command_of_that_user(self) -> None:
+        self.new_namespace("shared", item("ConfigMap", "a"), item("ConfigMap", "b"), binding("RoleBinding", "eve", EVE))
+        since = self.revision()
+        self.act("admin", "DELETE", path_of("shared", "ConfigMap/a"))
+        self.act("admin", "DELETE", path_of("shared", "RoleBinding/eve"), session="revoke")
+        self.act("admin", "DELETE", path_of("shared", "ConfigMap/b"))
+        history = self.history(f"--since={since}", "--by=admin")
+        for suggested in re.findall("to reverse that: pintle undo (--since.*)", history):
+            history += self.undo(*shlex.split(suggested))
+        self.assertEqual(self.api.status(path_of("shared", "RoleBinding/eve")), 404, history)
+
+    def test_every_kind_of_write_has_its_author(self) -> None:
+        self.new_namespace("verbs", item("Secret", "a"), item("Pod", "p", spec=POD), deployment("web"))
+        since = self.revision()
+        self.act("bob", "DELETE", path_of("verbs", "Secret"), session="verbs")
+        self.act("bob", "PATCH", path_of("verbs", "Deployment/web/scale"), {"spec": {"replicas": 1}}, session="verbs")
+        self.act("bob", "POST", path_of("verbs", "Pod/p/eviction"),
+                 {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "p"}}, session="verbs")
+        rows = self.changes(f"--since={since}", "-n", "verbs")
+        self.assertEqual({(row["kind"], row.get("impersonatedBy"), row.get("session")) for row in rows if row["by"] == "bob"},
+                         {(kind, "tests", "verbs") for kind in ("Secret", "Deployment", "Pod")}, rows)
+
+    def test_a_guard_holds_back_custom_resources_whatever_their_names(self) -> None:
+        for kind in ("App", "QuotaSet"):
+            self.define(kind)
+        self.new_namespace("order", item("App", "a"), item("QuotaSet", "p"))
+        for name in ("App/a", "QuotaSet/p"):
+            self.act("bob", "DELETE", path_of("order", name), session="order")
+        self.deny("example.com", "quotasets", path_of("order", "QuotaSet"), item("QuotaSet", "p"))
+        output = self.undo(self.command_of("order", "apps.example.com/a"), NO_WAIT, status=1)
+        self.assertEqual(self.api.status(path_of("order", "App/a")), 404, output)
+
+    def test_an_agents_name_does_not_hide_a_deletion(self) -> None:
+        self.new_namespace("agent", item("ConfigMap", "a"), item("ConfigMap", "b"))
+        since = self.revision()
+        self.act("bob", "DELETE", path_of("agent", "ConfigMap/a"))
+        self.api.must("DELETE", path_of("agent", "ConfigMap/b"), None, {
+            "Impersonate-User": "bob", "Impersonate-Group": "system:masters", "User-Agent": "kubelet/1"})
+        output = self.undo("-n", "agent", f"--since={since}")
+        self.assertEqual(self.api.status(path_of("agent", "ConfigMap/b")), 200, output)
 
 
 class Keys(ArchiveTest):

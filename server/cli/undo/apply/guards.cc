@@ -10,9 +10,10 @@ void MissingGuards::Add(const PlannedObject& planned, const ObjectPlan& plan) {
   const bool is_written = planned.action != UndoAction::kCreate &&
                           planned.action != UndoAction::kOverwrite &&
                           planned.action != UndoAction::kFail;
-  if (is_written || !IsGuard(Str(planned.outline(), "kind"))) return;
-  nlohmann::json guard = planned.past.Unpack();
   const std::string_view kind = Str(planned.outline(), "kind");
+  if (is_written || !(IsGuard(kind) || ApiGroupOf(planned.outline()).ends_with("gatekeeper.sh")))
+    return;
+  nlohmann::json guard = planned.past.Unpack();
   nlohmann::json resources = nlohmann::json::array({"pods"});
   if (kind.ends_with("PolicyBinding")) {
     const PlannedObject* policy =
@@ -37,13 +38,12 @@ void MissingGuards::Add(const PlannedObject& planned, const ObjectPlan& plan) {
 
 const PlannedObject* MissingGuards::Of(const PlannedObject& planned) const {
   const nlohmann::json& object = planned.outline();
-  // Other guards, and what they need, do not wait.
-  if (planned.stage <= UndoStage::kLimit || planned.stage == UndoStage::kCustomPolicy ||
-      planned.stage > UndoStage::kWorkload)
+  if (planned.stage == UndoStage::kCustomPolicy || planned.stage > UndoStage::kWorkload)
     return nullptr;
   for (const std::string_view scope : {std::string_view(), Str(object, "metadata.namespace")}) {
     if (!guards_.contains(scope)) continue;
     for (const auto& [rules, guard] : guards_.at(scope)) {
+      if (planned.stage <= guard->stage) continue;
       // An operator may start pods for a custom resource.
       if (RulesCover(rules, ApiGroupOf(object), BuiltInPluralOf(object)) ||
           (planned.stage >= UndoStage::kCustom && RulesCover(rules, "", "pods")))

@@ -17,11 +17,11 @@ namespace pintle::server::cli {
 namespace {
 
 UndoStage StageOfCustomKind(const nlohmann::json& object) {
-  for (const char* ending : {"Policy", "Class", "Quota", "Authentication", "ConstraintTemplate"}) {
-    if (Str(object, "kind").ends_with(ending)) return UndoStage::kCustomPolicy;
-  }
-  return ApiGroupOf(object).ends_with("gatekeeper.sh") ? UndoStage::kCustomPolicy
-                                                       : UndoStage::kCustom;
+  const std::string_view kind = Str(object, "kind");
+  return IsGuard(kind) || kind.ends_with("Class") || kind.ends_with("Authentication") ||
+                 ApiGroupOf(object).ends_with("gatekeeper.sh")
+             ? UndoStage::kCustomPolicy
+             : UndoStage::kCustom;
 }
 
 UndoStage StageOfKind(const nlohmann::json& object) {

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "base/status_macros.h"
 #include "object/dotted_path.h"
 #include "object/text.h"
@@ -209,13 +208,17 @@ class ObjectPlanner {
     planned.action = UndoAction::kOverwrite;
     const absl::Status tried = api_.Replace(edited, /*is_dry_run=*/true).status();
     const std::string problem(tried.message());
-    if (!absl::IsInvalidArgument(tried) ||
-        !(Contains(problem, "immutable") || Contains(problem, "Forbidden: ") ||
-          Contains(problem, "not change") || Contains(problem, "not be changed")))
+    if (!absl::IsInvalidArgument(tried)) return;
+    planned.AddNote("a dry run fails: " + problem.substr(0, problem.find('\n')));
+    const bool is_halved = !planned.conflicts.empty() && planned.is_partial;
+    // A policy may yet admit it, once the others have returned.
+    if (!is_halved && !Contains(problem, "immutable") && !Contains(problem, "Forbidden: ") &&
+        !Contains(problem, "not change") && !Contains(problem, "not be changed"))
       return;
     planned.action = UndoAction::kFail;
-    planned.AddNote(absl::CHexEscape(problem.substr(0, problem.find('\n'))));
-    if (IsAnyKind(edited, {"PersistentVolume", "PersistentVolumeClaim"})) {
+    if (is_halved) {
+      planned.AddNote("it may need the conflicting fields too");
+    } else if (IsAnyKind(edited, {"PersistentVolume", "PersistentVolumeClaim"})) {
       planned.AddNote("to delete it may lose its data, so leave it out with --exclude");
     } else {
       planned.AddNote("it cannot be changed back, so delete it and run: " +

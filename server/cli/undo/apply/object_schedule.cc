@@ -110,7 +110,8 @@ class ObjectSchedule {
       const PlannedObject& planned = *work.planned;
       if (MaySucceed(work) || absl::IsFailedPrecondition(work.result)) {
         work.is_deferred =
-            (IsLate(planned) && pass.has_written) || (!is_last && ShouldDefer(planned, pass));
+            (IsLate(planned) && planned.stage != UndoStage::kDeletion && pass.has_written) ||
+            (!is_last && ShouldDefer(planned, pass));
         if (!work.is_deferred) Try(work, pass);
       }
       const bool governs_all = planned.stage == UndoStage::kParameter;
@@ -252,7 +253,7 @@ class ObjectSchedule {
       const nlohmann::json& object = work.planned->outline();
       StrAppend(&failures, "\n  ", plan_.Label(object), ": ", std::string(work.result.message()));
       work.planned->result = work.result;
-      if (work.planned->action == UndoAction::kFail && work.planned->fields.empty())
+      if (work.planned->action == UndoAction::kFail)
         missing_namespaces.emplace(Str(object, "metadata.namespace"));
     }
     if (failures.empty()) return absl::OkStatus();
@@ -264,7 +265,7 @@ class ObjectSchedule {
           "with --exclude.");
     }
     for (const std::string& name : missing_namespaces) {
-      if (!plan_.namespaces.at(name).is_null()) continue;
+      if (!plan_.namespaces.contains(name) || !plan_.namespaces.at(name).is_null()) continue;
       advice.push_back(StrCat("Undo the deletion of the namespace ", name, ", or create it empty:",
                               AdvisedKubectl(api_, {"create", "namespace", name})));
     }

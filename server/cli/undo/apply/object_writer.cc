@@ -72,8 +72,8 @@ bool ObjectWriter::ReleaseTaken(nlohmann::json& object, const absl::Status& erro
   if (!IsKind(object, "Service")) return false;
   const bool is_address = Contains(message, "spec.clusterIP") && ReleaseClusterIps(object);
   if (!is_address && !ReleaseNodePort(object, message)) return false;
-  PrintProgress(StrCat("warning: ", plan_.Label(object), " gets ",
-                       is_address ? "another cluster IP: " : "another node port: ", message));
+  PrintWarning(StrCat(plan_.Label(object), " gets ",
+                      is_address ? "another cluster IP: " : "another node port: ", message));
   return true;
 }
 
@@ -95,8 +95,8 @@ absl::Status ObjectWriter::TakeExisting(PlannedObject& planned) {
     planned.basis = PackedObject(planned.live);
     planned.action = UndoAction::kOverwrite;
   } else {
-    PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()),
-                         " was created by someone else meanwhile, and is kept"));
+    PrintWarning(StrCat(plan_.Label(planned.outline()),
+                        " was created by someone else meanwhile, and is kept"));
     planned.is_partial = true;
     planned.action = UndoAction::kKeep;
   }
@@ -111,8 +111,8 @@ absl::Status ObjectWriter::Finish(PlannedObject& planned) {
         api_.PatchStatus(ReferenceTo(planned.outline()), planned.final_status);
     if (absl::IsUnavailable(patched)) return patched;
     if (!patched.ok() && !absl::IsNotFound(patched))
-      PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()),
-                           " loses its status: ", std::string(patched.message())));
+      PrintWarning(StrCat(plan_.Label(planned.outline()),
+                          " loses its status: ", std::string(patched.message())));
     planned.final_status = nullptr;
   }
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json owners, LiveOwners(planned, /*reports=*/true));
@@ -147,8 +147,7 @@ absl::Status ObjectWriter::Overwrite(PlannedObject& planned) {
   PINTLE_ASSIGN_OR_RETURN(planned.live,
                           api_.Replace(WithEditsReversed(planned, live, plan_.request)));
   if (planned.conflicts.size() > known)
-    PrintProgress(StrCat("warning: ", planned.label,
-                         " has fields that were changed since the plan was made"));
+    PrintWarning(StrCat(planned.label, " has fields that were changed since the plan was made"));
   PINTLE_RETURN_IF_ERROR(PatchMetadata(planned, nlohmann::json::object()));
   planned.action = planned.needs_adoption ? UndoAction::kAdopt : UndoAction::kKeep;
   return absl::OkStatus();
@@ -218,8 +217,8 @@ absl::StatusOr<nlohmann::json> ObjectWriter::LiveOwners(const PlannedObject& pla
       reference["uid"] = At(owner, "metadata.uid");
       owners.push_back(std::move(reference));
     } else if (reports) {
-      PrintProgress(StrCat("warning: ", plan_.Label(planned.outline()), " loses its owner ",
-                           name.kind, "/", name.name, ", which is gone"));
+      PrintWarning(StrCat(plan_.Label(planned.outline()), " loses its owner ", name.kind, "/",
+                          name.name, ", which is gone"));
     }
   }
   return owners;

@@ -220,7 +220,7 @@ absl::Status PrepareVolumeOf(PlannedObject& claim, const ObjectPlan& plan, LiveA
   PINTLE_RETURN_IF_ERROR(live.status());
   const nlohmann::json& volume = *live;
   if (const std::string why = WhyVolumeIsLost(volume, claim.outline()); !why.empty()) {
-    PrintProgress("warning: " + GiveUpVolume(claim, why, plan));
+    PrintWarning(GiveUpVolume(claim, why, plan));
     return absl::OkStatus();
   }
   if (Str(volume, "spec.claimRef.uid").empty()) return absl::OkStatus();

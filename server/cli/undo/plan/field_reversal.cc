@@ -195,7 +195,7 @@ class FieldReverser {
       const auto found = std::ranges::find(list->order, key);
       place = std::next(found != list->order.end() ? found : list->order.insert(place, key));
     }
-    now = before.is_null() ? nlohmann::json() : nlohmann::json::array();
+    now = before.is_null() || now.is_null() ? nlohmann::json() : nlohmann::json::array();
     for (const std::string& key : list->order) {
       if (list->items.contains(key)) now.push_back(std::move(list->items[key]));
     }

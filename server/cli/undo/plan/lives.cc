@@ -63,7 +63,7 @@ VersionPtr LifeVersion::With(const nlohmann::json& contents) const {
 }
 
 std::string Life::Write::Text(std::string_view what) const {
-  return StrCat(what, " by ", author.name().empty() ? "an unknown author" : author.Text(),
+  return StrCat(what, " by ", author.Text().empty() ? "an unknown author" : author.Text(),
                 " in revision ", revision);
 }
 
@@ -138,7 +138,8 @@ void Lives::Add(const archive::Change& change) {
   if (life == nullptr || ends) {
     Life& born = by_key_[key].emplace_back(Life{key, version, version});
     // A window from before the beginning also gets the versions that the past begins with.
-    if (selector_.after > 0 || change.is_time_known || life != nullptr) born.creation = write;
+    const bool is_dated = selector_.after > 0 || change.is_time_known || life != nullptr;
+    if (is_dated && change.pair.create_revision > selector_.after) born.creation = write;
   } else if (version->is_being_deleted) {
     if (!life->deletion) life->deletion = deletion;
     if (version->helm_status == "uninstalling") life->uninstalled = INT64_MAX;

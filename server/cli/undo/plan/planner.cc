@@ -25,6 +25,14 @@ bool IsReclaimedVolume(const LifeVersion& version) {
   return Str(volume, "status.phase") == "Released" && Str(volume, kReclaimPolicy) == "Delete";
 }
 
+VersionPtr WithIdentityOf(const Life& life, const LifeVersion& version) {
+  nlohmann::json object = version.object.Unpack();
+  if (object.is_null()) return life.last;
+  for (const char* path : {"metadata.uid", "metadata.ownerReferences"})
+    Set(object, path, At(life.last->outline(), path));
+  return version.With(object);
+}
+
 // Somebody has asked for this very object.
 bool WasRequested(const Life& life) {
   const LifeVersion& first = *life.first;
@@ -46,12 +54,19 @@ class UndoPlanner {
         if (IsTakenBySelection(life)) lost_.insert(&life);
       }
       if (const Life* const life = LifeToRestore(lives)) restored_[key] = life;
-      NoteWhatItNeeds(lives.back());
+      // Only a new installation, or an upgrade, leaves a record that is newer than the selection.
+      if (const Life& life = lives.back(); !life.last->helm_status.empty() && life.creation &&
+                                           !life.deletion && !life.first->is_automatic)
+        renewed_releases_.insert(life.last->release);
     }
     std::vector<UndoChoice> all;
     for (const auto& [key, lives] : scope_.lives->by_key()) {
       UndoChoice choice =
           restored_.contains(key) ? ForLost(*restored_[key]) : ForOther(lives.back());
+      // An edit of an earlier life is not reversed, and must still be named.
+      for (auto life = lives.rbegin(); choice.life == nullptr && life != lives.rend(); ++life) {
+        if (has_window_ && HasEditsToReverse(*life)) choice = ForOther(*life);
+      }
       if (choice.life == nullptr) continue;
       if (key != scope_.named_key && IsReclaimedVolume(*choice.life->last)) continue;
       choice.version = WithFormerOwners(*choice.life, choice.version);
@@ -60,7 +75,51 @@ class UndoPlanner {
     return all;
   }
 
+  // These depend on what else the plan does, so they come after --only and --exclude.
+  void LeaveUnsafeChoices(std::vector<UndoChoice>& choices) const {
+    std::map<const Life*, UndoChoice*> planned;
+    std::set<std::string_view> releases;
+    for (UndoChoice& each : choices) {
+      if (!each.why_left.empty()) continue;
+      planned[each.life] = &each;
+      const LifeVersion& last = *each.life->last;
+      if (each.is_lost && !last.helm_status.empty() && !renewed_releases_.contains(last.release))
+        releases.insert(last.release);
+    }
+    // Somebody's new object of the same name is not the one that a binding went with.
+    const auto returns = [&](const Life* life) {
+      if (!life->last->helm_status.empty()) return releases.contains(life->last->release);
+      const Life& latest = scope_.lives->Of(life->key).back();
+      return planned.contains(life) && lost_.contains(life) &&
+             (lost_.contains(&latest) || IsMadeByUndo(latest));
+    };
+    for (const auto& [life, choice] : planned) {
+      const std::vector<const Life*> ancestry = cascade_.Ancestry(*life, /*with_releases=*/true);
+      if (choice->is_lost && IsWithheld(*life) && scope_.lives->Of(life->key).back().deletion &&
+          std::none_of(ancestry.begin() + 1, ancestry.end(), returns))
+        choice->why_left = StrCat(kGrantsAccess, "what it went with does not return");
+    }
+    for (const auto& [key, lives] : scope_.lives->by_key()) {
+      const Life& life = lives.back();
+      const auto deletes = [&](const Life* each) {
+        return planned.contains(each) && planned[each]->is_unwanted;
+      };
+      if (!request_.deletes_created || deletes(&life) || !WasRequested(life) ||
+          (life.deletion && !restored_.contains(key)))
+        continue;
+      for (const Life* each : cascade_.Ancestry(life, /*with_releases=*/false)) {
+        if (deletes(each))
+          planned[each]->why_left = LabelOf(life.last->outline()) + " would go with it";
+      }
+    }
+  }
+
  private:
+  static bool IsMadeByUndo(const Life& life) {
+    return life.first->is_automatic ||
+           (life.creation && life.creation->author.agent == kUndoManager);
+  }
+
   bool IsInScope(const Life& life) const {
     return has_window_ ? request_.selection.MatchesKey(life.key)
                        : scope_.members.contains(life.key);
@@ -71,7 +130,11 @@ class UndoPlanner {
     return life.last->grants_access && !request_.selection.names_authors() && !IsNamed(life);
   }
   bool IsNamed(const Life& life) const {
-    return life.key == scope_.named_key || IsNamedByOnly(request_, life.key);
+    const auto names = [&](const Target& each) {
+      return each.is_single() && each.Matches(life.key);
+    };
+    return std::ranges::any_of(request_.selection.targets, names) ||
+           IsNamedByOnly(request_, life.key);
   }
 
   // Its deletion was somebody's own decision, although it was about to go with another object.
@@ -88,7 +151,7 @@ class UndoPlanner {
         WasDeletedByHand(life) && (life.last->grants_access || life.deletion->is_selected) ? life
                                                                                            : origin;
     if (!cause.deletion) return false;
-    if (life.key == scope_.named_key) return !life.creation;
+    if (life.key == scope_.named_key && !life.creation) return true;
     // Removing a finalizer only ends a deletion that began before the window.
     return IsInScope(life) && cause.deletion->is_selected &&
            !(has_window_ && cause.last->is_being_deleted);
@@ -112,11 +175,14 @@ class UndoPlanner {
     auto life = std::find_if(lives.rbegin(), lives.rend(), is_wanted);
     if (life == lives.rend() || (!has_window_ && lives.front().creation)) return nullptr;
     if (lives.front().key == scope_.named_key) return lives.data();
-    // A later life of a role or a binding may have been narrowed on purpose.
-    if (IsWithheld(*life)) return &*life;
-    while (life->creation && life->creation->is_selected && (!has_window_ || !life->persons_edit) &&
-           std::next(life) != lives.rend() && is_wanted(*std::next(life)))
-      ++life;
+    // A window takes the latest loss, unless what the selection has created does not count.
+    const auto is_replacement = [&](const Life& later, const Life& earlier) {
+      if (!later.creation || !later.creation->is_selected || later.persons_edit ||
+          !is_wanted(earlier))
+        return false;
+      return !has_window_ || request_.deletes_created || !request_.selection.command.empty();
+    };
+    while (std::next(life) != lives.rend() && is_replacement(*life, *std::next(life))) ++life;
     // Somebody else has replaced the loss, so only the edits of the replacement are left to
     // reverse.
     const Life& latest = lives.back();
@@ -128,19 +194,8 @@ class UndoPlanner {
   }
 
   static bool IsForeignCreation(const Life& life) {
-    return life.creation && !life.creation->is_selected && !life.first->is_automatic &&
-           life.creation->author.role() != AuthorRole::kComponent &&
-           life.creation->author.agent != kUndoManager;
-  }
-
-  // To delete its namespace, CRD or owner would delete it too.
-  void NoteWhatItNeeds(const Life& life) {
-    if (!request_.deletes_created || life.deletion || !WasRequested(life) ||
-        (life.creation && life.creation->is_selected))
-      return;
-    for (const Life* each : cascade_.Ancestry(life, /*with_releases=*/false)) {
-      if (each != &life) needed_by_.emplace(each, &life);
-    }
+    return life.creation && !life.creation->is_selected && !IsMadeByUndo(life) &&
+           life.creation->author.role() != AuthorRole::kComponent;
   }
 
   void ReverseEdits(const Life& life, UndoChoice& choice) const {
@@ -172,7 +227,8 @@ class UndoPlanner {
   // Helm would be left with two deployed records of a release, or with none.
   bool HasEditsToReverse(const Life& life) const {
     return !life.edits.empty() && IsInScope(life) &&
-           (life.last->helm_status.empty() || request_.deletes_created);
+           (life.last->helm_status.empty() || request_.deletes_created ||
+            (!has_window_ && !renewed_releases_.contains(life.last->release)));
   }
 
   UndoChoice ForLost(const Life& life) const {
@@ -190,16 +246,22 @@ class UndoPlanner {
                           ? life.deletion->revision - 1
                           : scope_.selector.after;
     if (life.key == scope_.named_key) return choice;
+    const Life& latest = scope_.lives->Of(life.key).back();
+    if (IsWithheld(life)) {
+      // A later life may have been narrowed on purpose.
+      if (latest.deletion && &latest != &life) choice.version = WithIdentityOf(life, *latest.last);
+      choice.basis = choice.version;
+    }
     for (const Life* each = &life; each != nullptr; each = cascade_.TakenBy(*each)) {
       const auto chosen = restored_.find(each->key);
       if (chosen == restored_.end() || !choice.why_left.empty()) continue;
-      if (chosen->second != each) return {};  // it went with another life of that name
       choice.why_left = WhyStillDeleted(*each);
+      if (chosen->second != each)
+        choice.why_left = "it went with another " + LabelOf(each->last->outline());
       if (each != &life && !lost_.contains(each))
         choice.why_left = "it went with " + LabelOf(each->last->outline());
     }
     if (!choice.why_left.empty() && life.last->is_skipped) return {};
-    const Life& latest = scope_.lives->Of(life.key).back();
     if (choice.why_left.empty() && &latest != &life && !latest.deletion)
       CompareWithReplacement(latest, choice);
     return choice;
@@ -249,8 +311,10 @@ class UndoPlanner {
     const Life& first = scope_.lives->Of(life.key).front();
     if (life.key == scope_.named_key && life.edits.empty()) return choice;
     const bool is_member = !has_window_ && IsInScope(life) && !first.creation;
-    const bool has_edits =
-        HasEditsToReverse(life) && !(scope_.selector.deleter && !scope_.named_key.empty());
+    // After a deletion, only --prefix with --overwrite also takes the state of the survivors.
+    const bool takes_state =
+        !scope_.selector.deleter || (scope_.named_key.empty() && request_.overwrites);
+    const bool has_edits = HasEditsToReverse(life) && takes_state;
     if (const auto& deletion = cascade_.Origin(is_member ? first : life).deletion) {
       if (life.last->is_skipped || lost_.contains(&life) || (!is_member && !has_edits)) return {};
       choice.revision = is_member ? choice.revision : life.edits.front().revision - 1;
@@ -262,30 +326,31 @@ class UndoPlanner {
         life.creation && life.creation->is_selected && IsInScope(life) && WasRequested(life);
     if (is_created && (request_.deletes_created || !has_edits || !has_window_))
       return ForCreated(life);
-    choice.basis = scope_.selector.has_later_changes && has_edits ? life.last : nullptr;
+    if (IsWithheld(life) || (scope_.selector.has_later_changes && has_edits))
+      choice.basis = life.last;
     choice.may_create = is_member && !has_edits && !life.last->grants_access;
     if (!has_edits || (life.last->is_skipped && !request_.selection.names_authors())) {
-      const bool takes_state = is_member && (!scope_.selector.deleter || scope_.named_key.empty());
-      return takes_state || WithFormerOwners(life, life.last) != life.last ? choice : UndoChoice();
+      return (is_member && takes_state) || WithFormerOwners(life, life.last) != life.last
+                 ? choice
+                 : UndoChoice();
     }
     ReverseEdits(life, choice);
     if (is_created) choice.rest = "created by the selection; --delete-created deletes it";
-    if (choice.version->content == life.last->content) return choice;
-    if (life.last->is_skipped) choice.why_left = "a controller manages it, or it has finished";
-    if (IsWithheld(life)) choice.why_left = StrCat(kGrantsAccess, "it was edited");
+    if (life.edits.front().before->content == life.last->content) return choice;
+    if (life.last->is_skipped || life.edits.front().before->is_skipped)
+      choice.why_left = "a controller manages it, or it has finished";
+    if (IsWithheld(life) && choice.version->content != life.last->content)
+      choice.why_left = StrCat(kGrantsAccess, "it was edited");
     return choice;
   }
 
   UndoChoice ForCreated(const Life& life) const {
     UndoChoice choice{.life = &life, .version = life.last, .is_unwanted = true};
-    const auto dependent = needed_by_.find(&life);
     if (!request_.deletes_created) {
       choice.why_left = life.creation->Text("created") + "; --delete-created deletes it";
-    } else if (!request_.forces && (life.persons_edit || dependent != needed_by_.end())) {
+    } else if (life.persons_edit && !request_.forces) {
       choice.why_left =
-          (life.persons_edit ? life.persons_edit->Text("changed later")
-                             : LabelOf(dependent->second->last->outline()) + " would go with it") +
-          "; --force-conflicts deletes it anyway";
+          life.persons_edit->Text("changed later") + "; --force-conflicts deletes it anyway";
     }
     return choice;
   }
@@ -317,7 +382,7 @@ class UndoPlanner {
   const bool has_window_;
   std::set<const Life*> lost_;
   std::map<std::string_view, const Life*> restored_;  // by key: lost, or withheld
-  std::map<const Life*, const Life*> needed_by_;
+  std::set<std::string_view> renewed_releases_;
 };
 
 }  // namespace
@@ -325,7 +390,8 @@ class UndoPlanner {
 absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, const UndoScope& scope,
                                                  std::vector<std::string>& warnings) {
   const Cascade cascade(*scope.lives, request.selection.keys);
-  std::vector<UndoChoice> choices = UndoPlanner(request, scope, cascade).Run();
+  UndoPlanner planner(request, scope, cascade);
+  std::vector<UndoChoice> choices = planner.Run();
   if (choices.empty() && !scope.left_out.empty()) return choices;
   if (choices.empty()) {
     if (!request.selection.targets.empty() && request.target().is_namespace() &&
@@ -339,6 +405,7 @@ absl::StatusOr<std::vector<UndoChoice>> PlanUndo(const UndoRequest& request, con
                             object::Join(warnings, "\n"));
   }
   PINTLE_RETURN_IF_ERROR(Narrow(request, cascade, choices, warnings));
+  planner.LeaveUnsafeChoices(choices);
   return choices;
 }
 

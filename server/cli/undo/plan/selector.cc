@@ -197,7 +197,7 @@ absl::StatusOr<Selector> FindSelector(Past& past, const UndoRequest& request,
   PINTLE_ASSIGN_OR_RETURN(const int64_t newest, past.RevisionAt({}));
   const Selection& selection = request.selection;
   // A restored copy of a cluster has the same UIDs, but other revisions.
-  Selector selector{selection};
+  Selector selector{.selection = selection, .is_behind = !is_current};
   if (!is_current)
     selector.doubt = StrCat("the archive does not reach the cluster's revision ", before);
   if (newest > after)

@@ -28,7 +28,8 @@ struct Selector {
   std::optional<std::string> deleter{};
   // Those after a backup's state, or after writes that a restore dropped, are unknown.
   bool has_later_changes = true;
-  std::string doubt{};  // that the past is that of the live cluster
+  bool is_behind = false;  // the archive lacks the cluster's latest writes
+  std::string doubt{};     // that the past is that of the live cluster
 
   // Whatever its key.
   bool Selects(int64_t revision, const ChangeAuthor& author) const;

@@ -45,6 +45,7 @@ class UndoScopeReader {
       if (!selector_.has_later_changes) ObserveAccess(live);
     }
     NoteMissing(lives_.extent());
+    scope_.misses_changes |= selector_.is_behind && selector_.moment;
     // The plan does not need the files before the start.
     if (selector_.moment) SuggestEarlierDeletions().IgnoreError();
     return std::move(scope_);
@@ -64,6 +65,7 @@ class UndoScopeReader {
     PINTLE_ASSIGN_OR_RETURN(Dependents found,
                             ReadDependents(roots, selection_.keys, *decoder_, read));
     if (const size_t count = found.unreadable.size(); count > 0) {
+      scope_.misses_changes = true;
       scope_.warnings.push_back(
           StrCat("left out: ", std::string(found.unreadable.front().message()),
                  count > 1 ? StrCat("; likewise ", count - 1, " more") : ""));
@@ -252,8 +254,30 @@ class UndoScopeReader {
     return keys;
   }
 
+  // All records of the known releases: an uninstall marks only the newest.
+  absl::Status FollowRecords() {
+    const auto stem = [](std::string_view key) { return key.substr(0, key.rfind(".v")); };
+    archive::KeySet stems;
+    for (const auto& [key, lives] : lives_.by_key()) {
+      if (!lives.back().last->helm_status.empty()) stems.emplace(stem(key));
+    }
+    if (stems.empty() || !selector_.has_later_changes) return absl::OkStatus();
+    archive::KeySet keys;
+    const auto note = [&](const archive::Change& change) {
+      keys.emplace(change.pair.key);
+      return absl::OkStatus();
+    };
+    const auto is_record = [&](std::string_view key) { return stems.contains(stem(key)); };
+    PINTLE_RETURN_IF_ERROR(
+        past_.changes().ReadChanges({is_record, selector_.after}, note).status());
+    if (request_.at && request_.target().is_namespace())
+      scope_.members.insert(keys.begin(), keys.end());
+    return lives_.Follow(std::move(keys));
+  }
+
   // A release's objects may be anywhere.
   absl::Status ReadReleases() {
+    PINTLE_RETURN_IF_ERROR(FollowRecords());
     const auto is_wanted = [&](std::string_view key) {
       const std::optional<ObjectKey> object = selection_.keys.Parse(key);
       return object && !IsNoiseByKey(*object);
@@ -304,11 +328,8 @@ class UndoScopeReader {
       const LifeVersion& version = *lives_.Of(key).front().last;
       const bool is_grant = version.grants_access && key != scope_.named_key;
       const absl::StatusOr<nlohmann::json> now =
-          version.problem.ok() ? live(version.outline()) : version.problem;
-      // Helm also deletes old records of a release that lives on, but not its deployed one.
-      if ((!now.ok() && !is_grant) ||
-          (!version.helm_status.empty() && version.helm_status != "deployed"))
-        continue;
+          version.problem.ok() ? live(version) : version.problem;
+      if (!now.ok() && !is_grant) continue;
       lives_.Observe(key, now.value_or(nlohmann::json()),
                      {.revision = selector_.after + (is_grant ? 2 : 1),
                       .is_selected = !is_grant || !selection_.names_authors()});

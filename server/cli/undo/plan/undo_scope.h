@@ -24,8 +24,9 @@ struct UndoScope {
   bool misses_changes = false;  // the warnings tell of changes that may belong to the selection
 };
 
-// For a past that ends before the changes to reverse. A null: that object is gone.
-using ReadLiveObject = std::function<absl::StatusOr<nlohmann::json>(const nlohmann::json& outline)>;
+// For a past that ends before the changes to reverse. A null: that object is gone, or for a Helm
+// record, all of its release's.
+using ReadLiveObject = std::function<absl::StatusOr<nlohmann::json>(const LifeVersion&)>;
 // `decoder` is null for plain keys. It clears `selector.has_later_changes` if those are damaged.
 absl::StatusOr<UndoScope> ReadUndoScope(const Past& past, const UndoRequest& request,
                                         Selector& selector, const ObjectDecoder* decoder,
