@@ -19,6 +19,9 @@ namespace {
 using replica::EpochChain;
 
 constexpr int kMaxCorruptHeads = 3;
+// A clone's first file follows the fork by about two entries. Readers that cannot open it take it
+// for a continuation until the original has passed it.
+constexpr uint64_t kMaxDefendingEntries = 8;
 
 // Whether `own` has taken the place of a series that was last written at that time: it continues
 // that, or is a later restore of the same cluster. One that went on belongs to another cluster,
@@ -184,6 +187,11 @@ absl::StatusOr<bool> SeriesFinder::IsTrunk(Candidate& candidate, const Capture& 
       base::LogWarning("{}", std::string(clone.status().message()));
       candidate.index.Ignore(epoch.end);
     }
+    if (is_current_series &&
+        (IsKeyError(clone.status()) || absl::IsUnimplemented(clone.status()))) {
+      candidate.indexes_to_reach.try_emplace(
+          epoch.end.epoch_id, std::min(epoch.end.index, chain.end.index + kMaxDefendingEntries));
+    }
     if (!clone.ok()) {
       // If the series shows the fork already, no further file changes which side is the trunk.
       if (is_current_series || head.epoch_number > epoch.end.epoch_number ||
@@ -296,6 +304,8 @@ void SeriesFinder::ListOthers(const Origin& own) {
 }
 
 bool SeriesFinder::IsContested(const EpochChain& chain) const {
+  const auto is_ahead = [&](const auto& each) { return chain.end.index < each.second; };
+  if (!chain.empty() && std::ranges::any_of(own_->indexes_to_reach, is_ahead)) return true;
   return std::ranges::any_of(own_->clones,
                              [&](const auto& clone) { return !Outranks(chain, clone); });
 }

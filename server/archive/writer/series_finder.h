@@ -94,6 +94,8 @@ class SeriesFinder {
     uint64_t witness = 0;
     std::map<uint64_t, replica::EpochChain> chains{};  // of foreign epochs, by ID
     std::vector<replica::EpochChain> clones{};
+    // For the clones that have another key or a later format, by the ID of their epoch.
+    std::map<uint64_t, uint64_t> indexes_to_reach{};
     absl::Time failing_since = absl::InfiniteFuture();
     bool is_own = false;  // at the last Choose
     bool is_verified = false;

@@ -2,8 +2,9 @@
 
 import signal
 import time
+from pathlib import Path
 
-from tests.e2e.undo.archived_cluster import ArchiveTest, pairs, put
+from tests.e2e.undo.archived_cluster import ArchiveTest, new_key, pairs, put
 from tests.lib.cluster import EtcdCluster
 from tests.lib.deadline import wait_for
 from tests.lib.processes import main, run
@@ -82,6 +83,20 @@ class Clones(ArchiveTest):
         wait_for("the clone to leave", lambda: put(clone, "only in the clone") and len(list(self.archive.glob("*-*"))) > 1)
         self.assertEqual([path for path in files if not path.exists()], [])
         self.assert_restores(series, pairs(self.cluster))
+
+    def test_a_clone_with_a_key_of_its_own_removes_nothing_of_an_idle_original(self) -> None:
+        old, new = new_key(self.folder), Path(new_key(self.folder, "new.key"))
+        new.write_text(new.read_text() + Path(old).read_text())
+        series = self.start(f"--archive-key-file={old}")["series"]
+        self.wait_archived(revision := put(self.cluster, "shared"))
+        files = set(self.archive.glob(f"{series}/**/0*"))
+        clone = self.image()
+        clone.members[0].arguments.append(f"--archive-key-file={new}")
+        clone.start()
+        wait_for("the clone to leave", lambda: put(clone, "only in the clone") and (
+            len(list(self.archive.glob("*-*"))) > 1 or not all(path.exists() for path in files)))
+        self.assertEqual([path for path in files if not path.exists()], [])
+        self.assertIn(f"Exported revision {revision} ", self.export(f"--series={series}"))
 
     def test_a_rolled_back_disk_removes_nothing_of_the_future_that_it_lost(self) -> None:
         series = self.start(RETENTION)["series"]
