@@ -156,7 +156,9 @@ absl::Status Archiver::ChooseSeries(const Capture& capture) {
     // original with other settings may look less often.
     const bool may_be_slower =
         !options_.lists_for_free && index != nullptr && finder_.HadOtherSettings(capture.origin);
-    next_retention_ = started_ + 3 * (may_be_slower ? ArchiverOptions() : options_).look_interval;
+    // Nobody can notice it while it cannot reach the location, so that time does not count.
+    const absl::Time joined = index == nullptr ? started_ : clock_.Now();
+    next_retention_ = joined + 3 * (may_be_slower ? ArchiverOptions() : options_).look_interval;
   }
   // A clone that leaves the original's series has lost nothing.
   const bool has_left =

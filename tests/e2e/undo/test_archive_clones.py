@@ -50,6 +50,16 @@ class Clones(ArchiveTest):
         self.assertEqual(pairs(restored), expected)
         restored.stop()
 
+    def start_with_old_bases(self) -> set:
+        """Returns its files, of which only the clone's retention would remove any."""
+        series = self.start(RETENTION)["series"]
+        wait_for("three bases", lambda: put(self.cluster, "shared") and sum(int(name[0]) == 0 for name in self.files(series)) >= 3)
+        self.cluster.stop()
+        self.cluster.members[0].arguments.remove(RETENTION)
+        self.cluster.start()
+        self.wait_archived(put(self.cluster, "shared"))
+        return set(self.archive.glob(f"{series}/**/0*"))
+
     def run_beside_a_clone(self, is_busy: bool) -> None:
         series = self.start(RETENTION)["series"]
         self.wait_archived(put(self.cluster, "shared"))
@@ -67,6 +77,16 @@ class Clones(ArchiveTest):
             self.assert_restores(name, expected)
         self.cluster.start()
         self.assertEqual(self.wait_archived(put(self.cluster, "later"))["series"], series)
+
+    def test_a_clone_that_starts_in_an_outage_removes_nothing_of_an_idle_original(self) -> None:
+        files = self.start_with_old_bases()
+        clone = self.image()
+        with self.outage():
+            clone.start()
+            time.sleep(16)  # its first three looks
+        wait_for("the clone to leave", lambda: put(clone, "only in the clone") and (
+            len(list(self.archive.glob("*-*"))) > 1 or not all(path.exists() for path in files)))
+        self.assertEqual([path for path in files if not path.exists()], [])
 
     def test_a_clone_of_an_idle_cluster(self) -> None:
         self.run_beside_a_clone(is_busy=False)
