@@ -208,14 +208,17 @@ absl::StatusOr<Placements> Catalog::Place(absl::Time time, absl::Time now) const
   bool has_begun = false;
   for (auto part = lineage().rbegin(); part != lineage().rend(); ++part) {
     const auto is_later = [&](const FileName& file) {
-      return file.last < part->parallel_from && !file.is_late &&
-             file.time - file.error > time + kHarmlessStep &&
+      const bool has_common_past =
+          file.has_records() ? file.first <= part->parallel_from : file.last < part->parallel_from;
+      return has_common_past && !file.is_late && file.time - file.error > time + kHarmlessStep &&
              (time > now || file.time <= now + kLongestPause);
     };
     if (has_begun && std::ranges::none_of(part->series.segments, is_later)) continue;
     PINTLE_ASSIGN_OR_RETURN(Placement placement,
                             SearchTime(*files_, part->series, series().epochs(), time, now));
     if (!placement.low && !placement.is_doubtful && !has_begun) continue;
+    // Only its marks show that a file which spans the fork has nothing common after that time.
+    if (has_begun && placement.low >= part->parallel_from) continue;
     has_begun |= placement.low.has_value();
     places.emplace(places.begin(), &part->series, std::move(placement));
   }

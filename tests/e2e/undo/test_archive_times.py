@@ -102,6 +102,26 @@ class ThreeClocks(TimesTest):
         self.settle()
         self.assert_exact(points)
 
+    def test_a_survivor_whose_clock_is_behind_does_not_claim_earlier_times(self) -> None:
+        self.start_with_clocks(-10, 0, 0)
+        time.sleep(1)
+        points = self.write()
+        time.sleep(1.2)  # more than a harmless step
+        self.write()
+        self.settle()
+        self.cluster.kill(1)
+        self.cluster.kill(2)
+        wait_for("the loss of the quorum", lambda: "leader" not in self.cluster.gateway(0).must("maintenance/status"))
+        self.pintle("member", "recover", "--yes")
+        self.cluster.members[0].stop()
+        self.boot(0)
+        self.cluster.wait_ready(0)
+        for _ in range(10):  # its clock passes those times again
+            self.write(1)
+            time.sleep(1)
+        self.settle()
+        self.assertIn(points[0][1], self.candidates(points[0][0]))
+
     def test_times_and_authors_outlast_a_crash_a_snapshot_and_an_outage(self) -> None:
         self.start_with_clocks(0, 0, 0, extra=["--snapshot-catchup-entries=5", "--snapshot-count=10"])
         self.lead(1)
