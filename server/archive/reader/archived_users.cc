@@ -11,6 +11,7 @@
 #include "kv/auth/auth_record.h"
 #include "kv/record/record.h"
 #include "server/archive/format/envelope.h"
+#include "server/archive/reader/time_search.h"
 
 namespace pintle::server::archive {
 namespace {
@@ -21,6 +22,15 @@ bool IsKeyOfLease(std::string_view key) {
 
 bool IsKeyOfUserOrRole(std::string_view key) {
   return key.starts_with(kv::auth::RoleKey("")) || key.starts_with(kv::auth::UserKey(""));
+}
+
+// Whether a step of the clock between a change and its file's date may have put the change on the
+// wrong side of `time`. The search for a time does not see the changes.
+bool MayBeMisdated(const replica::TimeMark& at, const FileName& file, absl::Time time) {
+  if (file.is_late || at.epoch_number != file.epoch_number) return false;
+  const absl::Time corrected = file.time - (file.elapsed - at.elapsed);
+  return absl::AbsDuration(corrected - at.time) > kHarmlessStep &&
+         (corrected > time) != (at.time > time);
 }
 
 }  // namespace
@@ -60,7 +70,11 @@ void ArchivedUsers::Take(const FileName& name, const absl::StatusOr<Contents>& c
       AuthRevisionOf(contents->auth) != AuthRevisionOf(newest_.auth) &&
       !std::ranges::binary_search(moment_.series->segments, *previous, EndsBefore))
     Take(*previous, CorruptFile(path, "is missing"));
-  for (const replica::StateChange& change : contents->changes) TakeChange(change);
+  for (const replica::StateChange& change : contents->changes) {
+    has_doubtful_change_ |=
+        change.at.revision == moment_.revision && MayBeMisdated(change.at, name, moment_.until);
+    TakeChange(change);
+  }
   const bool is_nearest_copy = !contents->has_all_changes && name.has_records() &&
                                name.last == moment_.revision &&
                                moment_.until == absl::InfinitePast();

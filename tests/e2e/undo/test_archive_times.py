@@ -174,6 +174,16 @@ class LoneClock(TimesTest):
         for moment, revision in during[:-1]:
             self.assertIn(revision, self.candidates(moment))
 
+    def test_a_role_that_was_added_during_a_step_is_not_guessed(self) -> None:
+        self.start_with_clocks(0)
+        self.settle()
+        before = this_moment()
+        self.step_clock(0, -3600)
+        self.cluster.gateway().must("auth/role/add", {"name": "later"})
+        self.step_clock(0, 0)
+        self.settle()
+        self.candidates(before)
+
     def test_a_run_with_an_old_clock_is_never_guessed(self) -> None:
         self.start_with_clocks(0)
         before = self.write()
