@@ -94,7 +94,7 @@ TEST(Author, KeepsItsLayoutAndNoFieldPosesAsAnother) {
   using std::string_literals::operator""s;
   const Author author{"u", "i", "c", "a", "s", "k", Author::Source::kEtcdApi};
   EXPECT_EQ(EncodeAuthor(author), "a\0u\0i\0c\0s\0k\0\1"s);
-  EXPECT_EQ(CommandIdOf(author), "00000000");
+  EXPECT_EQ(CommandIdOf(author), "a5510950");
   EXPECT_EQ(EncodeAuthor({.user = "u"}), "u");
   const std::string posing = EncodeAuthor({.user = "eve", .agent = "a\0admin"s});
   EXPECT_EQ(DecodeAuthor(posing).user, "eve");
