@@ -16,12 +16,12 @@ namespace pintle::server::archive {
 inline std::optional<replica::WriteCount> WritesAheadByTimelines(const Origin& series,
                                                                  int64_t revision,
                                                                  const Survivor& survivor) {
-  using Ancestor = replica::Timeline::Ancestor;
-  const Ancestor& own = survivor.timeline;
-  const std::vector<Ancestor> lineage = series.timeline.LineageAt(revision);
+  const replica::Timeline::Ancestor& own = survivor.timeline;
+  const auto lineage = series.timeline.LineageAt(revision);
   const bool is_foreign =
       !series.data_dirs.empty() && !series.SharesDataWith({.data_dirs = survivor.data_dirs});
-  if (is_foreign || std::ranges::count(lineage, own.id, &Ancestor::id) == 0) return std::nullopt;
+  if (is_foreign || std::ranges::count(lineage, own.id, &replica::Timeline::Ancestor::id) == 0)
+    return std::nullopt;
   // The end of the survivor's log counts as committed, as it does in a recovery.
   return WritesOnlyIn(lineage, {{own.id, own.first_revision, own.last_revision}});
 }

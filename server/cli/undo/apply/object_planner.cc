@@ -117,13 +117,14 @@ class ObjectPlanner {
     if (absl::IsUnauthenticated(live.status())) return live.status();
     if (absl::IsUnavailable(live.status())) outage = live.status();
     planned.is_unread = !live.ok();
-    if (live.ok()) planned.live = *std::move(live);
     if (!live.ok())
       planned.AddNote(
           (planned.may_create ? "if it is missing; it cannot be read: " : "it cannot be read: ") +
           std::string(live.status().message()));
+    planned.live = std::move(live).value_or(nlohmann::json());
     if (planned.action == UndoAction::kDelete) {
-      if (live.ok() && At(planned.live, "metadata.uid") != At(planned.outline(), "metadata.uid"))
+      if (!planned.is_unread &&
+          At(planned.live, "metadata.uid") != At(planned.outline(), "metadata.uid"))
         Skip(planned, "deleted already");
     } else if (!planned.live.is_null() && !LacksNamespace(planned.outline()) &&
                !IsAboutToGo(planned)) {
