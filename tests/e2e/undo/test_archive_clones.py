@@ -53,7 +53,8 @@ class Clones(ArchiveTest):
     def start_with_old_bases(self) -> set:
         """Returns its files, of which only the clone's retention would remove any."""
         series = self.start(RETENTION)["series"]
-        wait_for("three bases", lambda: put(self.cluster, "shared") and sum(int(name[0]) == 0 for name in self.files(series)) >= 3)
+        wait_for("three bases",
+                 lambda: put(self.cluster, "shared") and sum(int(name[0]) == 0 for name in self.files(series)) >= 3)
         self.cluster.stop()
         self.cluster.members[0].arguments.remove(RETENTION)
         self.cluster.start()
