@@ -72,17 +72,16 @@ class DamageReports(DamagedMemberTest):
             self.assertRegex(done.stdout, expected)
         self.assertIn("cannot be read", self.command("snapshot", "restore", backup))
 
-    def test_the_archive_continues_once_the_key_is_replaced_and_compacted(self):
+    def test_damage_to_the_last_archived_record_does_not_stop_the_archive(self):
         self.begin(f"--archive={self.new_path()}")
         wait_for("a base", self.archived)
         self.put("a1")
         self.member.stop()
-        self.flip("a1")  # the record by which the member recognizes its series
+        self.flip("a1")
         self.start()
-        wait_for("a failed attempt", lambda: self.metric("pintle_archive_failures_total"))
-        revision = self.put("a2")
-        self.compact(revision)
+        revision = self.put("b1")
         wait_for("the archive", lambda: self.archived() >= revision)
+        self.assertEqual(self.metric("pintle_archive_failures_total"), 0)
 
     def test_a_recovery_notices_damage_and_the_archive_continues_after_a_repair(self):
         self.begin()

@@ -56,7 +56,7 @@ class OneVoter(unittest.TestCase):
             after = gateway.must("maintenance/status")
             self.assertEqual(after["header"]["revision"], before["header"]["revision"])
             return int(after["raftIndex"]) - int(before["raftIndex"])
-        wait_for("a single entry, once the member has made its own", lambda: cost_of_status() == 1)
+        wait_for("one entry and its time stamp, once the member has made its own", lambda: cost_of_status() == 2)
         gateway.request("kv/put", {"key": encoded("large"), "value": encoded(bytes(200000))})
         wait_for("the alarm", lambda: self.status()["members"][0]["alarms"] == ["NOSPACE"])
         self.assertGreater(cost_of_status(), 0)
