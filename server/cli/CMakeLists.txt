@@ -50,6 +50,7 @@ pintle_sources(pintle_server
     member/recover.cc
     member/remove.cc
     member/resume.cc
+    member/run_command.cc
     member/start_empty.cc
     migrate/api/api_check.cc
     migrate/api/api_server.cc

@@ -22,12 +22,9 @@
 #include "server/keyring/member_addresses.h"
 #include "server/replica/peers/peer_address.h"
 #include "server/storage/descriptor.h"
-#include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
 namespace {
-
-using Identity = std::optional<storage::DataDirIdentity>;
 
 // The member that this machine is to become.
 struct NewMember {
@@ -99,20 +96,6 @@ absl::StatusOr<NewMember> DescribeNewMember(const Installation& installation,
         "Remove the name and the advertised URLs from it, or change them to this machine's.");
   }
   return NewMember{std::move(config), std::move(made.front())};
-}
-
-// This machine may run an unrelated member, so its own URLs are not asked first.
-std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<std::string>& own) {
-  std::vector<std::string> urls;
-  for (const InitialMember& member : config.initial_cluster) {
-    if (!std::ranges::is_permutation(member.peer_urls, own))
-      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
-  }
-  return urls;
-}
-
-health::OwnData OwnDataOf(const Config& config) {
-  return health::ReadOwnData(*storage::MakePosixFileSystem(), OwnDataDir(config));
 }
 
 // A restore lists the members that it has left out, under the same IDs.
@@ -196,6 +179,19 @@ absl::Status PlanNewKeyring(const Installation& installation, const Survey& surv
 
 }  // namespace
 
+std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<std::string>& own) {
+  std::vector<std::string> urls;
+  for (const InitialMember& member : config.initial_cluster) {
+    if (!std::ranges::is_permutation(member.peer_urls, own))
+      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+  }
+  return urls;
+}
+
+health::OwnData OwnDataOf(const Config& config) {
+  return health::ReadOwnData(*storage::MakePosixFileSystem(), OwnDataDir(config));
+}
+
 absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector& connector,
                               const JoinRequest& request) {
   PINTLE_ASSIGN_OR_RETURN(const NewMember self, DescribeNewMember(installation, request));
@@ -243,39 +239,6 @@ absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector&
                [urls = self.urls()](const Survey& now) { return JoinProgress(now, urls); }));
   plan.notes.push_back(name + " is a member of the cluster.");
   return plan;
-}
-
-absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector) {
-  Config& config = installation.config;
-  const std::vector<std::string>& urls = config.initial_advertise_peer_urls;
-  const auto files = storage::MakePosixFileSystem();
-  PINTLE_RETURN_IF_ERROR(takeover::CheckFormat(*files, OwnDataDir(config)));
-  const Identity identity = IdentityOf(config);
-  const absl::StatusOr<Survey> survey =
-      TakeSurvey(connector, OtherPeerUrls(config, urls), identity ? identity->cluster_id : 0);
-  if (!survey.ok() || config.force_new_cluster) return config;
-  const MemberReport* own = survey->FindByUrls(urls);
-  const bool same_id = own != nullptr && (!identity || identity->member_id == own->member.id);
-  const bool lost = same_id && own->has_started() && !OwnDataOf(config).BelongsTo(*survey, own);
-  const bool removed = identity ? survey->list.WasRemoved(identity->member_id) : own == nullptr;
-  if (lost || removed || (!identity && own->member.promotes_itself))
-    config.initial_cluster_state = "existing";
-  if (!lost && !removed) return config;
-  if (const auto data = OpenStopped(config);
-      lost && data.ok() && (*data)->Meta(replica::kRestoredMeta).ok()) {
-    return Obstacle(
-        "this member's data is restored from a backup, but the other members still run the "
-        "previous cluster",
-        "Restore them from the same file, or empty this member's data directory.");
-  }
-  // Whatever starts the member also provides its files, which may be read-only.
-  installation.supervisor = nullptr;
-  installation.keyring.reset();
-  PINTLE_ASSIGN_OR_RETURN(Plan plan, PlanJoin(installation, connector,
-                                              {.replaced = config.name, .check_address = false}));
-  plan.notes.clear();
-  PINTLE_RETURN_IF_ERROR(Execute(plan, {.confirmed = true}));
-  return config;
 }
 
 }  // namespace pintle::server::cli

@@ -1,12 +1,9 @@
-#include <csignal>
 #include <string>
-#include <utility>
 
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/procedures.h"
 #include "server/keyring/member_addresses.h"
-#include "server/serve.h"
 
 namespace pintle::server::cli {
 
@@ -72,24 +69,6 @@ absl::Status MemberResumeCommand(CLI::App& app, Context& context) {
 absl::Status MemberStartEmptyCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   return context.RunProcedure(PlanStartEmpty);
-}
-
-absl::Status MemberRunCommand(CLI::App& app, Context& context) {
-  const auto& flags = context.arguments;
-  if (!flags.empty() && (flags[0] == "--help" || flags[0] == "-h")) return context.Parse(app);
-  std::signal(SIGPIPE, SIG_IGN);
-  PINTLE_ASSIGN_OR_RETURN(Installation member,
-                          FindInstallation({.member_flags = flags, .is_to_be_run = true}));
-  const ClientFlags client{.tls = {.ca_file = VariableOrEmpty("ETCDCTL_CACERT"),
-                                   .cert_file = VariableOrEmpty("ETCDCTL_CERT"),
-                                   .key_file = VariableOrEmpty("ETCDCTL_KEY")},
-                           .user = VariableOrEmpty("ETCDCTL_USER"),
-                           .password = VariableOrEmpty("ETCDCTL_PASSWORD")};
-  PINTLE_ASSIGN_OR_RETURN(Connector connector, Connector::ForMember(member, client));
-  PINTLE_ASSIGN_OR_RETURN(const Config config, RejoinIfLost(std::move(member), connector));
-  connector = {};  // the member must not keep root's key
-  context.exit_status = Serve(config, {.before_start = PrepareRecovery, .is_unattended = true});
-  return absl::OkStatus();
 }
 
 }  // namespace pintle::server::cli

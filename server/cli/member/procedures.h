@@ -11,6 +11,7 @@
 #include "server/cli/client/connector.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
+#include "server/health/join_rules.h"
 
 namespace pintle::server::cli {
 
@@ -26,9 +27,9 @@ struct JoinRequest {
 absl::StatusOr<Plan> PlanJoin(const Installation& installation, const Connector& connector,
                               const JoinRequest& request);
 
-// Before a member starts unattended: replaces it if the cluster has removed it, or knows it with
-// data that is gone. Returns the configuration to start with.
-absl::StatusOr<Config> RejoinIfLost(Installation installation, const Connector& connector);
+// The initial members' URLs without `own`, where an unrelated member may run.
+std::vector<std::string> OtherPeerUrls(const Config& config, const std::vector<std::string>& own);
+health::OwnData OwnDataOf(const Config& config);
 
 absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connector& connector,
                                 const std::string& name);
