@@ -18,6 +18,7 @@ pintle_sources(pintle_server
     commands.cc
     controllers/controllers_command.cc
     core/plan.cc
+    core/report.cc
     core/terminal.cc
     envtest/apiserver_program.cc
     envtest/assets.cc

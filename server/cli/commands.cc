@@ -42,7 +42,7 @@ constexpr Command kCommands[] = {
      "After two timelines have met, choose that of this machine's member", "--dry-run"},
     {"member start-empty", MemberStartEmptyCommand, kMembership | kMayBeStopped,
      "Found an empty cluster without waiting for the other members or the archive", "--dry-run"},
-    {"member run", MemberRunCommand, 0,
+    {"member run", MemberRunCommand, kServes,
      "Run a member with etcd's flags, and replace it first if its data is lost",
      "--config-file /etc/pintle/pintle.yaml"},
 
@@ -95,7 +95,7 @@ constexpr Command kCommands[] = {
      "Read every file, restore the newest state and compare it with the cluster"},
     {"archive export", ArchiveExportCommand, kFindsMember | kMayLoseData,
      "Write a past state as a backup that etcd reads too", "--at 40m before.db"},
-    {"archive serve", ArchiveServeCommand, kFindsMember | kMayLoseData,
+    {"archive serve", ArchiveServeCommand, kFindsMember | kMayLoseData | kServes,
      "Serve a past state or a backup to kubectl and etcdctl, read-only on loopback", "--at 2h"},
     {"history", HistoryCommand, kFindsMember, "Show what changed, and who changed it",
      "--since 1h\n--since 1h -n shop --by alice -o json\ndeployment/web -n shop\n--prefix /config/ "
@@ -155,7 +155,7 @@ constexpr Command kCommands[] = {
      "Every member must be connected, and run this release. It also cancels a hold."},
 
     {.summary = "Controller commands"},
-    {"controllers", ControllersCommand, 0, "Run the controllers against a cluster's API",
+    {"controllers", ControllersCommand, kServes, "Run the controllers against a cluster's API",
      "--kubeconfig admin.kubeconfig --simulated-nodes 2",
      "They handle Deployments, ReplicaSets, scheduling, Service endpoints, PodDisruptionBudgets,\n"
      "garbage collection, namespaces and node lifecycle. Several instances may run; only the\n"

@@ -73,9 +73,10 @@ int RunCommand(const Command& command, std::span<const std::string> arguments) {
   app.option_defaults()->group("Flags");
   app.set_help_flag("-h,--help", "Print this text");
   context.AddSharedFlags(app, command.traits);
-  const absl::Status done = command.function != nullptr ? command.function(app, context)
-                                                        : RequireSubcommand(command, app, context);
+  absl::Status done = command.function != nullptr ? command.function(app, context)
+                                                  : RequireSubcommand(command, app, context);
   if (context.wants_help) return PrintText(HelpOf(command, app));
+  done.Update(PrintReport(done));
   if (!done.ok()) std::cerr << "pintle: " << ErrorLines(done);
   if (done.ok() || context.exit_status != 0) return context.exit_status;
   return absl::IsInvalidArgument(done) && (command.traits & kBadInputFails) == 0 ? kExitUsage : 1;

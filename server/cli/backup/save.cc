@@ -14,6 +14,7 @@
 #include "server/backup/origin.h"
 #include "server/backup/status_text.h"
 #include "server/cli/client/download.h"
+#include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/cluster_changes.h"
@@ -129,6 +130,7 @@ absl::Status SaveBackup(Client& client, const std::string& path, RunOptions opti
     return absl::OkStatus();
   }
   PINTLE_RETURN_IF_ERROR(DownloadSnapshot(client, path, TerminalProgress()));
+  Report().update({{"changed", true}, {"file", path}});
   Say("Snapshot saved at " + path);
   if (stale) Warn(*stale);
   if (const absl::Status sent = SendReceipt(client, path); !sent.ok())

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/bounded_json.h"
 #include "base/status_macros.h"
 #include "server/backup/etcd_snapshot.h"
 #include "server/backup/restore.h"
@@ -138,6 +139,7 @@ absl::Status RestoreIntoDirectory(const RestoreArguments& arguments, const Confi
   }
   PINTLE_ASSIGN_OR_RETURN(const backup::Restored restored,
                           RestoreAlone(*files, *snapshot, config, request));
+  Report().update({{"changed", true}, {"revision", restored.revision}});
   std::printf(
       "restored %s into %s: revision %ld, %ld records, %ld leases, %ld users, %ld roles\n"
       "Restore every member %s, then start this one with --name=%s --data-dir=%s%s "
@@ -317,6 +319,7 @@ absl::Status SnapshotStatusCommand(CLI::App& app, Context& context) {
       backup::EtcdSnapshot::Open(*files, file, backup::HashCheck::kIfPresent, progress));
   PINTLE_ASSIGN_OR_RETURN(const backup::SnapshotStatus status,
                           backup::StatusOf(*snapshot, progress));
+  Report().update(base::ParseJson(backup::JsonText(status)));
   std::string text = backup::SimpleText(status);
   if (write_out == "json") text = backup::JsonText(status);
   if (write_out == "table") text = backup::TableText(status);

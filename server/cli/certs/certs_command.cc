@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <map>
@@ -15,6 +14,7 @@
 #include "server/cli/certs/api_keyring.h"
 #include "server/cli/client/connector.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/core/terminal.h"
 #include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/kubeconfig.h"
@@ -69,6 +69,8 @@ absl::Status WriteAllNew(const std::string& directory,
   for (const auto& [path, text] : files) {
     if (done.ok()) {
       std::printf("%s\n", path.c_str());
+      Report()["files"].push_back(path);
+      Report()["changed"] = true;
     } else {
       for (const char* suffix : {"", ".part"}) disk->Remove(path + suffix).IgnoreError();
     }
@@ -94,8 +96,7 @@ void WarnOfDroppedHosts(const keyring::Members& before, const keyring::Members& 
     if (known == before.end()) continue;
     for (const std::string& host : known->second) {
       if (std::ranges::count(hosts, host) > 0) continue;
-      std::fprintf(stderr, "pintle: warning: the certificates of %s will no longer include %s\n",
-                   name.c_str(), host.c_str());
+      Warn(absl::StrCat("the certificates of ", name, " will no longer include ", host));
     }
   }
 }
@@ -270,8 +271,7 @@ absl::Status KubeconfigCommand(CLI::App& app, Context& context) {
     arguments.servers = {found.url};  // the others' ports are unknown
   BeAdministratorByDefault(arguments);
   PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(found.keyring, arguments));
-  if (std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0) return absl::OkStatus();
-  return absl::ErrnoToStatus(errno, "cannot write the kubeconfig");
+  return PrintResult("kubeconfig", text);
 }
 
 absl::Status WebUiCommand(CLI::App& app, Context& context) {
@@ -294,8 +294,7 @@ absl::Status WebUiCommand(CLI::App& app, Context& context) {
     return absl::UnavailableError(
         absl::StrCat(url, " returned status ", answer.status, ": ", answer.body));
   }
-  std::fputs(answer.body.c_str(), stdout);
-  return absl::OkStatus();
+  return PrintResult("url", answer.body);
 }
 
 }  // namespace pintle::server::cli

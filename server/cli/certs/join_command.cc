@@ -1,7 +1,6 @@
 #include <arpa/inet.h>
 
 #include <array>
-#include <cstdio>
 #include <memory>
 #include <random>
 #include <string>
@@ -16,6 +15,7 @@
 #include "server/cli/certs/api_keyring.h"
 #include "server/cli/client/connector.h"
 #include "server/cli/command/functions.h"
+#include "server/cli/core/terminal.h"
 #include "server/keyring/join_objects.h"
 
 namespace pintle::server::cli {
@@ -127,23 +127,20 @@ absl::Status PrintJoinCommand(const JoinArguments& arguments, const keyring::Key
   PINTLE_ASSIGN_OR_RETURN(const std::vector<keyring::JoinObject> objects,
                           keyring::JoinObjects(settings));
   if (dry_run) {
-    std::printf("Dry run: would create a bootstrap token at %s\n", settings.server.c_str());
+    Say("Dry run: would create a bootstrap token at " + settings.server);
     return absl::OkStatus();
   }
   for (const keyring::JoinObject& each : objects) {
     PINTLE_ASSIGN_OR_RETURN(const bool written, WriteJoinObject(*api, each));
+    if (written) Report()["changed"] = true;
     const std::string name = each.object["metadata"]["name"];
     const bool ignores_flag = (name == "kubelet-config" && !arguments.cluster_dns.empty()) ||
                               (name == "kubeadm-config" && !arguments.pod_cidr.empty());
-    if (!written && ignores_flag) {
-      std::fprintf(stderr,
-                   "pintle: warning: the ConfigMap kube-system/%s exists and was not changed\n",
-                   name.c_str());
-    }
+    if (!written && ignores_flag)
+      Warn("the ConfigMap kube-system/" + name + " exists and was not changed");
   }
   PINTLE_ASSIGN_OR_RETURN(const std::string line, keyring::JoinCommandLine(settings));
-  std::puts(line.c_str());
-  return absl::OkStatus();
+  return PrintResult("command", line + "\n");
 }
 
 }  // namespace

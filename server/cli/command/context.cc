@@ -57,6 +57,7 @@ void Context::AddSharedFlags(CLI::App& app, int traits) {
     add("--user NAME", client.user, "ETCDCTL_USER", "etcd user to log in as, or NAME:PASSWORD");
     add("--password TEXT", client.password, "ETCDCTL_PASSWORD", "Password; asked for if missing");
   }
+  if (!has(kServes)) app.add_flag("--json", wants_json, "Print the result as one JSON object");
   if (has(kMakesChanges)) {
     app.add_flag("--dry-run", run.dry_run, "Check and print the steps, but change nothing");
     app.add_flag("-y,--yes", run.confirmed, "Do not ask for confirmation on a terminal");
@@ -76,13 +77,21 @@ absl::Status Context::Parse(CLI::App& app) {
     member.member_flags.assign(separator + 1, own.end());
     own.erase(separator, own.end());
   }
+  absl::Status parsed;
   try {
     app.parse(std::vector<std::string>(own.rbegin(), own.rend()));
   } catch (const CLI::ParseError& error) {
     wants_help = error.get_exit_code() == 0;
-    return UsageError(error.what());
+    parsed = UsageError(error.what());
+    // The parser may have stopped before it.
+    wants_json |= std::ranges::count(own, "--json") > 0 && app.get_option_no_throw("--json");
   }
-  return absl::OkStatus();
+  const CLI::Option* output = app.get_option_no_throw("--output");
+  wants_json |= output != nullptr && std::ranges::count(output->results(), "json") > 0;
+  if (wants_json && !wants_help) EnableReport();
+  if (app.get_option_no_throw("--dry-run") != nullptr)
+    Report().update({{"dryRun", run.dry_run}, {"steps", nlohmann::json::array()}});
+  return parsed;
 }
 
 absl::Status Context::UsageError(const std::string& text) {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "server/cli/client/connector.h"
 #include "server/cli/core/plan.h"
+#include "server/cli/core/report.h"
 #include "server/cli/host/installation.h"
 
 namespace pintle::server::cli {
@@ -29,6 +30,7 @@ enum Trait : uint16_t {
   kMakesChanges = 1 << 7,   // --dry-run, --yes
   kBadInputFails = 1 << 8,  // INVALID_ARGUMENT is about a file or a response, so it exits with 1
   kMayLoseData = 1 << 9,    // --accept-data-loss
+  kServes = 1 << 10,        // it runs until it is stopped, and so has no --json
 };
 
 using Planner = std::function<absl::StatusOr<Plan>(const Installation&, const Connector&)>;
@@ -55,7 +57,8 @@ struct Context {
   std::string endpoint;
   RunOptions run;
   bool wants_help = false;
-  int exit_status = 0;  // if it is not 0, it overrides the one for the command's result
+  bool wants_json = false;  // see core/report.h
+  int exit_status = 0;      // if it is not 0, it overrides the one for the command's result
 };
 
 using CommandFunction = absl::Status(CLI::App& app, Context& context);

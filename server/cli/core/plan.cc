@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/advice.h"
 #include "base/status_macros.h"
+#include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 
 namespace pintle::server::cli {
@@ -31,14 +32,17 @@ absl::Status RefuseLosses(const std::vector<Loss>& losses) {
 absl::Status Execute(const Plan& plan, RunOptions options) {
   if (!options.accepts_loss) PINTLE_RETURN_IF_ERROR(RefuseLosses(plan.losses));
   if (options.dry_run) Say("Dry run: nothing is changed.");
-  for (const std::string& warning : plan.warnings) Say("warning: " + warning);
+  for (const std::string& warning : plan.warnings) PrintWarning(warning);
   for (const Loss& loss : plan.losses) Say("accepted: " + loss.text);
   if (plan.is_dangerous && !options.dry_run && !options.confirmed && !Confirm(QuestionAbout(plan)))
     return absl::CancelledError("not confirmed; nothing was changed");
   size_t number = 0;
   for (const Step& step : plan.steps) {
     Say(absl::StrCat("[", ++number, "/", plan.steps.size(), "] ", step.description));
+    if (!options.dry_run) Report()["changed"] = true;
     const absl::Status done = options.dry_run ? absl::OkStatus() : step.run();
+    Report()["steps"].push_back(
+        {{"description", step.description}, {"done", done.ok() && !options.dry_run}});
     if (done.ok()) continue;
     const std::string advice = base::AdviceOf(done);
     return base::WithAdvice(
@@ -54,12 +58,7 @@ void PrintProgress(const std::string& text) { Say("      " + text); }
 
 void PrintWarning(const std::string& text) {
   Say("warning: " + text);
-  if (PrintedWarnings().size() < 1000) PrintedWarnings().push_back(text);
-}
-
-std::vector<std::string>& PrintedWarnings() {
-  static auto* const warnings = new std::vector<std::string>;
-  return *warnings;
+  RecordLine("warnings", text);
 }
 
 }  // namespace pintle::server::cli

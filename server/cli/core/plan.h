@@ -38,14 +38,14 @@ struct RunOptions {
 // FAILED_PRECONDITION, with the advice and the flag that accepts the losses. OK if there are none.
 absl::Status RefuseLosses(const std::vector<Loss>& losses);
 
-// Prints each step and, unless it is a dry run, runs it. Stops at the first error.
+// Prints each step and, unless it is a dry run, runs it. Stops at the first error. For the report
+// (report.h), a step has changed something once it has begun.
 absl::Status Execute(const Plan& plan, RunOptions options);
 
 // A line of progress within a step.
 void PrintProgress(const std::string& text);
-// A warning outside a Plan's own. The first thousand are kept for a report.
+// A warning among the steps.
 void PrintWarning(const std::string& text);
-std::vector<std::string>& PrintedWarnings();
 
 using health::Obstacle;
 

@@ -20,6 +20,7 @@
 #include "base/mutex.h"
 #include "object/text.h"
 #include "server/backup/status_text.h"
+#include "server/cli/core/report.h"
 #include "server/storage/descriptor.h"
 
 namespace pintle::server::cli {
@@ -56,8 +57,6 @@ class UnseenLines {
   std::string text_ ABSL_GUARDED_BY(mutex_);
 };
 
-bool is_output_reserved = false;
-
 }  // namespace
 
 std::string WithoutControls(std::string_view text) {
@@ -76,10 +75,8 @@ std::string WithoutControls(std::string_view text) {
   return plain;
 }
 
-void ReserveOutput() { is_output_reserved = true; }
-
 void Say(const std::string& line) {
-  if (is_output_reserved) return Note(line);
+  RecordLine("messages", line);
   const std::string text = WithoutControls(line);
   UnseenLines::OfProcess().Add(STDOUT_FILENO, text);
   std::cout << text << (isatty(STDOUT_FILENO) != 0 ? "\033[K\n" : "\n") << std::flush;
@@ -91,7 +88,10 @@ void Note(const std::string& line) {
   std::cerr << text << '\n';
 }
 
-void Warn(const std::string& text) { Note("pintle: warning: " + text); }
+void Warn(const std::string& text) {
+  RecordLine("warnings", text);
+  Note("pintle: warning: " + text);
+}
 
 std::string Aligned(const TableRows& rows) {
   std::vector<size_t> widths;

@@ -11,10 +11,8 @@ namespace pintle::server::cli {
 
 // Control characters are escaped, since a message may quote what a client has stored.
 std::string WithoutControls(std::string_view text);
-// A line on the standard output, without controls.
+// A line on the standard output, without controls, and in the report (report.h).
 void Say(const std::string& line);
-// From now on, Say writes to the standard error, because the output is for a program.
-void ReserveOutput();
 // A line on the standard error.
 void Note(const std::string& line);
 void Warn(const std::string& text);

@@ -13,6 +13,7 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "server/cli/command/context.h"
+#include "server/cli/core/report.h"
 #include "server/cli/envtest/apiserver_program.h"
 #include "server/cli/envtest/files.h"
 #include "server/config/config.h"
@@ -47,11 +48,11 @@ absl::Status WriteScript(const fs::path& path, const std::string& binary,
   // envtest runs each program with --help first; the shell responds faster than the binary loads.
   std::ostringstream help;
   print_help(help);
-  return ReplaceFile(path,
-                     absl::StrCat(kScriptHeader, "if [ \"$*\" != --help ]; then\n  exec ",
-                                  ShellQuoted(binary), " envtest ", path.filename().string(),
-                                  " \"$@\"\nfi\nprintf %s ", ShellQuoted(help.str()), "\n"),
-                     0755);
+  const std::string script = absl::StrCat(
+      kScriptHeader, "if [ \"$*\" != --help ]; then\n  exec ", ShellQuoted(binary), " envtest ",
+      path.filename().string(), " \"$@\"\nfi\nprintf %s ", ShellQuoted(help.str()), "\n");
+  if (base::ReadOrEmpty(path) != script) Report()["changed"] = true;
+  return ReplaceFile(path, script, 0755);
 }
 
 // Best effort: few suites run kubectl.

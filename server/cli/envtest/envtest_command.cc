@@ -1,5 +1,4 @@
 #include <csignal>
-#include <iostream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -41,8 +40,7 @@ absl::Status EnvtestCommand(CLI::App& app, Context& context) {
             "Output directory (default: under $XDG_CACHE_HOME/pintle or ~/.cache/pintle)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const std::string written, envtest::WriteAssets(directory));
-  std::cout << written << '\n';
-  return absl::OkStatus();
+  return PrintResult("directory", written + "\n");
 }
 
 }  // namespace pintle::server::cli

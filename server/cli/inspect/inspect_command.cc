@@ -1,5 +1,7 @@
 #include <iostream>
+#include <sstream>
 
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/inspect/inspect.h"
@@ -27,7 +29,11 @@ absl::Status RunInspector(CLI::App& app, Context& context, decltype(inspect::Ins
     return Obstacle(path + " holds etcd's data",
                     "Run `pintle inspect snapshot " + path + storage::kEtcdDatabasePath + "`.");
   }
-  const absl::StatusOr<bool> intact = inspector(*files, path, options, std::cout);
+  std::ostringstream text;
+  const absl::StatusOr<bool> intact =
+      inspector(*files, path, options, context.wants_json ? text : std::cout);
+  const std::vector<std::string> lines = absl::StrSplit(text.str(), '\n', absl::SkipEmpty());
+  Report().update({{"path", path}, {"intact", intact.value_or(false)}, {"lines", lines}});
   context.exit_status = intact.value_or(false) ? 0 : 1;
   return context.exit_status == 0 || layout.finished.ok() ? intact.status() : layout.finished;
 }

@@ -11,11 +11,6 @@
 namespace pintle::server::cli {
 namespace {
 
-struct MigrateArguments {
-  MigrateRequest request;
-  bool as_json = false;
-};
-
 nlohmann::json Section(const std::vector<health::Finding>& findings, std::string& lines) {
   nlohmann::json section{{"go", !health::HasProblem(findings)}};
   for (const health::Finding& each : findings) {
@@ -27,26 +22,23 @@ nlohmann::json Section(const std::vector<health::Finding>& findings, std::string
   return section;
 }
 
-int PrintReport(const MigrationReport& found, const MigrateArguments& arguments) {
-  const bool with_api = arguments.request.api_server;
+int PrintMigrationReport(const MigrationReport& found, bool with_api) {
   const bool go = !health::HasProblem(found.store) && !(with_api && health::HasProblem(found.api));
   std::string lines;
-  nlohmann::json report = Section(found.store, lines);
-  report["go"] = go;
+  Report().update(Section(found.store, lines));
+  Report()["go"] = go;
   if (!found.api.empty()) {
     lines += health::HasProblem(found.api) ? "\nThe API server cannot be switched:\n"
                                            : "\nThe API server can be switched too:\n";
-    report["apiServer"] = Section(found.api, lines);
+    Report()["apiServer"] = Section(found.api, lines);
     lines += with_api ? "\n" : "\nFor the store alone:\n";
   }
   lines += go ? "go" : "no go";
-  if (arguments.as_json)
-    lines = report.dump(2, ' ', false, nlohmann::json::error_handler_t::replace);
-  std::cout << lines << '\n';
+  if (!IsReportEnabled()) std::cout << lines << '\n';
   return go ? 0 : 1;
 }
 
-MigrationReport ExamineMigration(const Context& context, const MigrateArguments& arguments) {
+MigrationReport ExamineMigration(const Context& context, const MigrateRequest& request) {
   const auto problem = [](health::FindingKind kind, const absl::Status& status) {
     return MigrationReport{
         .store = {{health::Finding::Level::kProblem, kind, std::string(status.message())}}};
@@ -57,11 +49,10 @@ MigrationReport ExamineMigration(const Context& context, const MigrateArguments&
   if (!installation.ok()) return problem(health::kinds::kFlagsCheck, installation.status());
   const auto connector = Connector::ForMember(*installation, context.client);
   if (!connector.ok()) return problem(health::kinds::kAccessCheck, connector.status());
-  return CheckMigration(*installation, *connector, arguments.request);
+  return CheckMigration(*installation, *connector, request);
 }
 
-void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
-  MigrateRequest& request = arguments.request;
+void AddMigrateOptions(CLI::App& app, MigrateRequest& request) {
   app.get_option("--data-dir")->get_validator(0)->active(false);  // empty: the only etcd
   app.add_flag("--api-server", request.api_server,
                "After the store, also replace kubeadm's kube-apiserver");
@@ -80,16 +71,14 @@ void AddMigrateOptions(CLI::App& app, MigrateArguments& arguments) {
 }  // namespace
 
 absl::Status MigrateCommand(CLI::App& app, Context& context) {
-  MigrateArguments arguments;
-  MigrateRequest& request = arguments.request;
-  AddMigrateOptions(app, arguments);
+  MigrateRequest request;
+  AddMigrateOptions(app, request);
   CLI::App* check = context.name == "migrate check" ? &app : nullptr;
   if (context.name == "migrate") {  // flags may come before the subcommand
     app.fallthrough()->require_subcommand(0, 1)->add_subcommand("abort");
     check = app.add_subcommand("check");
   }
   if (check != nullptr) {
-    check->add_flag("--json", arguments.as_json, "Print the report as JSON");
     AddOption(*check, "--api-flags-from FILE", request.api_flags_from,
               "kube-apiserver's manifest or command line, if it runs elsewhere");
   }
@@ -98,7 +87,8 @@ absl::Status MigrateCommand(CLI::App& app, Context& context) {
   request.options.endpoint = context.endpoint;
   request.options.drops_v2_keys = context.run.accepts_loss;
   if (context.name == "migrate check") {
-    context.exit_status = PrintReport(ExamineMigration(context, arguments), arguments);
+    context.exit_status =
+        PrintMigrationReport(ExamineMigration(context, request), request.api_server);
     return absl::OkStatus();
   }
   const auto planner = context.name == "migrate abort" ? PlanAbort : PlanMigration;

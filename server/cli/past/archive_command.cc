@@ -42,6 +42,7 @@ absl::Status ArchiveListCommand(CLI::App& app, Context& context) {
   PINTLE_RETURN_IF_ERROR(CompleteSource(past).status());
   PINTLE_ASSIGN_OR_RETURN(const auto files, OpenArchiveFiles(past.source));
   PINTLE_ASSIGN_OR_RETURN(const auto series, archive::ListArchive(*files, /*needs_origins=*/false));
+  Report()["series"] = ArchiveListJson(series);
   std::cout << ArchiveTable(series);
   return absl::OkStatus();
 }
@@ -67,6 +68,7 @@ absl::Status ArchiveExportCommand(CLI::App& app, Context& context) {
   PINTLE_ASSIGN_OR_RETURN(const archive::Moment moment, source->Find(when));
   PINTLE_ASSIGN_OR_RETURN(const std::string state,
                           ExportState(*source, moment, *storage::MakePosixFileSystem(), file));
+  Report().update({{"changed", true}, {"file", file}, {"revision", moment.revision}});
   Say(absl::StrCat("Exported ", state, " to ", file));
   return absl::OkStatus();
 }

@@ -28,4 +28,18 @@ std::string ArchiveTable(const std::vector<archive::Series>& all) {
   return Aligned(rows) + notes;
 }
 
+nlohmann::json ArchiveListJson(const std::vector<archive::Series>& all) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const archive::Series& series : all) {
+    list.push_back({{"name", series.name}, {"intervals", nlohmann::json::array()}});
+    for (const archive::Interval& each : series.intervals) {
+      list.back()["intervals"].push_back({{"from", archive::TimeText(each.base.time)},
+                                          {"to", archive::TimeText(each.end.time)},
+                                          {"fromRevision", each.base.last},
+                                          {"toRevision", each.end.last}});
+    }
+  }
+  return list;
+}
+
 }  // namespace pintle::server::cli

@@ -55,8 +55,8 @@ absl::Status HistoryCommand(CLI::App& app, Context& context) {
       source->AwaitRevision(now->header().revision()).IgnoreError();
   }
   PINTLE_ASSIGN_OR_RETURN(const History history, ReadHistory(*source, selection, decoder, options));
-  std::cout << (past.output == "json" ? HistoryJson(history, selection.keys)
-                                      : HistoryText(history, selection.keys, options.shows_values));
+  if (context.wants_json) Report().update(HistoryJson(history, selection.keys));
+  if (!context.wants_json) std::cout << HistoryText(history, selection.keys, options.shows_values);
   return absl::OkStatus();
 }
 

@@ -238,13 +238,13 @@ std::string HistoryText(const History& history, const ObjectKeys& keys, bool sho
   return text;
 }
 
-std::string HistoryJson(const History& history, const ObjectKeys& keys) {
+nlohmann::json HistoryJson(const History& history, const ObjectKeys& keys) {
   nlohmann::json json = {{"changes", nlohmann::json::array()},
                          {"truncated", history.is_cut},
                          {"gap", history.has_gap},
                          {"notes", history.notes}};
   for (const HistoryRow& row : history.rows) json["changes"].push_back(JsonOfHistoryRow(row, keys));
-  return json.dump(2, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace) + "\n";
+  return json;
 }
 
 }  // namespace pintle::server::cli

@@ -10,7 +10,7 @@ namespace pintle::server::cli {
 
 std::string HistoryText(const History& history, const ObjectKeys& keys, bool shows_values);
 // docs/undo.md describes its fields.
-std::string HistoryJson(const History& history, const ObjectKeys& keys);
+nlohmann::json HistoryJson(const History& history, const ObjectKeys& keys);
 nlohmann::json JsonOfKey(const std::string& key, const ObjectKeys& keys);
 
 }  // namespace pintle::server::cli

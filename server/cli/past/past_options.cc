@@ -72,10 +72,8 @@ void AddEtcdPrefixOption(CLI::App& app, PastOptions& past) {
 }
 
 void AddOutputOption(CLI::App& app, PastOptions& past) {
-  AddOption(app, "-o,--output table|json", past.output, "Output format")
+  AddOption(app, "-o,--output table|json", past.output, "Output format; json is --json")
       ->check(CLI::IsMember({"table", "json"}).description(""));
-  app.add_flag_callback(
-      "--json", [&past] { past.output = "json"; }, "The same as -o json");
 }
 
 void AddSelectionOptions(CLI::App& app, PastOptions& past, const std::string& about_object) {

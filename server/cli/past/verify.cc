@@ -20,6 +20,7 @@
 #include "server/archive/reader/in_parallel.h"
 #include "server/backup/restore.h"
 #include "server/cli/client/live_keys.h"
+#include "server/cli/core/report.h"
 #include "server/cli/core/terminal.h"
 #include "server/cli/past/export.h"
 #include "server/cli/past/scratch.h"
@@ -220,6 +221,7 @@ absl::Status VerifyRestore(const Past& past, const StateDigest& wanted,
                            const std::string& reference) {
   PINTLE_ASSIGN_OR_RETURN(const StateDigest restored, RestoreAndDigest(past, wanted.revision));
   PINTLE_RETURN_IF_ERROR(CompareDigests(restored, "the restored store", wanted, reference));
+  Report().update({{"revision", restored.revision}, {"keys", restored.keys}});
   Say(absl::StrCat("Restored revision ", restored.revision, ". Its ", restored.keys,
                    " keys equal those of ", reference, "."));
   return absl::OkStatus();

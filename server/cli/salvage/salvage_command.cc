@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "server/cli/command/functions.h"
@@ -57,6 +58,8 @@ absl::Status SalvageCommand(CLI::App& app, Context& context) {
       ->needs("--data-dir");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(const Losses losses, RunSalvage(options));
+  const std::vector<std::string> lost = absl::StrSplit(losses.Text(), '\n', absl::SkipEmpty());
+  Report().update({{"changed", true}, {"file", options.file}, {"losses", lost}});
   std::cout << (losses.any() ? losses.Text() : "Nothing is lost.\n");
   context.exit_status = losses.any() ? kExitWithLosses : 0;
   return absl::OkStatus();

@@ -66,8 +66,6 @@ absl::StatusOr<StatusReport> GatherStatus(const Context& context) {
 }  // namespace
 
 absl::Status StatusCommand(CLI::App& app, Context& context) {
-  bool json = false;
-  app.add_flag("--json", json, "Print JSON");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   // ETCDCTL_USER may be set for etcdctl. Asking a script would wait for its input, or consume it.
   ClientFlags& login = context.client;
@@ -75,7 +73,8 @@ absl::Status StatusCommand(CLI::App& app, Context& context) {
   const bool has_flag = std::ranges::count(app.parse_order(), app.get_option("--user")) > 0;
   if (would_ask && !has_flag && isatty(STDIN_FILENO) == 0) login.user.clear();
   PINTLE_ASSIGN_OR_RETURN(const StatusReport report, GatherStatus(context));
-  std::cout << (json ? StatusJson(report) : StatusTable(report));
+  Report().update(StatusJson(report));
+  if (!context.wants_json) std::cout << StatusTable(report);
   context.exit_status = health::HasProblem(report.findings) ? 1 : 0;
   return absl::OkStatus();
 }

@@ -120,7 +120,7 @@ std::string StatusTable(const StatusReport& report) {
                                                            : text;
 }
 
-std::string StatusJson(const StatusReport& report) {
+nlohmann::json StatusJson(const StatusReport& report) {
   using nlohmann::json;
   const Survey& survey = report.survey;
   json object = {
@@ -150,7 +150,7 @@ std::string StatusJson(const StatusReport& report) {
           absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", certificate.expires, absl::UTCTimeZone())}});
   }
   object["findings"] = health::FindingsJson(report.findings);
-  return object.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+  return object;
 }
 
 }  // namespace pintle::server::cli

@@ -1,6 +1,7 @@
 // The output of `pintle status`, for people and for scripts. Pure.
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,6 @@ struct StatusReport {
 
 std::string StatusTable(const StatusReport& report);
 // Unknown values are null. docs/operations.md lists the fields.
-std::string StatusJson(const StatusReport& report);
+nlohmann::json StatusJson(const StatusReport& report);
 
 }  // namespace pintle::server::cli

@@ -131,22 +131,22 @@ absl::Status RefreshUntilInterrupted(TopSource& source, size_t rows) {
 }  // namespace
 
 absl::Status TopCommand(CLI::App& app, Context& context) {
-  bool json = false, once = false;
+  bool once = false;
   size_t rows = 0;
   app.add_flag("--once", once, "Print the tables once, as it does without a terminal");
-  app.add_flag("--json", json, "Print them once as JSON, with all rows");
   AddOption(app, "--rows COUNT", rows,
             "Rows of each table; by default 5, or what fits the terminal")
       ->check(CLI::Range(size_t{1}, activity::kReportRows));
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(TopSource source, TopSource::Find(context));
-  if (!json && !once && isatty(STDOUT_FILENO) != 0)
+  if (!context.wants_json && !once && isatty(STDOUT_FILENO) != 0)
     return RefreshUntilInterrupted(source, rows == 0 ? activity::kReportRows : rows);
   PINTLE_ASSIGN_OR_RETURN(const nlohmann::json top, FetchWithKeys(source));
   ScreenLimits limits;
   if (rows != 0) limits.rows = rows;
   PINTLE_ASSIGN_OR_RETURN(const std::string text, TopScreen(top, limits));
-  std::cout << (json ? top.dump(2, ' ', /*ensure_ascii=*/true) + "\n" : text);
+  Report().update(top);
+  if (!context.wants_json) std::cout << text;
   return absl::OkStatus();
 }
 

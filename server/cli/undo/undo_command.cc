@@ -272,10 +272,9 @@ absl::Status UndoCommand(CLI::App& app, Context& context) {
   AddSourceOptions(app, past);
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   PINTLE_ASSIGN_OR_RETURN(UndoRequest request, UndoRequestOf(arguments, app));
-  if (past.output == "json") ReserveOutput();
   UndoReport report(request);
   absl::Status done = RunUndo(arguments, request, report);
-  if (past.output == "json") report.PrintJson(context.run.dry_run, done);
+  report.AddToReport(done);
   return done;
 }
 

@@ -2,15 +2,14 @@
 
 #include <algorithm>
 #include <array>
-#include <iostream>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
-#include "base/advice.h"
 #include "object/text.h"
+#include "server/cli/core/report.h"
 #include "server/cli/past/history_output.h"
 
 namespace pintle::server::cli {
@@ -101,16 +100,9 @@ std::string UndoReport::Summary(const std::string& after_writes) const {
 }
 
 // Row by row, because one document of a large plan would take more memory than the plan.
-void UndoReport::PrintJson(bool is_dry_run, const absl::Status& error) const {
-  const auto text = [](const nlohmann::json& json) {
-    return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
-  };
-  std::vector<std::string> warnings = plan.warnings;
-  warnings.insert(warnings.end(), PrintedWarnings().begin(), PrintedWarnings().end());
-  std::cout << R"({"objects":[)";
-  for (size_t i = 0; i < rows_.size(); ++i) {
+void UndoReport::AddToReport(const absl::Status& error) const {
+  StreamReportList("objects", rows_.size(), [this](size_t i) {
     const UndoRow& row = *rows_[i];
-
     nlohmann::json json = JsonOfKey(row.key, request_.selection.keys);
     json.update({{"action", WordForAction(planned_[i])},
                  {"note", row.note},
@@ -120,16 +112,11 @@ void UndoReport::PrintJson(bool is_dry_run, const absl::Status& error) const {
     if (const std::string command = Advice(row, planned_[i]); !command.empty())
       json["restore"] = command;
     if (!row.result.ok()) json["error"] = std::string(row.result.message());
-    std::cout << (i == 0 ? "\n" : ",\n") << text(json);
-  }
-  nlohmann::json rest = {{"heading", heading},
-                         {"warnings", warnings},
-                         {"dryRun", is_dry_run},
-                         {"changed", has_written},
-                         {"done", error.ok() && !misses_changes && CountUnreversed() == 0}};
-  if (!error.ok())
-    rest.update({{"error", std::string(error.message())}, {"advice", base::AdviceOf(error)}});
-  std::cout << "\n]," << text(rest).substr(1) << '\n' << std::flush;
+    return json;
+  });
+  Report().update({{"heading", heading},
+                   {"changed", has_written},
+                   {"done", error.ok() && !misses_changes && CountUnreversed() == 0}});
 }
 
 }  // namespace pintle::server::cli

@@ -56,7 +56,7 @@ class UndoReport {
   // The last line, after a run without an error.
   std::string Summary(const std::string& after_writes) const;
   // docs/undo.md describes the fields. `error`: of the whole command.
-  void PrintJson(bool is_dry_run, const absl::Status& error) const;
+  void AddToReport(const absl::Status& error) const;
 
   std::string heading;
   Plan plan;

@@ -77,6 +77,7 @@ absl::StatusOr<Plan> PlanHold(const Installation& member, const Connector& conne
                     "Upgrade a member first. The level rises only 24 hours after the last one.");
   }
   PINTLE_ASSIGN_OR_RETURN(const AdminClient client, ConnectAsRoot(connector, now.survey, 0));
+  if (now.state.is_held == holds) return Plan{.notes = {now.state.Text()}};
   const auto run = [client, member, connector, holds]() -> absl::Status {
     PINTLE_RETURN_IF_ERROR(SetHold(*client, holds));
     if (!holds) return absl::OkStatus();

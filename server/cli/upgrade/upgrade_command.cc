@@ -26,6 +26,8 @@ namespace {
 
 void PrintUpgradeFinding(const char* label, const absl::Status& finding) {
   const std::string advice = base::AdviceOf(finding);
+  Report()["findings"].push_back(
+      {{"level", label}, {"text", std::string(finding.message())}, {"advice", advice}});
   Say(absl::StrCat(label, ": ", finding.message()));
   if (!advice.empty()) Say("  " + advice);
 }
@@ -87,6 +89,7 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
   AddOption(app, "--from RELEASE", from,
             "The release that the member runs, such as 1.2.0 (default: any earlier one)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
+  Report()["findings"] = nlohmann::json::array();
   const std::optional<ReleaseNumber> release = ParseReleaseNumber(from);
   if (!release) return context.UsageError("--from must be a release such as 1.2.0");
   const bool has_kubeconfig =
@@ -111,7 +114,10 @@ absl::Status UpgradeCheckCommand(CLI::App& app, Context& context) {
                                  : api->ok() ? CheckAllWorkloads(**api)
                                              : api->status();
   if (settings.ok()) return workloads;
-  if (!workloads.ok()) Note(absl::StrCat("pintle: ", workloads.message()));
+  if (!workloads.ok()) {
+    RecordLine("warnings", std::string(workloads.message()));
+    Note(absl::StrCat("pintle: ", workloads.message()));
+  }
   return settings;
 }
 

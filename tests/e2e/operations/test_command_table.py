@@ -2,6 +2,7 @@
 
 Commands look for members in /proc, so this runs in namespaces of its own. Exit status 77: it cannot create them."""
 
+import json
 import os
 import pathlib
 import shlex
@@ -30,6 +31,7 @@ NEED_KEYRING = {"kubeconfig", "join-command", "web-ui"}
 ON_FILES = {"salvage", "inspect wal", "inspect store", "rollback"}
 CHANGING = {"join-command", "snapshot restore", "undo", "rollback", "upgrade hold", "upgrade finish",
             *(name for name in ARGUMENTS if name.startswith(("member", "migrate")))}
+SERVERS = {"member run", "archive serve", "controllers"}
 # A command takes all of a group, or none.
 GROUPS = (["--config-file=x", "--unit=x", "--data-dir=."], ["--dry-run", "--yes", "-y"], ["--endpoint=x", "--endpoints=x"],
           ["--cacert=x", "--cert=x", "--key=x", "--insecure-skip-tls-verify"], ["--password=x", "--user=x"])
@@ -73,6 +75,57 @@ class CommandTableTest(unittest.TestCase):
                 self.assert_parses(*name.split(), *arguments.split(), flag)
             self.assertEqual(self.rehearse(name, "--config-file", "").returncode, 2, name)
             self.assertEqual(self.rehearse(name, "--unit=x", "--config-file=x").returncode, 2, name)
+
+    def report(self, *words: str) -> dict:
+        """The output is one object, which agrees with the exit status."""
+        done = self.pintle(*words, "--json", check=False)
+        report = json.loads(done.stdout)
+        self.assertIsInstance(report["changed"], bool, words)
+        if "error" in report:
+            self.assertNotEqual(done.returncode, 0, words)
+            self.assertIn("advice", report)
+            self.assertIn(report["error"], done.stderr)
+        elif words[0] not in ("status", "migrate", "inspect"):
+            self.assertEqual(done.returncode, 0, words)
+        return report
+
+    def test_every_command_has_json(self) -> None:
+        self.assertIn("--unknown", self.report("member", "--unknown")["error"])
+        for name in set(self.pages) - SERVERS:
+            with self.subTest(name):
+                self.assertIn("--help", self.report(*name.split(), "--unknown")["error"])
+        self.pintle("certs", "m1=127.0.0.1")
+        member = Process("m1", self.directory, [BINARY, f"--keyring={self.directory}/m1.keyring", f"--data-dir={self.directory}/m1",
+                                                f"--archive={self.directory}/archive", "--api-listen-url=https://127.0.0.1:6443"])
+        self.addCleanup(member.stop)
+        member.start(self.env)
+        wait_for("the API", lambda: self.rehearse("join-command").returncode == 0)
+        wait_for("the archive", lambda: self.rehearse("archive export").returncode == 0)
+        self.assertTrue(self.report("snapshot", "save", "backup.db")["changed"])
+        reports = {}
+        for name in sorted(set(ARGUMENTS) - SERVERS):
+            with self.subTest(name):
+                dry = ["--dry-run"] if name in CHANGING else []
+                reports[name] = self.report(*name.split(), *ARGUMENTS[name].split(), *dry)
+                self.assertEqual(reports[name]["changed"], name in ("snapshot save", "archive export"))
+        self.assertIn("client-key-data", reports["kubeconfig"]["kubeconfig"])
+        self.assertNotIn("client-key-data", self.pintle("kubeconfig", "--json").stderr)
+        self.assertRegex(reports["web-ui"]["url"], r"\Ahttps://\S+\Z")
+        self.assertGreater(reports["archive list"]["series"][0]["intervals"][0]["toRevision"], 0)
+        joined = self.report("join-command")
+        self.assertEqual((joined["changed"], joined["command"][:12]), (True, "kubeadm join"))
+        self.assertTrue(self.report("inspect", "snapshot", "backup.db")["intact"])
+        self.assertGreater(self.report("snapshot", "status", "backup.db")["totalKey"], 0)
+        self.assertEqual(self.report("certs", "m2=127.0.0.2")["files"], ["./m2.keyring"])
+        for line in ("certs m3=127.0.0.3", "envtest --dir=assets", "snapshot restore backup.db --data-dir=restored"):
+            self.assertEqual([self.report(*line.split())["changed"] for _ in range(2)], [True, False], line)
+
+    def test_json_lists_the_steps(self) -> None:
+        member, _ = self.prepare("native")
+        for dry in (["--dry-run"], []):
+            report = self.report("rollback", "--data-dir", member.data_dir, *dry)
+            self.assertEqual((report["changed"], report["dryRun"]), (not dry, bool(dry)))
+            self.assertEqual({step["done"] for step in report["steps"]}, {not dry})
 
     def test_examples_and_help(self) -> None:
         for name, page in self.pages.items():

@@ -373,7 +373,7 @@ TEST(Findings, ShowThatThisMachineRunsACopyOfAMember) {
 TEST(StatusJson, HasNullForWhatIsUnknown) {
   Survey survey = HealthyCluster(3);
   Lose(survey.members[1]);
-  const nlohmann::json members = nlohmann::json::parse(StatusJson({.survey = survey}))["members"];
+  const nlohmann::json members = StatusJson({.survey = survey})["members"];
   EXPECT_EQ(members[0]["release"], "1.0.0");
   EXPECT_EQ(members[1]["state"], "unreachable");
   EXPECT_TRUE(members[1]["release"].is_null() && members[1]["lag"].is_null());

@@ -22,7 +22,7 @@ namespace {
 
 using health::Finding;
 
-class Report {
+class ApiFindings {
  public:
   void Add(Finding::Level level, health::FindingKind kind, std::string text) {
     findings_.push_back({level, kind, std::move(text)});
@@ -103,7 +103,7 @@ kube::HostPaths HostPathsOf(const absl::StatusOr<ApiServer>& server) {
 
 std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
                                     const std::string& file) {
-  Report report;
+  ApiFindings report;
   const absl::StatusOr<ApiServer> server = ApiServer::Find(member, file);
   if (report.Require(health::kinds::kFlagsCheck, server.status())) {
     report.Release(*server);
@@ -119,7 +119,7 @@ std::vector<Finding> CheckApiSwitch(const MemberProcess& member, Client& client,
 }
 
 std::vector<Finding> CheckApiRollback(const MemberProcess& member, Client& client) {
-  Report report;
+  ApiFindings report;
   const absl::StatusOr<ApiServer> server = ApiServer::Find(member, "");
   std::string keys = EncryptionFileOf(server);
   if (keys.empty())
@@ -132,7 +132,7 @@ std::vector<Finding> CheckApiRollback(const MemberProcess& member, Client& clien
 
 std::vector<Finding> CheckApiRollback(const std::string& database,
                                       const std::string& encryption_file) {
-  Report report;
+  ApiFindings report;
   ObjectSurvey survey(ObjectSurvey::Reader::kOlderApiServer, report.Keys(encryption_file));
   report.Require(health::kinds::kObjectsCheck, survey.Read(database));
   return std::move(report).With(survey);
