@@ -30,6 +30,7 @@ pintle_sources(pintle_server
     help.cc
     host/data_files.cc
     host/installation.cc
+    host/local_address.cc
     host/machine_report.cc
     host/member_process.cc
     host/settings_files.cc
@@ -45,7 +46,7 @@ pintle_sources(pintle_server
     member/archive_lead.cc
     member/cluster_changes.cc
     member/join.cc
-    member/keyring_update.cc
+    member/joiner.cc
     member/member_command.cc
     member/own_writes.cc
     member/recover.cc

@@ -15,5 +15,6 @@ pintle_sources(pintle_server
     flag_table_api.cc
     flag_table_rest.cc
     flags.cc
+    join_record.cc
     shared_settings.cc
     keyring_config.cc)

@@ -26,6 +26,7 @@
 #include "server/config/config_keys.h"
 #include "server/config/default_host.h"
 #include "server/config/flags.h"
+#include "server/config/join_record.h"
 #include "server/config/keyring_config.h"
 #include "server/kube/request/runtime_config.h"
 
@@ -404,7 +405,6 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
   }
   if (line.config_file.empty()) line.config_file = variables["ETCD_CONFIG_FILE"];
 
-  invocation.config_file = line.config_file;
   Config& config = invocation.config;
   absl::Status errors = ApplyOwnSettings(config, line, variables);
   std::optional<ApiServerFlags> base;
@@ -420,9 +420,16 @@ absl::Status ParseInto(Invocation& invocation, const std::vector<std::string>& a
     base::AddErrors(errors, ApplyOwnSettings(config, line, variables));
   }
   if (base || !config.api_listen_urls.empty()) config.api_is_requested = true;
-  base::AddErrors(errors, ApplyKeyring(config, keyring));
+  config.file = line.config_file;
+  std::optional<keyring::Keyring> keys;
+  if (!config.keyring.empty()) {
+    auto read = keyring != nullptr ? *keyring : keyring::ReadKeyring(config.keyring);
+    base::AddErrors(errors, read.status());
+    if (read.ok()) ApplyKeyring(config, keys.emplace(*std::move(read)));
+  }
   if (!config.api_enabled) config.api_listen_urls.clear();
   base::AddErrors(errors, FillInAndCheck(config, !line.config_file.empty()));
+  base::AddErrors(errors, UseJoinRecord(config, keys));
   if (base) base::AddErrors(errors, CheckSameStore(*base, config));
   if (base) WarnOfEventStore(*base, config);
   // An error stops the API's start.
@@ -482,10 +489,9 @@ absl::Status CheckInitialCluster(const Config& config) {
 
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
                                             const std::vector<std::string>& environment,
-                                            const ApiServerFlags* api_server,
-                                            const keyring::Keyring* keyring) {
+                                            const ApiServerFlags* api_server) {
   Invocation invocation;
-  PINTLE_RETURN_IF_ERROR(ParseInto(invocation, arguments, environment, api_server, keyring));
+  PINTLE_RETURN_IF_ERROR(ParseInto(invocation, arguments, environment, api_server, nullptr));
   return invocation;
 }
 
@@ -495,6 +501,35 @@ ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
   ReviewedCommandLine reviewed;
   reviewed.errors = ParseInto(reviewed.invocation, arguments, environment, nullptr, keyring);
   return reviewed;
+}
+
+std::vector<std::string*> FileSettingsOf(Config& config) {
+  ApiConfig& api = config.api;
+  std::vector<std::string*> paths = {&config.keyring,
+                                     &api.encryption_provider_config,
+                                     &api.proxy_client_cert_file,
+                                     &api.proxy_client_key_file,
+                                     &api.requestheader_client_ca_file,
+                                     &api.kubelet_client_certificate,
+                                     &api.kubelet_client_key,
+                                     &api.kubelet_certificate_authority,
+                                     &api.authorization_config,
+                                     &api.authentication_config,
+                                     &api.authorization_webhook.config_file,
+                                     &api.token_webhook.config_file,
+                                     &api.token_auth_file,
+                                     &api.service_account_signing_key_file,
+                                     &api.admission_control_config_file,
+                                     &api.audit_policy_file,
+                                     &api.audit_webhook_config_file,
+                                     &api.egress_selector_config_file,
+                                     &api.oidc.ca_file};
+  for (std::string& path : api.service_account_key_files) paths.push_back(&path);
+  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &api.tls}) {
+    paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
+                               &tls->client_key_file, &tls->trusted_ca_file, &tls->crl_file});
+  }
+  return paths;
 }
 
 void PrintHelp(std::ostream& out) {

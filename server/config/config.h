@@ -54,6 +54,7 @@ struct InitialMember {
 };
 
 struct Config {
+  std::string file;  // --config-file; empty: none
   std::string name = "default";
   std::string data_dir;  // default: <name>.etcd
   std::string wal_dir;   // empty: in the data-dir
@@ -126,6 +127,17 @@ struct Config {
   int64_t memory_limit_bytes = 0;  // 0: what is available
 
   std::string keyring;  // a file (keyring/keyring.h); empty: none
+  std::vector<std::string> tls_san;
+  std::vector<std::string> own_hosts;  // for the keyring's certificates, beside tls_san
+  // The settings that were left to the keyring, and so also to the join record (join_record.h).
+  struct Implied {
+    bool name = false;
+    bool client_urls = false;
+    bool peers = false;
+  } implied;
+  // False: no list of initial members has this one, and initial_cluster has only been given it.
+  bool is_listed = true;
+  std::vector<std::string> join_peer_urls;  // the cluster's, when this member joined it
   // The port has the operator's certificate, and no CA was given for it.
   bool client_keeps_keyring_ca = false;
   bool api_keeps_keyring_ca = false;
@@ -161,19 +173,18 @@ struct Invocation {
   enum class Kind { kServe, kHelp, kVersion };
   Kind kind = Kind::kServe;
   Config config;
-  std::string config_file;  // empty: none
 };
 
 // `environment`: "NAME=value" strings. Errors: INVALID_ARGUMENT for a flag that is unknown or
 // malformed (exit 2); FAILED_PRECONDITION for a variable or a config file that is, and for settings
 // that contradict each other, UNIMPLEMENTED for etcd's flags that are not built yet (exit 1).
-// `api_server` takes the place of --api-flags-from, and `keyring` that of the --keyring file.
+// `api_server` takes the place of --api-flags-from.
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments,
                                             const std::vector<std::string>& environment,
-                                            const ApiServerFlags* api_server = nullptr,
-                                            const keyring::Keyring* keyring = nullptr);
+                                            const ApiServerFlags* api_server = nullptr);
 
 // As ParseCommandLine, but with all that could be read in spite of the errors (base/error_list.h).
+// `keyring` takes the place of the --keyring file.
 struct ReviewedCommandLine {
   Invocation invocation;
   absl::Status errors;
@@ -185,6 +196,9 @@ ReviewedCommandLine ReviewCommandLine(const std::vector<std::string>& arguments,
 // What --initial-cluster has to be for a member that begins, or joins; nobody asks it of one that
 // has data already. FAILED_PRECONDITION: a contradiction, in etcd's words.
 absl::Status CheckInitialCluster(const Config& config);
+
+// The settings that name a file which the member reads, but for those of the archive.
+std::vector<std::string*> FileSettingsOf(Config& config);
 
 // The member's flags, for --help.
 void PrintHelp(std::ostream& out);

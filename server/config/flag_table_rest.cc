@@ -265,9 +265,14 @@ std::vector<Flag> OwnFlags() {
        "AWS credentials file for the archive's bucket (default: the AWS_* variables).", false,
        ArchiveText(&ArchiveConfig::credentials_file)},
       {"keyring", "",
-       "This member's keyring file from 'pintle certs'. It replaces the flags for URLs, members "
-       "and TLS.",
+       "The cluster's keyring file, from 'pintle cluster create' or 'pintle certs'. It replaces "
+       "the "
+       "flags for URLs, members and TLS.",
        false, Text(&Config::keyring)},
+      {"tls-san", "",
+       "Further host names and addresses for the certificates that the member makes from its "
+       "keyring, such as a load balancer's.",
+       false, List(&Config::tls_san)},
       {"report-version", "", "The etcd version reported to clients, for tests.", false,
        SetReportVersion},
   };

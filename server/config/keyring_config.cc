@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/address.h"
 #include "base/status_macros.h"
+#include "server/config/default_host.h"
 #include "server/config/flag_setters.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
@@ -35,7 +36,7 @@ bool KeepsMemberList(const Config& config, const keyring::Keyring& keyring) {
   const auto is_as_listed = [](const Url& url) {
     return url.scheme == "https" && url.port == kPeerPort;
   };
-  return config.name == keyring.member &&
+  return (keyring.is_shared() || keyring.members.contains(config.name)) &&
          std::ranges::any_of(config.listen_peer_urls, is_as_listed);
 }
 
@@ -64,36 +65,76 @@ void UsePeerPair(Config& config, const std::string& stem) {
 
 std::string PeerUrlOf(const std::string& host) { return UrlOf(host, kPeerPort); }
 
-absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents) {
-  if (config.keyring.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring,
-                          contents != nullptr ? *contents : keyring::ReadKeyring(config.keyring));
+void SetIdentity(Config& config, const std::string& name, const std::vector<std::string>& hosts) {
+  config.own_hosts = hosts;
+  if (config.implied.name) config.name = name;
+  if (config.implied.client_urls) config.advertise_client_urls = {UrlOf(hosts[0], kClientPort)};
+  if (!config.implied.peers) return;
+  const InitialMember self{config.name, {PeerUrlOf(hosts[0])}};
+  config.initial_advertise_peer_urls = self.peer_urls;
+  std::vector<InitialMember>& listed = config.initial_cluster;
+  if (!config.is_listed) listed.pop_back();  // an earlier identity
+  config.is_listed = std::ranges::any_of(listed, [&](const InitialMember& each) {
+    return each.name == self.name && each.peer_urls == self.peer_urls;
+  });
+  if (config.is_listed) return;
+  std::erase_if(listed, [&](const InitialMember& each) {
+    return each.name == self.name || each.peer_urls == self.peer_urls;
+  });
+  listed.push_back(self);
+}
+
+absl::StatusOr<std::vector<std::string>> CertificateHostsOf(const Config& config) {
+  if (!config.tls_san.empty()) {
+    PINTLE_RETURN_IF_ERROR(keyring::CheckMembers({{"tls-san", config.tls_san}}));
+  }
+  std::vector<std::string> hosts = config.own_hosts;
+  const auto add = [&hosts](const std::string& host) {
+    if (host != "0.0.0.0" && std::ranges::count(hosts, host) == 0) hosts.push_back(host);
+  };
+  for (const auto* urls : {&config.initial_advertise_peer_urls, &config.advertise_client_urls}) {
+    for (const std::string& text : *urls) {
+      const absl::StatusOr<Url> url = ParseUrl(text);
+      if (url.ok() && url->scheme == "https") add(url->host);
+    }
+  }
+  std::ranges::for_each(config.tls_san, add);
+  return hosts;
+}
+
+void ApplyKeyring(Config& config, const keyring::Keyring& keyring) {
   const Config defaults;
-  if (config.name == defaults.name) config.name = keyring.member;
-  const std::string& host = keyring.hosts().front();
-  if (config.listen_client_urls.empty() && config.advertise_client_urls.empty()) {
-    config.advertise_client_urls = {UrlOf(host, kClientPort)};
-  } else if (config.advertise_client_urls.empty()) {
+  config.implied.name = config.name == defaults.name;
+  if (config.implied.name && !keyring.is_shared()) config.name = keyring.member;
+  config.implied.client_urls =
+      config.listen_client_urls.empty() && config.advertise_client_urls.empty();
+  if (!config.implied.client_urls && config.advertise_client_urls.empty()) {
     config.warnings.emplace_back(
         "with listen-client-urls, the keyring's address may not be advertised, and other machines' "
         "commands may not find this member: set advertise-client-urls");
   }
-  const bool own_peers = !config.initial_cluster.empty() ||
-                         !config.initial_advertise_peer_urls.empty() ||
-                         (!config.listen_peer_urls.empty() && !KeepsMemberList(config, keyring));
-  if (!own_peers) {
-    config.initial_advertise_peer_urls = {PeerUrlOf(host)};
-    for (const auto& [name, hosts] : keyring.members) {
+  config.implied.peers = config.initial_cluster.empty() &&
+                         config.initial_advertise_peer_urls.empty() &&
+                         (config.listen_peer_urls.empty() || KeepsMemberList(config, keyring));
+  if (config.implied.peers) {
+    for (const auto& [name, hosts] : keyring.members)
       config.initial_cluster.push_back({name, {PeerUrlOf(hosts.front())}});
-    }
   }
+  std::vector<std::string> hosts =
+      keyring.HostsOf(keyring.members.contains(config.name) ? config.name : keyring.member);
+  if (hosts.empty()) {  // until the join record gives one
+    const std::string host = DefaultHost();
+    hosts = {host.empty() ? "127.0.0.1" : host};
+  }
+  SetIdentity(config, config.name, hosts);
+  if (keyring.is_shared() && !config.implied.peers && !config.implied.client_urls)
+    config.own_hosts.clear();
   ListenEverywhere(config.listen_client_urls, kClientPort);
   ListenEverywhere(config.listen_peer_urls, kPeerPort);
   ListenEverywhere(config.api_listen_urls, kApiPort);
   if (config.initial_cluster_token == defaults.initial_cluster_token) {
     config.initial_cluster_token = keyring.cluster_token;
   }
-  return absl::OkStatus();
 }
 
 std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string& stem) {
@@ -107,6 +148,7 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
     add("  key-file", stem + ".key");
     add("  trusted-ca-file", stem + "-ca.crt");
   };
+  const std::string host = keyring.HostsOf(keyring.member).front();
   std::vector<std::string> members;
   for (const auto& [name, hosts] : keyring.members)
     members.push_back(absl::StrCat(name, "=", PeerUrlOf(hosts.front())));
@@ -114,9 +156,9 @@ std::string SmallMemberConfig(const keyring::Keyring& keyring, const std::string
   add("data-dir", "/var/lib/pintle");
   text += "avoid-leadership: true\n";
   add("listen-client-urls", UrlOf("0.0.0.0", kClientPort));
-  add("advertise-client-urls", UrlOf(keyring.hosts().front(), kClientPort));
+  add("advertise-client-urls", UrlOf(host, kClientPort));
   add("listen-peer-urls", UrlOf("0.0.0.0", kPeerPort));
-  add("initial-advertise-peer-urls", PeerUrlOf(keyring.hosts().front()));
+  add("initial-advertise-peer-urls", PeerUrlOf(host));
   add("initial-cluster", absl::StrJoin(members, ","));
   add("initial-cluster-token", keyring.cluster_token);
   add_tls("client-transport-security");

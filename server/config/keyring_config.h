@@ -2,13 +2,21 @@
 // and no certificate. What is given by flags wins.
 #pragma once
 
-#include "absl/status/status.h"
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
 #include "server/config/config.h"
 
 namespace pintle::server {
 
-// Reads --keyring, unless `contents` is given. Before defaults are filled in.
-absl::Status ApplyKeyring(Config& config, const keyring::Keyring* contents);
+// Before defaults are filled in.
+void ApplyKeyring(Config& config, const keyring::Keyring& keyring);
+// Gives the member this name and these hosts, of which it advertises the first, as far as the
+// settings have left that to the keyring.
+void SetIdentity(Config& config, const std::string& name, const std::vector<std::string>& hosts);
+// What the keyring's certificates are valid for. An error: tls-san is invalid.
+absl::StatusOr<std::vector<std::string>> CertificateHostsOf(const Config& config);
 // The peer URL that a keyring implies for a member's host.
 std::string PeerUrlOf(const std::string& host);
 // Names the files that the member will make of it. Once the data-dir is known.

@@ -32,7 +32,6 @@ inline constexpr FindingKind kMemberCopied{"MemberCopied", "member"};
 inline constexpr FindingKind kMemberYielded{"MemberYielded", "member"};
 inline constexpr FindingKind kMemberStalled{"MemberStalled", "member"};
 inline constexpr FindingKind kNotAMember{"NotAMember", "member"};
-inline constexpr FindingKind kKeyringOutdated{"KeyringOutdated", "member"};
 inline constexpr FindingKind kDiskFull{"DiskFull", "space"};
 inline constexpr FindingKind kStoreFull{"StoreFull", "space"};
 inline constexpr FindingKind kStoreNearlyFull{"StoreNearlyFull", "space"};

@@ -142,6 +142,32 @@ absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self) {
   return steps;
 }
 
+absl::StatusOr<const MemberReport*> FindLostMember(const Survey& survey, const Joiner& self,
+                                                   bool any) {
+  PINTLE_RETURN_IF_ERROR(CheckQuorum(survey));
+  const auto is_down = [&](const MemberReport& each) {
+    return !each.responds && ConnectedPeer(survey, each) == nullptr;
+  };
+  if (const MemberReport* own = survey.FindByUrls(self.urls)) {
+    if (!own->has_started() || self.data.BelongsTo(survey, own)) return nullptr;
+    if (is_down(*own)) return own;
+    return Obstacle(absl::StrCat(own->label(), " is still running at ", self.urls.front()),
+                    "If that is another machine, give this one an address of its own.");
+  }
+  std::vector<const MemberReport*> down;
+  for (const MemberReport& report : survey.members) {
+    if (!is_down(report)) continue;
+    if (report.member.name == self.name) return &report;
+    down.push_back(&report);
+  }
+  if (!any || self.replaced_is_configured) return nullptr;
+  if (down.size() == 1) return down.front();
+  if (down.empty()) return Obstacle("no member is down", "To add one, use `pintle member add`.");
+  const auto label = [](std::string* out, const MemberReport* each) { *out += each->label(); };
+  return Obstacle("several members are down: " + absl::StrJoin(down, ", ", label),
+                  "Name the one that is lost: `pintle member replace NAME`.");
+}
+
 std::optional<std::string> JoinProgress(const Survey& survey,
                                         const std::vector<std::string>& urls) {
   const MemberReport* own = survey.FindByUrls(urls);

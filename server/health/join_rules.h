@@ -19,7 +19,7 @@ struct Joiner {
   bool precedes_restore = false;        // its data is from before the cluster was restored
   std::string replaced{};               // as the operator has named it; empty: none
   const MemberReport* named = nullptr;  // by `replaced`
-  bool replaced_is_configured = false;  // in initial-cluster
+  bool replaced_is_configured = false;  // in initial-cluster, or removed by an earlier run
 };
 
 struct JoinSteps {
@@ -31,6 +31,11 @@ struct JoinSteps {
 };
 // Errors are FAILED_PRECONDITION, with advice.
 absl::StatusOr<JoinSteps> DecideJoin(const Survey& survey, const Joiner& self);
+
+// The member that `self` replaces if the operator names none: its own former one or else, with
+// `any`, the only one that is down. Null: there is none. Never one that responds.
+absl::StatusOr<const MemberReport*> FindLostMember(const Survey& survey, const Joiner& self,
+                                                   bool any);
 
 // What is still missing; nullopt: the member at `urls` has joined.
 std::optional<std::string> JoinProgress(const Survey& survey, const std::vector<std::string>& urls);

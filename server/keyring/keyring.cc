@@ -20,6 +20,7 @@ using nlohmann::json;
 constexpr int kVersion = 1;
 // Earlier releases must reject such a file, not ignore half of its secrets.
 constexpr int kVersionDuringRotation = 2;
+constexpr int kVersionShared = 3;
 constexpr size_t kMostBytes = size_t{1} << 20;
 constexpr absl::Duration kAuthorityLives = absl::Hours(24 * 3650);
 constexpr absl::Duration kSlowClocks = absl::Minutes(5);
@@ -28,25 +29,6 @@ bool IsHost(const std::string& host) {
   constexpr char kAllowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:_%";
   return !host.empty() && host.size() <= 253 &&
          host.find_first_not_of(kAllowed) == std::string::npos;
-}
-
-absl::Status CheckMembers(const std::map<std::string, std::vector<std::string>>& members) {
-  if (members.empty()) return absl::InvalidArgumentError("no members specified");
-  for (const auto& [name, hosts] : members) {
-    if (name.empty() || name.find_first_of("=,/ \t\n\"") != std::string::npos) {
-      return absl::InvalidArgumentError(absl::StrCat("'", name, "' is not a valid member name"));
-    }
-    if (hosts.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("member ", name, " requires a hostname or IP address"));
-    }
-    for (const std::string& host : hosts) {
-      if (IsHost(host)) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("member ", name, ": '", host, "' is not a valid hostname or IP address"));
-    }
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<net::CertifiedKey> MakeAuthority(const std::string& name, absl::Time now) {
@@ -82,8 +64,10 @@ Secrets SecretsOf(const json& object) {
 // Throws json::exception for what is missing or of another type.
 Keyring FromJson(const json& object) {
   Keyring keyring;
-  keyring.member = object.at("member").get<std::string>();
-  keyring.members = object.at("members").get<decltype(keyring.members)>();
+  if (object.at("pintle-keyring") != kVersionShared) {
+    keyring.member = object.at("member").get<std::string>();
+    keyring.members = object.at("members").get<Members>();
+  }
   keyring.cluster_token = object.at("cluster-token").get<std::string>();
   keyring.current = SecretsOf(object);
   if (object.contains("next")) keyring.next = SecretsOf(object["next"]);
@@ -91,15 +75,40 @@ Keyring FromJson(const json& object) {
   return keyring;
 }
 
-bool IsWhole(const Keyring& keyring) {
-  return keyring.members.contains(keyring.member) && !keyring.hosts().empty() &&
-         !(keyring.next && keyring.previous) &&
+bool IsWhole(const Keyring& keyring, bool is_shared) {
+  const auto has_hosts = [](const auto& member) { return !member.second.empty(); };
+  return (is_shared || keyring.members.contains(keyring.member)) &&
+         std::ranges::all_of(keyring.members, has_hosts) && !(keyring.next && keyring.previous) &&
          std::ranges::all_of(keyring.trusted(), [](const Secrets* secrets) {
            return secrets->sealing_key.size() == crypto::kSealingKeyBytes;
          });
 }
 
 }  // namespace
+
+absl::Status CheckMembers(const Members& members) {
+  if (members.empty()) return absl::InvalidArgumentError("no members specified");
+  for (const auto& [name, hosts] : members) {
+    if (name.empty() || name.find_first_of("=,/ \t\n\"") != std::string::npos) {
+      return absl::InvalidArgumentError(absl::StrCat("'", name, "' is not a valid member name"));
+    }
+    if (hosts.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("member ", name, " requires a hostname or IP address"));
+    }
+    for (const std::string& host : hosts) {
+      if (IsHost(host)) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("member ", name, ": '", host, "' is not a valid hostname or IP address"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::vector<std::string> Keyring::HostsOf(const std::string& name) const {
+  const auto listed = members.find(name);
+  return listed == members.end() ? std::vector<std::string>() : listed->second;
+}
 
 std::vector<const Secrets*> Keyring::trusted() const {
   std::vector<const Secrets*> all = {&current};
@@ -123,12 +132,16 @@ absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now) {
   return secrets;
 }
 
-absl::StatusOr<std::vector<Keyring>> MakeKeyrings(
-    const std::map<std::string, std::vector<std::string>>& members, absl::Time now) {
+absl::StatusOr<Keyring> MakeKeyring(absl::Time now) {
   Keyring keyring;
   keyring.cluster_token =
       absl::StrCat("pintle-", absl::BytesToHexString(crypto::NewSealingKey().substr(0, 8)));
   PINTLE_ASSIGN_OR_RETURN(keyring.current, MakeSecrets("", now));
+  return keyring;
+}
+
+absl::StatusOr<std::vector<Keyring>> MakeKeyrings(const Members& members, absl::Time now) {
+  PINTLE_ASSIGN_OR_RETURN(const Keyring keyring, MakeKeyring(now));
   return MoreKeyrings(keyring, members);
 }
 
@@ -159,9 +172,12 @@ absl::StatusOr<std::vector<Keyring>> KeyringsAfterRemoval(Keyring keyring,
 
 std::string ToText(const Keyring& keyring) {
   json object = ToJson(keyring.current);
-  object["pintle-keyring"] = keyring.next || keyring.previous ? kVersionDuringRotation : kVersion;
-  object["member"] = keyring.member;
-  object["members"] = keyring.members;
+  object["pintle-keyring"] = kVersionShared;
+  if (!keyring.is_shared()) {
+    object["pintle-keyring"] = keyring.next || keyring.previous ? kVersionDuringRotation : kVersion;
+    object["member"] = keyring.member;
+    object["members"] = keyring.members;
+  }
   object["cluster-token"] = keyring.cluster_token;
   if (keyring.next) object["next"] = ToJson(*keyring.next);
   if (keyring.previous) object["previous"] = ToJson(*keyring.previous);
@@ -169,24 +185,27 @@ std::string ToText(const Keyring& keyring) {
 }
 
 absl::StatusOr<Keyring> ReadKeyring(const std::string& path) {
+  const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMostBytes);
+  if (text.ok()) return ParseKeyring(*text, path);
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot read the keyring: ", text.status().message()));
+}
+
+absl::StatusOr<Keyring> ParseKeyring(const std::string& text, const std::string& path) {
   const auto bad = [&path](const std::string& why) {
     return absl::FailedPreconditionError(absl::StrCat(path, ": ", why));
   };
-  const absl::StatusOr<std::string> text = base::ReadTextFile(path, kMostBytes);
-  if (!text.ok())
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot read the keyring: ", text.status().message()));
-  const json object = base::ParseJson(*text);
+  const json object = base::ParseJson(text);
   if (!object.is_object() || !object.contains("pintle-keyring")) {
     return bad("not a keyring: create one for each member with pintle certs");
   }
   const json& version = object["pintle-keyring"];
-  if (version != kVersion && version != kVersionDuringRotation) {
+  if (version != kVersion && version != kVersionDuringRotation && version != kVersionShared) {
     return bad("the keyring was created by a newer version of Pintle");
   }
   try {
     Keyring keyring = FromJson(object);
-    if (!IsWhole(keyring)) return bad("the keyring is corrupt");
+    if (!IsWhole(keyring, version == kVersionShared)) return bad("the keyring is corrupt");
     return keyring;
   } catch (const json::exception& error) {
     return bad(absl::StrCat("the keyring is corrupt: ", error.what()));

@@ -1,6 +1,6 @@
-// Keyring: one file for each member, made before the first start (pintle certs), that makes a
-// cluster of strangers: who the members are, the authorities that vouch for them and for users of
-// the Kubernetes API, and the key under which the cluster's own secrets lie in the store.
+// Keyring: the secrets of a cluster: the authorities that vouch for its members and for users of
+// the Kubernetes API, and the key under which the cluster's own secrets lie in the store. A shared
+// keyring holds nothing else. One from `pintle certs NAME=HOST…` also lists the initial members.
 //
 // Certificates are not in it: each member makes its own, and new ones in time
 // (member_certificates.h). Whoever has a keyring is the cluster; it is as secret as an authority's
@@ -30,7 +30,7 @@ struct Secrets {
 using Members = std::map<std::string, std::vector<std::string>>;
 
 struct Keyring {
-  std::string member;  // whose file it is
+  std::string member;  // whose file it is, unless the settings name another; empty if shared
   // All of them, with the names and addresses under which each is reached; the first is told to
   // the others.
   Members members;
@@ -40,7 +40,9 @@ struct Keyring {
   std::optional<Secrets> next;
   std::optional<Secrets> previous;
 
-  const std::vector<std::string>& hosts() const { return members.at(member); }
+  bool is_shared() const { return members.empty(); }
+  // Empty if it does not list that member.
+  std::vector<std::string> HostsOf(const std::string& name) const;
   // `current` comes first.
   std::vector<const Secrets*> trusted() const;
   // The certificates of one of the two CAs, from all trusted secrets, as PEM.
@@ -51,6 +53,12 @@ struct Keyring {
 
 // `suffix` ends the CAs' names.
 absl::StatusOr<Secrets> MakeSecrets(const std::string& suffix, absl::Time now);
+
+// A shared one.
+absl::StatusOr<Keyring> MakeKeyring(absl::Time now);
+
+// INVALID_ARGUMENT: there are none, or a name or a host is invalid.
+absl::Status CheckMembers(const Members& members);
 
 // For each member one, alike but for `member`. INVALID_ARGUMENT: a name or host that is none.
 absl::StatusOr<std::vector<Keyring>> MakeKeyrings(
@@ -67,7 +75,9 @@ absl::StatusOr<std::vector<Keyring>> KeyringsAfterRemoval(Keyring keyring,
                                                           const Members& added);
 
 std::string ToText(const Keyring& keyring);
-absl::StatusOr<Keyring> ReadKeyring(const std::string& path);  // one line for the operator
+// Errors are one line for the operator, with `path`.
+absl::StatusOr<Keyring> ParseKeyring(const std::string& text, const std::string& path);
+absl::StatusOr<Keyring> ReadKeyring(const std::string& path);
 
 // How the members know each other under TLS; no client's certificate has this name.
 inline constexpr char kMemberCommonName[] = "pintle-member";

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/address.h"
+#include "base/status_macros.h"
 
 namespace pintle::server::keyring {
 namespace {
@@ -40,6 +41,15 @@ absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts) {
       return absl::InvalidArgumentError(absl::StrCat("member ", parts.first, " is listed twice"));
   }
   return members;
+}
+
+absl::StatusOr<std::pair<std::string, std::vector<std::string>>> ParseMember(
+    const std::string& text) {
+  const std::string name =
+      text.find('=') == std::string::npos ? text.substr(0, text.find(',')) + "=" : "";
+  PINTLE_ASSIGN_OR_RETURN(const Members one, ParseMembers({name + text}));
+  PINTLE_RETURN_IF_ERROR(CheckMembers(one));
+  return *one.begin();
 }
 
 std::string DefaultApiUrl(const std::string& host) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -11,6 +12,10 @@ namespace pintle::server::keyring {
 
 // Each text is "NAME=HOST[,HOST]". INVALID_ARGUMENT also for a host with a port.
 absl::StatusOr<Members> ParseMembers(const std::vector<std::string>& texts);
+
+// The same for one member, whose name may be left out and is then its first host.
+absl::StatusOr<std::pair<std::string, std::vector<std::string>>> ParseMember(
+    const std::string& text);
 
 // Where a member at `host` serves the API by default.
 std::string DefaultApiUrl(const std::string& host);

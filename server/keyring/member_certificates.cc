@@ -56,8 +56,7 @@ absl::Status KeepPair(const std::string& folder, const Pair& pair, const Keyring
   return net::WritePrivately(above, bundle);  // last: it says that the rest is there
 }
 
-std::vector<std::string> HostsWithLoopback(const Keyring& keyring) {
-  std::vector<std::string> hosts = keyring.hosts();
+std::vector<std::string> HostsWithLoopback(std::vector<std::string> hosts) {
   for (const char* own : {"localhost", "127.0.0.1", "::1"}) hosts.emplace_back(own);
   return hosts;
 }
@@ -67,7 +66,7 @@ std::vector<std::string> HostsWithLoopback(const Keyring& keyring) {
 absl::StatusOr<net::CertifiedKey> MakeMemberCertificate(const Keyring& keyring,
                                                         absl::Duration lifetime, absl::Time now) {
   return net::MakeCertificate({.common_name = kMemberCommonName,
-                               .hosts = HostsWithLoopback(keyring),
+                               .hosts = HostsWithLoopback(keyring.HostsOf(keyring.member)),
                                .not_before = now - kMadeBefore,
                                .not_after = now + lifetime},
                               &keyring.current.etcd_authority);
@@ -81,12 +80,14 @@ bool IsMemberCertificate(const std::string& path) {
   return path.substr(0, path.rfind('/')).ends_with(CertificateFolder(""));
 }
 
-absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& folder,
-                                    const std::string& service_address, absl::Time now) {
+absl::Status KeepMemberCertificates(const Keyring& keyring,
+                                    const std::vector<std::string>& own_hosts,
+                                    const std::string& folder, const std::string& service_address,
+                                    absl::Time now) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
-  std::vector<std::string> hosts = HostsWithLoopback(keyring);
+  std::vector<std::string> hosts = HostsWithLoopback(own_hosts);
   PINTLE_RETURN_IF_ERROR(
       KeepPair(folder, {"etcd", kMemberCommonName, hosts}, keyring, &Secrets::etcd_authority, now));
   for (const char* name : {"kubernetes", "kubernetes.default", "kubernetes.default.svc",

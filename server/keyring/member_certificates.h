@@ -9,6 +9,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -22,8 +23,10 @@ bool IsMemberCertificate(const std::string& path);
 
 // Writes what is missing, belongs to another keyring, or has less than a third of its time left.
 // `service_address`: under which pods reach the API. Errors: one line for the operator.
-absl::Status KeepMemberCertificates(const Keyring& keyring, const std::string& folder,
-                                    const std::string& service_address, absl::Time now);
+absl::Status KeepMemberCertificates(const Keyring& keyring,
+                                    const std::vector<std::string>& own_hosts,
+                                    const std::string& folder, const std::string& service_address,
+                                    absl::Time now);
 // What etcd.crt and etcd.key hold, for a member that has no keyring to make them.
 absl::StatusOr<net::CertifiedKey> MakeMemberCertificate(const Keyring& keyring,
                                                         absl::Duration lifetime, absl::Time now);

@@ -33,6 +33,7 @@ absl::StatusOr<std::vector<Keyring>> Rotate(Keyring keyring, RotationStep step,
                             MakeSecrets(absl::StrCat("@", absl::ToUnixSeconds(now)), now));
   }
   if (!members.empty()) keyring.members = members;
+  if (keyring.is_shared()) return std::vector{keyring};
   return MoreKeyrings(keyring, keyring.members);
 }
 

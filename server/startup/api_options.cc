@@ -13,6 +13,7 @@
 #include "net/io/listen.h"
 #include "server/config/api_urls.h"
 #include "server/config/default_host.h"
+#include "server/config/keyring_config.h"
 #include "server/keyring/keyring.h"
 #include "server/keyring/member_certificates.h"
 #include "server/keyring/rotation.h"
@@ -105,11 +106,8 @@ std::string AdvertisedHost(const Config& config, const Url& url) {
   if (!given.empty() && !IsEverywhere(given)) return given;
   if (url.host == "localhost") return "127.0.0.1";
   if (!IsEverywhere(url.host)) return url.host;
-  if (const auto own = keyring::ReadKeyring(config.keyring); own.ok()) {
-    const std::vector<std::string>& hosts = own->hosts();
-    const auto address = std::ranges::find_if(hosts, net::IsAddressToListenOn);
-    if (address != hosts.end()) return *address;
-  }
+  const auto address = std::ranges::find_if(config.own_hosts, net::IsAddressToListenOn);
+  if (address != config.own_hosts.end()) return *address;
   const std::string host = DefaultHost();
   return host.empty() ? "127.0.0.1" : host;
 }
@@ -230,7 +228,8 @@ absl::Status KeepCertificates(const Config& config) {
   LogKeyRotation(own);
   PINTLE_ASSIGN_OR_RETURN(const std::vector<kube::IpPrefix> ranges,
                           kube::ParseServiceRanges(config.service_cluster_ip_range));
-  return keyring::KeepMemberCertificates(own, keyring::CertificateFolder(config.data_dir),
+  PINTLE_ASSIGN_OR_RETURN(const std::vector<std::string> hosts, CertificateHostsOf(config));
+  return keyring::KeepMemberCertificates(own, hosts, keyring::CertificateFolder(config.data_dir),
                                          kube::AddressAt(ranges.front(), 0).ToString(),
                                          absl::Now());
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/advice.h"
 #include "base/hash64.h"
 #include "base/monotonic_clock.h"
 #include "base/status_macros.h"
@@ -183,6 +184,13 @@ absl::StatusOr<FoundingPermit> AwaitFounding(const Config& config, const Foundin
 
 absl::Status GuardFounding(const Config& config, bool is_unattended,
                            const FoundingOptions& options) {
+  if (!config.is_listed && WouldFoundCluster(config) && !IsEmptyStartRequested(config)) {
+    return base::WithAdvice(
+        absl::FailedPreconditionError(absl::StrCat(
+            config.data_dir, " is empty, and no list of initial members has this member")),
+        "If its disk exists, mount it. Otherwise run `pintle cluster join ADDRESS` with a running "
+        "member's address or, if all are lost, `pintle snapshot restore`.");
+  }
   if ((is_unattended || !config.keyring.empty()) && WouldFoundCluster(config)) {
     PINTLE_RETURN_IF_ERROR(TryListening(config));
     PINTLE_RETURN_IF_ERROR(AwaitFounding(config, options).status());

@@ -77,12 +77,18 @@ std::string RestoreCommandFor(const Config& config) {
       absl::StrJoin(config.initial_advertise_peer_urls, ","));
 }
 
-absl::Status UnrelatedData(const Config& config, size_t members, const LoneMember& lone) {
+std::string KeyringText(const keyring::Keyring& keys) {
+  return keys.is_shared() ? "the keyring is a cluster's"
+                          : absl::StrFormat("the keyring names %d members", keys.members.size());
+}
+
+absl::Status UnrelatedData(const Config& config, const keyring::Keyring& keys,
+                           const LoneMember& lone) {
   return base::WithAdvice(
       absl::FailedPreconditionError(absl::StrFormat(
-          "the keyring names %d members, but %s holds the data of an unrelated single member (%x "
+          "%s, but %s holds the data of an unrelated single member (%x "
           "at %s), which would run as a cluster of one; the data was not changed",
-          members, config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
+          KeyringText(keys), config.data_dir, lone.id, absl::StrJoin(lone.peer_urls, ","))),
       absl::StrFormat("to start the new cluster empty, move %s away or use another --data-dir. To "
                       "keep the data, start with the previous settings, run `pintle snapshot save "
                       "FILE`, and restore that file on every member; on this one: `%s`. To run "
@@ -91,12 +97,11 @@ absl::Status UnrelatedData(const Config& config, size_t members, const LoneMembe
                       config.initial_advertise_peer_urls.front()));
 }
 
-absl::Status MemberListIgnored(size_t members) {
+absl::Status MemberListIgnored(const keyring::Keyring& keys) {
   return base::WithAdvice(
-      absl::FailedPreconditionError(absl::StrFormat(
-          "the keyring names %d members, but --name or the peer URLs replace its list, so this "
-          "member would found a cluster of its own",
-          members)),
+      absl::FailedPreconditionError(KeyringText(keys) +
+                                    ", but --name or the peer URLs replace its list, so this "
+                                    "member would found a cluster of its own"),
       "remove those settings, or list the members in --initial-cluster");
 }
 
@@ -105,17 +110,20 @@ absl::Status MemberListIgnored(size_t members) {
 absl::Status CheckKeyringFitsData(const Config& config) {
   const bool asked_to_be_alone =
       config.force_new_cluster ||
-      (config.initial_cluster_given && config.initial_cluster.size() == 1 &&
-       config.initial_cluster.front().name == config.name);
+      (config.initial_cluster_given && !config.implied.peers &&
+       config.initial_cluster.size() == 1 && config.initial_cluster.front().name == config.name);
+  if (config.keyring.empty() && !config.tls_san.empty())
+    return absl::FailedPreconditionError("--tls-san needs --keyring");
   if (config.keyring.empty() || asked_to_be_alone) return absl::OkStatus();
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keys, keyring::ReadKeyring(config.keyring));
-  if (keys.members.size() < 2) return absl::OkStatus();
+  if (keys.members.size() == 1) return absl::OkStatus();
 
   const auto files = storage::MakePosixFileSystem();
   const takeover::Place place{config.data_dir, config.wal_dir};
   const storage::Layout found = storage::Locate(*files, place);
-  if (found.kind == storage::DataKind::kEmpty && config.initial_cluster.size() == 1)
-    return MemberListIgnored(keys.members.size());
+  if (found.kind == storage::DataKind::kEmpty && !config.initial_cluster_given &&
+      config.join_peer_urls.empty())
+    return MemberListIgnored(keys);
   const std::optional<LoneMember> lone = found.kind == storage::DataKind::kEtcd
                                              ? LoneEtcdMember(*files, place)
                                              : LonePintleMember(*files, place);
@@ -124,7 +132,8 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const bool same_token = lone->id == replica::MemberIdOf(lone->peer_urls, keys.cluster_token);
   const bool same_urls =
       std::ranges::is_permutation(lone->peer_urls, config.initial_advertise_peer_urls) ||
-      std::ranges::count(lone->peer_urls, PeerUrlOf(keys.hosts().front())) > 0;
+      (!config.own_hosts.empty() &&
+       std::ranges::count(lone->peer_urls, PeerUrlOf(config.own_hosts[0])) > 0);
   const std::string last_bundle =
       files->ReadWhole(keyring::CertificateFolder(config.data_dir) + "/etcd-ca.crt").value_or("");
   const bool same_ca =
@@ -133,7 +142,8 @@ absl::Status CheckKeyringFitsData(const Config& config) {
   const bool related = same_token ||
                        ((lone->restored || lone->shrunken) && (same_urls || same_ca)) ||
                        (same_urls && (same_ca || found.has_etcd_files()));
-  if (!related) return UnrelatedData(config, keys.members.size(), *lone);
+  if (!related) return UnrelatedData(config, keys, *lone);
+  if (keys.is_shared()) return absl::OkStatus();
   Log(spdlog::level::warn, "the keyring names several members, but this cluster has one",
       {{"advice", "add the others with `pintle member add`"}});
   return absl::OkStatus();

@@ -25,8 +25,13 @@ constexpr absl::Duration kJoinPatience = absl::Seconds(30);
 replica::Join QuestionTo(const Config& config, const std::shared_ptr<net::TlsPolicy>& tls,
                          const Wait& wait) {
   std::vector<std::vector<replica::PeerAddress>> others;
+  for (const std::string& url : config.join_peer_urls)
+    others.push_back(replica::PeerAddressesOf({url}));
   for (const InitialMember& member : config.initial_cluster) {
-    if (member.name != config.name) others.push_back(replica::PeerAddressesOf(member.peer_urls));
+    const bool is_known = std::ranges::find_first_of(member.peer_urls, config.join_peer_urls) !=
+                          member.peer_urls.end();
+    if (member.name != config.name && !is_known)
+      others.push_back(replica::PeerAddressesOf(member.peer_urls));
   }
   return {std::move(others), tls, wait};
 }

@@ -22,8 +22,10 @@
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/directory_lock.h"
 #include "server/cli/host/settings_files.h"
+#include "server/cli/member/joiner.h"
 #include "server/cli/member/own_writes.h"
 #include "server/cli/member/procedures.h"
+#include "server/keyring/member_addresses.h"
 #include "server/startup/etcd_files.h"
 #include "server/startup/membership.h"
 #include "server/takeover/origin.h"
@@ -32,21 +34,51 @@ namespace pintle::server::cli {
 namespace {
 
 // Members that are restored with different lists do not form a cluster.
-absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector) {
+absl::Status CheckListIsCurrent(const Installation& installation, const Connector& connector,
+                                const Config& restored) {
   const absl::StatusOr<Survey> survey = SurveyOwnCluster(installation, connector);
   if (!survey.ok() || !survey->HasQuorum()) return absl::OkStatus();
   for (const MemberReport& report : survey->members) {
     const auto is_listed = [&](const InitialMember& listed) {
       return std::ranges::is_permutation(listed.peer_urls, report.member.peer_urls);
     };
-    const bool own = survey->members.size() == 1;
-    if (own || std::ranges::any_of(installation.config.initial_cluster, is_listed)) continue;
+    const bool own = survey->members.size() == 1 && installation.config.is_listed;
+    if (own || std::ranges::any_of(restored.initial_cluster, is_listed)) continue;
     return Obstacle(absl::StrCat("the running cluster has the member ", report.label(),
-                                 ", which this machine's configuration does not list"),
-                    "Run `pintle member sync` on every member, or update initial-cluster. To "
-                    "restore with this list anyway, stop all members first.");
+                                 ", which the restored cluster would not have"),
+                    "Stop all members first. If another machine has been restored alone, run "
+                    "`pintle member add` here instead.");
   }
   return absl::OkStatus();
+}
+
+// The member as it is restored. `record` is set if it is alone and has no list that says so.
+absl::StatusOr<Config> RestoredConfig(const Installation& installation,
+                                      const RestoreRequest& request,
+                                      std::optional<JoinRecord>& record) {
+  Config config = installation.config;
+  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
+  const bool lacks_list = !config.is_listed && installation.keyring->is_shared();
+  if (!lacks_list && !request.alone) {
+    if (!request.address.empty()) return absl::InvalidArgumentError("--address needs --alone");
+    if (config.is_listed) return config;
+    return Obstacle(absl::StrCat("the keyring lists other members than ", config.name,
+                                 ", and they would be restored without it"),
+                    "Restore one member with --alone, and run `pintle member add` on the others.");
+  }
+  PINTLE_ASSIGN_OR_RETURN(const std::optional<JoinRecord> earlier, ReadJoinRecord(config));
+  record = earlier.value_or(JoinRecord());
+  record->peer_urls.clear();
+  if (!request.address.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(const auto own, keyring::ParseMember(request.address));
+    record = RecordOf(installation, own.first, own.second);
+    PINTLE_ASSIGN_OR_RETURN(config, ConfigWith(installation, *record));
+  } else if (lacks_list && record->hosts.empty()) {
+    return Obstacle("this machine has not been a member, so its address is unknown",
+                    "Give it with --address.");
+  }
+  config.initial_cluster = {{config.name, config.initial_advertise_peer_urls}};
+  return config;
 }
 
 // Enlarging the disk often takes a reboot, at which a member without data must not start.
@@ -167,13 +199,13 @@ absl::StatusOr<std::unique_ptr<backup::EtcdSnapshot>> OpenBackup(storage::FileSy
 
 absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connector& connector,
                                  const RestoreRequest& request) {
-  const Config& config = installation.config;
-  PINTLE_RETURN_IF_ERROR(CheckInitialCluster(config));
+  std::optional<JoinRecord> record;
+  PINTLE_ASSIGN_OR_RETURN(const Config config, RestoredConfig(installation, request, record));
   const std::shared_ptr<storage::FileSystem> files = storage::MakePosixFileSystem();
   if (access(request.file.c_str(), R_OK) != 0) return absl::ErrnoToStatus(errno, request.file);
   PINTLE_ASSIGN_OR_RETURN(const std::shared_ptr<backup::EtcdSnapshot> snapshot,
                           OpenBackup(*files, request));
-  PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector));
+  PINTLE_RETURN_IF_ERROR(CheckListIsCurrent(installation, connector, config));
 
   const auto lock = std::make_shared<DirectoryLock>();
   PINTLE_RETURN_IF_ERROR(lock->Take(config.data_dir));
@@ -191,11 +223,13 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
          PINTLE_RETURN_IF_ERROR(lock->Take(options.data_dir));  // if it was missing
          return BuildRestoredData(installation, *files, *snapshot, options, progress);
        }});
-  PINTLE_RETURN_IF_ERROR(PlanStartMode(installation, config.initial_cluster_state, plan));
+  PINTLE_RETURN_IF_ERROR(PlanUnforcedStart(installation, plan));
   PINTLE_RETURN_IF_ERROR(PlanSettingAside(installation, plan));
   // Last, when the directories are known to be the member's.
   PINTLE_RETURN_IF_ERROR(CheckFreeSpace(installation, *files, request));
-  plan.steps.push_back({"put the restored data in place", [&installation, files, options] {
+  plan.steps.push_back({"put the restored data in place", [&installation, files, options, record] {
+                          if (record)
+                            PINTLE_RETURN_IF_ERROR(WriteJoinRecord(installation, *record));
                           PINTLE_RETURN_IF_ERROR(GiveToMember(installation));
                           return backup::ActivateRestore(*files, options);
                         }});
@@ -207,6 +241,12 @@ absl::StatusOr<Plan> PlanRestore(const Installation& installation, const Connect
                            ? "Start the member" + start
                            : absl::StrCat("Once ", names, " are all restored ", request.for_others,
                                           ", start each of them", start));
+  if (record) {
+    plan.warnings.push_back(absl::StrCat(config.name,
+                                         " is restored as the only member. Do not restore "
+                                         "the others: each would be a cluster of its own."));
+    plan.notes.emplace_back("Then run `pintle member add` on each other member.");
+  }
   return plan;
 }
 

@@ -45,6 +45,8 @@ struct RestoreArguments {
   int64_t bump_revision = 0;
   bool mark_compacted = false;
   bool keep_revisions = false;
+  bool alone = false;
+  std::string address;
   bool no_backup = false;
   bool if_new = false;
   bool waits_for_members = false;
@@ -191,6 +193,8 @@ absl::Status RunRestore(Context& context, RestoreArguments& arguments) {
                          .skip_hash_check = arguments.skip_hash_check,
                          .bump_revision = arguments.bump_revision,
                          .saves_backup = !arguments.no_backup,
+                         .alone = arguments.alone,
+                         .address = arguments.address,
                          .dry_run = context.run.dry_run,
                          .progress = TerminalProgress()};
   const absl::StatusOr<Config> target = arguments.data_dir.empty() ? Config() : ConfigOf(arguments);
@@ -257,6 +261,12 @@ void AddRestoreOptions(CLI::App& verb, RestoreArguments& arguments) {
       ->excludes("--bump-revision");
   verb.add_flag("--no-backup", arguments.no_backup,
                 "Do not save a backup of the data that is replaced");
+  verb.add_flag("--alone", arguments.alone,
+                "Restore as the only member, even if the settings or the keyring list others")
+      ->excludes("--data-dir");
+  AddOption(verb, "--address [NAME=]HOST", arguments.address,
+            "The name and address of a new machine that is restored alone")
+      ->excludes("--data-dir");
   verb.add_flag("--if-new", arguments.if_new,
                 "Do nothing if the member has data, or has run in a cluster that responds")
       ->excludes("--data-dir");

@@ -43,6 +43,7 @@ struct Arguments {
   std::string etcd_client;
   bool upstream_controllers = false;
   bool small_member = false;
+  bool shared = false;
   std::string user;
   std::vector<std::string> groups;
   int64_t days = 365;
@@ -78,6 +79,11 @@ absl::Status WriteAllNew(const std::string& directory,
   return done;
 }
 
+absl::Status ListsNoMembers() {
+  return Obstacle("this keyring serves all members, and lists none",
+                  "Add a machine with `pintle cluster join`, and further addresses with tls-san.");
+}
+
 void InheritSharedHosts(const keyring::Members& before, keyring::Members& after) {
   for (auto& [name, hosts] : after) {
     if (before.contains(name)) continue;
@@ -103,8 +109,14 @@ void WarnOfDroppedHosts(const keyring::Members& before, const keyring::Members& 
 
 absl::StatusOr<std::vector<keyring::Keyring>> KeyringsFor(const Arguments& arguments,
                                                           keyring::Members members) {
+  if (arguments.shared) {
+    PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring shared, keyring::MakeKeyring(absl::Now()));
+    return std::vector{shared};
+  }
   if (arguments.keyring.empty()) return keyring::MakeKeyrings(members, absl::Now());
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring there, keyring::ReadKeyring(arguments.keyring));
+  // A keyring that listed only the given members would let them found a second cluster.
+  if (there.is_shared() && (!members.empty() || arguments.rotate.empty())) return ListsNoMembers();
   InheritSharedHosts(there.members, members);
   WarnOfDroppedHosts(there.members, members);
   if (!arguments.removed.empty())
@@ -120,8 +132,8 @@ absl::Status MakeKeyringFiles(const Arguments& arguments) {
   // All or none: files of two runs hold different secrets, and must not end up side by side.
   std::map<std::string, std::string> files;
   for (const keyring::Keyring& keyring : keyrings)
-    files[absl::StrCat(arguments.folder, "/", keyring.member, ".keyring")] =
-        keyring::ToText(keyring);
+    files[absl::StrCat(arguments.folder, "/", keyring.member, keyring.is_shared() ? "" : ".",
+                       "keyring")] = keyring::ToText(keyring);
   return WriteAllNew(arguments.folder, files);
 }
 
@@ -152,20 +164,16 @@ void BeAdministratorByDefault(Arguments& arguments) {
   if (arguments.groups.empty()) arguments.groups = {"system:masters"};
 }
 
-absl::StatusOr<std::string> MakeKubeconfig(const keyring::Keyring& keyring,
-                                           const Arguments& arguments) {
+absl::StatusOr<std::string> MakeKubeconfig(const ApiKeyring& found, const Arguments& arguments) {
+  const keyring::Keyring& keyring = found.keyring;
   std::map<std::string, std::string> servers;
-  std::string first = keyring.member;
-  for (const auto& [name, hosts] : keyring.members)
-    servers[name] = keyring::DefaultApiUrl(hosts.front());
-  if (!arguments.servers.empty()) {
-    servers.clear();
-    for (const std::string& url : arguments.servers) {
-      const std::string name =
-          arguments.servers.size() == 1 ? "pintle" : absl::StrCat("m", servers.size() + 1);
-      if (servers.empty()) first = name;
-      servers[name] = url;
-    }
+  std::string first;
+  if (arguments.servers.empty()) servers = ApiUrlsOf(found, first);
+  for (const std::string& url : arguments.servers) {
+    const std::string name =
+        arguments.servers.size() == 1 ? "pintle" : absl::StrCat("m", servers.size() + 1);
+    if (servers.empty()) first = name;
+    servers[name] = url;
   }
   PINTLE_ASSIGN_OR_RETURN(const net::CertifiedKey pair,
                           keyring::MakeClientCertificate(
@@ -175,23 +183,26 @@ absl::StatusOr<std::string> MakeKubeconfig(const keyring::Keyring& keyring,
                                  keyring.Bundle(&keyring::Secrets::kubernetes_authority), pair);
 }
 
-absl::Status MakeUpstreamControllerFiles(Arguments arguments) {
-  PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+absl::Status MakeUpstreamControllerFiles(Arguments arguments, Context& context) {
+  context.member.keyring = arguments.keyring;
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found,
+                          FindApiKeyring(context, !arguments.servers.empty()));
   const std::string directory = arguments.folder + "/";
-  const net::CertifiedKey& signer = keyring.newest().kubernetes_authority;
+  const net::CertifiedKey& signer = found.keyring.newest().kubernetes_authority;
   std::map<std::string, std::string> files = {
       {directory + "cluster-signing.crt", signer.certificate},
       {directory + "cluster-signing.key", signer.key}};
   for (const char* program : {"kube-controller-manager", "kube-scheduler"}) {
     arguments.user = absl::StrCat("system:", program);  // the default RBAC policy binds these users
     PINTLE_ASSIGN_OR_RETURN(files[absl::StrCat(directory, program, ".kubeconfig")],
-                            MakeKubeconfig(keyring, arguments));
+                            MakeKubeconfig(found, arguments));
   }
   return WriteAllNew(arguments.folder, files);
 }
 
 absl::Status MakeSmallMemberFiles(const Arguments& arguments) {
   PINTLE_ASSIGN_OR_RETURN(const keyring::Keyring keyring, keyring::ReadKeyring(arguments.keyring));
+  if (keyring.is_shared()) return ListsNoMembers();
   PINTLE_ASSIGN_OR_RETURN(
       const net::CertifiedKey made,
       keyring::MakeMemberCertificate(keyring, absl::Hours(24 * arguments.days), absl::Now()));
@@ -250,9 +261,12 @@ absl::Status CertsCommand(CLI::App& app, Context& context) {
       ->needs("--keyring")
       ->excludes("member", "--user", "--group", "--etcd-client", "--rotate", "--remove",
                  "--upstream-controllers");
+  app.add_flag("--shared", arguments.shared,
+               "Write one new keyring, which lists no members and serves them all")
+      ->excludes("member", "--keyring", "--user", "--etcd-client");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
   if (arguments.small_member) return MakeSmallMemberFiles(arguments);
-  if (arguments.upstream_controllers) return MakeUpstreamControllerFiles(arguments);
+  if (arguments.upstream_controllers) return MakeUpstreamControllerFiles(arguments, context);
   const bool client = !arguments.etcd_client.empty() || !arguments.user.empty();
   if (client && !arguments.members.empty()) {
     return absl::InvalidArgumentError(
@@ -266,11 +280,12 @@ absl::Status KubeconfigCommand(CLI::App& app, Context& context) {
   AddClientOptions(app, arguments);
   AddOption(app, "--server URL", arguments.servers, "API URL (default: every member, port 6443)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
-  if (arguments.servers.empty() && found.url != keyring::DefaultApiUrl(found.keyring.hosts()[0]))
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found,
+                          FindApiKeyring(context, !arguments.servers.empty()));
+  if (arguments.servers.empty() && !found.url.ends_with(":6443"))
     arguments.servers = {found.url};  // the others' ports are unknown
   BeAdministratorByDefault(arguments);
-  PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(found.keyring, arguments));
+  PINTLE_ASSIGN_OR_RETURN(const std::string text, MakeKubeconfig(found, arguments));
   return PrintResult("kubeconfig", text);
 }
 
@@ -280,7 +295,7 @@ absl::Status WebUiCommand(CLI::App& app, Context& context) {
   AddUserOptions(app, arguments);
   AddOption(app, "--server URL", url, "API URL (default: the member's)");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context, !url.empty()));
   if (url.empty()) url = found.url;
   BeAdministratorByDefault(arguments);
   // No longer than the browser is signed in.

@@ -156,7 +156,8 @@ absl::Status NodeJoinCommand(CLI::App& app, Context& context) {
   AddOption(app, "--ttl DURATION", arguments.ttl, "Lifetime of the bootstrap token")
       ->capture_default_str();
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found, FindApiKeyring(context));
+  PINTLE_ASSIGN_OR_RETURN(const ApiKeyring found,
+                          FindApiKeyring(context, !arguments.server.empty()));
   if (arguments.server.empty()) arguments.server = found.url;
   return PrintJoinCommand(arguments, found.keyring, context.run.dry_run);
 }

@@ -100,6 +100,7 @@ absl::StatusOr<Survey> SurveyOwnCluster(const Installation& installation,
                                         const Connector& connector) {
   const Config& config = installation.config;
   std::vector<std::string> urls = NotedPeerUrls(config);
+  urls.insert(urls.end(), config.join_peer_urls.begin(), config.join_peer_urls.end());
   for (const InitialMember& member : config.initial_cluster)
     urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
   const std::optional<storage::DataDirIdentity> identity = IdentityOf(config);

@@ -6,8 +6,7 @@
 namespace pintle::server::cli {
 
 CommandFunction StatusCommand, TopCommand, MemberJoinCommand, MemberRemoveCommand,
-    MemberSyncCommand, MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand,
-    MemberRunCommand;
+    MemberRecoverCommand, MemberResumeCommand, MemberStartEmptyCommand, MemberRunCommand;
 CommandFunction CertsCommand, KubeconfigCommand, NodeJoinCommand, WebUiCommand;
 CommandFunction SnapshotSaveCommand, SnapshotStatusCommand, SnapshotRestoreCommand;
 CommandFunction ArchiveListCommand, ArchiveVerifyCommand, ArchiveExportCommand, ArchiveServeCommand;

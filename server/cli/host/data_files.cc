@@ -286,6 +286,10 @@ absl::Status RemoveUnfinishedRestore(const Config& config) {
   return files->Exists(beside) ? files->RemoveFolder(beside) : absl::OkStatus();
 }
 
+absl::Status GiveToMember(const Installation& installation, const std::string& path) {
+  return SetOwner(path, OwnerOfMember(installation));
+}
+
 absl::Status GiveToMember(const Installation& installation) {
   PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
   const FileOwner owner = OwnerOfMember(installation);

@@ -52,5 +52,7 @@ absl::Status CreateDirectories(const Installation& installation);
 absl::Status RemoveUnfinishedRestore(const Config& config);
 // Gives what this process has created in the directories to the member's user.
 absl::Status GiveToMember(const Installation& installation);
+// The same for one file or directory.
+absl::Status GiveToMember(const Installation& installation, const std::string& path);
 
 }  // namespace pintle::server::cli

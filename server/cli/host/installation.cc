@@ -18,6 +18,7 @@
 #include "server/archive/bucket/location.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/host/systemd_unit.h"
+#include "server/config/join_record.h"
 
 namespace pintle::server::cli {
 namespace {
@@ -45,10 +46,13 @@ void ResolvePaths(Config& config, PathResolver resolve, PathResolver resolve_for
   }
 }
 
+// Once the paths are resolved. Before, the join record may not have been found.
 absl::Status AddKeyring(Installation& installation) {
-  if (installation.config.keyring.empty()) return absl::OkStatus();
-  PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(installation.config.keyring));
-  return absl::OkStatus();
+  Config& config = installation.config;
+  if (!config.keyring.empty()) {
+    PINTLE_ASSIGN_OR_RETURN(installation.keyring, keyring::ReadKeyring(config.keyring));
+  }
+  return UseJoinRecord(config, installation.keyring);
 }
 
 absl::StatusOr<Installation> OfLaunch(const MemberHints& hints, Launch launch) {
@@ -56,8 +60,8 @@ absl::StatusOr<Installation> OfLaunch(const MemberHints& hints, Launch launch) {
   if (!hints.may_be_invalid) PINTLE_RETURN_IF_ERROR(errors);
   if (invocation.kind != Invocation::Kind::kServe)
     return absl::InvalidArgumentError("--help and --version are not settings of a member");
-  Installation installation{.config = std::move(invocation.config),
-                            .config_file = std::move(invocation.config_file),
+  Installation installation{.config = invocation.config,
+                            .config_file = invocation.config.file,
                             .launch = std::move(launch)};
   const std::filesystem::path directory = installation.launch.directory;
   const auto resolve = [&](const std::string& path) { return directory / path; };
@@ -233,45 +237,10 @@ bool DescribesMember(const std::string& variable) {
 
 }  // namespace
 
-std::vector<std::string*> FileSettingsOf(Config& config) {
-  ApiConfig& api = config.api;
-  std::vector<std::string*> paths = {&config.keyring,
-                                     &api.encryption_provider_config,
-                                     &api.proxy_client_cert_file,
-                                     &api.proxy_client_key_file,
-                                     &api.requestheader_client_ca_file,
-                                     &api.kubelet_client_certificate,
-                                     &api.kubelet_client_key,
-                                     &api.kubelet_certificate_authority,
-                                     &api.authorization_config,
-                                     &api.authentication_config,
-                                     &api.authorization_webhook.config_file,
-                                     &api.token_webhook.config_file,
-                                     &api.token_auth_file,
-                                     &api.service_account_signing_key_file,
-                                     &api.admission_control_config_file,
-                                     &api.audit_policy_file,
-                                     &api.audit_webhook_config_file,
-                                     &api.egress_selector_config_file,
-                                     &api.oidc.ca_file};
-  for (std::string& path : api.service_account_key_files) paths.push_back(&path);
-  for (net::TlsOptions* tls : {&config.client_tls, &config.peer_tls, &api.tls}) {
-    paths.insert(paths.end(), {&tls->cert_file, &tls->key_file, &tls->client_cert_file,
-                               &tls->client_key_file, &tls->trusted_ca_file, &tls->crl_file});
-  }
-  return paths;
-}
-
 void ResolvePathsIn(const MemberProcess& process, Config& config) {
   ResolvePaths(
       config, [&](const std::string& path) { return process.Resolve(path); },
       [&](const std::string& path) { return process.ResolveOnMount(path); });
-}
-
-absl::StatusOr<Config> Installation::With(const keyring::Keyring& next) const {
-  PINTLE_ASSIGN_OR_RETURN(Invocation invocation,
-                          ParseCommandLine(launch.arguments, launch.environment, nullptr, &next));
-  return std::move(invocation.config);
 }
 
 absl::StatusOr<Installation> FindInstallation(const MemberHints& hints) {

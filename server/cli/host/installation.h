@@ -43,9 +43,6 @@ struct Installation {
   Launch launch;
   SupervisorPtr supervisor;                      // null: the operator starts and stops it
   std::shared_ptr<const MemberProcess> process;  // null unless the settings were read from it
-
-  // The configuration once the keyring file holds `next`.
-  absl::StatusOr<Config> With(const keyring::Keyring& next) const;
 };
 
 // Pintle's. Without hints or ETCD_* variables, it is the first of:
@@ -60,8 +57,6 @@ absl::StatusOr<Installation> FindInstallation(const MemberHints& hints);
 // Of a running etcd or Pintle.
 absl::StatusOr<Installation> InstallationOf(MemberProcess process);
 
-// The settings that name a file which the member reads.
-std::vector<std::string*> FileSettingsOf(Config& config);
 // Replaces the member's own paths with those at which this process finds the files.
 void ResolvePathsIn(const MemberProcess& process, Config& config);
 

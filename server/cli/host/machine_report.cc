@@ -13,6 +13,7 @@ MachineReport ExamineMachine(const Installation& installation) {
   const Config& config = installation.config;
   MachineReport report{
       .name = config.name,
+      .peer_urls = config.initial_advertise_peer_urls,
       .keyring = installation.keyring,
       .identity = IdentityOf(config),
       .forces_new_cluster = config.force_new_cluster,

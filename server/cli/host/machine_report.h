@@ -21,6 +21,7 @@ struct DiskReport {
 
 struct MachineReport {
   std::string name;
+  std::vector<std::string> peer_urls{};
   std::optional<keyring::Keyring> keyring;
   std::optional<storage::DataDirIdentity> identity;
   bool forces_new_cluster = false;

@@ -15,34 +15,27 @@
 #include "base/small_file.h"
 #include "base/status_macros.h"
 #include "net/tls/private_file.h"
+#include "server/cli/host/data_files.h"
 #include "server/config/config_file.h"
 #include "server/takeover/layout.h"
 
 namespace pintle::server::cli {
-namespace {
 
-absl::Status ReplaceContents(const std::string& path, const std::string& text) {
-  struct stat info {};
-  if (stat(path.c_str(), &info) != 0) return absl::ErrnoToStatus(errno, path);
-  const std::string next = path + ".next";
-  PINTLE_RETURN_IF_ERROR(net::WritePrivately(next, text));
-  if (chown(next.c_str(), info.st_uid, info.st_gid) != 0 ||
-      chmod(next.c_str(), info.st_mode & ALLPERMS) != 0)
-    return absl::ErrnoToStatus(errno, next);
-  return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), next, path);
-}
-
-absl::Status PlanReplacement(const std::string& description, const std::string& name,
-                             const std::string& text, Plan& plan) {
+absl::Status WriteSettingsFile(const Installation& installation, const std::string& path,
+                               const std::string& text) {
   std::error_code error;
-  const std::filesystem::path path = std::filesystem::canonical(name, error);
-  if (error || access(path.parent_path().c_str(), W_OK) != 0)
-    return Obstacle("cannot write " + name, "Run this command as root, or as the file's owner.");
-  plan.steps.push_back({description, [path, text] { return ReplaceContents(path, text); }});
-  return absl::OkStatus();
+  const std::string target = std::filesystem::weakly_canonical(path, error);
+  const std::string next = target + ".next";
+  if (error) return absl::ErrnoToStatus(error.value(), path);
+  PINTLE_RETURN_IF_ERROR(net::WritePrivately(next, text));
+  if (struct stat info{}; stat(target.c_str(), &info) != 0) {
+    PINTLE_RETURN_IF_ERROR(GiveToMember(installation, next));
+  } else if (chown(next.c_str(), info.st_uid, info.st_gid) != 0 ||
+             chmod(next.c_str(), info.st_mode & ALLPERMS) != 0) {
+    return absl::ErrnoToStatus(errno, next);
+  }
+  return takeover::MoveIfPresent(*storage::MakePosixFileSystem(), next, target);
 }
-
-}  // namespace
 
 std::string WithConfigKey(const std::string& text, const std::string& key,
                           const std::string& value) {
@@ -58,42 +51,42 @@ std::string WithConfigKey(const std::string& text, const std::string& key,
   return absl::StrJoin(lines, "\n") + "\n";
 }
 
-absl::Status PlanStartMode(const Installation& installation,
-                           const std::string& initial_cluster_state, Plan& plan) {
-  std::vector<std::pair<std::string, std::string>> changes;
-  if (installation.config.initial_cluster_state != initial_cluster_state)
-    changes.emplace_back("initial-cluster-state", initial_cluster_state);
-  if (installation.config.force_new_cluster) changes.emplace_back("force-new-cluster", "");
-  if (changes.empty()) return absl::OkStatus();
+absl::Status PlanUnforcedStart(const Installation& installation, Plan& plan) {
+  if (!installation.config.force_new_cluster) return absl::OkStatus();
   const std::string& path = installation.config_file;
-  const std::string wanted =
-      absl::StrJoin(changes, " and ", [](std::string* out, const auto& change) {
-        absl::StrAppend(out, change.first, "=", change.second.empty() ? "false" : change.second);
-      });
   if (path.empty()) {
-    plan.notes.push_back(absl::StrCat("Set ", wanted, " in the member's flags or variables."));
+    plan.notes.emplace_back("Set force-new-cluster=false in the member's flags or variables.");
     return absl::OkStatus();
   }
   PINTLE_ASSIGN_OR_RETURN(std::string text, base::ReadSmallFile(path));
-  for (const auto& [key, value] : changes) text = WithConfigKey(text, key, value);
+  text = WithConfigKey(text, "force-new-cluster", "");
   Config result;
-  if (!ApplyConfigText(result, text, path).ok() ||
-      result.initial_cluster_state != initial_cluster_state || result.force_new_cluster) {
+  if (!ApplyConfigText(result, text, path).ok() || result.force_new_cluster) {
     return Obstacle(path + " does not have one top-level key per line, so it cannot be edited",
-                    absl::StrCat("Set ", wanted, " in it, and run this command again."));
+                    "Remove force-new-cluster from it, and run this command again.");
   }
-  return PlanReplacement(absl::StrCat("set ", wanted, " in ", path), path, text, plan);
+  PINTLE_RETURN_IF_ERROR(CheckWritable(storage::ParentOf(storage::AbsolutePath(path))));
+  plan.steps.push_back({"remove force-new-cluster from " + path, [&installation, path, text] {
+                          return WriteSettingsFile(installation, path, text);
+                        }});
+  return absl::OkStatus();
 }
 
-absl::Status PlanKeyringFile(const Installation& installation, const keyring::Keyring& next,
-                             Plan& plan) {
-  if (!installation.keyring || keyring::ToText(*installation.keyring) == keyring::ToText(next))
-    return absl::OkStatus();
-  const std::string names = absl::StrJoin(
-      next.members, ", ", [](std::string* out, const auto& member) { *out += member.first; });
-  return PlanReplacement(absl::StrCat("write ", next.member, "'s keyring ",
-                                      installation.config.keyring, " with the members ", names),
-                         installation.config.keyring, keyring::ToText(next), plan);
+JoinRecord RecordOf(const Installation& installation, const std::string& name,
+                    const std::vector<std::string>& hosts) {
+  JoinRecord record{.name = name, .hosts = hosts};
+  if (installation.keyring && installation.keyring->members.contains(name))
+    record.listed_host = installation.keyring->HostsOf(name).front();
+  return record;
+}
+
+absl::Status WriteJoinRecord(const Installation& installation, const JoinRecord& record) {
+  const auto files = storage::MakePosixFileSystem();
+  const std::string path = JoinRecordPath(installation.config);
+  PINTLE_RETURN_IF_ERROR(CreateDirectories(installation));
+  PINTLE_RETURN_IF_ERROR(storage::MakeFolders(*files, storage::ParentOf(path)));
+  PINTLE_RETURN_IF_ERROR(GiveToMember(installation, storage::ParentOf(path)));
+  return WriteSettingsFile(installation, path, ToText(record));
 }
 
 }  // namespace pintle::server::cli

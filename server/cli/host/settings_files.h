@@ -1,12 +1,13 @@
-// Changes to the configuration file and the keyring. A file is replaced atomically, and keeps its
-// owner, its mode and its comments.
+// Changes to the configuration file and to the join record. A file is replaced atomically.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/cli/core/plan.h"
 #include "server/cli/host/installation.h"
+#include "server/config/join_record.h"
 
 namespace pintle::server::cli {
 
@@ -14,13 +15,17 @@ namespace pintle::server::cli {
 std::string WithConfigKey(const std::string& text, const std::string& key,
                           const std::string& value);
 
-// Adds the step that sets initial-cluster-state and drops force-new-cluster, if needed. Without a
-// configuration file, it adds a note. An error if the file cannot be changed line by line.
-absl::Status PlanStartMode(const Installation& installation,
-                           const std::string& initial_cluster_state, Plan& plan);
+// An existing file keeps its owner and its mode. A new one is for the member's user alone.
+absl::Status WriteSettingsFile(const Installation& installation, const std::string& path,
+                               const std::string& text);
 
-// Adds the step that writes `next`, if it differs.
-absl::Status PlanKeyringFile(const Installation& installation, const keyring::Keyring& next,
-                             Plan& plan);
+// Adds the step that drops force-new-cluster, if it is set. Without a configuration file, it adds a
+// note. An error if the file cannot be changed line by line.
+absl::Status PlanUnforcedStart(const Installation& installation, Plan& plan);
+
+// A record of this name and these hosts.
+JoinRecord RecordOf(const Installation& installation, const std::string& name,
+                    const std::vector<std::string>& hosts);
+absl::Status WriteJoinRecord(const Installation& installation, const JoinRecord& record);
 
 }  // namespace pintle::server::cli

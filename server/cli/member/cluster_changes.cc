@@ -28,9 +28,10 @@ absl::Status ChangeMembership(Client& client, const std::string& method, const R
   while (true) {
     absl::Status status = client.Call<Response>(method, request, kChangeTimeout).status();
     if (status.ok() || status.message() == applied.message()) return absl::OkStatus();
-    // A new ID is derived from the URLs and the current second.
+    // A new ID is derived from the URLs and the current second. Another machine may be joining.
     const bool transient = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-                           status.message() == replica::ErrMemberIdExists().message();
+                           status.message() == replica::ErrMemberIdExists().message() ||
+                           status.message() == replica::ErrNotEnoughStarted().message();
     if (!transient || base::MonotonicNow() > deadline) return status;
     absl::SleepFor(kPollInterval);
   }

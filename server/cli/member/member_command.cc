@@ -1,5 +1,6 @@
 #include <string>
 
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "server/cli/command/functions.h"
 #include "server/cli/member/procedures.h"
@@ -12,9 +13,10 @@ absl::Status MemberJoinCommand(CLI::App& app, Context& context) {
   std::string new_member;
   bool skip_address_check = false, no_backup = false;
   if (context.name == "member replace") {
-    AddOption(app, "OLD", request.replaced, "Name or ID of the lost member")
-        ->check(NotEmpty())
-        ->required();
+    AddOption(app, "OLD", request.replaced,
+              "Name or ID of the lost member (default: this machine's, or the one that is down)")
+        ->check(NotEmpty());
+    request.lost = JoinRequest::Lost::kAny;
   }
   AddOption(app, "new NAME=HOST[,HOST]", new_member,
             "This machine's name and addresses (default: those in its configuration)")
@@ -23,8 +25,13 @@ absl::Status MemberJoinCommand(CLI::App& app, Context& context) {
                "Accept an address that no interface of this machine has");
   app.add_flag("--no-backup", no_backup, "Do not save a backup of writes that the cluster lacks");
   PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  if (request.replaced.find('=') != std::string::npos)
-    return context.UsageError("name the lost member first: pintle member replace OLD NAME=ADDRESS");
+  if (request.replaced.find('=') != std::string::npos) {
+    if (!new_member.empty())
+      return context.UsageError(
+          "name the lost member first: pintle member replace OLD NAME=ADDRESS");
+    std::swap(request.replaced, new_member);
+  }
+  request.client_urls = absl::StrSplit(context.endpoint, ',', absl::SkipEmpty());
   request.check_address = !skip_address_check;
   request.saves_backup = !no_backup;
   if (!new_member.empty()) {
@@ -44,11 +51,6 @@ absl::Status MemberRemoveCommand(CLI::App& app, Context& context) {
   return context.RunProcedure([&](const auto& member, const auto& connector) {
     return PlanRemove(member, connector, name);
   });
-}
-
-absl::Status MemberSyncCommand(CLI::App& app, Context& context) {
-  PINTLE_RETURN_IF_ERROR(context.Parse(app));
-  return context.RunProcedure(PlanSync);
 }
 
 absl::Status MemberRecoverCommand(CLI::App& app, Context& context) {

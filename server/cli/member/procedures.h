@@ -16,7 +16,12 @@
 namespace pintle::server::cli {
 
 struct JoinRequest {
-  std::string replaced;  // a name or an ID; empty: none
+  std::string replaced;  // a name or an ID
+  // Without `replaced`: whom it replaces (health::FindLostMember).
+  enum class Lost : uint8_t { kNobody, kOwn, kAny } lost = Lost::kNobody;
+  // Where the cluster is. Without either, it is searched for.
+  std::vector<std::string> peer_urls;
+  std::vector<std::string> client_urls;
   // Empty: the settings already describe the new member.
   std::string name;
   std::vector<std::string> hosts;
@@ -33,8 +38,6 @@ health::OwnData OwnDataOf(const Config& config);
 
 absl::StatusOr<Plan> PlanRemove(const Installation& installation, const Connector& connector,
                                 const std::string& name);
-// Writes the cluster's member list into this machine's keyring.
-absl::StatusOr<Plan> PlanSync(const Installation& installation, const Connector& connector);
 
 struct RecoverRequest {
   bool keeps_revisions = false;
@@ -70,6 +73,8 @@ struct RestoreRequest {
   int64_t bump_revision = 0;     // above 0, older revisions are also marked as compacted
   bool raises_revision = false;  // by the clock, when the cluster starts
   bool saves_backup = true;      // of the data that is replaced
+  bool alone = false;            // whatever members the settings list
+  std::string address;           // this machine's, if the keyring does not tell it
   bool dry_run = false;
   backup::Progress progress;
 };

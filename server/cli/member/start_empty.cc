@@ -4,12 +4,18 @@
 #include "server/cli/client/survey.h"
 #include "server/cli/host/data_files.h"
 #include "server/cli/member/procedures.h"
+#include "server/config/join_record.h"
 #include "server/startup/founding.h"
 
 namespace pintle::server::cli {
 
 absl::StatusOr<Plan> PlanStartEmpty(const Installation& installation, const Connector& connector) {
   const Config& config = installation.config;
+  if (!config.join_peer_urls.empty()) {
+    return Obstacle(
+        "this machine has joined a cluster, and founds none",
+        absl::StrCat("Delete ", JoinRecordPath(config), ", and run this command again."));
+  }
   if (config.initial_cluster_state == "existing") {
     return Obstacle("with initial-cluster-state=existing, the member founds no cluster",
                     "Set it to new, and run this command again.");

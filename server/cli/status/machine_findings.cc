@@ -1,7 +1,8 @@
 #include "server/cli/status/machine_findings.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
-#include "server/cli/member/keyring_update.h"
 #include "server/health/damage.h"
 #include "server/health/diagnosis.h"
 #include "server/health/own_data.h"
@@ -46,20 +47,13 @@ void DiagnoseFiles(const MachineReport& machine, absl::Time now, Findings& found
   }
 }
 
-void DiagnoseKeyring(const Survey& survey, const MachineReport& machine, Findings& found) {
-  if (!survey.HasQuorum() || !machine.keyring) return;
-  const keyring::Members current = MembersFor(*machine.keyring, survey.list);
-  if (!current.contains(machine.keyring->member)) {
-    found.push_back(
-        health::Warning(health::kinds::kNotAMember,
-                        absl::StrCat("this machine's ", machine.name, " is not a member"),
-                        "To join the cluster, run `pintle member add`.", {machine.name}));
-  } else if (current != machine.keyring->members) {
-    found.push_back(
-        health::Warning(health::kinds::kKeyringOutdated,
-                        "this machine's keyring lists other members than the cluster has",
-                        "Once all members have joined, run `pintle member sync`.", {machine.name}));
-  }
+void DiagnoseMembership(const Survey& survey, const MachineReport& machine, Findings& found) {
+  if (!survey.HasQuorum() || !machine.keyring || survey.FindByUrls(machine.peer_urls) != nullptr ||
+      std::ranges::count(survey.list.members, machine.name, &replica::ClusterMember::name) > 0)
+    return;
+  found.push_back(health::Warning(health::kinds::kNotAMember,
+                                  absl::StrCat("this machine's ", machine.name, " is not a member"),
+                                  "To join the cluster, run `pintle member add`.", {machine.name}));
 }
 
 void AddDamagedKeys(const Survey& survey, const MemberReport& own, const std::string& note,
@@ -77,7 +71,7 @@ std::vector<Finding> DiagnoseWithMachine(const Survey& survey, const MachineRepo
   Findings found = health::Diagnose(survey);
   if (!health::DiagnoseOwnData(survey, {machine.identity, machine.yielded, machine.unmatched},
                                found))
-    DiagnoseKeyring(survey, machine, found);
+    DiagnoseMembership(survey, machine, found);
   const MemberReport* own = machine.identity ? survey.FindByData(*machine.identity) : nullptr;
   if (own != nullptr) AddDamagedKeys(survey, *own, machine.damage_note, found);
   const health::Details* details = own == nullptr ? nullptr : own->details();

@@ -89,7 +89,7 @@ absl::Status ReviewSettings(Installation& member) {
   if (keys.ok())
     reviewed = ReviewCommandLine(member.launch.arguments, member.launch.environment, &*keys);
   member.config = std::move(reviewed.invocation.config);
-  member.config_file = std::move(reviewed.invocation.config_file);
+  member.config_file = member.config.file;
   if (member.process != nullptr) {
     ResolvePathsIn(*member.process, member.config);
     ResolveIndirectPaths(*member.process, member.config);

@@ -57,8 +57,8 @@ class Host:
     def files(self):
         return {path: path.stat().st_mtime_ns for path in self.directory.rglob("*")}
 
-    def listed(self):
-        return json.loads(self.keyring.read_text())["members"]
+    def certified_hosts(self):
+        return (self.directory / "data/fixtures/keyring/etcd.hosts").read_text().split()
 
 
 @unittest.skipUnless(machines.can_make_them(), "needs root and network namespaces")

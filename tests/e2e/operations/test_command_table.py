@@ -19,7 +19,7 @@ from tests.lib.processes import BINARY, KUBECTL, Process, fetch_etcd, pintle, ru
 # The commands that find a member, with the arguments that they need.
 ARGUMENTS = {
     "status": "", "top": "",
-    "member add": "", "member replace": "m9", "member remove": "m9", "member sync": "", "member recover": "",
+    "member add": "", "member replace": "m9", "member remove": "m9", "member recover": "",
     "member resume": "", "member start-empty": "",
     "kubeconfig": "", "join-command": "", "web-ui": "", "snapshot save": "out.db",
     "snapshot restore": "backup.db", "archive list": "", "archive verify": "--offline", "archive export": "out.db",

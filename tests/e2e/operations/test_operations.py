@@ -3,6 +3,7 @@ tests/release/package/guides runs the same commands under systemd."""
 
 import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -58,11 +59,19 @@ class Operations(HostsTest):
         m4.process.start()
         m1.wait_for_members("m1", "m2", "m4")
         self.assertEqual(m4.value(), "first")
-        self.assertEqual(m4.listed()["m4"], [m4.machine.address, "api.example.com"])
-        self.assertIn("# kept\n", m4.config.read_text())
-        self.assertIn("pintle member sync", m1.pintle("status"))
-        m1.pintle("member", "sync")
-        self.assertEqual(m1.listed(), m4.listed())
+        self.assertEqual(m4.certified_hosts()[:2], [m4.machine.address, "api.example.com"])
+        self.assertEqual({path: m4.files()[path] for path in (m4.config, m4.keyring)},
+                         {path: untouched[path] for path in (m4.config, m4.keyring)})
+        self.assertNotIn("keyring", m1.pintle("status"))
+        self.assertEqual(re.findall(r"- name: (m\d)\n  cluster", m4.pintle("kubeconfig")), ["m1", "m2", "m4"])
+
+        # Its disk is lost with the record that made it m4, and its keyring is still m1's.
+        m4.process.stop()
+        shutil.rmtree(m4.directory / "data")
+        wait_for("the loss of m4", lambda: "remove m4" in m4.pintle("member", "replace", ROOT_USER, "--dry-run", status=None))
+        m4.pintle("member", "replace", ROOT_USER)
+        m4.process.start()
+        m1.wait_for_members("m1", "m2", "m4")
 
         m2.process.stop()
         wait_for("a leader", lambda: any(each["state"] == "leader" for each in m1.status()["members"]))

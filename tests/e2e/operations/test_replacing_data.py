@@ -61,7 +61,7 @@ WITHOUT_ROW = {
     "they change no files": "status, top, kubeconfig, join-command, web-ui, snapshot status, archive list, archive verify, "
                             "archive serve, history, undo, inspect wal, inspect store, inspect snapshot, controllers, "
                             "upgrade check, upgrade hold, upgrade finish",
-    "they replace only single files": "member remove, member sync, member resume, member recover, member start-empty, envtest",
+    "they replace only single files": "member remove, member resume, member recover, member start-empty, envtest",
     "it runs `member replace`": "member run",
     "test_live_migration.py kills them; the conversion is that of a start": "migrate, migrate check, migrate abort"}
 # The old state, a command, and its error.
@@ -258,13 +258,14 @@ class FaultTest(Machine):
         added = self.member.peer_url in listed
         if not added and os.path.exists("disk/data/member"):
             return self.served()
-        self.assertIn("initial-cluster-state: existing", Path("disk/config").read_text(encoding="utf-8"))
+        self.assertIn(self.other.peer_url, Path("disk/data/fixtures/joined").read_text(encoding="utf-8"))
         for kept in ("data/set-aside-*/member/identity", "wal/**/*.wal"):
             self.assertTrue(any(Path("disk").glob(kept)), kept)
         if not added:
             return BLOCKED
         self.assertEqual(len(listed), 2)
-        self.assertEqual([name for name in os.listdir("disk/data") + os.listdir("disk/wal") if "set-aside" not in name], [])
+        self.assertEqual([name for name in os.listdir("disk/data") + os.listdir("disk/wal") if "set-aside" not in name],
+                         ["fixtures"])
         self.other.stop(signal.SIGKILL)
         shutil.rmtree(self.other.data_dir)
         self.other.start()

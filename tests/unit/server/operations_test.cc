@@ -8,11 +8,11 @@
 
 #include "server/cli/host/settings_files.h"
 #include "server/cli/host/unit_launch.h"
-#include "server/cli/member/keyring_update.h"
 #include "server/cli/status/machine_findings.h"
 #include "server/cli/status/status_output.h"
 #include "server/health/causes.h"
 #include "server/health/diagnosis.h"
+#include "server/health/join_rules.h"
 #include "server/keyring/member_addresses.h"
 
 namespace pintle::server::cli {
@@ -386,14 +386,24 @@ TEST(WithConfigKey, KeepsEverythingElse) {
   EXPECT_EQ(WithConfigKey("key: b\nkey-2: c\n", "key", ""), "key-2: c\n");
 }
 
-TEST(MembersFor, KeepsKnownAddressesAndSharesTheBalancers) {
-  const keyring::Keyring known{.member = "m1",
-                               .members = {{"m1", {"10.0.0.1", "own", "lb"}},
-                                           {"m2", {"10.0.9.9", "lb"}},
-                                           {"gone", {"10.0.0.8", "lb"}}}};
-  const keyring::Members expected = {
-      {"m1", {"10.0.0.1", "own", "lb"}}, {"m2", {"10.0.0.2", "lb"}}, {"m3", {"10.0.0.3", "lb"}}};
-  EXPECT_EQ(MembersFor(known, HealthyCluster(4).list, 4), expected);
+std::string LostMemberOf(const Survey& survey, const std::string& host, bool any) {
+  const auto lost =
+      health::FindLostMember(survey, {.name = "new", .urls = {"https://" + host + ":2380"}}, any);
+  if (!lost.ok()) return std::string(lost.status().message());
+  return *lost == nullptr ? "" : (*lost)->label();
+}
+
+TEST(FindLostMember, NeverGuessesAndNeverTakesOneThatResponds) {
+  Survey survey = HealthyCluster(5);
+  survey.members[1].member.data_dir = {1, 1};
+  EXPECT_EQ(LostMemberOf(survey, "10.0.0.9", true), "no member is down");
+  EXPECT_THAT(LostMemberOf(survey, "10.0.0.2", false), HasSubstr("m2 is still running"));
+  Lose(survey.members[2]);
+  EXPECT_EQ(LostMemberOf(survey, "10.0.0.9", true), "m3");
+  EXPECT_EQ(LostMemberOf(survey, "10.0.0.9", false), "");
+  Lose(survey.members[1]);
+  EXPECT_EQ(LostMemberOf(survey, "10.0.0.9", true), "several members are down: m2, m3");
+  EXPECT_EQ(LostMemberOf(survey, "10.0.0.2", true), "m2");
 }
 
 TEST(ParseMembers, RejectsWhatOnlyLooksLikeAnAddress) {

@@ -50,7 +50,7 @@ TEST_F(KeyringTest, IsReadAsItWasWritten) {
   const auto read = ReadKeyring(Write(ToText(keyrings->front())));
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->member, "m1");
-  EXPECT_EQ(read->hosts(), (std::vector<std::string>{"10.0.0.1", "db1"}));
+  EXPECT_EQ(read->HostsOf(read->member), (std::vector<std::string>{"10.0.0.1", "db1"}));
   EXPECT_EQ(read->current.sealing_key, keyrings->back().current.sealing_key);
   EXPECT_EQ(read->current.kubernetes_authority.key,
             keyrings->back().current.kubernetes_authority.key);
@@ -120,20 +120,22 @@ TEST_F(KeyringTest, SaysWhatIsWrong) {
 TEST_F(KeyringTest, CertificatesAreRenewedInTime) {
   const Keyring keyring = MakeKeyrings({{"m1", {"10.0.0.1"}}}, now_)->front();
   const std::string pair = folder_ + "/kubernetes.crt";
-  ASSERT_TRUE(KeepMemberCertificates(keyring, folder_, "10.96.0.1", now_).ok());
+  ASSERT_TRUE(KeepMemberCertificates(keyring, {"10.0.0.1"}, folder_, "10.96.0.1", now_).ok());
   const std::string first = Read(pair);
-  ASSERT_TRUE(KeepMemberCertificates(keyring, folder_, "10.96.0.1", now_ + absl::Hours(100)).ok());
+  ASSERT_TRUE(
+      KeepMemberCertificates(keyring, {"10.0.0.1"}, folder_, "10.96.0.1", now_ + absl::Hours(100))
+          .ok());
   EXPECT_EQ(Read(pair), first);
   const absl::Time later = now_ + absl::Hours(24 * 300);
-  ASSERT_TRUE(KeepMemberCertificates(keyring, folder_, "10.96.0.1", later).ok());
+  ASSERT_TRUE(KeepMemberCertificates(keyring, {"10.0.0.1"}, folder_, "10.96.0.1", later).ok());
   const std::string second = Read(pair);
   EXPECT_NE(second, first);
   EXPECT_GT(net::EndOf(second), later + absl::Hours(24 * 300));
-  ASSERT_TRUE(KeepMemberCertificates(keyring, folder_, "10.97.0.1", later).ok());
+  ASSERT_TRUE(KeepMemberCertificates(keyring, {"10.0.0.1"}, folder_, "10.97.0.1", later).ok());
   EXPECT_NE(Read(pair), second) << "it is for another address";
   const Keyring other = MakeKeyrings({{"m1", {"10.0.0.1"}}}, now_)->front();
   const std::string third = Read(pair);
-  ASSERT_TRUE(KeepMemberCertificates(other, folder_, "10.97.0.1", later).ok());
+  ASSERT_TRUE(KeepMemberCertificates(other, {"10.0.0.1"}, folder_, "10.97.0.1", later).ok());
   EXPECT_NE(Read(pair), third) << "another authority vouches for it";
 }
 

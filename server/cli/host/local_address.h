@@ -1,0 +1,12 @@
+// This machine's addresses. These send nothing but may look up a name, so they block.
+#pragma once
+
+#include <string>
+
+namespace pintle::server::cli {
+
+bool IsLocalAddress(const std::string& host);
+// The one from which it reaches `host`. Empty: there is no route.
+std::string AddressToward(const std::string& host);
+
+}  // namespace pintle::server::cli
